@@ -49,6 +49,7 @@ export function createHttpReceiver<Data>(
     const delivery: RawDelivery = {
       body: signed.body,
       headers: [...request.headers].filter(([name]) => !settings.secretHeaders.has(name)),
+      channel: new URL(request.url).pathname,
       tenant: principal.tenant,
     };
     const verified = { request, signed, delivery, options, settings, now };

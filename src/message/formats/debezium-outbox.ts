@@ -1,4 +1,4 @@
-import { requireProducer, type RequiredProducer } from "./producer.ts";
+import { producerReader, type NamedProducer } from "./producer.ts";
 import { ignored, isFault, readAs, refused, type Format, type RawDelivery, type Why } from "./format.ts";
 import { headerTexts, headerValue, keyText, optionalHeader, type IdRule } from "./header-value.ts";
 import { headerNames, noId } from "./no-id.ts";
@@ -6,7 +6,7 @@ import { showValue } from "../show-value.ts";
 import { decodeUtf8 } from "../utf8.ts";
 import { isHeartbeat, unwrapSchema } from "./debezium-schema.ts";
 
-export interface DebeziumOutboxOptions extends RequiredProducer {
+export interface DebeziumOutboxOptions extends NamedProducer {
   /** How the id is read, default `text`. Use `uuid` if the converter may change between text and bytes. */
   readonly idRule?: IdRule | undefined;
   /** The header with the id of the outbox row. Default `id`. */
@@ -19,8 +19,8 @@ export interface DebeziumOutboxOptions extends RequiredProducer {
  * payload is always the inner JSON, so that you can change these settings without causing conflicts. Tombstones and
  * heartbeats are ignored.
  */
-export function debeziumOutbox(options: DebeziumOutboxOptions): Format {
-  const producer = requireProducer(options);
+export function debeziumOutbox(options: DebeziumOutboxOptions = {}): Format {
+  const producerOf = producerReader(options);
   const { idRule = "text", idHeader = "id" } = options;
   const why: Why = {
     identity: `the header ${idHeader}, the outbox row's id${idRule === "uuid" ? ", as a UUID in lower case" : ""}`,
@@ -32,6 +32,7 @@ export function debeziumOutbox(options: DebeziumOutboxOptions): Format {
     name: "debezium-outbox",
     read(delivery) {
       if (isHeartbeat(delivery)) return ignored("a Debezium heartbeat");
+      const producer = producerOf(delivery.channel);
       const id = headerValue(delivery.headers, idHeader, idRule);
       if (isFault(id)) return refused(delivery, id, { producer });
       if (delivery.body === null && id === undefined)

@@ -7,7 +7,7 @@ import { eventbridge } from "./eventbridge.ts";
 import type { Format } from "./format.ts";
 import { header, nats } from "./header.ts";
 import { json } from "./json.ts";
-import type { RequiredProducer } from "./producer.ts";
+import type { NamedProducer } from "./producer.ts";
 import { rabbitmq } from "./rabbitmq.ts";
 import { s3 } from "./s3.ts";
 import { sqs } from "./sqs.ts";
@@ -56,7 +56,7 @@ const withoutProducer = [
   "sqs",
 ] as const satisfies readonly FormatName[];
 
-type NeedsOptions = (typeof withoutProducer)[number];
+type NeedsOptions = "header" | "json";
 
 /** Whether a format needs the option `producer`. */
 export const needsProducer = (name: FormatName | DocumentFormatName): boolean =>
@@ -70,7 +70,7 @@ export type FormatChoice = Exclude<FormatName, NeedsOptions> | Format;
 
 /** Give either `producer`, to find ids where the broker's clients usually put them, or another format as `identity`. */
 export type SourceIdentity =
-  | (RequiredProducer & { readonly identity?: undefined })
+  | (NamedProducer & { readonly identity?: undefined })
   | { readonly producer?: undefined; readonly identity: FormatChoice };
 
 /** Returns the format that a source's options choose. Throws `invalid-option`. */

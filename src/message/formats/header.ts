@@ -4,9 +4,9 @@ import { isFault, readAs, refused, type Format, type Why } from "./format.ts";
 import { headerTexts, headerValue, type IdRule } from "./header-value.ts";
 import { headerNames, noId } from "./no-id.ts";
 import { partitionKey } from "./partition-key.ts";
-import { requireProducer, type RequiredProducer } from "./producer.ts";
+import { producerReader, type NamedProducer } from "./producer.ts";
 
-export interface HeaderOptions extends RequiredProducer {
+export interface HeaderOptions extends NamedProducer {
   /** The header that holds the id, in any case. */
   readonly idHeader: string;
   /** How the id is read, default `text`. */
@@ -25,7 +25,7 @@ export function header(options: HeaderOptions): Format {
   if (typeof idHeader !== "string" || idHeader === "") {
     throw invalidOption(`idHeader must be the name of a header, not ${showValue(idHeader)}.`);
   }
-  const producer = requireProducer(options);
+  const producerOf = producerReader(options);
   const why: Why = {
     identity: `the header ${idHeader}${idRule === "uuid" ? ", as a UUID in lower case" : ""}`,
     payload: "the body",
@@ -39,6 +39,7 @@ export function header(options: HeaderOptions): Format {
     name: "header",
     identityHeaders: [idHeader],
     read(delivery) {
+      const producer = producerOf(delivery.channel);
       const id = headerValue(delivery.headers, idHeader, idRule);
       const key = keyHeader === undefined ? partitionKey(delivery) : headerValue(delivery.headers, keyHeader);
       const type = typeHeader === undefined ? undefined : headerValue(delivery.headers, typeHeader);
@@ -58,7 +59,7 @@ export function header(options: HeaderOptions): Format {
 }
 
 /** NATS JetStream messages, with the publisher's id in the header `Nats-Msg-Id`. */
-export const nats = (options: RequiredProducer): Format => ({
+export const nats = (options: NamedProducer = {}): Format => ({
   ...header({ ...options, idHeader: "Nats-Msg-Id" }),
   name: "nats",
 });

@@ -7,12 +7,12 @@ import { isFault, malformed, readAs, refused, type Format, type Why } from "./fo
 import { keyText } from "./header-value.ts";
 import { jsonField } from "./json-field.ts";
 import { fieldNames, noId } from "./no-id.ts";
-import { requireProducer, type RequiredProducer } from "./producer.ts";
+import { producerReader, type NamedProducer } from "./producer.ts";
 
 /** Which fields of a JSON document hold the parts of a message. Give either `producer` or `producerPath`. */
 export type JsonOptions = JsonFields &
   (
-    | (RequiredProducer & { readonly producerPath?: undefined })
+    | (NamedProducer & { readonly producerPath?: undefined })
     | { readonly producer?: undefined; readonly producerPath: string }
   );
 
@@ -36,7 +36,7 @@ export function json(options: JsonOptions): Format {
       : { pointer: options[name], tokens: parsePointer(options[name], name) };
   const idField: Field = { pointer: options.idPath, tokens: parsePointer(options.idPath, "idPath") };
   const producerField = field("producerPath");
-  const named = producerField === undefined ? requireProducer(options) : undefined;
+  const producerOf = producerField === undefined ? producerReader(options) : undefined;
   const keyField = field("keyPath");
   const typeField = field("typePath");
   const timeField = field("timePath");
@@ -58,7 +58,7 @@ export function json(options: JsonOptions): Format {
       const missing = (what: string, { pointer, tokens }: Field, found: unknown): Fault =>
         noId(`the field ${showValue(pointer)}`, found, fieldNames(document.value, tokens), what);
       const id = read(document, idField);
-      const producer = named ?? read(document, producerField);
+      const producer = producerOf?.(delivery.channel) ?? read(document, producerField);
       const key = keyField === undefined ? keyText(delivery.key) : read(document, keyField);
       const type = read(document, typeField);
       const time = read(document, timeField);
@@ -66,8 +66,8 @@ export function json(options: JsonOptions): Format {
       for (const value of [id, producer, key, type, time, tenant])
         if (isFault(value)) return refused(delivery, value);
       if (!id) return refused(delivery, missing("id", idField, id), { tenant, producer, key, type });
-      if (!producer)
-        return refused(delivery, missing("producer", producerField!, producer), { tenant, id, key, type });
+      if (!producer && producerField !== undefined)
+        return refused(delivery, missing("producer", producerField, producer), { tenant, id, key, type });
       const date = typeof time === "string" ? parseRfc3339(time) : undefined;
       return readAs(delivery, why, { tenant, producer, id, payload: delivery.body, key, type, time: date });
     },

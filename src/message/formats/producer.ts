@@ -1,6 +1,6 @@
 import { invalidOption } from "../../errors.ts";
 import { checkIdentity } from "../check-message.ts";
-import { showValue } from "../show-value.ts";
+import { printable, showValue } from "../show-value.ts";
 
 /** For formats whose messages do not name their producer. */
 export interface RequiredProducer {
@@ -17,12 +17,41 @@ export interface ProducerOption {
   readonly producer?: string | undefined;
 }
 
-/** Returns the producer from the options. Throws `invalid-option` if it is missing or wrong. */
-export function requireProducer(options: { readonly producer?: unknown } | undefined): string {
+/** `RequiredProducer` as formats take it. */
+export interface NamedProducer {
+  /**
+   * The application that chose the ids, such as `"shop"`. It is part of every identity, so never change it. Without it, the
+   * topic or queue is the producer, with a warning: a copy that comes through another one is applied again.
+   */
+  readonly producer?: string | undefined;
+}
+
+// A wildcard may match any number of subjects.
+const maxWarnings = 10;
+
+/** Returns a function that names the producer of a delivery from its topic or queue. Throws `invalid-option`. */
+export function producerReader(
+  options: NamedProducer | undefined,
+): (channel: string | undefined) => string | undefined {
   const producer = options?.producer;
-  if (checkIdentity({ id: "id", producer }) === undefined) return producer as string;
-  throw invalidOption(
-    `producer must name the application that chose the ids, such as producer: "shop"; got ${showValue(producer)}. ` +
-      "Do not name a topic, queue or path: a message that comes through another one would be applied again.",
-  );
+  if (producer !== undefined) {
+    if (checkIdentity({ id: "id", producer }) === undefined) return () => producer;
+    throw invalidOption(
+      `producer must name the application that chose the ids, such as producer: "shop"; got ${showValue(producer)}.`,
+    );
+  }
+  const warned = new Set<string>();
+  return (channel) => {
+    if (channel === undefined || warned.size >= maxWarnings || warned.has(channel)) return channel;
+    warned.add(channel);
+    // Not shortened, because users copy it.
+    const name = printable(JSON.stringify(channel));
+    process.emitWarning(
+      `The option producer is missing, so the producer is ${name}, where the message came from. A copy that comes through ` +
+        `another topic or queue is applied again. To keep the stored ids, give producer: ${name}, with one source for each ` +
+        "such name. Any other name makes all stored ids new.",
+      { code: "INBOX_DEFAULT_PRODUCER" },
+    );
+    return channel;
+  };
 }

@@ -3,7 +3,7 @@ import { valueText } from "./header-value.ts";
 import { fieldNames, noId } from "./no-id.ts";
 import { isFault, readAs, refused, type Format, type Why } from "./format.ts";
 import { partitionKey } from "./partition-key.ts";
-import { requireProducer, type RequiredProducer } from "./producer.ts";
+import { producerReader, type NamedProducer } from "./producer.ts";
 import { property, propertyText } from "../property.ts";
 
 const why: Why = {
@@ -18,11 +18,12 @@ const why: Why = {
  * RabbitMQ messages with the property `message_id` (`messageId` in clients). A message without it has no id: the delivery
  * tag changes with each delivery, and two equal payments have the same hash.
  */
-export function rabbitmq(options: RequiredProducer): Format {
-  const producer = requireProducer(options);
+export function rabbitmq(options: NamedProducer = {}): Format {
+  const producerOf = producerReader(options);
   return {
     name: "rabbitmq",
     read(delivery) {
+      const producer = producerOf(delivery.channel);
       const { properties } = delivery;
       const id = property(properties, "messageId");
       if (id === undefined || id === null || id === "") {

@@ -7,11 +7,11 @@ import { isFault, malformed, readAs, refused, type Format, type RawDelivery, typ
 import { headerTexts, keyText, setHeader } from "./header-value.ts";
 import { idField } from "./json-field.ts";
 import { fieldNames, noId } from "./no-id.ts";
-import { requireProducer, type RequiredProducer } from "./producer.ts";
+import { producerReader, type NamedProducer } from "./producer.ts";
 import { snsNotification, type SnsNotification } from "./sns-envelope.ts";
 import { sqsGroup, sqsMessageId } from "./sqs-fields.ts";
 
-export interface SqsOptions extends RequiredProducer {
+export interface SqsOptions extends NamedProducer {
   /**
    * The JSON pointer to the event's id in the message, such as `/eventId`. Only this id protects you if the producer sends an
    * event twice. Default: the id of a CloudEvent in binary mode, else the SNS MessageId, else the SQS MessageId.
@@ -33,8 +33,8 @@ const fromQueue = whyOf(
 );
 
 /** Messages from an SQS queue, sent directly or through SNS. */
-export function sqs(options: SqsOptions): Format {
-  const producer = requireProducer(options);
+export function sqs(options: SqsOptions = {}): Format {
+  const producerOf = producerReader(options);
   const { idPath } = options;
   const tokens = idPath === undefined ? undefined : parsePointer(idPath, "idPath");
   const names = createAttributeNames();
@@ -45,10 +45,13 @@ export function sqs(options: SqsOptions): Format {
       const document = readJson(delivery.body);
       const sns = typeof document === "string" ? undefined : snsNotification(document);
       const payload = sns?.message ?? delivery.body;
-      if (tokens === undefined) {
+      if (tokens === undefined && sns === undefined) {
         // The id of a CloudEvent comes from its producer, so every copy has it.
-        const event = sns === undefined ? readBinaryCloudEvent(delivery, names) : undefined;
+        const event = readBinaryCloudEvent(delivery, names);
         if (event !== undefined && !event.every(hasNoIdentity)) return event;
+      }
+      const producer = producerOf(sns?.topicArn ?? delivery.channel);
+      if (tokens === undefined) {
         const shared = { ...common(delivery, sns), producer, payload };
         if (sns !== undefined) return readAs(delivery, fromSns, { ...shared, id: sns.messageId });
         const headers = headerTexts(delivery.headers);

@@ -23,7 +23,6 @@ const wrong: readonly (readonly [object, RegExp])[] = [
   ],
   [{ management: { url: "broker" } }, /management\.url/],
   [{ producer: undefined, identity: "nonsense" }, /no format "nonsense"/],
-  [{ producer: undefined }, /producer must name the application .* not name a topic, queue or path/],
   [{ producer: "" }, /producer must name the application/],
   [{ identity: "cloudevents" }, /Give producer to the format/],
 ];

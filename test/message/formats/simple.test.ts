@@ -133,7 +133,14 @@ test("wrong pointers and header names fail at construction", () => {
   assert.throws(() => firstOf(), isInvalidOption);
 });
 
-test("a format whose messages do not name their producer asks for it, and says why", () => {
+test("a format whose messages do not name their producer takes the topic, and says once how to keep the ids", (t) => {
+  const warn = t.mock.method(process, "emitWarning", () => undefined);
+  const delivery = {
+    body: '{"id":"1"}',
+    channel: "orders",
+    headers: { id: "1", "Nats-Msg-Id": "1" },
+    properties: { messageId: "1", MessageId: "1" },
+  };
   const makers: readonly ((options: object) => Format)[] = [
     (options) => debeziumOutbox(options as never),
     (options) => header({ idHeader: "id", ...options } as never),
@@ -143,15 +150,18 @@ test("a format whose messages do not name their producer asks for it, and says w
     (options) => sqs(options as never),
   ];
   for (const make of makers) {
-    assert.equal(typeof make({ producer: "shop" }).read, "function");
-    for (const producer of [undefined, "", 7, "x".repeat(513)])
-      assert.throws(
-        () => make({ producer }),
-        /producer must name the application that chose the ids.*would be applied again/,
-      );
+    warn.mock.resetCalls();
+    assert.equal(readOne(make({ producer: "shop" }), delivery).producer, "shop");
+    const unnamed = make({});
+    for (let i = 0; i < 2; i++) assert.equal(readOne(unnamed, delivery).producer, "orders");
+    assert.equal(warn.mock.callCount(), 1);
+    assert.match(String(warn.mock.calls[0]!.arguments[0]), /To keep the stored ids, give producer: "orders"/);
+    assert.equal(refuseOne(unnamed, { ...delivery, channel: undefined }).rejected.code, "no-identity");
+    for (const producer of ["", 7, "x".repeat(513)])
+      assert.throws(() => make({ producer }), /producer must name the application that chose the ids/);
   }
-  assert.throws(() => toFormat("rabbitmq" as "s3"), /producer: "shop"/);
-  assert.throws(() => (rabbitmq as () => Format)(), /producer: "shop"/);
+  const body = JSON.stringify({ Type: "Notification", MessageId: "1", TopicArn: "arn:topic", Message: "{}" });
+  assert.equal(readOne(toFormat("sqs"), { body, channel: "orders" }).producer, "arn:topic");
   const own = json({ idPath: "/id", producerPath: "/by" });
   assert.equal(readOne(own, { body: '{"id":"1","by":"shop"}', channel: "orders" }).producer, "shop");
   assert.equal(refuseOne(own, { body: '{"id":"1"}', channel: "orders" }).rejected.code, "no-identity");
