@@ -21,7 +21,7 @@ export async function bundleTests(groups: readonly (readonly string[])[]): Promi
   const own = join(directory, String(process.pid));
   removeOldBundles();
   await build({
-    entryPoints: groups.flat().map((path) => join(root, path)),
+    entryPoints: ["scripts/test-process.ts", ...groups.flat()].map((path) => join(root, path)),
     outbase: root,
     outdir: own,
     outExtension: { ".js": ".mjs" },
@@ -31,21 +31,23 @@ export async function bundleTests(groups: readonly (readonly string[])[]): Promi
     logLevel: "warning",
     plugins: [sourcePlaces],
   });
-  writeFileSync(join(own, "end-with-runner.mjs"), endWithRunner);
   const programs = groups.map((group, i) => {
     const program = join(own, `group-${i}.mjs`);
-    const imports = group.map((path) => `import "./${path.replace(/\.ts$/, ".mjs")}";\n`);
-    writeFileSync(program, `import "./end-with-runner.mjs";\n${imports.join("")}`);
+    const imports = group.map((path) => `await import("./${path.replace(/\.ts$/, ".mjs")}");\n`);
+    writeFileSync(
+      program,
+      `import { runTestFiles } from "./scripts/test-process.mjs";\nrunTestFiles(async () => {\n${imports.join("")}});\n`,
+    );
     return program;
   });
   return { programs, remove: () => rmSync(own, { recursive: true, force: true }) };
 }
 
-/** A test process must not stay when the runner was killed. Imported first: the test files may take long to load. */
-const endWithRunner = `
-const runner = process.ppid;
-setInterval(() => process.ppid === runner || process.exit(1), 1_000).unref();
-`;
+/** Seeds fast-check wherever it is used, so that no property test can forget it. Appended, to keep the line numbers. */
+function withSeed(code: string): string {
+  if (!code.includes('from "fast-check"')) return code;
+  return `${code}\nimport ${JSON.stringify(join(root, "test/support/seed-fast-check.ts"))};`;
+}
 
 /** A module finds the files beside it by the place of its source, not of its bundle. */
 const sourcePlaces: Plugin = {
@@ -53,7 +55,7 @@ const sourcePlaces: Plugin = {
   setup({ onLoad }) {
     onLoad({ filter: /\.ts$/ }, ({ path }) => ({
       loader: "ts",
-      contents: readFileSync(path, "utf8")
+      contents: withSeed(readFileSync(path, "utf8"))
         .replaceAll("import.meta.dirname", JSON.stringify(dirname(path)))
         .replaceAll("import.meta.filename", JSON.stringify(path))
         .replaceAll("import.meta.url", JSON.stringify(pathToFileURL(path).href)),

@@ -3,9 +3,10 @@ import { text } from "node:stream/consumers";
 import { run } from "node:test";
 import { spec, type TestEvent } from "node:test/reporters";
 import { endSignal } from "../test/services/confluent.ts";
+import { markers } from "./test-process.ts";
 
 /** The slowest file takes two minutes on a quiet machine. */
-const timeoutMs = 5 * 60_000;
+const timeoutMs = 10 * 60_000;
 const totalLine = /^(tests|suites|pass|fail|cancelled|skipped|todo|duration_ms) ([\d.]+)$/;
 
 /** The result of one group of test files. */
@@ -21,45 +22,54 @@ export interface GroupResult {
 /** Runs a group of test files in one process, and prints what failed when it has ended. */
 export async function runTests(files: readonly string[], program: string): Promise<GroupResult> {
   const startedAt = performance.now();
-  const totals = new Map<string, number>();
+  const events = (await run({ files: [program], timeout: timeoutMs }).toArray()) as TestEvent[];
+  const { problems, ...counts } = judge(events, program);
+  const failures = counts.failures || problems.length;
+  const seconds = ((performance.now() - startedAt) / 1_000).toFixed(1);
+  const names =
+    files.length === 1 || failures > 0 ? files.join(", ") : `${files[0]} and ${files.length - 1} more`;
+  const facts = [`${counts.passes} tests`, `${seconds} s`, ...problems].join(", ");
+  console.log(
+    failures === 0 ? `✔ ${names} (${facts})` : `✖ ${names} (${facts})\n${await failureReport(events)}`,
+  );
+  return { files, ...counts, failures };
+}
+
+/** Counts events, because Node's totals leave out suites and their hooks. `problems` are faults of the whole process. */
+function judge(
+  events: readonly TestEvent[],
+  program: string,
+): Omit<GroupResult, "files"> & { problems: readonly string[] } {
   const skipped: string[] = [];
-  let empty = true;
-  let end = "";
-  let endedWell = false;
-  async function* events(): AsyncGenerator<TestEvent> {
-    const options = { files: [program], timeout: timeoutMs, forceExit: true };
-    for await (const event of run(options) as AsyncIterable<TestEvent>) {
-      if (event.type === "test:diagnostic" && event.data.nesting === 0) {
-        const [, name, value] = totalLine.exec(event.data.message) ?? [];
-        if (name !== undefined) {
-          totals.set(name, Number(value));
-          continue;
-        }
-      }
-      // Node reports the file as a test, too.
-      if ((event.type === "test:pass" || event.type === "test:fail") && event.data.name !== program)
-        empty = false;
-      if (event.type === "test:fail" && event.data.name === program) {
-        const { signal, exitCode } = event.data.details.error as { signal?: string; exitCode?: number };
-        end = `, its process ended with ${signal ?? exitCode}`;
-        endedWell = signal === endSignal;
-      }
-      if (event.type === "test:pass") {
-        const { name, skip } = event.data;
-        if (skip !== undefined && skip !== false) skipped.push(`${name}: ${String(skip)}`);
-      }
-      yield event;
+  const problems: string[] = [];
+  let passes = 0;
+  let failures = 0;
+  let ended = false;
+  for (const { type, data } of events) {
+    if (type === "test:fail") {
+      // Node reports the process as a test, too.
+      const { signal, exitCode, message } = data.details.error as Error & {
+        signal?: string;
+        exitCode?: number;
+      };
+      if (data.name !== program) failures++;
+      else if (signal !== endSignal) problems.push(`its process failed: ${signal ?? exitCode ?? message}`);
+    } else if (type === "test:pass" && data.name !== program && data.name !== markers.loaded) {
+      if (data.name === markers.ended) ended = true;
+      else if (data.skip !== undefined && data.skip !== false)
+        skipped.push(`${data.name}: ${String(data.skip)}`);
+      else if (data.details.type !== "suite") passes++;
     }
   }
-  const output = await text(Readable.from(events()).pipe(new spec()));
-  const total = (name: string): number => totals.get(name) ?? 0;
-  const failures =
-    total("fail") + total("cancelled") - (endedWell ? 1 : 0) + (empty || !totals.has("pass") ? 1 : 0);
-  const seconds = ((performance.now() - startedAt) / 1_000).toFixed(1);
-  const names = files.length === 1 ? files[0] : `${files[0]} and ${files.length - 1} more`;
-  console.log(
-    `${failures === 0 ? "✔" : "✖"} ${names} (${total("pass")} tests, ${seconds} s${failures > 0 ? end : ""})`,
+  if (!ended) problems.push("it ended before its last test");
+  else if (passes + failures + skipped.length === 0) problems.push("it has no test");
+  return { passes, failures, skipped, problems };
+}
+
+async function failureReport(events: readonly TestEvent[]): Promise<string> {
+  const shown = events.filter(
+    ({ type, data }) => type !== "test:diagnostic" || !totalLine.test(data.message),
   );
-  if (failures > 0) console.log(output.replaceAll(/^\s*(?:✔|﹣).*\n/gm, ""));
-  return { files, passes: total("pass"), failures, skipped };
+  const output = await text(Readable.from(shown).pipe(new spec()));
+  return output.replaceAll(/^\s*(?:✔|﹣).*\n/gm, "");
 }

@@ -1,30 +1,28 @@
 // Runs the tests. CONTRIBUTING.md tells how to use it.
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { shareServices } from "../test/services/share.ts";
+import { testSeed } from "../test/support/seed.ts";
 import { startTestServer } from "../test/support/server.ts";
 import { bundleTests } from "./bundle-tests.ts";
 import { runTests, type GroupResult } from "./run-tests.ts";
 
 /** `npm test` leaves out a file whose path holds one of these words: they need a broker, or kill processes. */
 const onlyInAll =
-  /\b(?:kafka|rabbitmq|nats|conformance|crash|chaos|chain|dies|killed|upgrade|failover|examples|model)\b/;
+  /\b(?:slow|kafka|rabbitmq|nats|conformance|crash|chaos|chain|dies|killed|upgrade|failover|examples|model)\b/;
 /**
  * `npm test` leaves these out because they take long, many because they start the command each time. It should end within three minutes on
  * two processors.
  */
 const slow =
   /\b(?:docs|documented|certification|browser|property|projection|lost-connection|isolation|checkpoint|outage|cleanup|repair|dead-letters|bundles|requests|cli|sqs|citus|orm|nestjs|console|replay|reconcile|testing|schemas)\b/;
-/** A failure of these may be a rare fault of the product, so they get no second chance. */
-const kills = /\b(?:conformance|crash|chaos|chain|dies|killed|failover)\b/;
 /** These measure time, so they do not run beside everything else. */
 const needsQuiet = /\bconformance\b/;
 /** A process takes 0.3 s to start, so a long run starts fewer. */
 const filesPerProcess = 4;
 const longRun = 40;
-const mostRunAgain = 3;
 
 process.exitCode = await main(process.argv.slice(2));
 
@@ -38,7 +36,8 @@ async function main(argv: readonly string[]): Promise<number> {
     },
   });
   const everything = values.all || words.length > 0;
-  const files = testFiles()
+  const named = words.filter((word) => word.endsWith(".test.ts") && existsSync(word));
+  const files = [...new Set([...testFiles(), ...named])]
     .filter((path) => everything || !(onlyInAll.test(path) || slow.test(path)))
     .filter((path) => words.length === 0 || words.some((word) => path.includes(word)))
     .filter((path) => !values.except.some((word) => path.includes(word)));
@@ -66,7 +65,7 @@ async function main(argv: readonly string[]): Promise<number> {
       )),
     ];
     summarize(results);
-    return (await passAlone(results)) ? 0 : 1;
+    return results.every(({ failures }) => failures === 0) ? 0 : 1;
   } finally {
     await services.close();
     await server?.stop();
@@ -114,24 +113,7 @@ function summarize(results: readonly GroupResult[]): void {
   const skipped = results.flatMap((result) => result.skipped);
   if (skipped.length > 0) console.log(`\nSkipped:\n${skipped.map((line) => `  ${line}`).join("\n")}`);
   const sum = (name: "passes" | "failures"): number => results.reduce((total, one) => total + one[name], 0);
-  console.log(`\n${sum("passes")} passed, ${sum("failures")} failed, ${skipped.length} skipped`);
-}
-
-/**
- * Runs the few files that failed once more, alone, and names those that pass now: a race to be found. Tests that kill
- * processes get no second chance.
- */
-async function passAlone(results: readonly GroupResult[]): Promise<boolean> {
-  const failed = results.filter(({ failures }) => failures > 0).flatMap(({ files }) => files);
-  if (failed.length === 0) return true;
-  const groups = results.filter(({ failures }) => failures > 0).length;
-  if (groups > mostRunAgain || failed.some((path) => kills.test(path))) return false;
-  console.log("\nAgain, alone:");
-  const again = await runGroups(
-    failed.map((path) => [path]),
-    1,
+  console.log(
+    `\n${sum("passes")} passed, ${sum("failures")} failed, ${skipped.length} skipped (TEST_SEED=${testSeed})`,
   );
-  if (again.some(({ failures }) => failures > 0)) return false;
-  console.log(`\nUnsteady: failed beside others, passed alone. One of:\n  ${failed.join("\n  ")}`);
-  return true;
 }

@@ -203,35 +203,116 @@ test("optional packages are imported where they are asked for, never when the li
   assert.deepEqual(wrong, []);
 });
 
+function nodesOf(tree: ts.Node): ts.Node[] {
+  const nodes: ts.Node[] = [];
+  const visit = (node: ts.Node): void => {
+    nodes.push(node);
+    ts.forEachChild(node, visit);
+  };
+  visit(tree);
+  return nodes;
+}
+
+const sample = (code: string): ts.SourceFile =>
+  ts.createSourceFile("sample.ts", code, ts.ScriptTarget.Latest, true);
+
+/** Every use of `Date` as a value counts, except those that are known not to read the clock. */
+function readsClock(tree: ts.SourceFile): boolean {
+  return nodesOf(tree).some((node) => {
+    if (!ts.isIdentifier(node)) return false;
+    if (node.text === "timeOrigin") return true;
+    if (node.text !== "Date") return false;
+    const { parent } = node;
+    if (ts.isNewExpression(parent)) return (parent.arguments?.length ?? 0) === 0;
+    if (ts.isPropertyAccessExpression(parent))
+      return !["parse", "UTC", "prototype"].includes(parent.name.text);
+    if (ts.isBinaryExpression(parent)) return parent.operatorToken.kind !== ts.SyntaxKind.InstanceOfKeyword;
+    return !ts.isTypeReferenceNode(parent);
+  });
+}
+
+/** The modules that may read the wall clock, and why. */
+const clockReaders: Readonly<Record<string, string>> = {
+  "brokers/http/destination": "signatures and Retry-After hold the time of day",
+  "brokers/http/receiver": "signatures hold the time of day",
+  "doctor/doctor": "compares this clock with the database's",
+  "observe/id-watch": "only warns",
+};
+
 test("no machine's wall clock decides anything: leases, windows and schedules are the database's", () => {
-  const wrong: string[] = [];
-  for (const [file, tree] of parsed) {
-    const visit = (node: ts.Node): void => {
-      const text = node.getText(tree);
-      if (ts.isCallExpression(node) && text === "Date.now()") wrong.push(`${nameOf(file)}: ${text}`);
-      if (
-        ts.isNewExpression(node) &&
-        node.expression.getText(tree) === "Date" &&
-        (node.arguments?.length ?? 0) === 0
-      ) {
-        wrong.push(`${nameOf(file)}: ${text}`);
-      }
-      ts.forEachChild(node, visit);
-    };
-    visit(tree);
-  }
-  assert.deepEqual(wrong, []);
+  for (const code of [
+    "Date.now()",
+    "f({ now: Date.now })",
+    "const { now } = Date",
+    "new Date",
+    'Date["now"]()',
+  ])
+    assert.ok(readsClock(sample(code)), code);
+  assert.ok(!readsClock(sample("const at: Date = x instanceof Date ? x : new Date(Date.parse(x))")));
+  const readers = files.filter((file) => readsClock(parsed.get(file)!)).map(nameOf);
+  assert.deepEqual(readers.sort(), Object.keys(clockReaders).sort());
 });
 
-test("modules hold no state: what they declare at their top is constant", () => {
-  const wrong: string[] = [];
-  for (const [file, tree] of parsed) {
-    for (const node of tree.statements) {
-      if (!ts.isVariableStatement(node) || (node.declarationList.flags & ts.NodeFlags.Const) !== 0) continue;
-      wrong.push(`${nameOf(file)}: ${node.getText(tree).split("\n")[0]}`);
-    }
-  }
-  assert.deepEqual(wrong, []);
+/** Returns the expression that `node` changes, if it changes one. */
+function changedBy(node: ts.Node): ts.Expression | undefined {
+  const { FirstAssignment, LastAssignment, PlusPlusToken, MinusMinusToken } = ts.SyntaxKind;
+  if (ts.isBinaryExpression(node))
+    return node.operatorToken.kind >= FirstAssignment && node.operatorToken.kind <= LastAssignment
+      ? node.left
+      : undefined;
+  if (ts.isPrefixUnaryExpression(node) || ts.isPostfixUnaryExpression(node))
+    return node.operator === PlusPlusToken || node.operator === MinusMinusToken ? node.operand : undefined;
+  if (ts.isDeleteExpression(node)) return node.expression;
+  if (!ts.isCallExpression(node)) return undefined;
+  if (node.expression.getText() === "Object.assign") return node.arguments[0];
+  return /\.(set|add|delete|clear|push|pop|shift|unshift|splice)$/.test(node.expression.getText())
+    ? node.expression
+    : undefined;
+}
+
+/**
+ * Returns the top-level names that are variables, that the module changes, or that start as an empty collection. Weak
+ * collections do not count: their entries belong to the objects that are their keys.
+ */
+function stateOf(tree: ts.SourceFile): string[] {
+  const changed = new Set(
+    nodesOf(tree)
+      .map((node) => changedBy(node)?.getText() ?? "")
+      .filter((target) => !target.endsWith(".lastIndex"))
+      .map((target) => /^\w+(?=[.[])/.exec(target)?.[0]),
+  );
+  return tree.statements
+    .filter(ts.isVariableStatement)
+    .flatMap(({ declarationList }) => declarationList.declarations)
+    .filter(({ name, type, initializer, parent }) => {
+      const value = initializer?.getText() ?? "";
+      if ((parent.flags & ts.NodeFlags.Const) === 0) return true;
+      if (value.startsWith("new Weak") || /^readonly/i.test(type?.getText() ?? "")) return false;
+      return changed.has(name.getText()) || /^(new (Map|Set)(<.*>)?\(\)|\[\])$/s.test(value);
+    })
+    .map(({ name }) => name.getText());
+}
+
+/** The state that all inboxes of a process share, and why. */
+const sharedState: Readonly<Record<string, string>> = {
+  "message/json-meaning: openKeys": "scratch space of one synchronous call",
+  "observe/events: listeners": "subscriptions are for the whole process",
+  "observe/log: unflushed": "written when the process exits",
+  "store/in-schema: texts": "a cache of statement texts",
+  "testing/databases: own": "one test server for each process",
+};
+
+test("modules hold no state, except what is listed with a reason", () => {
+  for (const code of [
+    "let a = 1",
+    "const a = new Map()",
+    "const a = { n: 0 }; () => a.n++",
+    "const a = [1]; () => a.push(2)",
+  ])
+    assert.deepEqual(stateOf(sample(code)), ["a"], code);
+  assert.deepEqual(stateOf(sample("const a = new Set([1]); () => a.has(1)")), []);
+  const state = files.flatMap((file) => stateOf(parsed.get(file)!).map((name) => `${nameOf(file)}: ${name}`));
+  assert.deepEqual(state.sort(), Object.keys(sharedState).sort());
 });
 
 test("files are named in kebab-case and hold one idea: fewer than 400 lines", () => {

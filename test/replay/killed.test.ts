@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { fork } from "node:child_process";
-import { randomInt } from "node:crypto";
 import { join } from "node:path";
 import { rmSync } from "node:fs";
 import test from "node:test";
@@ -9,6 +8,9 @@ import { batch } from "../../src/inbox/handler.ts";
 import type { ReplayReport } from "../../src/operate/replay/replay.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { messageOf, payments, testReplay } from "./support.ts";
+import { testRandom } from "../support/seed.ts";
+
+const random = testRandom();
 
 const count = 10_000;
 const kills = 10;
@@ -74,7 +76,7 @@ test("10,000 messages, replayed by processes that are killed ten times: each app
   }
 
   for (let kill = 0; kill < kills; kill++) {
-    const { report } = await run(randomInt(1, 60));
+    const { report } = await run(random.whole(1, 59));
     assert.equal(report, undefined, "it was killed before its end");
   }
   const { report } = await run(Number.POSITIVE_INFINITY);

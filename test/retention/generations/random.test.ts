@@ -8,6 +8,9 @@ import { moveHorizons } from "../../../src/store/retention/move-horizons.ts";
 import { rotateLedger } from "../../../src/store/retention/rotate-ledger.ts";
 import { setWindow } from "../../../src/store/retention/set-window.ts";
 import { name, stored, testStore, type TestStore } from "../../store/support.ts";
+import { testRandom } from "../../support/seed.ts";
+
+const random = testRandom();
 
 /** Claims in all. More: INBOX_TEST_ROUNDS=10000 npx tsx --test test/retention/generations/random.test.ts */
 const rounds = Number(process.env["INBOX_TEST_ROUNDS"] ?? 500);
@@ -24,7 +27,7 @@ const isolations: readonly IsolationLevel[] = [
 /** What a claim may end with besides an answer: it is tried again. */
 const retried = /40001|40P01|55P03|57P01|08006|connection-lost|commit-unknown|commit-refused/;
 
-const pick = <T>(list: readonly T[]): T => list[Math.floor(Math.random() * list.length)]!;
+const pick = <T>(list: readonly T[]): T => list[Math.floor(random.next() * list.length)]!;
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 const codeOf = (error: unknown): string => String((error as { code?: unknown }).code ?? error);
 
@@ -51,19 +54,19 @@ test("rotations, batches that forget, copies, stored messages, rollbacks and kil
   /** Claims some messages with their effects, and commits, rolls back, or loses its session. */
   async function claimSome(): Promise<void> {
     const batch = [...new Set([pick(messages), pick(messages), pick(messages)])].slice(
-      Math.random() < 0.4 ? -1 : -3,
+      random.next() < 0.4 ? -1 : -3,
     );
     batch.sort((a, b) => (a.digest < b.digest ? -1 : 1));
     const tx = await db.begin({ isolation: pick(isolations), claimLockTimeoutMs: 2_000 });
     try {
       // Some have a snapshot already, as in a user's own transaction.
-      if (Math.random() < 0.5) await tx.query({ text: "select count(*) from retention" });
-      if (Math.random() < 0.3) await turn();
+      if (random.next() < 0.5) await tx.query({ text: "select count(*) from retention" });
+      if (random.next() < 0.3) await turn();
       const { notNew } = await tx.claim(batch);
       const known = new Map(notNew.map((one) => [one.digest, one]));
       const fresh = batch.filter(({ digest }) => !known.has(digest)).map(({ id }) => id);
       await tx.query({ text: "insert into applied select unnest($1::text[])", values: [fresh] });
-      const fate = Math.random();
+      const fate = random.next();
       if (fate < 0.1) return await tx.rollback();
       if (fate < 0.13) await tx.query({ text: "select pg_terminate_backend(pg_backend_pid())" });
       await tx.commit();
@@ -113,7 +116,7 @@ test("rotations, batches that forget, copies, stored messages, rollbacks and kil
     while (left-- > 0) {
       if (left % 10 === 0) await renew();
       try {
-        const kind = Math.random();
+        const kind = random.next();
         if (kind < 0.75) await claimSome();
         else if (kind < 0.85) await accept(store, name, 2_000, [pick(messages)]);
         else await handleStored();
@@ -132,7 +135,7 @@ test("rotations, batches that forget, copies, stored messages, rollbacks and kil
         lockTimeoutMs: 300,
       });
       count(rotation);
-      const until = left - 30 * Math.random();
+      const until = left - 30 * random.next();
       while (left > until && left > 0) await turn();
     }
   }
@@ -144,7 +147,7 @@ test("rotations, batches that forget, copies, stored messages, rollbacks and kil
         (gone) => count(gone > 0 ? "forgotten" : "nothing due"),
         () => count("gave way"),
       );
-      const until = left - 3 * Math.random();
+      const until = left - 3 * random.next();
       while (left > until && left > 0) await turn();
     }
   }

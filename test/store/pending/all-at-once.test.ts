@@ -12,12 +12,15 @@ import { openSlots } from "../../../src/store/queue/slots.ts";
 import { take, type TakenMessage } from "../../../src/store/queue/take.ts";
 import { until } from "../../support/wait.ts";
 import { entryOf, failed, leasesOf, name, randomWorker, stored, testStore } from "../support.ts";
+import { testRandom } from "../../support/seed.ts";
+
+const random = testRandom();
 
 const destination = "there";
 const keys = ["a", "b", "c", "d", "e"];
 const messagesPerKey = 60;
-const chance = (probability: number): boolean => Math.random() < probability;
-const soon = (): number => Math.round(Math.random() * 40);
+const chance = (probability: number): boolean => random.next() < probability;
+const soon = (): number => Math.round(random.next() * 40);
 
 /** Runs a transaction again after a deadlock, a serialization failure or a lock timeout. */
 async function again<T>(work: () => Promise<T>): Promise<T> {
@@ -43,7 +46,7 @@ test(
     /** Some messages and effects fail once or twice. */
     const failuresLeft = new Map<string, number>();
     function fails(id: string): boolean {
-      const left = failuresLeft.get(id) ?? (chance(0.1) ? Math.ceil(Math.random() * 2) : 0);
+      const left = failuresLeft.get(id) ?? (chance(0.1) ? Math.ceil(random.next() * 2) : 0);
       failuresLeft.set(id, left - 1);
       return left > 0;
     }
