@@ -32,7 +32,9 @@ test("compares releases by their numbers", () => {
   assert.equal(isOlder("0.2.0-beta.1", "0.2.0"), false);
 });
 
-/** A release with a second step, and which older ones that step lets go on. */
+const steps = thisRelease.steps.length;
+
+/** A release with one more step, and which older ones that step lets go on. */
 const later = (version: string, oldestRelease: string): Release => ({
   version,
   steps: [
@@ -47,15 +49,22 @@ const later = (version: string, oldestRelease: string): Release => ({
 test("a process goes on and starts beside a newer schema, and migrates nothing, if the new step lets it", async (t) => {
   const { pool, schema } = await testDatabase(t);
   const driver = driverFor(pool);
-  const next = later("0.2.0", "0.1.0");
-  assert.deepEqual((await migrateSchema(driver, { schema })).applied, ["baseline"]);
+  const next = later("98.0.0", "0.1.0");
+  assert.deepEqual(
+    (await migrateSchema(driver, { schema })).applied,
+    thisRelease.steps.map(({ name }) => name),
+  );
   const running = postgres(pool, { schema });
   await ping(running);
-  assert.deepEqual(await migrateSchema(driver, { schema }, next), { from: 1, to: 2, applied: ["note"] });
+  assert.deepEqual(await migrateSchema(driver, { schema }, next), {
+    from: steps,
+    to: steps + 1,
+    applied: ["note"],
+  });
   await ping(running);
   // A process of the old release that starts now, as after a rollback.
   await ping(postgres(pool, { schema }));
-  assert.deepEqual(await migrate(pool, { schema }), { from: 2, to: 2, applied: [] });
+  assert.deepEqual(await migrate(pool, { schema }), { from: steps + 1, to: steps + 1, applied: [] });
 });
 
 test("a migration lets running processes go on while a long transaction is in its way", async (t) => {
@@ -73,7 +82,7 @@ test("a migration lets running processes go on while a long transaction is in it
     return ended;
   });
   await started;
-  const migrated = migrateSchema(driver, { schema }, later("0.2.0", "0.1.0"));
+  const migrated = migrateSchema(driver, { schema }, later("98.0.0", "0.1.0"));
   await until(async () => {
     const { rows } = await pool.query(
       "select from pg_stat_activity where wait_event_type = 'Lock' and strpos(query, $1) > 0 and strpos(query, 'access exclusive') > 0",
@@ -104,15 +113,15 @@ test("a migration ends when someone cancels one of its steps", async (t) => {
 test("a process refuses to start if the schema needs a later release, and says which", async (t) => {
   const { pool, schema } = await testDatabase(t);
   const driver = driverFor(pool);
-  await migrateSchema(driver, { schema }, later("0.3.0", "0.2.0"));
+  await migrateSchema(driver, { schema }, later("99.0.0", "98.0.0"));
   const tooOld = {
     code: "schema-newer",
-    message: /version 2 and needs transactional-inbox 0\.2\.0 or later/,
+    message: new RegExp(`version ${steps + 1} and needs transactional-inbox 98.0.0 or later`),
   };
   await assert.rejects(ping(postgres(pool, { schema })), tooOld);
   await assert.rejects(migrate(pool, { schema }), tooOld);
   const connection = await driver.connect(5_000);
-  await checkSchema(connection, schema, { ...thisRelease, version: "0.2.1" });
+  await checkSchema(connection, schema, { ...thisRelease, version: "98.0.1" });
   connection.release();
 });
 
@@ -120,9 +129,9 @@ test("a new release refuses the schema of an old one until that is migrated", as
   const { pool, schema } = await testDatabase(t);
   await migrate(pool, { schema });
   const connection = await driverFor(pool).connect(5_000);
-  await assert.rejects(checkSchema(connection, schema, later("0.2.0", "0.1.0")), {
+  await assert.rejects(checkSchema(connection, schema, later("98.0.0", "0.1.0")), {
     code: "schema-outdated",
-    message: /is at version 1, this release needs 2/,
+    message: new RegExp(`is at version ${steps}, this release needs ${steps + 1}`),
   });
   connection.release();
 });

@@ -1,0 +1,39 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import pg from "pg";
+import type { TestDatabase } from "../support/postgres.ts";
+
+/** The commits that were released. */
+export type Released = "1416288" | "4b8679f";
+
+/** The day on which the dumps were made, and a time at which all of their leases had ended. */
+const timesOfDump = /2026-12-25 [\d:.]+\+00/g;
+const afterDump = Date.parse("2026-12-25T03:00:00Z");
+
+/** Restores what a release stored into a test's schema. Times move with the clock, so that retention never finds the ids old. */
+export async function restoreDump(release: Released, { url, schema }: TestDatabase): Promise<void> {
+  const passedMs = Date.now() - afterDump;
+  const script = readFileSync(join(import.meta.dirname, release, "dump.sql"), "utf8")
+    .replace("CREATE SCHEMA inbox;", "")
+    .replace(/"inbox"\.|\b(?:inbox|public)\./g, `${schema}.`)
+    .replace(timesOfDump, (time) => new Date(Date.parse(time) + passedMs).toISOString())
+    .replace(/^COPY (.*) FROM stdin;\n([^]*?)^\\\.$/gm, (_, table: string, rows: string) =>
+      inserts(table, rows),
+    );
+  const client = new pg.Client(url);
+  await client.connect();
+  await client.query(script).finally(() => client.end());
+}
+
+/** Turns the rows of a COPY into statements, so that the tests need no psql. Both escape with backslashes in the same way. */
+function inserts(table: string, rows: string): string {
+  const literal = (value: string): string => (value === "\\N" ? "null" : `E'${value.replaceAll("'", "''")}'`);
+  return rows
+    .split("\n")
+    .slice(0, -1)
+    .map(
+      (row) =>
+        `insert into ${table} overriding system value values (${row.split("\t").map(literal).join()});`,
+    )
+    .join("\n");
+}
