@@ -16,6 +16,8 @@ export type { IdTime } from "./message/id-time.ts";
 export * as formats from "./message/formats/public.ts";
 export { createInbox, type Given, type Inbox } from "./inbox/create-inbox.ts";
 export type { Answer, Answers, RequestMark } from "./inbox/answers.ts";
+export type { Around, AroundContext } from "./inbox/around.ts";
+export { byType, type ByTypeOptions, type TypeHandler } from "./inbox/by-type.ts";
 export { batch, quarantine, retryIn } from "./inbox/handler.ts";
 export type { BatchHandler, Handler, HandlerContext, HandlerTx, MessageHandler } from "./inbox/handler.ts";
 export type { ErrorClass, ErrorClassifier } from "./inbox/classify-error.ts";

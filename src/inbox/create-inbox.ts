@@ -35,13 +35,13 @@ export type { Given, Inbox } from "./inbox.ts";
 
 /** Makes an inbox for one consumer. Throws `invalid-option` for wrong options. Opens no connection yet. */
 export const createInbox = <Schema extends StandardSchemaV1 | undefined = undefined, Orm = undefined>(
-  options: InboxOptions<Schema, Orm>,
+  options: InboxOptions<Schema, Orm, DbOf<Orm>>,
 ): Inbox<DataOf<Schema>, DbOf<Orm>> => createInboxWith(usualLimits, options);
 
 /** `createInbox` with other limits, for tests. */
 export function createInboxWith<Schema extends StandardSchemaV1 | undefined = undefined, Orm = undefined>(
   limits: Limits,
-  options: InboxOptions<Schema, Orm>,
+  options: InboxOptions<Schema, Orm, DbOf<Orm>>,
 ): Inbox<DataOf<Schema>, DbOf<Orm>> {
   const { store } = options;
   const inbox = isSchemaStores(store)

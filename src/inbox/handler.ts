@@ -33,6 +33,11 @@ export interface HandlerContext<Db = unknown> {
    * stopping.
    */
   readonly signal: AbortSignal;
+  /**
+   * Calls a function once the transaction has committed: at most once, and never after a rollback. A crash can skip it, so
+   * use `outbox` for anything that must happen.
+   */
+  readonly afterCommit: (callback: () => unknown) => void;
 }
 
 // A global symbol, so that several copies of this package in one process understand each other.

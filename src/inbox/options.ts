@@ -16,12 +16,17 @@ import type { BeginOptions, IsolationLevel } from "../store/ledger/lane-transact
 import type { SchemaStores } from "../store/schemas/schema-stores.ts";
 import type { Store } from "../store/store.ts";
 import { wholeNumber } from "../whole-number.ts";
+import { aroundFrom, type Around } from "./around.ts";
 import type { ErrorClassifier } from "./classify-error.ts";
 import type { OutboxSettings } from "./handler-outbox.ts";
 import type { Limits } from "./limits.ts";
 import { checkProtection, type Protection } from "./protection.ts";
 
-export interface InboxOptions<Schema extends StandardSchemaV1 | undefined = undefined, Orm = unknown> {
+export interface InboxOptions<
+  Schema extends StandardSchemaV1 | undefined = undefined,
+  Orm = unknown,
+  Db = unknown,
+> {
   /** Where the inbox keeps its tables: `postgres(pool)`. For many schemas, see docs/many-schemas.md. */
   readonly store: Store | SchemaStores;
   /**
@@ -41,6 +46,11 @@ export interface InboxOptions<Schema extends StandardSchemaV1 | undefined = unde
    * `Sequelize`, a `MikroORM`, or a Pool of `pg`. See docs/drivers.md.
    */
   readonly orm?: Orm | undefined;
+  /**
+   * Wraps each call of a handler, inside its transaction: `(context, next) => storage.run(context.db, next)`. Use it to reach
+   * the transaction from deep in the call stack. See docs/handlers.md.
+   */
+  readonly around?: Around<Db> | undefined;
   /**
    * How the inbox tells new messages from old ones: `ids()`, `versions({ … })`, `offsets()` or `idempotent()`. See
    * docs/protection.md. Default `ids()`.
@@ -121,6 +131,7 @@ export interface InboxOptions<Schema extends StandardSchemaV1 | undefined = unde
 /** The options with every default filled in. */
 export interface InboxSettings {
   readonly orm: Orm | undefined;
+  readonly around: Around | undefined;
   readonly protect: Protection;
   readonly keepResults: boolean;
   readonly lanes: number;
@@ -154,6 +165,7 @@ const names: OptionNames<InboxOptions> = {
   handlerVersion: true,
   payloadSchema: true,
   orm: true,
+  around: true,
   protect: true,
   keepResults: true,
   fingerprint: true,
@@ -216,6 +228,7 @@ export function settingsFrom(
   return {
     ...protectionFrom(options),
     orm: options.orm === undefined ? undefined : ormFrom(options.orm, options.store.driver.name),
+    around: aroundFrom(options.around),
     lanes,
     maxBatch: wholeNumber("maxBatch", options.maxBatch, 500, 1, 10_000),
     maxTransactionMs: wholeNumber("maxTransactionMs", options.maxTransactionMs, 250, 1, 60_000),

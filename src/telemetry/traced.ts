@@ -95,13 +95,9 @@ function batchSpan(messages: readonly Message[]): SpanOptions {
 }
 
 const withTrace = (given: HandlerContext): HandlerContext => ({
-  tx: given.tx,
-  db: given.db,
+  ...given,
   outbox: {
     send: (effect) => given.outbox.send({ ...effect, headers: { ...traceHeaders(), ...effect.headers } }),
-  },
-  get signal() {
-    return given.signal;
   },
 });
 

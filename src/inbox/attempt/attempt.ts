@@ -8,6 +8,7 @@ import { storeAway } from "../failure/store-away.ts";
 import { hasKeys, type Batch } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { settle } from "../settle.ts";
+import { runAfterCommit } from "./after-commit.ts";
 import { claimingFor, type Claimed } from "./claiming.ts";
 import { commit } from "./commit.ts";
 import { handle } from "./handle.ts";
@@ -81,6 +82,7 @@ async function answer(context: LaneContext, batch: Batch, work: Work): Promise<r
   const size = left.length > 0 ? ran.length : batch.length;
   context.pace.ended(size, { ran: ran.length, workMs, keyed: hasKeys(batch) });
   context.suspects.clear(ran);
+  if (work.callbacks.length > 0) await runAfterCommit(context, work.callbacks);
   for (const [i, item] of ran.entries())
     settle(context, item, { outcome: "applied", settle: "ack", result: results[i] });
   for (const item of work.behind)

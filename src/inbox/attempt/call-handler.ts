@@ -1,10 +1,13 @@
 import { InboxError } from "../../errors.ts";
+import type { Message } from "../../message/message.ts";
 import type { BuiltStatement } from "../../store/statement.ts";
+import { callAround } from "../around.ts";
 import type { SealedOutbox } from "../handler-outbox.ts";
 import { isQuarantine, isRetryIn, statementsOf, type HandlerContext } from "../handler.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { controlsTransaction, endsTransaction } from "../transaction-control.ts";
+import { commitCallback } from "./after-commit.ts";
 import { Blame } from "./blame.ts";
 import type { Stage } from "./run-handlers.ts";
 import { SealedTx } from "./sealed-tx.ts";
@@ -28,16 +31,22 @@ export interface HandlerCall<Subject> {
  */
 export async function callHandler<Subject>(
   context: LaneContext,
-  { tx, interrupt, statements, turns }: Stage,
+  { tx, interrupt, statements, turns, callbacks }: Stage,
   { handler, subject, item, outbox, turn }: HandlerCall<Subject>,
 ): Promise<unknown> {
   const sealed = new SealedTx({ transaction: tx, log: context.settings.log, turns, turn });
-  const { orm } = context.settings;
+  const { orm, around } = context.settings;
   let value: unknown;
   let running: number;
-  const run = (db: unknown): unknown =>
+  const afterCommit = (call: () => unknown): void =>
+    void callbacks.push(commitCallback(call, item, sealed.ended));
+  const run = (db: unknown): unknown => {
     // All are plain properties: an object with a getter of its own takes 2 kB.
-    handler(subject, { tx: sealed, db, outbox, signal: interrupt.signal });
+    const given: HandlerContext = { tx: sealed, db, outbox, signal: interrupt.signal, afterCommit };
+    if (around === undefined) return handler(subject, given);
+    const messages = (Array.isArray(subject) ? subject : [subject]) as readonly Message[];
+    return callAround(around, { ...given, messages }, () => handler(subject, given));
+  };
   try {
     let db: object | undefined;
     if (orm !== undefined) db = tx.db === undefined ? await orm.on?.(sealed) : orm.forHandler(tx.db, sealed);

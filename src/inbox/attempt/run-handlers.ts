@@ -5,6 +5,7 @@ import { collectEffects, type CollectedEffects } from "../handler-outbox.ts";
 import type { BatchHandler, MessageHandler } from "../handler.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
+import type { CommitCallback } from "./after-commit.ts";
 import { callHandler } from "./call-handler.ts";
 import { firstFailed } from "./commit.ts";
 import type { Interrupt } from "./interrupt.ts";
@@ -21,6 +22,8 @@ export interface Ran {
   readonly results: readonly unknown[];
   /** Statements that the handlers returned, and their effects. The answers may still be on the way. */
   readonly statements: readonly SentStatement[];
+  /** What the handlers gave to `afterCommit`. */
+  readonly callbacks: readonly CommitCallback[];
   /** When the first handler began, by `performance.now()`. */
   readonly startedAt: number;
   /** How long the handlers took, in milliseconds. */
@@ -41,6 +44,7 @@ export interface Stage {
   readonly effects: CollectedEffects;
   /** What was sent for the handlers so far. */
   readonly statements: SentStatement[];
+  readonly callbacks: CommitCallback[];
   readonly turns: Turns;
 }
 
@@ -51,8 +55,9 @@ export async function runHandlers(
   readable: Readable,
 ): Promise<Ran> {
   const statements: SentStatement[] = [];
+  const callbacks: CommitCallback[] = [];
   const effects = collectEffects(context.settings.outbox);
-  const stage: Stage = { tx, interrupt, effects, statements, turns: new Turns() };
+  const stage: Stage = { tx, interrupt, effects, statements, callbacks, turns: new Turns() };
   const handler = readable.items[0]?.handler;
   const startedAt = performance.now();
   try {
@@ -63,7 +68,7 @@ export async function runHandlers(
     if (stage.turns.broken) throw new OutOfTurn();
     if (effects.any()) await sendEffects(stage, done.ran);
     if (context.settings.keepResults) await sendResults(stage, done);
-    return { ...done, statements, startedAt, workMs: performance.now() - startedAt };
+    return { ...done, statements, callbacks, startedAt, workMs: performance.now() - startedAt };
   } catch (failure) {
     if (stage.turns.broken) {
       context.overlap.failed(handler!);

@@ -52,7 +52,13 @@ export class AllSchemas implements Worker {
     this.context = run.context;
     this.#stray = strayHandler(inboxes.stores, (schema, message) => soon(this.#handOver(schema, message)));
     // Everything else happens in the schema of the message.
-    const settings = { ...run.context.settings, protect: idempotent(), keepResults: false, lanes: 1 };
+    const settings = {
+      ...run.context.settings,
+      protect: idempotent(),
+      keepResults: false,
+      around: undefined,
+      lanes: 1,
+    };
     const context = { ...run.context, settings, payloadSchema: undefined };
     this.#home = createWorker({ ...run, context, handler: this.#stray });
     this.stopping = this.#home.stopping;

@@ -1,4 +1,4 @@
-import { InboxError } from "../../errors.ts";
+import { ignore, InboxError } from "../../errors.ts";
 import type { BatchHandler, HandlerContext, MessageHandler } from "../../inbox/handler.ts";
 import type { HandlerOutbox } from "../../inbox/handler-outbox.ts";
 import { identityDigest } from "../../message/identity.ts";
@@ -82,7 +82,8 @@ export function handlerUnder(
     if (refused !== undefined) throw refused;
     let answer: unknown;
     try {
-      answer = await call({ ...context, outbox: outboxFor(digest), operationId });
+      // A replay that sends no effects must not repeat those of callbacks either.
+      answer = await call({ ...context, outbox: outboxFor(digest), afterCommit: ignore, operationId });
     } catch (error) {
       throw refused ?? error;
     }
