@@ -26,6 +26,7 @@ export interface AmqplibChannel extends AmqplibClosable {
   consume(
     queue: string,
     listener: (message: AmqplibMessage | null) => void,
+    options?: { arguments: Record<string, unknown> },
   ): Promise<{ consumerTag: string }>;
   cancel(consumerTag: string): Promise<unknown>;
   ack(message: never, allUpTo?: boolean): void;

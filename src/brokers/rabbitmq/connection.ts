@@ -1,4 +1,5 @@
-import { ignore } from "../../errors.ts";
+import { codeOf, ignore } from "../../errors.ts";
+import { errorToLog } from "../../message/error-text.ts";
 import { refuseOption } from "../../message/refuse-option.ts";
 import { answerWithin } from "../../within.ts";
 import type { AmqplibClosable, AmqplibConnection, RabbitmqClient } from "./amqplib.ts";
@@ -81,6 +82,24 @@ export class RabbitmqConnection {
     }
   }
 
+  /**
+   * Whether the broker says that a queue is a stream. AMQP has no question for that, so this subscribes in a way that every queue
+   * refuses, and reads the reason: streams need a prefetch, and other queues take no offset.
+   */
+  async isStream(queue: string): Promise<boolean> {
+    const opening = this.open((connection) => connection.createChannel(), ignore);
+    const options = { arguments: { "x-stream-offset": "next" } };
+    try {
+      const asking = opening.then(({ channel }) => channel.consume(queue, ignore, options));
+      await answerWithin(asking, this.#timeoutMs, "subscribing");
+      return false;
+    } catch (error) {
+      return /prefetch count is not set/.test(errorToLog(error));
+    } finally {
+      void opening.then(({ close }) => close()).catch(ignore);
+    }
+  }
+
   /** Never rejects. */
   async close(): Promise<void> {
     const last = this.#current;
@@ -91,7 +110,8 @@ export class RabbitmqConnection {
   #connect(): Promise<AmqplibConnection> {
     // amqplib waits forever for a peer that accepts the connection and then stays silent, such as a proxy without its
     // broker.
-    const answer = answerWithin(Promise.resolve().then(this.#client), this.#timeoutMs, "connecting", discard);
+    const opening = Promise.resolve().then(this.#client).catch(explainReset);
+    const answer = answerWithin(opening, this.#timeoutMs, "connecting", discard);
     const connecting = answer.then((connection) => {
       if (typeof connection?.createChannel !== "function") {
         refuseOption("client must return a connection of amqplib", connection);
@@ -147,6 +167,16 @@ function watch<Channel extends AmqplibClosable>(
       await Promise.race([channel.close(), closed]);
     },
   };
+}
+
+/** A broker that refuses the client's frame size closes the socket, and gives its reason only in its own log. */
+function explainReset(error: unknown): never {
+  const text = errorToLog(error);
+  if (!/ECONNRESET|closed abruptly/.test(text)) throw error;
+  const advice = "RabbitMQ 4.1 and later need amqplib 0.10.7 or later, and a frameMax of at least 8192";
+  throw Object.assign(new Error(`${text} (if this persists: ${advice})`, { cause: error }), {
+    code: codeOf(error),
+  });
 }
 
 /** Closes a connection that was made after its timeout. */

@@ -66,6 +66,6 @@ export function deadSince({ properties }: AmqpMessage): number | undefined {
   return seconds.length === 0 ? undefined : Math.min(...seconds) * 1_000;
 }
 
-/** Whether a message comes from a stream. Streams ignore acknowledgements, so they cannot be a source. */
-export const isFromStream = ({ properties }: AmqpMessage): boolean =>
+/** Every message of a stream has this header. It proves nothing: any publisher can set it or pass it on. */
+export const hasStreamOffset = ({ properties }: AmqpMessage): boolean =>
   property(properties["headers"], "x-stream-offset") !== undefined;

@@ -16,6 +16,8 @@ export interface Management {
 /** A queue as the management API describes it. */
 export interface QueueDescription {
   readonly type: "classic" | "quorum" | "stream" | undefined;
+  /** The delivery limit in force. RabbitMQ 4 tells it, once it has statistics of the queue. */
+  readonly deliveryLimit: unknown;
   /** The values of a setting, such as `message-ttl`, in the queue's arguments and in its policy. */
   settings(name: string): readonly unknown[];
   /** The smallest number among them: if arguments and policy both set a limit, RabbitMQ uses the smaller one. */
@@ -47,6 +49,7 @@ export async function describeQueue(management: Management, queue: string): Prom
     );
   return {
     type: type === "classic" || type === "quorum" || type === "stream" ? type : undefined,
+    deliveryLimit: property(answer, "delivery_limit"),
     settings,
     smallest: (name) =>
       settings(name)

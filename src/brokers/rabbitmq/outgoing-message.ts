@@ -20,8 +20,8 @@ export interface OutgoingMessage {
 
 // AMQP writes the length of short texts in one byte.
 const mostShortBytes = 255;
-// All headers must fit in one frame, 128 KiB by default. A larger one would end the connection.
-const mostHeaderBytes = 100_000;
+// amqplib encodes all headers in a buffer of this size. It cuts off the rest, and the broker then ends the connection.
+const mostHeaderBytes = 65_536;
 
 /**
  * Headers that the broker reads or writes itself. Copied from an incoming message, they would route copies elsewhere, or
@@ -72,7 +72,7 @@ function checkHeaders(headers: readonly (readonly [string, string])[]): void {
   if (bytes <= mostHeaderBytes) return;
   throw new InboxError(
     "invalid-effect",
-    `The headers take ${bytes} bytes; AMQP carries at most ${mostHeaderBytes}.`,
+    `The headers take ${bytes} bytes; the client carries at most ${mostHeaderBytes}.`,
   );
 }
 

@@ -1,5 +1,5 @@
 import { errorToLog } from "../../message/error-text.ts";
-import { describeQueue, type Management } from "./management.ts";
+import { describeQueue, type Management, type QueueDescription } from "./management.ts";
 import type { RabbitmqSettings } from "./rabbitmq-options.ts";
 
 /** Settings of the queue that decide whether the broker drops messages. AMQP does not tell them. */
@@ -40,16 +40,26 @@ export async function findQueueFacts(
 
 /** Asks the management API for the facts of a queue. */
 export async function askQueueFacts(management: Management, queue: string): Promise<QueueFacts> {
-  const { type, settings, smallest } = await describeQueue(management, queue);
-  const limit = smallest("delivery-limit");
+  const description = await describeQueue(management, queue);
+  const { type, settings, smallest } = description;
   const exchange = settings("dead-letter-exchange").find((value) => typeof value === "string");
   return {
     type,
-    deliveryLimit: limit !== undefined && limit < 0 ? "unlimited" : limit,
+    deliveryLimit: limitInForce(description),
     deadLetterExchange: exchange ?? "none",
     acknowledgementTimeoutMs: smallest("consumer-timeout"),
     singleActiveConsumer: settings("single-active-consumer").includes(true),
   };
+}
+
+/** A negative number means no limit, so it loses against any limit of the queue or its policy. */
+function limitInForce({ deliveryLimit, settings }: QueueDescription): QueueFacts["deliveryLimit"] {
+  if (deliveryLimit === "unlimited") return deliveryLimit;
+  const given = typeof deliveryLimit === "number" ? [deliveryLimit] : settings("delivery-limit");
+  const numbers = given.filter((value) => typeof value === "number");
+  if (numbers.length === 0) return undefined;
+  const limits = numbers.filter((value) => value >= 0);
+  return limits.length === 0 ? "unlimited" : Math.min(...limits);
 }
 
 /** Returns what the user should know before messages are taken from this queue. `version` is the broker's. */

@@ -10,7 +10,7 @@ import type { AckTracker, UnackedMessage } from "./ack-tracker.ts";
 import { RabbitmqConnection } from "./connection.ts";
 import {
   deadSince,
-  isFromStream,
+  hasStreamOffset,
   rawDelivery,
   wasDeliveredBefore,
   type AmqpMessage,
@@ -58,6 +58,12 @@ export class RabbitmqSession {
   readonly #queue: DeliveryQueue;
   readonly #delayed = new DelayedEntries<Part>((part) => this.#delayIsOver(part));
   readonly #inHand = new Map<Delivery, Part>();
+  /**
+   * Whether a standby consumer may be waiting. A cancel would make it active at once, and it would overtake the messages here.
+   * So a stop keeps the consumer and its messages until the channel closes, which hands both over in one step.
+   */
+  readonly #mayHaveStandby: boolean;
+  #askedForStream = false;
   #flushTimer: NodeJS.Timeout | undefined;
   #lateSettlements = 0;
   #stopped: Promise<void> | undefined;
@@ -67,6 +73,8 @@ export class RabbitmqSession {
     const { client, answerTimeoutMs, now } = settings;
     this.#parts = parts;
     this.#ackTimeoutMs = facts.acknowledgementTimeoutMs ?? defaultAcknowledgementTimeoutMs;
+    this.#mayHaveStandby =
+      facts.singleActiveConsumer ?? (facts.type !== "classic" || settings.prefetch !== undefined);
     this.#window = windowFor(settings, facts, intake);
     this.#connection = new RabbitmqConnection(client, answerTimeoutMs, (reason) =>
       intake.warn(blockedText(reason)),
@@ -101,6 +109,7 @@ export class RabbitmqSession {
       if (part === undefined) continue;
       this.#inHand.delete(delivery);
       trackers.add(part.tracker);
+      if (settlement.kind !== "ack" && this.#keepsUntilClosed()) continue;
       const canWait = this.#stopped === undefined && part.tracker.alive;
       if (settlement.kind === "retry" && canWait) this.#delay(part, settlement.afterMs);
       else part.tracker.settle(part.message, settlement.kind !== "ack");
@@ -108,7 +117,7 @@ export class RabbitmqSession {
     for (const tracker of trackers) this.#flush(tracker);
   }
 
-  /** Stops the consumer and returns to the queue what the inbox has not taken. */
+  /** Hands nothing more over. Messages that the inbox has not taken go back to the queue, at the latest in `close`. */
   stop(): Promise<void> {
     return (this.#stopped ??= this.#withdraw());
   }
@@ -139,7 +148,8 @@ export class RabbitmqSession {
 
   #receive(tracker: AckTracker, message: AmqpMessage): void {
     const { settings, items, intake } = this.#parts;
-    if (isFromStream(message)) return intake.end(streamRefused(settings.queue));
+    if (this.#keepsUntilClosed()) return;
+    if (!this.#askedForStream && hasStreamOffset(message)) void this.#refuseIfStream();
     const received = items.read(rawDelivery(message, settings, intake.warn));
     const unacked = tracker.add(message, Math.max(1, received.length));
     this.#window.arrived(unacked.bytes);
@@ -152,6 +162,16 @@ export class RabbitmqSession {
     for (const one of received)
       this.#handOver({ tracker, message: unacked, received: one, brokerTime }, redelivered);
     this.#adaptPrefetch();
+  }
+
+  #keepsUntilClosed(): boolean {
+    return this.#mayHaveStandby && this.#stopped !== undefined;
+  }
+
+  async #refuseIfStream(): Promise<void> {
+    const { settings, intake } = this.#parts;
+    this.#askedForStream = true;
+    if (await this.#connection.isStream(settings.queue)) intake.end(streamRefused(settings.queue));
   }
 
   #handOver(part: Part, redelivered: boolean): void {
@@ -177,6 +197,7 @@ export class RabbitmqSession {
   }
 
   #giveBack({ tracker, message }: Part): void {
+    if (this.#keepsUntilClosed()) return;
     tracker.settle(message, true);
     this.#flush(tracker);
   }
@@ -204,6 +225,7 @@ export class RabbitmqSession {
     clearTimeout(this.#flushTimer);
     this.#flushTimer = undefined;
     this.#lateSettlements += tracker.flush(true);
+    this.#askedForStream = false;
     this.#delayed.remove((part) => part.tracker === tracker);
     const isLost = (delivery: Delivery): boolean => this.#inHand.get(delivery)?.tracker === tracker;
     for (const delivery of this.#queue.remove(isLost)) this.#inHand.delete(delivery);
@@ -212,6 +234,7 @@ export class RabbitmqSession {
   async #withdraw(): Promise<void> {
     this.#queue.stop();
     await this.#subscription.stop();
+    if (!this.#mayHaveStandby) await this.#subscription.cancel();
     const release = { kind: "release" } as const;
     this.settle(this.#queue.remove().map((delivery) => [delivery, release]));
     for (const part of this.#delayed.remove()) this.#giveBack(part);

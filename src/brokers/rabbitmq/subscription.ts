@@ -77,10 +77,23 @@ export class QueueSubscription {
       .finally(() => (this.#resizing = false));
   }
 
-  /** Cancels the consumer. Nothing arrives after this resolves, but messages can still be acknowledged. */
+  /** Subscribes no more. The current consumer stays. */
   stop(): Promise<void> {
     this.#stopping.abort();
-    return (this.#stopped ??= this.#cancel());
+    return (this.#stopped ??= within(this.#work, this.#settings.goodbyeMs).then(ignore, ignore));
+  }
+
+  /** Call it after `stop`. Nothing arrives after this resolves, but messages can still be acknowledged. */
+  async cancel(): Promise<void> {
+    const consumer = this.#consumer;
+    if (consumer === undefined) return;
+    try {
+      const cancelling = consumer.open.channel.cancel(consumer.tag);
+      await answerWithin(cancelling, this.#settings.answerTimeoutMs, "cancelling the consumer");
+    } catch (error) {
+      // A broker that does not answer would not read acknowledgements either.
+      this.#lose(consumer.tracker, error);
+    }
   }
 
   /** Waits until the broker has processed all acknowledgements, and closes the channel. */
@@ -165,7 +178,8 @@ export class QueueSubscription {
       } catch (error) {
         if (signal.aborted) return;
         const text = errorToLog(error);
-        missingSince = /NOT[_-]FOUND/.test(text) ? (missingSince ?? now()) : undefined;
+        // The broker also says NOT_FOUND, with other words, while the queue's node is down.
+        missingSince = /NOT[_-]FOUND.*no queue/.test(text) ? (missingSince ?? now()) : undefined;
         if (missingSince !== undefined && now() - missingSince >= missingQueueMs) {
           const message = `The queue was deleted and did not come back within ${missingQueueMs} ms: ${text}`;
           return this.#events.failed(new InboxError("source-failed", message, { cause: error }));
@@ -181,19 +195,6 @@ export class QueueSubscription {
     consumer.tag = await this.#consume(open, tracker);
     const cancelling = open.channel.cancel(oldTag);
     await answerWithin(cancelling, this.#settings.answerTimeoutMs, "cancelling the consumer");
-  }
-
-  async #cancel(): Promise<void> {
-    await within(this.#work, this.#settings.goodbyeMs).catch(ignore);
-    const consumer = this.#consumer;
-    if (consumer === undefined) return;
-    try {
-      const cancelling = consumer.open.channel.cancel(consumer.tag);
-      await answerWithin(cancelling, this.#settings.answerTimeoutMs, "cancelling the consumer");
-    } catch (error) {
-      // A broker that does not answer would not read acknowledgements either.
-      this.#lose(consumer.tracker, error);
-    }
   }
 
   async #closeChannel({ close }: OpenChannel<AmqplibChannel>): Promise<void> {

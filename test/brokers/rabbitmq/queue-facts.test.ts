@@ -2,11 +2,12 @@ import assert from "node:assert/strict";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import test from "node:test";
+import { RabbitmqConnection } from "../../../src/brokers/rabbitmq/connection.ts";
 import { askQueueFacts, queueWarnings, type QueueFacts } from "../../../src/brokers/rabbitmq/queue-facts.ts";
 import { service } from "../../services/service.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { requireOrSkip } from "../../support/require-or-skip.ts";
-import { clientOf, drive, queueAt } from "./support.ts";
+import { clientOf, drive, idOf, queueAt } from "./support.ts";
 
 const quorum = { type: "quorum" } as const;
 type Case = QueueFacts & { readonly version?: string };
@@ -85,6 +86,59 @@ test("a stream is refused: nothing is settled there", async (t) => {
     code: "source-failed",
     message: /is a stream/,
   });
+});
+
+test("a stream is refused even if no option names its type", async (t) => {
+  const facts = await service(t, "rabbitmq");
+  if (facts === undefined) return;
+  const stream = await queueAt(t, facts, { "x-queue-type": "stream" });
+  const driven = await drive(t, { client: clientOf(facts.url), queue: stream.queue, queueFacts: {} });
+  await stream.publish("{}", { messageId: "a" });
+  assert.match(String(await driven.ended), /is a stream/);
+});
+
+for (const type of ["classic", "quorum"]) {
+  test(`a forwarded x-stream-offset in a ${type} queue ends nothing and disturbs no other message`, async (t) => {
+    const facts = await service(t, "rabbitmq");
+    if (facts === undefined) return;
+    const at = await queueAt(t, facts, { "x-queue-type": type });
+    const ids = ["a", "b", "c"];
+    for (const messageId of ids) await at.publish("{}", { messageId, headers: { "x-stream-offset": 7 } });
+    const client = clientOf(facts.url);
+    const connection = new RabbitmqConnection(client, 60_000);
+    assert.equal(await connection.isStream(at.queue), false);
+    await connection.close();
+    const driven = await drive(t, { client, queue: at.queue, queueFacts: {}, prefetch: 1 });
+    for (const id of ids) {
+      const delivery = await driven.next();
+      assert.deepEqual([idOf(delivery), delivery.redelivered], [id, false]);
+      await driven.settle(delivery);
+    }
+    assert.equal(await Promise.race([driven.ended, Promise.resolve("running")]), "running");
+  });
+}
+
+test("the delivery limit is the one in force, and -1 lifts no other limit", async (t) => {
+  let answer = {};
+  const server = createServer((_, response) => response.end(JSON.stringify(answer)));
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  onTestEnd(t, () => void server.close());
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  for (const [told, argument, policy, expected] of [
+    [2, 2, -1, 2],
+    [undefined, 2, -1, 2],
+    [undefined, -1, 5, 5],
+    [7, undefined, undefined, 7],
+    ["unlimited", -1, undefined, "unlimited"],
+    [undefined, undefined, -1, "unlimited"],
+  ]) {
+    answer = {
+      delivery_limit: told,
+      arguments: { "x-delivery-limit": argument },
+      effective_policy_definition: { "delivery-limit": policy },
+    };
+    assert.equal((await askQueueFacts({ url }, "q")).deliveryLimit, expected, JSON.stringify(answer));
+  }
 });
 
 test("a management API that does not answer, or says no, is a warning without credentials, and nothing more", async (t) => {
