@@ -36,9 +36,8 @@ test("docs/options.md is made from the types: npm run docs", () => {
 
 test("every test that docs/guarantees.md names exists in the file it names", () => {
   const flat = (text: string): string => text.replace(/\s+/g, " ");
-  const text = flat(read("docs/guarantees.md"));
   let named = 0;
-  for (const [, path = "", list = ""] of text.matchAll(/- (test\/\S+?\.ts): (.*?)(?= - test\/| ## |$)/g)) {
+  for (const [, path = "", list = ""] of read("docs/guarantees.md").matchAll(/\| (test\/\S+) \| (.*)/g)) {
     const source = flat(read(path));
     for (const [, name = ""] of list.matchAll(/“(.*?)”/g)) {
       assert.ok(source.includes(name), `${path} has no test “${name}”`);
@@ -49,11 +48,10 @@ test("every test that docs/guarantees.md names exists in the file it names", () 
 });
 
 test("every promise of docs/guarantees.md has a test", () => {
-  const sections = read("docs/guarantees.md")
-    .split(/^## (?=\d+\. )/m)
-    .slice(1);
-  assert.equal(sections.length, 13);
-  for (const section of sections) assert.match(section, /^- test\//m, section.slice(0, 40));
+  const page = read("docs/guarantees.md");
+  const promises = [...page.matchAll(/^## (\d+)\. /gm)];
+  assert.equal(promises.length, 13);
+  for (const [, number] of promises) assert.ok(page.includes(`\n| ${number} | test/`), `promise ${number}`);
 });
 
 test("every link of a document leads somewhere", () => {
@@ -65,24 +63,24 @@ test("every link of a document leads somewhere", () => {
   }
 });
 
-test("docs/watching.md names every event that there is and no other", () => {
+test("docs/metrics.md names every event that there is and no other", () => {
   const declared = read("src/observe/events.ts").split("export interface Events {")[1]!.split("\n}")[0]!;
   const names = [...declared.matchAll(/^  readonly "?([a-z-]+)"?: \{/gm)].map(([, name]) => name);
   assert.ok(names.length >= 10);
-  const named = [...read("docs/watching.md").matchAll(/^\| `([a-z-]+)` \| `/gm)].map(([, name]) => name);
+  const named = [...read("docs/metrics.md").matchAll(/^\| `([a-z-]+)` \| `/gm)].map(([, name]) => name);
   assert.deepEqual(named.sort(), names.sort());
 });
 
-test("docs/watching.md says of every metric what it means and what to do", () => {
-  const rows = [...read("docs/watching.md").matchAll(/^\| `(inbox_\w+)` \| .+ \| .+ \|$/gm)];
+test("docs/metrics.md says of every metric what it means and what to do", () => {
+  const rows = [...read("docs/metrics.md").matchAll(/^\| `(inbox_\w+)` \| .+ \| .+ \|$/gm)];
   assert.deepEqual(
     rows.map(([, name]) => name),
     metrics.map(prometheusName),
   );
 });
 
-test("docs/watching.md lists everything that the doctor can find", () => {
-  const [, section = ""] = read("docs/watching.md").split("## Find out what is wrong");
+test("docs/doctor.md lists everything that the doctor can find", () => {
+  const [, section = ""] = read("docs/doctor.md").split("## Findings");
   const rows = [...section.split("\n## ")[0]!.matchAll(/^\| `([a-z-]+)` \| /gm)];
   assert.deepEqual(
     rows.map(([, code]) => code),

@@ -14,7 +14,9 @@ import { runHere } from "./in-process.ts";
 import type { RunResult } from "./run-inbox.ts";
 
 const root = resolve(import.meta.dirname, "../..");
-const page = readFileSync(join(root, "docs/quarantine.md"), "utf8");
+const page = ["docs/quarantine.md", "docs/encryption.md"]
+  .map((path) => readFileSync(join(root, path), "utf8"))
+  .join("");
 
 const commands = [...page.matchAll(/^```sh\n([\s\S]*?)^```/gm)].flatMap(([, text = ""]) =>
   text.split("\n").filter((line) => line !== ""),
@@ -46,7 +48,8 @@ test("every command of docs/quarantine.md does what the page says", { timeout: 1
   const { url, schema, pool } = await testDatabase(t);
   const directory = mkdtempSync(join(tmpdir(), "inbox-docs-"));
   onTestEnd(t, () => rmSync(directory, { recursive: true, force: true }));
-  const [handler = "", config = ""] = examplesOf("docs/quarantine.md");
+  const [handler = ""] = examplesOf("docs/quarantine.md");
+  const [config = ""] = examplesOf("docs/encryption.md");
   // All that the handler imports besides types; the whole package would be transpiled for each command.
   const source = JSON.stringify(join(root, "src/errors.ts"));
   writeFileSync(join(directory, "handler.ts"), handler.replaceAll('"transactional-inbox"', source));
@@ -116,7 +119,7 @@ test("the functions of docs/quarantine.md do what the page says", { timeout: 60_
   await installInbox(database);
   const store = postgres(database.pool, { schema: database.schema });
   for (const id of ["p-2", "p-3"]) await put(store, id, { payload: '{"card":{"number":"4111"}}' });
-  const [, , example = ""] = examplesOf("docs/quarantine.md");
+  const [, example = ""] = examplesOf("docs/quarantine.md");
   const stdout = await runExample(t, database, "quarantine", example, {});
   assert.match(stdout, /2 no account/);
   assert.doesNotMatch(stdout, /4111/);
