@@ -12,22 +12,22 @@ import { userTransaction } from "../drivers/user-transaction.ts";
 import { inSchema } from "../in-schema.ts";
 import { aborted, notATransaction, openTransaction } from "../ledger/open-transaction.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
+import { exceptionList, stated } from "../stated-answer.ts";
 import type { Statement } from "../statement.ts";
 import type { KnownEffect, NewEffect } from "./effect.ts";
 
 /** A whole batch in one call, by `effect_pkey`. A function for the same reasons as the claim. */
-const sendSql = `
-select inbox.send($1::text, $2::text::text[], $3::text::uuid[], $4::text::text[], $5::text::text[], $6::text::text[],
+const sending = stated(
+  "new",
+  3,
+  `
+       inbox.send($1::text, $2::text::text[], $3::text::uuid[], $4::text::text[], $5::text::text[], $6::text::text[],
                   $7::text::text[], $8::text::text[], $9::text::text[], $10::text::text[], $11::text::bytea[],
                   $12::text::text[], $13::text::bytea[], $14::text::bigint[], $15::text::bigint[],
-                  $16::boolean) as not_new`;
+                  $16::boolean)`,
+);
 
 const caller = "outbox.send";
-
-interface SentRow {
-  /** Null if all were new. */
-  readonly not_new: string | null;
-}
 
 /** Requests effects in a transaction that someone else opened and will end. Resolves with those that were requested before. */
 export async function sendEffects(
@@ -40,8 +40,10 @@ export async function sendEffects(
   const proof = await openTransaction(transaction, caller);
   const { text, values } = await sendStatement(store, proof, effects, false);
   try {
-    const { rows } = await transaction.query<SentRow>(text, values);
-    const known = JSON.parse(rows[0]?.not_new ?? "[]") as [digest: string, fingerprint: string | null][];
+    const { rows } = await transaction.query(text, values);
+    const known = exceptionList<[digest: string, fingerprint: string | null]>(
+      sending.exceptions(rows, values),
+    );
     return known.map(([digest, fingerprint]) => ({ digest, fingerprint: fingerprint ?? "" }));
   } catch (error) {
     // The function refuses before it writes.
@@ -67,7 +69,7 @@ export async function sendStatement(
     ),
   );
   return {
-    text: inSchema(sendSql, schema),
+    text: inSchema(sending.sql, schema),
     values: [
       proof ?? null,
       textArray(effects.map(({ destination }) => destinationQueue(destination))),

@@ -1,5 +1,6 @@
 import { nullableNumberArray, nullableTextArray, numberArray } from "../array.ts";
-import { onlyValue, queryCommitted, type StoreCore } from "../connection.ts";
+import { queryCommitted, type StoreCore } from "../connection.ts";
+import { exceptionList, stated } from "../stated-answer.ts";
 import { errorShape } from "../error-shape.ts";
 import type { Sealer } from "../sealer.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
@@ -42,11 +43,15 @@ export interface SettleRequest {
 }
 
 /** Slots and effects by their primary keys. */
-const settleSql = `
-select inbox.settle($1::text, $2::text::smallint[], $3::text::bigint[], $4::text::smallint[],
+const settling = stated(
+  "settled",
+  6,
+  `
+       inbox.settle($1::text, $2::text::smallint[], $3::text::bigint[], $4::text::smallint[],
                     $5::text::bigint[], $6::text::bigint[], $7::text::text[], $8::text::boolean[], $9::text::bigint[],
                     $10::text::boolean[], $11::text::text[], $12::text::text[], $13::text::text[], $14::text::integer[],
-                    $15::text::text[], $16::text::integer[], $17::text::text[], $18::text::text[]) as gone`;
+                    $15::text::text[], $16::text::integer[], $17::text::text[], $18::text::text[])`,
+);
 
 const resultLimit = 4_096;
 
@@ -79,8 +84,7 @@ export async function settle(
     nullableTextArray(texts.map(({ group }) => group)),
     nullableTextArray(texts.map(({ shape }) => shape)),
   ];
-  const gone = await onlyValue<string | undefined>(queryCommitted(store, settleSql, values));
-  return JSON.parse(gone ?? "[]") as string[];
+  return exceptionList(settling.exceptions(await queryCommitted(store, settling.sql, values), values));
 }
 
 /** The state that an effect gets. A settled one is deleted. */

@@ -2,7 +2,8 @@ import type { Fingerprint, FingerprintMode } from "../../message/fingerprint.ts"
 import { byteaArray, hexArray, nullableTextArray, textArray, timeArray } from "../array.ts";
 import { transaction, type Connection, type StoreCore } from "../connection.ts";
 import { inSchema } from "../in-schema.ts";
-import type { QueryResult, Statement } from "../statement.ts";
+import { exceptionList, stated, unclearAnswer } from "../stated-answer.ts";
+import type { Statement } from "../statement.ts";
 import type { ConsumerName } from "../store.ts";
 
 /** One message as the claim sees it. */
@@ -57,14 +58,22 @@ export interface Claimed {
  * because the lock timeout of the claim ends with it. It returns one text instead of rows. A claim of one message took 0.19 ms,
  * where `from claim(…)` took 0.31, and an insert from `unnest` without a function 0.36.
  */
-const claimSql = `
-select inbox.claim($1::text, $2::text, $3::int, $4::text::uuid[], $5::text::text[], $6::text::text[],
-                   $7::text::text[], $8::text::bytea[], $9::text::text[], $10::text::bigint[], $11::text::text[]) as not_new`;
+const claimMany = stated(
+  "new",
+  4,
+  `
+       inbox.claim($1::text, $2::text, $3::int, $4::text::uuid[], $5::text::text[], $6::text::text[],
+                   $7::text::text[], $8::text::bytea[], $9::text::text[], $10::text::bigint[], $11::text::text[])`,
+);
 
 /** The same for one message. It takes a tenth less time. */
-const claimOneSql = `
-select inbox.claim_one($1::text, $2::text, $3::int, $4::text::uuid, $5::text, $6::text, $7::text, $8::text::bytea, $9::text,
-                       $10::text::bigint, $11::text) as not_new`;
+const claimOne = stated(
+  "new",
+  4,
+  `
+       inbox.claim_one($1::text, $2::text, $3::int, $4::text::uuid, $5::text, $6::text, $7::text, $8::text::bytea, $9::text,
+                       $10::text::bigint, $11::text)`,
+);
 
 /** Takes back claims of the transaction that made them, by `message_pkey`. */
 const unclaimSql = `
@@ -95,10 +104,10 @@ export function claimStatement(
       sentAt?.toString(),
       origin,
     ];
-    return { text: inSchema(claimOneSql, schema), values: [...common, ...own] };
+    return { text: inSchema(claimOne.sql, schema), values: [...common, ...own] };
   }
   return {
-    text: inSchema(claimSql, schema),
+    text: inSchema(claimMany.sql, schema),
     values: [
       ...common,
       hexArray(claims.map((claim) => claim.digest)),
@@ -133,11 +142,6 @@ export async function forgetApplied(
 export const forgetAppliedNow = (store: StoreCore, message: Pick<Claim, "digest">): Promise<void> =>
   transaction(store, (connection) => forgetApplied(connection, [message]));
 
-export interface ClaimRow {
-  /** Null if all were new; preceded by `parked` if the consumer has parked keys. */
-  readonly not_new: string | null | undefined;
-}
-
 type NotNewRow = readonly [
   digest: string,
   tenant: string | null,
@@ -151,25 +155,29 @@ type NotNewRow = readonly [
 
 const parkedMark = "parked";
 
-export const claimedFrom = (answer: Pick<QueryResult<ClaimRow>, "rows">): Claimed => ({
-  notNew: notNewFrom(answer),
-  keysParked: answer.rows[0]?.not_new?.startsWith(parkedMark) === true,
-});
+/** Reads the answer to a claim, or to `acceptStatement`. Throws `store-unavailable` unless it says which of the messages are new. */
+export function claimedFrom({ values }: Statement, rows: readonly unknown[]): Claimed {
+  const text = claimMany.exceptions(rows, values);
+  const keysParked = text.startsWith(parkedMark);
+  const notNew = exceptionList<NotNewRow>(keysParked ? text.slice(parkedMark.length) : text).map(notNewFrom);
+  if (notNew.length > 0) {
+    // Rows are matched by their digest, never by position.
+    const asked = new Set(String(values?.[3]).match(/\w+/g));
+    if (!notNew.every(({ digest }) => asked.delete(digest))) throw unclearAnswer();
+  }
+  return { notNew, keysParked };
+}
 
-/** Rows are matched by their digest, never by position. */
-export function notNewFrom({ rows }: Pick<QueryResult<ClaimRow>, "rows">): readonly NotNew[] {
-  const answer = rows[0]?.not_new ?? "";
-  const text = answer.startsWith(parkedMark) ? answer.slice(parkedMark.length) : answer;
-  if (text === "") return [];
-  return (JSON.parse(text) as NotNewRow[]).map(
-    ([digest, tenant, producer, id, fingerprint, mode, processed, late]) => ({
-      late,
-      // PostgreSQL prints a uuid with dashes.
-      digest: digest.replaceAll("-", ""),
-      seen:
-        id === null || tenant === null || producer === null || fingerprint === null || mode === null
-          ? undefined
-          : { tenant, producer, id, fingerprint, fingerprintMode: mode, processed },
-    }),
-  );
+function notNewFrom(row: NotNewRow): NotNew {
+  if (typeof row?.[0] !== "string" || typeof row[6] !== "boolean") throw unclearAnswer();
+  const [digest, tenant, producer, id, fingerprint, mode, processed, late] = row;
+  return {
+    late,
+    // PostgreSQL prints a uuid with dashes.
+    digest: digest.replaceAll("-", ""),
+    seen:
+      id === null || tenant === null || producer === null || fingerprint === null || mode === null
+        ? undefined
+        : { tenant, producer, id, fingerprint, fingerprintMode: mode, processed },
+  };
 }

@@ -10,10 +10,9 @@ import {
   claimedFrom,
   claimStatement,
   forgetApplied,
-  notNewFrom,
   unclaimStatement,
   type NotNew,
-  type ClaimRow,
+  type Claimed,
 } from "./claim.ts";
 import { lockEntities, moveEntities } from "./entities.ts";
 import type { ClaimTransaction } from "./lane-transaction.ts";
@@ -49,9 +48,9 @@ export function joinedTransaction(
 ): JoinedTransaction {
   const tx = userTransaction(given, caller);
   const own = connectionOver(store, (text, values) => tx.query(text, values));
-  async function first({ text, values }: Statement): Promise<{ readonly rows: ClaimRow[] }> {
+  async function first(statement: Statement): Promise<Claimed> {
     try {
-      return await tx.query<ClaimRow>(text, values);
+      return claimedFrom(statement, (await tx.query(statement.text, statement.values)).rows);
     } catch (error) {
       // A driver may hear of the abort only after it has handed out the error that caused it.
       if (hasCode(error, "25P02")) throw aborted(caller);
@@ -68,10 +67,9 @@ export function joinedTransaction(
         throw notATransaction(caller, "Two statements ran in two transactions.");
       }
     },
-    claim: async (claims) =>
-      claimedFrom(await first(claimStatement(store.schema, name, claimLockTimeoutMs, claims))),
+    claim: (claims) => first(claimStatement(store.schema, name, claimLockTimeoutMs, claims)),
     accept: async (messages) =>
-      notNewFrom(await first(await acceptStatement(store, name, claimLockTimeoutMs, messages))),
+      (await first(await acceptStatement(store, name, claimLockTimeoutMs, messages))).notNew,
     // The caller says how long its work may wait for locks.
     claimNothing: ignore,
     async unclaim(claims) {

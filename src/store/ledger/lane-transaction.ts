@@ -13,7 +13,7 @@ import {
   type FollowRow,
 } from "../logs/follow.ts";
 import type { LogPosition } from "../logs/log-position.ts";
-import { finishStatement, goneFrom, holdStatement, type HoldRow } from "../queue/hold.ts";
+import { finishStatement, goneFrom, holdStatement } from "../queue/hold.ts";
 import { findParked, storeBehind } from "../queue/parked.ts";
 import type { InHand, StoredMessage } from "../queue/stored-message.ts";
 import type { QueryResult, Statement } from "../statement.ts";
@@ -25,7 +25,6 @@ import {
   unclaimStatement,
   type Claim,
   type Claimed,
-  type ClaimRow,
 } from "./claim.ts";
 import { lockEntities, moveEntities, type Entity } from "./entities.ts";
 import { findResults, keepResults, type KeptResult } from "./results.ts";
@@ -200,7 +199,7 @@ export function laneTransaction(
     try {
       await connection.query("rollback");
       // The server only reads since a failover. The pool's next connection may reach the new primary.
-      if (hasCode(reason, "25006")) connection.discard();
+      if (hasCode(reason, "25006") || hasCode(reason, "store-unavailable")) connection.discard();
       else connection.release();
     } catch {
       // The server rolls back what its connection leaves open.
@@ -209,8 +208,10 @@ export function laneTransaction(
   }
 
   return {
-    claim: async (claims) =>
-      claimedFrom(await first<ClaimRow>(claimStatement(schema, name, options.claimLockTimeoutMs, claims))),
+    async claim(claims) {
+      const statement = claimStatement(schema, name, options.claimLockTimeoutMs, claims);
+      return claimedFrom(statement, (await first(statement)).rows);
+    },
     claimNothing: limitLockWaits,
     async unclaim(claims) {
       await send(unclaimStatement(schema, claims));
@@ -218,7 +219,7 @@ export function laneTransaction(
     forgetApplied: (messages) => forgetApplied(own, messages),
     async hold(messages) {
       const statement = holdStatement(schema, consumer, options.claimLockTimeoutMs, messages);
-      const gone = goneFrom((await first<HoldRow>(statement)).rows);
+      const gone = goneFrom(statement, (await first(statement)).rows);
       for (const { digest, position } of messages) held.set(digest, position);
       return new Set(messages.filter(({ position }) => gone.has(position)).map(({ digest }) => digest));
     },

@@ -1,4 +1,5 @@
 import { transaction, undone, type StoreCore } from "../connection.ts";
+import { claimedFrom } from "../ledger/claim.ts";
 import { acceptStatement } from "../queue/accept.ts";
 import type { StoredMessage } from "../queue/stored-message.ts";
 import type { ConsumerName } from "../store.ts";
@@ -45,7 +46,7 @@ export async function acceptRecords(
       return stands === "next" ? "stored" : stands;
     });
     if (answers.some((answer) => answer !== "stored")) return undone(answers);
-    await connection.rows(text, values);
+    claimedFrom({ text, values }, await connection.rows(text, values));
     const moves = sorted.map(({ log, epoch }): LogMove => ({
       log,
       epoch,

@@ -1,18 +1,23 @@
 import { timeArray } from "../array.ts";
 import { withDriverConnection, type StoreCore, type StoreFacts } from "../connection.ts";
 import { inSchema } from "../in-schema.ts";
-import { notNewFrom, type ClaimRow, type NotNew } from "../ledger/claim.ts";
+import { claimedFrom, type NotNew } from "../ledger/claim.ts";
+import { stated } from "../stated-answer.ts";
 import type { Statement } from "../statement.ts";
 import type { ConsumerName } from "../store.ts";
 import type { StoredMessage } from "./stored-message.ts";
 import { storedParameters } from "./stored-parameters.ts";
 
 /** By `message_pkey`. A function for the same reasons as the claim. */
-const acceptSql = `
-select inbox.accept($1::text, $2::text, $3::int, $4::text::uuid[], $5::text::text[], $6::text::text[],
+const acceptSql = stated(
+  "new",
+  4,
+  `
+       inbox.accept($1::text, $2::text, $3::int, $4::text::uuid[], $5::text::text[], $6::text::text[],
                     $7::text::text[], $8::text::bytea[], $9::text::text[], $10::text::text[], $11::text::text[],
                     $12::text::text[], $13::text::text[], $14::text::bytea[], $15::text::text[],
-                    $16::text::text[], $17::text::bigint[]) as not_new`;
+                    $16::text::text[], $17::text::bigint[])`,
+).sql;
 
 /** Stores messages, no two with the same digest, in the order they are given. */
 export async function acceptStatement(
@@ -37,7 +42,8 @@ export async function accept(
 ): Promise<readonly NotNew[]> {
   const { text, values } = await acceptStatement(store, name, lockTimeoutMs, messages);
   // One statement outside a transaction: answered means committed.
-  return withDriverConnection(store, async (connection) =>
-    notNewFrom(await connection.query<ClaimRow>(text, values)),
+  return withDriverConnection(
+    store,
+    async (connection) => claimedFrom({ text, values }, (await connection.query(text, values)).rows).notNew,
   );
 }
