@@ -3,6 +3,7 @@ import type { ReadIdTime } from "../message/id-time.ts";
 import { createIdentityDigest } from "../message/identity.ts";
 import type { Message } from "../message/message.ts";
 import { originText } from "../message/origin.ts";
+import { fingerprintOf } from "../message/same-payload.ts";
 import { sentAt } from "../message/sent-at.ts";
 import type { Claim } from "../store/ledger/claim.ts";
 
@@ -24,7 +25,7 @@ export function createIdentify(
     tenant: message.tenant,
     producer: message.producer,
     id: message.id,
-    fingerprint: message.fingerprint(mode),
+    fingerprint: fingerprintOf(message, mode),
     origin: keepOrigin && message.origin !== undefined ? originText(message.origin) : undefined,
     sentAt: sentAt(message.time, brokerTime, idTimeOf?.(message.id)),
   });

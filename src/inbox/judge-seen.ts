@@ -1,3 +1,4 @@
+import { hasPayload } from "../message/same-payload.ts";
 import type { NotNew, Seen } from "../store/ledger/claim.ts";
 import type { Item } from "./item.ts";
 
@@ -15,19 +16,10 @@ export function judgeSeen(item: Item, { seen, late }: Pick<NotNew, "seen" | "lat
   if (seen === undefined) return late ? "late" : "gone";
   const sameIdentity = seen.id === item.id && seen.producer === item.producer && seen.tenant === item.tenant;
   if (!sameIdentity) return "conflict";
-  if (digestAsStored(item, seen) !== seen.fingerprint) return "conflict";
+  if (!isSamePayload(item, seen)) return "conflict";
   return seen.processed ? "duplicate" : "stored";
 }
 
-/**
- * The payload's digest, computed the way the row says. `undefined` for a way that this release does not know.
- * Never throws.
- */
-function digestAsStored(item: Item, { fingerprintMode }: Seen): string | undefined {
-  if (fingerprintMode === item.fingerprint.mode) return item.fingerprint.digest;
-  try {
-    return item.message.fingerprint(fingerprintMode).digest;
-  } catch {
-    return undefined;
-  }
-}
+const isSamePayload = (item: Item, { fingerprintMode: mode, fingerprint: digest }: Seen): boolean =>
+  (mode === item.fingerprint.mode && digest === item.fingerprint.digest) ||
+  hasPayload(item.message, { mode, digest });

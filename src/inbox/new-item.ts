@@ -1,4 +1,4 @@
-import { withKey } from "../message/create-message.ts";
+import { notesOf, withKey } from "../message/create-message.ts";
 import type { Message } from "../message/message.ts";
 import { createItem, type Item, type ItemOrigin } from "./item.ts";
 import type { LaneContext } from "./lane-context.ts";
@@ -6,10 +6,12 @@ import { readEntity } from "./read-version.ts";
 
 /** Makes an item of a message that has just arrived. */
 export function newItem(
-  { identify, settings: { protect } }: LaneContext,
+  { identify, settings: { protect, log } }: LaneContext,
   message: Message,
   origin: ItemOrigin,
 ): Item {
+  const warning = notesOf(message)?.warning;
+  if (warning !== undefined) log.warnOnce(warning);
   const claim = identify(message, origin.delivery?.brokerTime);
   if (protect.kind === "ids" || protect.kind === "offsets") return createItem(message, claim, origin);
   // `late` protects from ids that were deleted. Here, nothing depends on them.

@@ -58,13 +58,39 @@ export function withOrigin(received: Received, origin: Origin | undefined): Rece
   return received instanceof CheckedMessage ? received.from(origin) : { ...received, origin };
 }
 
+/** What a format knows about a message, besides its parts. */
+export interface FormatNotes {
+  /** How the format compares payloads. */
+  readonly mode?: FingerprintMode | undefined;
+  /** Other payloads that a copy may be stored with, for example by an earlier release. Only called before a conflict. */
+  readonly otherPayloads?: (() => Iterable<Uint8Array | string>) | undefined;
+  /** Logged once by each inbox, so it must not quote the message. */
+  readonly warning?: string | undefined;
+}
+
+/** Adds notes to a message and to its copies from `withData` and `withKey`. */
+export function addNotes(received: Received, notes: FormatNotes): void {
+  if (received instanceof CheckedMessage) received.note(notes);
+}
+
+/** The notes of the format that read the message, if it made any. */
+export const notesOf = (message: Message): FormatNotes | undefined =>
+  message instanceof CheckedMessage ? message.notes : undefined;
+
 const noHeaders: Readonly<Record<string, string>> = Object.freeze({});
 
 function build(input: MessageInput): CheckedMessage<undefined> {
   const { tenant = "", producer, id, payload, type, time, headers = noHeaders } = input;
   return new CheckedMessage(
     { tenant, producer, id, key: storableKey(input.key), type, time, headers },
-    { payload, json: undefined, hasJson: false, fingerprints: undefined, origin: input.origin },
+    {
+      payload,
+      json: undefined,
+      hasJson: false,
+      fingerprints: undefined,
+      origin: input.origin,
+      notes: undefined,
+    },
     undefined,
   );
 }
@@ -78,6 +104,7 @@ interface Body {
   hasJson: boolean;
   fingerprints: Fingerprint[] | undefined;
   origin: Origin | undefined;
+  notes: FormatNotes | undefined;
 }
 
 class CheckedMessage<Data> implements Message<Data> {
@@ -146,6 +173,14 @@ class CheckedMessage<Data> implements Message<Data> {
     if (body.fingerprints === undefined) body.fingerprints = [fingerprint];
     else body.fingerprints.push(fingerprint);
     return fingerprint;
+  }
+
+  get notes(): FormatNotes | undefined {
+    return this.#body.notes;
+  }
+
+  note(notes: FormatNotes): void {
+    this.#body.notes = { ...this.#body.notes, ...notes };
   }
 
   from(origin: Origin): this {

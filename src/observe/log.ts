@@ -15,6 +15,8 @@ export interface Log extends Logger {
   readonly detailed: boolean;
   /** Logs the first line of each `kind` at once, and then at most one a minute with a count. */
   repeated(level: "warn" | "error", kind: string, text: string): void;
+  /** Logs a warning only the first time. For fixed texts, because each one is remembered. */
+  warnOnce(text: string): void;
   /** Logs the counts that have not been logged yet. Call it at the end of a run. The end of the process calls it too. */
   flush(): void;
 }
@@ -64,6 +66,7 @@ export function createLog(logger: Logger = stderrLogger): Log {
   }
   const kinds = new Map<string, Repeated>();
   const further = new Map<string, Repeated>();
+  const warned = new Set<string>();
   let uncounted = 0;
 
   function write(level: keyof Logger, text: string): void {
@@ -131,6 +134,10 @@ export function createLog(logger: Logger = stderrLogger): Log {
     info: (text) => write("info", text),
     warn: (text) => write("warn", text),
     error: (text) => write("error", text),
+    warnOnce(text) {
+      if (!warned.has(text)) write("warn", text);
+      warned.add(text);
+    },
     repeated(level, given, text) {
       const kind = `${level} ${given}`;
       const known = kinds.get(kind);

@@ -9,6 +9,7 @@ import { keyText } from "./header-value.ts";
 import { fieldNames, noId } from "./no-id.ts";
 import { joinName, joinNameWithin } from "./join-name.ts";
 import { isHeartbeat, unwrapSchema } from "./debezium-schema.ts";
+import { carryingFingerprint, noted } from "./notes.ts";
 
 /** The fields of `source` that hold the change's position in the database's log. */
 const positions: Readonly<Record<string, readonly string[]>> = {
@@ -29,18 +30,22 @@ const why: Why = {
 /**
  * Debezium's change events from PostgreSQL, MySQL, MariaDB and SQL Server; use `custom` for other connectors. The identity
  * is the position in the database's log, which stays the same when a connector restarts and sends changes again. Tombstones,
- * heartbeats and transaction markers are ignored. The fingerprint leaves out `ts_ms`, the time at which the connector read
- * the change.
+ * heartbeats and transaction markers are ignored. The fingerprint leaves out what describes the connector, such as
+ * `ts_ms`, the time at which it read the change.
  */
-export const debeziumChange = (): Format => ({
-  name: "debezium-change",
-  fingerprint: { by: "json", except: ["/ts_ms", "/ts_ns", "/ts_us"] },
-  read(delivery) {
-    if (isHeartbeat(delivery)) return ignored("a Debezium heartbeat");
-    if (delivery.body === null) return ignored("a tombstone, which only lets Kafka compact its log");
-    return readChange(delivery, delivery.body);
-  },
-});
+export const debeziumChange = (): Format =>
+  carryingFingerprint({
+    name: "debezium-change",
+    fingerprint: {
+      by: "json",
+      except: ["/source/sequence", "/source/version", "/ts_ms", "/ts_ns", "/ts_us"],
+    },
+    read(delivery) {
+      if (isHeartbeat(delivery)) return ignored("a Debezium heartbeat");
+      if (delivery.body === null) return ignored("a tombstone, which only lets Kafka compact its log");
+      return readChange(delivery, delivery.body);
+    },
+  });
 
 function readChange(delivery: RawDelivery, body: Uint8Array | string): readonly ReadItem[] {
   const decoded = typeof body === "string" ? body : decodeUtf8(body);
@@ -63,17 +68,16 @@ function readChange(delivery: RawDelivery, body: Uint8Array | string): readonly 
   }
   const names = ["name", "db", "schema", "table"].map((name) => document.text(["source", name]) ?? "");
   const producer = joinName([connector, ...names]);
-  const position = Object.hasOwn(positions, connector)
-    ? positions[connector]!.map((field) => plain(document, ["source", field]))
-    : [];
-  if (position.length === 0 || position.some((part) => part === undefined)) {
+  const position =
+    logPosition(document, connector) ?? (op === "r" ? snapshotPosition(document, connector) : undefined);
+  if (position === undefined) {
     const text = `The change of connector ${showValue(connector)} has no position in its log that this release knows.`;
     return refused(delivery, fault("no-identity", text), { producer });
   }
   const key = keyText(delivery.key);
-  const id = joinNameWithin([...(position as string[]), op, rowKey(key, document)], maxIdBytes);
+  const id = joinNameWithin([...position, op, rowKey(key, document)], maxIdBytes);
   const time = Number(plain(document, ["source", "ts_ms"]));
-  return readAs(delivery, why, {
+  const items = readAs(delivery, why, {
     producer,
     id,
     payload: inner ?? body,
@@ -81,6 +85,27 @@ function readChange(delivery: RawDelivery, body: Uint8Array | string): readonly 
     type: `${names.filter((name) => name !== "").join(".")}:${op}`,
     time: time > 0 && time < 8.64e15 ? new Date(time) : undefined,
   });
+  // Kafka gives null for a table without a primary key. Those changes never have a key, so their ids agree.
+  return delivery.key === undefined ? noted(items, { warning: withoutKey }) : items;
+}
+
+const withoutKey =
+  "A Debezium change came without its Kafka key, which is part of its id. If the same change also comes with its key, it is " +
+  'applied twice. Export records with their keys: {"headers": {}, "key": "...", "value": "..."}.';
+
+function logPosition(document: JsonDocument, connector: string): readonly string[] | undefined {
+  if (!Object.hasOwn(positions, connector)) return undefined;
+  const parts = positions[connector]!.map((field) => plain(document, ["source", field]));
+  return parts.every((part) => part !== undefined) ? parts : undefined;
+}
+
+/** A snapshot reads rows from their table, not from the log. Each reading of a row is a message, known by its time. */
+function snapshotPosition(document: JsonDocument, connector: string): readonly string[] | undefined {
+  if (!Object.hasOwn(positions, connector)) return undefined;
+  const time = [plain(document, ["source", "ts_ms"]), plain(document, ["ts_ms"])].find(
+    (ms) => Number(ms) > 0,
+  );
+  return time === undefined ? undefined : ["snapshot", time];
 }
 
 /** Reads a string, or a number exactly as it is written, because a position may be over 2^53. */

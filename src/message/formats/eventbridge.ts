@@ -1,11 +1,11 @@
 import { readJson } from "../json-document.ts";
-import { parseRfc3339 } from "../rfc3339.ts";
-import { isFault, malformed, readAs, refused, type Format, type Why } from "./format.ts";
+import { isFault, malformed, refused, type Format, type Why } from "./format.ts";
 import { joinName } from "./join-name.ts";
 import { keyText } from "./header-value.ts";
 import { eventId } from "./json-field.ts";
 import { fieldNames, noId } from "./no-id.ts";
 import { sqsGroup } from "./sqs-fields.ts";
+import { readTimed } from "./timed.ts";
 
 const why: Why = {
   identity:
@@ -32,13 +32,13 @@ export const eventbridge = (): Format => ({
     if (isFault(id)) return refused(delivery, id);
     const detail = event.raw(["detail"]);
     const time = event.text(["time"]);
-    return readAs(delivery, why, {
+    return readTimed(delivery, why, {
       producer: joinName([account, source]),
       id,
       payload: detail === undefined || detail === "null" ? null : detail,
       key: keyText(sqsGroup(delivery)),
       type,
-      time: time === undefined ? undefined : parseRfc3339(time),
+      time,
     });
   },
 });

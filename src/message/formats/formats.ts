@@ -13,6 +13,7 @@ import { s3 } from "./s3.ts";
 import { sqs } from "./sqs.ts";
 import { stripe } from "./stripe.ts";
 import { github, shopify, standardWebhooks } from "./webhook-headers.ts";
+import { carryingFingerprint } from "./notes.ts";
 
 const formats = {
   cloudevents,
@@ -104,7 +105,7 @@ export function formatByName(name: FormatName, options?: unknown): Format {
 /** Returns the chosen format. Throws `invalid-option`. */
 export function toFormat(choice: FormatChoice): Format {
   if (typeof choice === "string") return formatByName(choice);
-  if (typeof (choice as Partial<Format> | undefined)?.read === "function") return choice;
+  if (typeof (choice as Partial<Format> | undefined)?.read === "function") return carryingFingerprint(choice);
   throw invalidOption(
     `identity must be a format or its name, such as "cloudevents", not ${showValue(choice)}.`,
   );

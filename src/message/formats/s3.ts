@@ -1,11 +1,12 @@
 import { readJson } from "../json-document.ts";
 import { maxIdBytes, maxMessagesPerDelivery } from "../limits.ts";
-import { parseRfc3339 } from "../rfc3339.ts";
-import { ignored, malformed, partsOf, readAs, refused, tooManyMessages } from "./format.ts";
+import { ignored, malformed, partsOf, refused, tooManyMessages } from "./format.ts";
 import type { Format, RawDelivery, ReadItem, Why } from "./format.ts";
 import { joinName, joinNameWithin } from "./join-name.ts";
 import { fieldNames, noId } from "./no-id.ts";
 import { snsNotification } from "./sns-envelope.ts";
+import { carryingFingerprint, noted } from "./notes.ts";
+import { readTimed } from "./timed.ts";
 
 const why: Why = {
   identity: "the event's name, sequencer, version and object key, in the bucket's name: the record has no id",
@@ -18,27 +19,30 @@ const why: Why = {
  * S3 event notifications, directly in a queue or through SNS. Each record is a message. Object keys are decoded. The test event
  * of a new configuration is ignored.
  */
-export const s3 = (): Format => ({
-  name: "s3",
-  read(delivery, maxMessages = maxMessagesPerDelivery) {
-    const outer = readJson(delivery.body);
-    if (typeof outer === "string") return unreadable(delivery, outer);
-    const sns = snsNotification(outer);
-    const document = sns === undefined ? outer : readJson(sns.message);
-    if (typeof document === "string") return unreadable(delivery, document);
-    if (document.text(["Event"]) === "s3:TestEvent")
-      return ignored("the test event that S3 sends for a new configuration");
-    const records = document.items(["Records"], maxMessages + 1);
-    if (records === undefined) {
-      const place = "the list Records of an S3 notification";
-      return refused(delivery, noId(place, undefined, fieldNames(document.value)));
-    }
-    if (records.length === 0) return ignored("an S3 notification without records");
-    if (records.length > maxMessages) return tooManyMessages(delivery, maxMessages);
-    const own = partsOf(delivery);
-    return records.flatMap((record) => readRecord(own, record));
-  },
-});
+export const s3 = (): Format =>
+  carryingFingerprint({
+    name: "s3",
+    // It is part of the id, and may be padded in another way.
+    fingerprint: { by: "json", except: ["/s3/object/sequencer"] },
+    read(delivery, maxMessages = maxMessagesPerDelivery) {
+      const outer = readJson(delivery.body);
+      if (typeof outer === "string") return unreadable(delivery, outer);
+      const sns = snsNotification(outer);
+      const document = sns === undefined ? outer : readJson(sns.message);
+      if (typeof document === "string") return unreadable(delivery, document);
+      if (document.text(["Event"]) === "s3:TestEvent")
+        return ignored("the test event that S3 sends for a new configuration");
+      const records = document.items(["Records"], maxMessages + 1);
+      if (records === undefined) {
+        const place = "the list Records of an S3 notification";
+        return refused(delivery, noId(place, undefined, fieldNames(document.value)));
+      }
+      if (records.length === 0) return ignored("an S3 notification without records");
+      if (records.length > maxMessages) return tooManyMessages(delivery, maxMessages);
+      const own = partsOf(delivery);
+      return records.flatMap((record) => readRecord(own, record));
+    },
+  });
 
 const unreadable = (delivery: RawDelivery, reason: string): readonly ReadItem[] =>
   malformed(delivery, `The S3 notification cannot be read: ${reason}.`);
@@ -60,15 +64,16 @@ function readRecord(delivery: RawDelivery, text: string): readonly ReadItem[] {
   const objectKey = decodeKey(encodedKey);
   const version = record.text(["s3", "object", "versionId"]) ?? "";
   const time = record.text(["eventTime"]);
-  return readAs(delivery, why, {
+  const items = readTimed(delivery, why, {
     producer: bucket,
     id: joinNameWithin([eventName, order, version, objectKey], maxIdBytes),
-    // Otherwise the same sequencer, written differently, would be a conflict.
-    payload: written === order ? text : text.replace(`"${written}"`, () => `"${order}"`),
+    payload: text,
     key: joinName([bucket, objectKey]),
     type: eventName,
-    time: time === undefined ? undefined : parseRfc3339(time),
+    time,
   });
+  // Release 0.1.0 also removed the zeros from the payload.
+  return noted(items, { otherPayloads: () => [text.replace(`"${written}"`, () => `"${order}"`)] });
 }
 
 /** Decodes the object key. Some S3-compatible storages do not encode it. */

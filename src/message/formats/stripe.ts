@@ -1,13 +1,16 @@
-import { readJson } from "../json-document.ts";
-import { isFault, malformed, readAs, refused, type Format, type Why } from "./format.ts";
+import { readJson, type JsonDocument } from "../json-document.ts";
+import { jsonParts } from "../json-parts.ts";
+import { isFault, malformed, refused, type Format, type Why } from "./format.ts";
 import { eventId } from "./json-field.ts";
 import type { ProducerOption } from "./producer.ts";
+import { carryingFingerprint, noted } from "./notes.ts";
+import { readTimed } from "./timed.ts";
 
 const why: Why = {
   identity:
     "the event's id field (evt_...), which every retry repeats; the signature's time and value change with each",
   payload: "the body, byte for byte, as it was signed",
-  key: "data.object.id, the object the event is about",
+  key: "data.object.id, or related_object.id of a thin event: the object the event is about",
   time: "the created field",
 };
 
@@ -15,24 +18,40 @@ const why: Why = {
  * Stripe events. Check the signature first: a forged event would use up the id of a real one. Events may arrive in another
  * order than they happened.
  */
-export const stripe = (options: ProducerOption = {}): Format => ({
-  name: "stripe",
-  read(delivery) {
-    const producer = options.producer ?? "stripe";
-    const event = readJson(delivery.body);
-    if (typeof event === "string") {
-      return malformed(delivery, `The Stripe event cannot be read: ${event}.`, { producer });
-    }
-    const id = eventId(event);
-    if (isFault(id)) return refused(delivery, id, { producer });
-    const created = Number(event.raw(["created"]) ?? NaN);
-    return readAs(delivery, why, {
-      producer,
-      id,
-      payload: delivery.body,
-      key: event.text(["data", "object", "id"]),
-      type: event.text(["type"]),
-      time: created > 0 && created < 8.64e12 ? new Date(created * 1000) : undefined,
-    });
-  },
-});
+export const stripe = (options: ProducerOption = {}): Format =>
+  carryingFingerprint({
+    name: "stripe",
+    // It counts the deliveries of the event that are still open.
+    fingerprint: { by: "json", except: ["/pending_webhooks"] },
+    read(delivery) {
+      const producer = options.producer ?? "stripe";
+      const event = readJson(delivery.body);
+      if (typeof event === "string") {
+        return malformed(delivery, `The Stripe event cannot be read: ${event}.`, { producer });
+      }
+      const id = eventId(event);
+      if (isFault(id)) return refused(delivery, id, { producer });
+      const items = readTimed(delivery, why, {
+        producer,
+        id,
+        payload: delivery.body,
+        key: event.text(["data", "object", "id"]) ?? event.text(["related_object", "id"]),
+        type: event.text(["type"]),
+        time: event.text(["created"]) ?? event.raw(["created"]),
+      });
+      const { body } = delivery;
+      return noted(items, { otherPayloads: () => withOtherCounts(readJson(body) as JsonDocument) });
+    },
+  });
+
+const mostPendingWebhooks = 20;
+
+/** Fingerprints of release 0.1.0, and those by bytes, include the count that the first copy had. */
+function* withOtherCounts(event: JsonDocument): Generator<string, void> {
+  const text = event.raw([])!;
+  const members = jsonParts(text);
+  const part = typeof members === "string" ? undefined : members.get("pending_webhooks");
+  if (part === undefined) return;
+  for (let count = 0; count <= mostPendingWebhooks; count++)
+    yield `${text.slice(0, part.start)}${count}${text.slice(part.end)}`;
+}

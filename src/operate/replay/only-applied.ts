@@ -5,6 +5,7 @@ import type { Delivery, Intake, Source } from "../../inbox/source.ts";
 import type { StoreCore } from "../../store/connection.ts";
 import { findRecords, type LedgerRecord } from "../../store/replay/find-records.ts";
 import { wrappedSource } from "./wrapped-source.ts";
+import { hasPayload } from "../../message/same-payload.ts";
 
 /**
  * Why a message is not corrected. `unknown`: the original consumer never took it, or its id is deleted. `stored`: the original consumer has
@@ -22,7 +23,7 @@ export function skipReason(
   if (record === undefined) return "unknown";
   if (!record.applied) return "stored";
   const payload = record.payloads.at(-1)!;
-  if (message.fingerprint(payload.mode).digest !== payload.digest) return "other-payload";
+  if (!hasPayload(message, payload)) return "other-payload";
   return appliedBy === undefined || appliedBy.includes(record.version) ? undefined : "other-version";
 }
 

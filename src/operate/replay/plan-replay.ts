@@ -14,6 +14,7 @@ import { skipReason, type SkipReason } from "./only-applied.ts";
 import { replayTarget, type ReplayPolicy, type ReplayTarget } from "./policy.ts";
 import type { ReplaySource } from "./replay-source.ts";
 import { survey } from "./survey.ts";
+import { hasPayload } from "../../message/same-payload.ts";
 
 /** How many messages were applied by each handler version. */
 export type ByVersion = Readonly<Record<string, number>>;
@@ -192,7 +193,7 @@ function countOwn(
   if (record === undefined) {
     if (isBeyond(message, ownRetention)) own.late++;
     else own.wouldRun++;
-  } else if (!record.payloads.some(({ mode, digest }) => message.fingerprint(mode).digest === digest)) {
+  } else if (!record.payloads.some((payload) => hasPayload(message, payload))) {
     own.conflicting++;
   } else if (record.applied) increase(own.applied, record.version);
   else own.stored++;

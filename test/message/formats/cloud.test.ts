@@ -8,6 +8,7 @@ import { sqs } from "../../../src/message/formats/sqs.ts";
 import { identityDigest } from "../../../src/message/identity.ts";
 import type { Message } from "../../../src/message/message.ts";
 import { ignoreOne, readAll, readOne, refuseOne } from "./read.ts";
+import { fingerprintOf } from "../../../src/message/same-payload.ts";
 
 const digest = (message: Message): string => identityDigest("c", message);
 
@@ -61,7 +62,7 @@ test("S3: an object key that is not encoded is taken as it is written (IDN-13)",
   assert.equal(message.key, "arn:aws:s3:::in|100%25.csv");
 });
 
-test("S3: a sequencer with zeros behind it is the same one, in the identity and in the payload (IDN-13)", () => {
+test("S3: a sequencer with zeros behind it is the same one, in the identity and in the fingerprint (IDN-13)", () => {
   const [one, same, other] = ["E6", "E600", "E60001"].map((end) =>
     readOne(s3(), { body: notification(record({}, { sequencer: `0055AED6DCD902${end}` })) }),
   );

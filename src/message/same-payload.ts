@@ -1,0 +1,33 @@
+import { notesOf } from "./create-message.ts";
+import { computeFingerprint, type Fingerprint, type FingerprintMode } from "./fingerprint.ts";
+import { minimalPointers } from "./json-pointer.ts";
+import type { Message } from "./message.ts";
+
+/**
+ * The fingerprint that a consumer stores for a message. It leaves out what the consumer's mode or the message's format leaves
+ * out. A consumer that compares bytes always does so.
+ */
+export const fingerprintOf = (message: Message, consumerMode: FingerprintMode): Fingerprint =>
+  message.fingerprint(joinModes(consumerMode, notesOf(message)?.mode ?? "j"));
+
+function joinModes(consumer: FingerprintMode, format: FingerprintMode): FingerprintMode {
+  if (consumer === "j") return format;
+  if (!consumer.startsWith("j-") || !format.startsWith("j-")) return consumer;
+  return `j-${minimalPointers([consumer, format].flatMap((mode) => mode.slice(2).split(","))).join(",")}`;
+}
+
+/**
+ * Whether a stored fingerprint is that of this message. It compares in the stored mode, and also tries the other payloads that
+ * the format knows. So neither a changed option nor a corrected format turns copies into conflicts. Never throws.
+ */
+export function hasPayload(message: Message, { mode, digest }: Fingerprint): boolean {
+  try {
+    if (message.fingerprint(mode).digest === digest) return true;
+    for (const payload of notesOf(message)?.otherPayloads?.() ?? [])
+      if (computeFingerprint(mode, payload).digest === digest) return true;
+    return false;
+  } catch {
+    // The mode is from a later release.
+    return false;
+  }
+}
