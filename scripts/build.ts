@@ -63,7 +63,7 @@ function buildTypes(): void {
   const all = join(root, ".cache", "types");
   rmSync(all, { recursive: true, force: true });
   const compiler = join(root, "node_modules/typescript/bin/tsc");
-  execFileSync(process.execPath, [compiler, "-p", "tsconfig.build.json", "--outDir", all], {
+  execFileSync(process.execPath, [compiler, "-p", "tsconfig.build.json", "--noCheck", "--outDir", all], {
     cwd: root,
     stdio: "inherit",
   });

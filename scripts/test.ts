@@ -49,7 +49,7 @@ async function main(argv: readonly string[]): Promise<number> {
   process.execArgv.splice(0, Infinity, "--enable-source-maps");
   const server = process.env["DATABASE_URL"]
     ? undefined
-    : await startTestServer({ max_connections: 400, deadlock_timeout: "200ms" });
+    : await startTestServer({ max_connections: 400, deadlock_timeout: "200ms" }, "trust");
   if (server !== undefined) process.env["TEST_DATABASE_URL"] = server.url;
   const services = await shareServices(everything ? ["kafka", "rabbitmq", "nats", "sqs"] : ["sqs"]);
   try {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { testDatabase } from "../support/postgres.ts";
+import { ownServer, testDatabase } from "../support/postgres.ts";
 import { runInbox } from "./run-inbox.ts";
 
 interface Migrated {
@@ -35,7 +35,8 @@ test("migrate creates the tables, and a second run finds nothing to do", async (
 });
 
 test("libpq's variables name the database as well as DATABASE_URL does", async (t) => {
-  const { url, schema } = await testDatabase(t);
+  // The shared server does not check passwords.
+  const { url, schema } = await testDatabase(t, { url: (await ownServer(t)).url });
   const { hostname, port, username, password, pathname } = new URL(url);
   const { code, stderr } = await runInbox(["migrate", "--schema", schema], {
     env: {

@@ -12,7 +12,7 @@ import type {
   TakenCursor,
 } from "../../src/inbox/source.ts";
 import { pendingView } from "../support/pending-view.ts";
-import { installInbox, testDatabase } from "../support/postgres.ts";
+import { inboxDatabase } from "../support/postgres.ts";
 
 /** A log in the hands of a member. */
 export type Taken = Extract<TakenCursor, { readonly kind: "taken" }>;
@@ -72,8 +72,7 @@ type Before = (offset: number, by: string) => unknown;
 
 /** A schema with members of one consumer, each with a source of logs under the test's hand. */
 export async function openLogs(t: test.TestContext) {
-  const { url, schema, pool } = await testDatabase(t, { max: 14 });
-  await installInbox({ url, schema });
+  const { url, schema, pool } = await inboxDatabase(t, { max: 14 });
   await pool.query(pendingView);
   await pool.query("create table applied (position bigserial, log text, record bigint, by text)");
   const member = (

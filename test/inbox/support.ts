@@ -2,7 +2,7 @@ import { subscribe, type Events } from "../../src/observe/events.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";
 import { pendingView } from "../support/pending-view.ts";
-import { installInbox, testDatabase, type TestDatabase, type TestPoolOptions } from "../support/postgres.ts";
+import { inboxDatabase, type TestDatabase, type TestPoolOptions } from "../support/postgres.ts";
 import { postgres } from "../../src/store/postgres.ts";
 import { createInboxWith, type Inbox } from "../../src/inbox/create-inbox.ts";
 import { limits as usualLimits, type Limits } from "../../src/inbox/limits.ts";
@@ -38,9 +38,8 @@ export async function testInbox(
   { limits, ...options }: TestInboxOptions = {},
   poolOptions: TestPoolOptions = {},
 ): Promise<TestInbox> {
-  const database = await testDatabase(t, poolOptions);
+  const database = await inboxDatabase(t, poolOptions);
   const { pool, schema } = database;
-  await installInbox(database);
   await pool.query(pendingView);
   await pool.query(
     "create table applied (message_id text not null, at timestamptz default clock_timestamp())",

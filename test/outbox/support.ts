@@ -6,7 +6,7 @@ import { bundleStatement } from "../../src/store/effects/bundle.ts";
 import { postgres, type PostgresOptions } from "../../src/store/postgres.ts";
 import type { Store } from "../../src/store/store.ts";
 import type { Scope } from "../support/cleanup.ts";
-import { installInbox, testDatabase, type TestDatabase, type TestPoolOptions } from "../support/postgres.ts";
+import { inboxDatabase, type TestDatabase, type TestPoolOptions } from "../support/postgres.ts";
 
 export interface TestOutbox extends TestDatabase {
   readonly store: Store;
@@ -36,9 +36,8 @@ export async function testOutbox(
   options: PostgresOptions = {},
   poolOptions: TestPoolOptions = {},
 ): Promise<TestOutbox> {
-  const database = await testDatabase(t, poolOptions);
+  const database = await inboxDatabase(t, poolOptions);
   const { pool, schema } = database;
-  await installInbox(database);
   const store = postgres(pool, { schema, ...options });
   return {
     ...database,

@@ -10,7 +10,7 @@ import { quarantineMessage, type QuarantineInsert } from "../../src/store/quaran
 import type { StoredMessage } from "../../src/store/queue/stored-message.ts";
 import type { Store } from "../../src/store/store.ts";
 import type { Scope } from "../support/cleanup.ts";
-import { installInbox, testDatabase, type TestDatabase } from "../support/postgres.ts";
+import { inboxDatabase, type TestDatabase } from "../support/postgres.ts";
 
 export const consumer = "accounting";
 
@@ -23,8 +23,7 @@ export interface TestStore extends TestDatabase {
 
 /** A store over tables of the test's own. */
 export async function testStore(t: Scope, options: Omit<PostgresOptions, "schema"> = {}): Promise<TestStore> {
-  const database = await testDatabase(t);
-  await installInbox(database);
+  const database = await inboxDatabase(t);
   const store = postgres(database.pool, { ...options, schema: database.schema });
   return { ...database, store, admin: createAdmin({ store }) };
 }

@@ -8,7 +8,7 @@ import {
   type ReconcileReport,
 } from "../../src/operate/reconcile/reconcile.ts";
 import { postgres } from "../../src/store/postgres.ts";
-import { installInbox, testDatabase, type TestDatabase } from "../support/postgres.ts";
+import { inboxDatabase, type TestDatabase } from "../support/postgres.ts";
 
 export interface Row {
   readonly id: string;
@@ -24,9 +24,8 @@ export const hoursAgo = (hours: number): Date => new Date(Date.now() - hours * 3
 
 /** A ledger of the consumer "accounting" with rows that are written straight into it, and a comparison that keeps the differences. */
 export async function ledgerCase(t: TestContext, url?: string) {
-  const database: TestDatabase = await testDatabase(t, { url });
+  const database: TestDatabase = await inboxDatabase(t, { url });
   const { pool, schema } = database;
-  await installInbox(database);
   const store = postgres(pool, { schema });
   const fill = async (rows: readonly Row[], consumer = "accounting"): Promise<void> => {
     await pool.query(

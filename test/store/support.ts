@@ -12,7 +12,7 @@ import type { Store } from "../../src/store/store.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
 import { until } from "../support/wait.ts";
 import { pendingView } from "../support/pending-view.ts";
-import { installInbox, testDatabase, type TestDatabase } from "../support/postgres.ts";
+import { inboxDatabase, type TestDatabase } from "../support/postgres.ts";
 
 export const name = { consumer: "accounting", handlerVersion: "1" };
 
@@ -40,9 +40,8 @@ export interface TestStore extends TestDatabase {
 
 export async function testStore(t: Scope, options: PostgresOptions = {}): Promise<TestStore> {
   const application = `store_${randomBytes(6).toString("hex")}`;
-  const database = await testDatabase(t, { application_name: application });
+  const database = await inboxDatabase(t, { application_name: application });
   const { pool, schema } = database;
-  await installInbox(database);
   await pool.query(pendingView);
   const storeWith = (more: PostgresOptions): Store => postgres(pool, { schema, ...options, ...more });
   const store = storeWith({});

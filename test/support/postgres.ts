@@ -1,8 +1,10 @@
 import { randomBytes } from "node:crypto";
+import { subscribe } from "node:diagnostics_channel";
 import pg from "pg";
 import { hasCode } from "../../src/errors.ts";
 import { migrate } from "../../src/store/schema/install.ts";
 import { onTestEnd, type Scope } from "./cleanup.ts";
+import { reusableSchema, type ReusableSchema } from "./reusable-schema.ts";
 import { startTestServer } from "./server.ts";
 
 export { ownServer } from "./server.ts";
@@ -38,9 +40,43 @@ export async function testDatabase(t: Scope, options: TestPoolOptions = {}): Pro
   return { url, schema, pool: await testPool(t, { schema, ...options }) };
 }
 
+const spareSchemas: ReusableSchema[] = [];
+let processesStarted = 0;
+subscribe("child_process", () => processesStarted++);
+
+/**
+ * A pool and a schema with the inbox installed. An earlier test of this process may have used the schema. For a new one, call
+ * `testDatabase` and `installInbox`.
+ */
+export async function inboxDatabase(t: Scope, options: TestPoolOptions = {}): Promise<TestDatabase> {
+  const url = options.url ?? (await testUrl());
+  // Spare schemas stay behind, so only the runner's temporary server has them.
+  if (url !== process.env["TEST_DATABASE_URL"]) {
+    const database = await testDatabase(t, options);
+    await installInbox(database);
+    return database;
+  }
+  const schema = spareSchemas.pop() ?? (await installReusable(url));
+  const startedBefore = processesStarted;
+  onTestEnd(t, async () => {
+    // A process of this test may outlive it, and must not write into the next test's tables.
+    if (processesStarted === startedBefore && (await schema.reset())) spareSchemas.push(schema);
+    else await dropSchema(schema.name);
+  });
+  return { url, schema: schema.name, pool: await testPool(t, { schema: schema.name, ...options }) };
+}
+
+async function installReusable(url: string): Promise<ReusableSchema> {
+  const schema = newSchemaName();
+  await installInbox({ url, schema });
+  return await reusableSchema((admins ??= adminPool(url)), schema);
+}
+
+const newSchemaName = (): string => `test_${randomBytes(8).toString("hex")}`;
+
 /** Creates a schema with a name of its own and drops it, with all that is in it, after the test. */
 export async function testSchema(t: Scope, url?: string): Promise<string> {
-  const schema = `test_${randomBytes(8).toString("hex")}`;
+  const schema = newSchemaName();
   await admin(`create schema ${schema}`, url);
   onTestEnd(t, () => dropSchema(schema, url));
   return schema;

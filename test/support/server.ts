@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { chownSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
+import { chownSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { promisify } from "node:util";
@@ -25,14 +25,20 @@ export interface TestServer {
 
 /**
  * Starts a server in a new temporary directory, which `stop` removes. TEST_POSTGRES=14 uses `.cache/postgres-14`. The server
- * does not wait for the disk: tests kill processes, and the system keeps what a killed process has written.
+ * does not wait for the disk: tests kill processes, and the system keeps what a killed process has written. With `trust` it asks
+ * for no password, which makes a connection much cheaper.
  */
-export async function startTestServer(own: ServerOptions["settings"] = {}): Promise<TestServer> {
+export async function startTestServer(
+  own: ServerOptions["settings"] = {},
+  auth: "password" | "trust" = "password",
+): Promise<TestServer> {
   const settings = { fsync: "off", ...own };
   const major = process.env["TEST_POSTGRES"];
   const home = major ? postgresHome([join(cache, `postgres-${major}`)]) : postgresHome();
   const directory = mkdtempSync(join(tmpdir(), "inbox-postgres-"));
   await copyData(directory, home, major || "newest");
+  if (auth === "trust")
+    writeFileSync(join(directory, "data", "pg_hba.conf"), "host all all 127.0.0.1/32 trust\n");
   let server = await startServer({ directory, home, settings });
   let guard = killWithUs(server.pid);
   const { url, port } = server;
