@@ -5,7 +5,7 @@ import type { NewEffect } from "../store/effects/effect.ts";
 import type { LaneTransaction } from "../store/ledger/lane-transaction.ts";
 import type { QueryResult, Statement } from "../store/statement.ts";
 import type { DryRunEffect, DryRunStatement } from "./dry-run.ts";
-import { holdsSeveral, sqlOutline } from "./sql-outline.ts";
+import { holdsSeveral, sqlOutline } from "../orm/sql-outline.ts";
 import { controlsTransaction } from "./transaction-control.ts";
 
 /** A transaction that records what is sent through it. */

@@ -1,4 +1,4 @@
-import { sqlOutline } from "./sql-outline.ts";
+import { sqlOutline } from "../orm/sql-outline.ts";
 
 /** Matches statements that begin or end a transaction, which only the inbox may do. Handlers may use savepoints. */
 const control =
