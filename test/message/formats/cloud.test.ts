@@ -67,7 +67,7 @@ test("S3: a sequencer with zeros behind it is the same one, in the identity and 
     readOne(s3(), { body: notification(record({}, { sequencer: `0055AED6DCD902${end}` })) }),
   );
   assert.equal(digest(same!), digest(one!));
-  assert.deepEqual(same!.fingerprint("b"), one!.fingerprint("b"));
+  assert.deepEqual(fingerprintOf(same!, "j"), fingerprintOf(one!, "j"));
   assert.notEqual(digest(other!), digest(one!));
 });
 
