@@ -1,5 +1,8 @@
 import { causes, codeOf, InboxError, isPermanent } from "../errors.ts";
 import { errorToStore } from "../message/error-text.ts";
+import { isOutage } from "../store/outage.ts";
+
+export { isStoreAway } from "../store/outage.ts";
 
 /**
  * Whether trying again can help. `permanent`: never. `conflict`: at once, because another transaction was in
@@ -30,13 +33,9 @@ const networkCodes = new Set([
   // postgres.js
   ...["CONNECTION_CLOSED", "CONNECTION_ENDED", "CONNECTION_DESTROYED", "CONNECT_TIMEOUT"],
 ]);
-const storeCodes = new Set([
-  ...["connection-lost", "store-unavailable", "commit-unknown", "interrupted"],
-  ...["schema-missing", "schema-outdated", "schema-newer", "rights-missing"],
-]);
 
 /** The inbox's own codes for failures that no message causes, while the database is there. */
-const ownEnvironments = new Set(["lease-lost", "payload-key-missing"]);
+const ownEnvironments = new Set(["interrupted", "lease-lost", "payload-key-missing"]);
 
 /** Looks through the error's causes, because an ORM wraps the driver's error. The outermost known one decides. */
 export function classifyError(error: unknown, classifier?: ErrorClassifier): ErrorClass {
@@ -47,7 +46,7 @@ export function classifyError(error: unknown, classifier?: ErrorClassifier): Err
     const code = codeOf(link);
     if (link instanceof InboxError) {
       if (code === "busy") return "conflict";
-      if (storeCodes.has(code) || ownEnvironments.has(code)) return "environment";
+      if (isOutage(link) || ownEnvironments.has(code)) return "environment";
       if (!link.retryable) return "permanent";
       continue;
     }
@@ -64,16 +63,6 @@ export function classifyError(error: unknown, classifier?: ErrorClassifier): Err
  */
 const isStalePlan = (link: unknown, code: string): boolean =>
   code === "0A000" && (link as { routine?: unknown }).routine === "RevalidateCachedQuery";
-
-/** Whether the database itself is away, so that other messages would fail too. */
-export function isStoreAway(error: unknown): boolean {
-  for (const link of causes(error)) {
-    const code = codeOf(link);
-    if (link instanceof InboxError && storeCodes.has(code) && code !== "interrupted") return true;
-    if (/^(25006|57P0[1-5]|08...|53...|58...)$/.test(code)) return true;
-  }
-  return false;
-}
 
 /** Makes an `Error` of a thrown value. Returns it unchanged if it is one. */
 export const asError = (thrown: unknown): Error =>

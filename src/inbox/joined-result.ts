@@ -1,5 +1,10 @@
 import { hasCode, InboxError } from "../errors.ts";
+import { connectionOver } from "../store/connection.ts";
+import { userTransaction } from "../store/drivers/user-transaction.ts";
 import { joinedTransaction, type JoinedTransaction } from "../store/ledger/joined-transaction.ts";
+import { aborted } from "../store/ledger/open-transaction.ts";
+import { raiseSequences } from "../store/raise-sequences.ts";
+import type { Store } from "../store/store.ts";
 import { isDone, type Known } from "./attempt/known.ts";
 import type { LaneContext } from "./lane-context.ts";
 import type { Outcome, Processed } from "./outcome.ts";
@@ -14,6 +19,9 @@ export interface JoinedResult<Result> {
   readonly result?: Result | undefined;
   readonly error?: Error | undefined;
 }
+
+/** The stores whose sequences were checked. The caller may hold the pool's only connection, so that happens in its transaction. */
+const checked = new WeakSet<Store>();
 
 /**
  * Joins the caller's transaction. Throws `not-a-transaction` unless it is open and healthy. `caller`: the
@@ -30,6 +38,15 @@ export async function join(
     claimLockTimeoutMs: settings.transaction.claimLockTimeoutMs,
   });
   await joined.prove();
+  if (!checked.has(store)) {
+    const own = userTransaction(tx, caller);
+    await raiseSequences(connectionOver(store, (text, values) => own.query(text, values))).catch(
+      (error: unknown) => {
+        throw hasCode(error, "25P02") ? aborted(caller) : error;
+      },
+    );
+    checked.add(store);
+  }
   return joined;
 }
 

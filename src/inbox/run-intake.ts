@@ -1,5 +1,4 @@
 import { isRejected, type RejectedMessage } from "../message/message.ts";
-import { knownLogs } from "../store/logs/settled-records.ts";
 import { markEnd, takeLog } from "../store/logs/take-log.ts";
 import { notBegun, type Acknowledgements } from "./acknowledgements.ts";
 import { quarantineReceived } from "./failure/quarantine-received.ts";
@@ -33,7 +32,7 @@ export class RunIntake {
   }
 
   /** What the source gets from the run. */
-  forSource(own: Pick<Intake, "kept" | "warn" | "end">): Intake {
+  forSource(own: Pick<Intake, "kept" | "warn" | "end" | "knownLogs">): Intake {
     const { context, inHand } = this.#parts;
     const { settings, store, name } = context;
     return {
@@ -53,7 +52,6 @@ export class RunIntake {
       },
       takeCursor: (log, ask) => takeLog(store, name.consumer, log, ask),
       markEnd: (position, part, end) => markEnd(store, name.consumer, position, part, end),
-      knownLogs: (logs, begins) => knownLogs(store, name.consumer, logs, begins),
     };
   }
 

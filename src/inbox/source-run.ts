@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { ignore, InboxError } from "../errors.ts";
 import { showValue } from "../message/show-value.ts";
+import { LogNotes } from "../store/logs/settled-records.ts";
 import { leaveSource, reportProgress } from "../store/sources/progress.ts";
 import { endSource } from "../store/sources/retire-source.ts";
 import { within } from "../within.ts";
@@ -36,6 +37,7 @@ export class SourceRun implements Run {
   readonly #parts: RunParts;
   readonly #worker: Worker;
   readonly #inHand: InHand;
+  readonly #notes: LogNotes;
   #looking: Promise<void> = Promise.resolve();
   #nextLook: Promise<void> | undefined;
   readonly #acknowledgements: Acknowledgements;
@@ -54,6 +56,7 @@ export class SourceRun implements Run {
     const { context, source, handler, mode, options, wakers } = parts;
     const { settings, name } = context;
     this.#parts = parts;
+    this.#notes = new LogNotes(context.store, name.consumer);
     this.#sourceEnded = new Promise((resolve) => (this.#endSource = resolve));
     const most = {
       deliveries: options.maxInHand ?? settings.lanes * settings.maxBatch * 2,
@@ -177,7 +180,8 @@ export class SourceRun implements Run {
     };
     if (options.kept !== undefined) kept([await options.kept()].flat());
     const asked = options.kept === undefined ? kept : undefined;
-    await source.start(this.#intake.forSource({ kept: asked, warn, end: this.#endSource }));
+    const knownLogs: LogNotes["known"] = (logs, begins) => this.#notes.known(logs, begins);
+    await source.start(this.#intake.forSource({ kept: asked, warn, knownLogs, end: this.#endSource }));
     if (source.readAgain === undefined) context.upkeep.readsQueue();
   }
 
@@ -189,7 +193,7 @@ export class SourceRun implements Run {
     const { context, source } = this.#parts;
     const next = (this.#nextLook ??= this.#looking.then(async () => {
       this.#nextLook = undefined;
-      await noteLogs(context, source);
+      await noteLogs(this.#notes, source);
       await context.upkeep.lookForLost();
     }));
     this.#looking = next.catch(ignore);

@@ -1,9 +1,10 @@
 import { hasCode, InboxError } from "../errors.ts";
-import type { StoreCore } from "./connection.ts";
+import { connectionOver, type StoreCore } from "./connection.ts";
 import { driverFor } from "./drivers/detect.ts";
 import type { Driver, DriverConnection } from "./drivers/driver.ts";
 import { leaveGoneServers } from "./drivers/gone-server.ts";
 import { beginTransaction } from "./ledger/lane-transaction.ts";
+import { raiseSequences } from "./raise-sequences.ts";
 import { createSealer, type PayloadKeys } from "./sealer.ts";
 import { checkSchema } from "./schema/install.ts";
 import { quoteSchema } from "./schema/schema-name.ts";
@@ -71,6 +72,9 @@ function storeIn(
 ): Store {
   const quoted = quoteSchema(schema);
   let checked = false;
+  /** The servers whose sequences were checked. A connection may not tell its server, so a lost one empties this. */
+  const servers = new Set<string | undefined>();
+  const forgetServers = (): void => servers.clear();
   let path = quoted;
   const core: StoreCore = {
     driver,
@@ -78,15 +82,19 @@ function storeIn(
     sealer: createSealer(options.payloadKeys),
     async connect(timeoutMs = options.connectTimeoutMs ?? 5_000) {
       const connection = await driver.connect(timeoutMs);
-      if (checked) return connection;
+      const server = connection.server?.();
+      if (!server) connection.onLost(forgetServers);
+      if (servers.has(server)) return connection;
       try {
         if (leads) beginInTime(connection);
-        await checkSchema(connection, schema);
+        if (!checked) await checkSchema(connection, schema);
+        await raiseSequences(connectionOver(core, (text, values) => connection.query(text, values)));
         if (leads) {
           path = await pathFrom(connection, quoted);
           await connection.query("commit");
         }
         checked = true;
+        servers.add(server);
         return connection;
       } catch (error) {
         connection.release();

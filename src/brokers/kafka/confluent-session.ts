@@ -144,7 +144,7 @@ export class ConfluentSession implements KafkaSession {
       return { low: BigInt(lowOffset), high: BigInt(highOffset) };
     } catch (error) {
       const { code } = error as ConfluentError;
-      if (!maybeMissing.has(code) || (await this.#hasTopic(topic))) throw error;
+      if (!maybeMissing.has(code) || (await this.partitions(topic)) > 0) throw error;
       throw new InboxError("source-failed", `The topic ${topic} does not exist any more.`, { cause: error });
     }
   }
@@ -195,11 +195,11 @@ export class ConfluentSession implements KafkaSession {
     }
   }
 
-  async #hasTopic(topic: string): Promise<boolean> {
+  async partitions(topic: string): Promise<number> {
     const { topics } = await call<ConfluentMetadata>((done) =>
       this.#consumer.getMetadata({ topic, timeout: requestTimeoutMs }, done),
     );
-    return topics.some(({ name, partitions }) => name === topic && partitions.length > 0);
+    return topics.find(({ name }) => name === topic)?.partitions.length ?? 0;
   }
 
   #report(error: ConfluentError): void {

@@ -15,6 +15,12 @@ const reserved = [
   "offset_commit_cb",
 ];
 
+/** The values of `auto.offset.reset`. */
+const starts: ReadonlyMap<unknown, KafkaClient["startsAt"]> = new Map([
+  ...["smallest", "earliest", "beginning"].map((name) => [name, "earliest"] as const),
+  ...["largest", "latest", "end"].map((name) => [name, "latest"] as const),
+]);
+
 /**
  * Uses `@confluentinc/kafka-javascript`. `config` is the configuration of librdkafka. Unless it sets `auto.offset.reset`, a
  * new group starts at the first record. Throws `invalid-option`.
@@ -27,6 +33,7 @@ export function confluent(module: ConfluentModule, config: ConfluentConfig): Kaf
   const pollIntervalMs = config["max.poll.interval.ms"] as number | undefined;
   return {
     name: "confluent",
+    startsAt: starts.get(config["auto.offset.reset"] ?? "earliest"),
     rebalanceTimeoutMs: wholeNumber("max.poll.interval.ms", pollIntervalMs, 300_000, 1_000, 86_400_000),
     async open(request, events) {
       const session = new ConfluentSession(module, config, request, events);

@@ -5,6 +5,7 @@ import { receiveMessage, withOrigin } from "../../message/create-message.ts";
 import { headerTexts, keyText } from "../../message/formats/header-value.ts";
 import { isRejected, type Message } from "../../message/message.ts";
 import { recordId } from "../../message/record-id.ts";
+import { readBefore, withStarts } from "./first-read.ts";
 import {
   nameOf,
   type Assignment,
@@ -69,7 +70,13 @@ export function createCursorReader(protect: OffsetsProtection, settings: KafkaSe
     },
 
     /** Takes a partition, and finds out where to start. Rejects with `log-changed` if a person must confirm first. */
-    async take(session: KafkaSession, assignment: Assignment): Promise<OwnedPartition> {
+    async take(session: KafkaSession, given: Assignment): Promise<OwnedPartition> {
+      const { client } = settings;
+      // Without a start, a cursor begins at the first record.
+      const [assignment = given] =
+        client.startsAt === "latest"
+          ? await withStarts({ client, session, intake, prefix: "kafka:" }, [given])
+          : [];
       const { topic, partition, start } = assignment;
       const { facts, markEnd, takeCursor, knownLogs, warn } = intake;
       if (takeCursor === undefined || markEnd === undefined) {
@@ -86,6 +93,8 @@ export function createCursorReader(protect: OffsetsProtection, settings: KafkaSe
       const taken = await takeCursor(log, ask);
       if (taken.kind !== "taken") throw refusal(assignment, topicId, taken);
       const { position, incarnation, applied } = taken;
+      if (position.epoch === "1" && !assignment.uncommitted && (start ?? 0n) > 0n)
+        warn(readBefore([assignment]));
       // Ask only now: the last owner can apply nothing more, and the log had `applied` when that was read.
       let { low, high } = await session.watermarks(assignment);
       // A client may share the answer to an earlier question.
@@ -106,7 +115,7 @@ export function createCursorReader(protect: OffsetsProtection, settings: KafkaSe
           `${nameOf(assignment)} starts at offset ${low}, and is applied up to ${applied}: the records between were deleted before they were handled.`,
         );
       }
-      if (start !== undefined && start > next) {
+      if (start !== undefined && start > next && !assignment.uncommitted) {
         warn(
           `${nameOf(assignment)} is applied up to ${applied}, and the group's offset is ${start}. Reading continues after ${applied}.`,
         );

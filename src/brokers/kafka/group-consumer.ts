@@ -117,7 +117,7 @@ export class GroupConsumer {
       if (history === undefined || (cursor === undefined && committed === undefined)) return [];
       const last = partition.log.lastSettled();
       const log = cursor?.position.log ?? logName(this.#run.settings.groupId, partition);
-      return last === undefined ? [] : [{ log, ...last, history }];
+      return last === undefined ? [] : [{ log, ...last, next: partition.log.settledTo(), history }];
     });
   }
 

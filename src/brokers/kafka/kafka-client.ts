@@ -78,6 +78,8 @@ export interface KafkaSession {
   identify(topic: string): Promise<LogIdentity>;
   /** Asks the broker for the offsets of a partition. Rejects with `source-failed` if the topic does not exist. */
   watermarks(partition: TopicPartition): Promise<Watermarks>;
+  /** Asks the broker how many partitions a topic has. */
+  partitions?(topic: string): Promise<number>;
   /** Stops delivering, but stays in the group, so that offsets can be committed. */
   stop(): Promise<void>;
   /** Leaves the group. */
@@ -101,6 +103,8 @@ export interface KafkaClient {
   readonly name: string;
   /** How long the group waits for this member to give partitions back, in milliseconds. */
   readonly rebalanceTimeoutMs: number;
+  /** Where a new group starts. `undefined`: the client refuses to start without offsets, or does not tell. */
+  readonly startsAt?: "earliest" | "latest" | undefined;
   /** Connects and joins the group. Rejects if no broker answers or a topic does not exist. */
   open(request: ClientRequest, events: ClientEvents): Promise<KafkaSession>;
   /** Asks for the configuration of a topic. Missing if the client cannot do that. */

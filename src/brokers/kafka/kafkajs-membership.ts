@@ -151,7 +151,9 @@ export class KafkajsMembership {
         const offset = found.get(nameOf(partition));
         if (offset !== undefined && offset >= 0n) return { ...partition, start: offset };
         const { low, high } = await watermarks(partition);
-        return { ...partition, start: fromBeginning || offset === earliest ? low : high, uncommitted: true };
+        // Someone has reset the group on purpose, so it has not lost its offset.
+        if (offset === earliest) return { ...partition, start: low };
+        return { ...partition, start: fromBeginning ? low : high, uncommitted: true };
       }),
     );
   }

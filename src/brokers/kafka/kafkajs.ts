@@ -58,6 +58,7 @@ export function kafkajs(
   const make = (more: object): KafkaClass => new Kafka({ ...config, ...more } as never) as KafkaClass;
   return {
     name: "kafkajs",
+    startsAt: options.fromBeginning === false ? "latest" : "earliest",
     rebalanceTimeoutMs: milliseconds("rebalanceTimeout", 60_000),
     open: (request, events) => open({ make, config, options, heartbeatMs }, request, events),
     topicConfig: (topic) => askTopicConfig(make({}), topic),
@@ -168,6 +169,7 @@ async function open(given: Given, request: ClientRequest, events: ClientEvents):
     resume: (partition) => batches.resume(partition),
     seek: async (position) => batches.seek(position),
     watermarks,
+    partitions: async (topic) => (await admin.fetchTopicOffsets(topic)).length,
     // kafkajs uses a version of the protocol without topic ids.
     identify: async () => ({ clusterId: (await admin.describeCluster()).clusterId, topicId: undefined }),
     async stop() {

@@ -3,7 +3,14 @@ import { InboxError } from "../../errors.ts";
 import type { SettledNote } from "../../inbox/source.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import { showList } from "../../message/show-value.ts";
-import { nameOf, type Assignment, type TopicPartition, type Watermarks } from "./kafka-client.ts";
+import { readBefore, withStarts } from "./first-read.ts";
+import {
+  nameOf,
+  type Assignment,
+  type KafkaSession,
+  type TopicPartition,
+  type Watermarks,
+} from "./kafka-client.ts";
 import type { KafkaRun } from "./kafka-run.ts";
 import { createOwnedPartition, type OwnedPartition } from "./owned-partition.ts";
 import { createPartitionLog } from "./partition-log.ts";
@@ -34,7 +41,7 @@ export class PartitionTaker {
   async take(assignments: readonly Assignment[], as: TakeAs = "new"): Promise<readonly OwnedPartition[]> {
     while (!this.#run.stopped) {
       try {
-        return await this.#findStarts(assignments, as);
+        return await this.#findStarts(await this.#withStarts(assignments), as);
       } catch (error) {
         this.#run.intake.warn(
           `${showList(assignments.map(nameOf))}: not read until database and broker answer: ${errorToLog(error)}`,
@@ -56,6 +63,18 @@ export class PartitionTaker {
     return whole;
   }
 
+  async #withStarts(assignments: readonly Assignment[]): Promise<readonly Assignment[]> {
+    const { settings, intake } = this.#run;
+    const { client, groupId } = settings;
+    const isOpen = ({ start, uncommitted }: Assignment): boolean =>
+      uncommitted === true && (start === undefined || client.startsAt === "latest");
+    if (!assignments.some(isOpen)) return assignments;
+    return withStarts(
+      { client, intake, session: await this.#session(), prefix: `kafka:${groupId}/` },
+      assignments,
+    );
+  }
+
   /** Rejects if the database or a broker must answer first. */
   async #findStarts(assignments: readonly Assignment[], as: TakeAs): Promise<readonly OwnedPartition[]> {
     const { settings, intake } = this.#run;
@@ -71,6 +90,10 @@ export class PartitionTaker {
     // The other members of the group wait for this, so do not wait for the database if the group has its offsets.
     const mustWait = as !== "new" || assignments.some(({ uncommitted }) => uncommitted);
     const { history, notes } = (await (mustWait ? asked : asked?.catch(() => undefined))) ?? {};
+    const unknown = assignments.filter(
+      (one) => notes?.has(logOf(one)) === false && !one.uncommitted && (one.start ?? 0n) > 0n,
+    );
+    if (unknown.length > 0) intake.warn(readBefore(unknown));
     const taken = await Promise.all(
       assignments.map(async (assignment) => {
         const note = notes?.get(logOf(assignment));
@@ -82,15 +105,22 @@ export class PartitionTaker {
         if (note !== undefined && (as === "read" || note.history !== history))
           return this.#startBehind(assignment, note, { ...facts, as });
         if (!assignment.uncommitted) void this.#check(assignment, note);
-        return createOwnedPartition(assignment, facts);
+        // With the old note, so that it is renewed although no new record may come.
+        const isAhead =
+          note !== undefined && assignment.start !== undefined && assignment.start > note.offset;
+        const log = createPartitionLog(assignment.start, isAhead ? note : undefined);
+        return createOwnedPartition(assignment, { ...facts, log });
       }),
     );
-    const behind = taken.filter(({ committed, log }) => committed === undefined && log.next() !== undefined);
+    const behind = taken.filter(
+      ({ committed, log }, i) =>
+        committed === undefined && (as === "read" || log.next() !== assignments[i]!.start),
+    );
     if (behind.length > 0) {
       const places = behind.map((partition) => `${nameOf(partition)} from offset ${partition.log.next()}`);
       intake.warn(
-        "Another database server has taken over, or a backup was restored. The last commits may be missing, so these partitions " +
-          `are read again: ${showList(places)}.`,
+        "Another database server has taken over, or a backup was restored, or the server was restarted. The last commits may be " +
+          `missing, so these partitions are read again: ${showList(places)}.`,
       );
     }
     return taken;
@@ -132,7 +162,7 @@ export class PartitionTaker {
     { as, ...facts }: Partial<OwnedPartition> & { readonly as: TakeAs },
   ): Promise<OwnedPartition> {
     const { low, high } = await this.#watermarks(partition);
-    const next = note.offset + 1n;
+    const { next = note.offset + 1n } = note;
     const wanted = as === "read" || start === undefined || next < start ? next : start;
     // A log that ends before the note is another one: the topic was created again.
     const from = wanted < low || next > high ? low : wanted;
@@ -142,14 +172,20 @@ export class PartitionTaker {
       );
     }
     // Noted again although no new record may come, so that no later process reads this again.
-    const log = createPartitionLog(from, next > high ? undefined : note);
+    const log = createPartitionLog(from, next > high || from <= note.offset ? undefined : note);
     return createOwnedPartition({ ...partition, start: from }, { ...facts, log, committed: undefined });
   }
 
   async #watermarks(partition: TopicPartition): Promise<Watermarks> {
+    return (await this.#session()).watermarks(partition);
+  }
+
+  /** A client may assign partitions a moment before it has finished connecting. */
+  async #session(): Promise<KafkaSession> {
+    if (this.#run.session === undefined) await sleep(seekAgainMs);
     const { session } = this.#run;
     if (session === undefined) throw new Error("The client is not connected yet.");
-    return session.watermarks(partition);
+    return session;
   }
 
   /** Warns if the log does not contain the group's offset, or if someone set the group back. */

@@ -51,7 +51,7 @@ export interface NatsConsumerInfo {
   readonly num_pending: number;
   readonly num_ack_pending: number;
   /** Everything up to this sequence of the stream is acknowledged. */
-  readonly ack_floor: { readonly stream_seq: number };
+  readonly ack_floor: { readonly stream_seq: number; readonly consumer_seq?: number };
   readonly delivered: { readonly stream_seq: number };
   readonly config: {
     readonly ack_policy?: string;

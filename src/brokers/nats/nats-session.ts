@@ -184,6 +184,12 @@ export class NatsSession {
     const note = notes?.get(this.#log);
     // Once more, because others may have gone on before the database answered.
     const { ack_floor: floor, delivered } = await consumer.info();
+    if (notes !== undefined && note === undefined && floor.stream_seq > 0 && floor.consumer_seq !== 0) {
+      intake.warn(
+        `The database knows nothing of what ${this.#log} has acknowledged up to sequence ${floor.stream_seq}. This is expected if the consumer ` +
+          "has only now begun to use the inbox. If an older backup was restored, those messages are missing: see docs/failover.md.",
+      );
+    }
     const isFirst = this.#begin === undefined;
     this.#begin ??= floor.stream_seq;
     const settled = Number(note?.offset ?? this.#begin);
@@ -195,7 +201,7 @@ export class NatsSession {
     if ((behind || !isFirst) && from <= lost.to) {
       this.#lost = lost;
       intake.warn(
-        `Another database server has taken over, or a backup was restored. ${this.#log} is read again from sequence ${from} to ${lost.to}, because the last commits may be missing.`,
+        `Another database server has taken over, or a backup was restored, or the server was restarted. ${this.#log} is read again from sequence ${from} to ${lost.to}, because the last commits may be missing.`,
       );
       try {
         this.#second = await openSecondReading(settings, consumer, lost, intake.warn);

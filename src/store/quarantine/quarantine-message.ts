@@ -61,7 +61,7 @@ values ($1::text::bigint, $2::text, $3::text::uuid, $4::text, $5::text, $6::text
         decode($11::text, 'hex'), $12::text, $13::text, $14::text, $15::text, $16::text, $17::int, $18::text,
         $19::text::bigint, coalesce($20::text::timestamptz, clock_timestamp()))
 on conflict (digest, fingerprint) where status = 'open' and digest is not null
-do update set deliveries = q.deliveries + 1, last_failed_at = excluded.last_failed_at, error = excluded.error,
+do update set deliveries = least(q.deliveries, 2147483646) + 1, last_failed_at = excluded.last_failed_at, error = excluded.error,
               error_group = excluded.error_group, error_shape = excluded.error_shape,
               attempts = greatest(q.attempts, excluded.attempts), handler_version = excluded.handler_version
 returning q.position::text as position`;

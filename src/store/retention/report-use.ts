@@ -6,22 +6,44 @@ export interface LostTime {
   readonly to: number;
 }
 
-/** The function is in schema/retention.ts. */
+/** What the database answers to a report. Times are in milliseconds since 1970, by its clock. */
+export interface UseAnswer {
+  /** Changes when the server is restarted or the tables are restored. */
+  readonly stamp: string;
+  readonly checkedAt: number;
+  /** Stays until someone has dealt with it. */
+  readonly lost: LostTime | undefined;
+  /** The tables are a new copy, which may be complete. It holds everything up to this time at least. */
+  readonly copiedAt: number | undefined;
+  /** Whether that copy came from another server. */
+  readonly otherServer: boolean | undefined;
+}
+
+export interface Use {
+  readonly retentionMs: number;
+  readonly fromQueue: boolean;
+  /** The last answer that this process got. A database that lacks that report has gone back. */
+  readonly last?: UseAnswer | undefined;
+}
+
+/** The function is in schema/steps/restores.ts. */
 const reportSql = `
-select floor(extract(epoch from lower(lost)) * 1000)::float8 as "from", ceil(extract(epoch from upper(lost)) * 1000)::float8 as "to"
-  from inbox.report_use($1::text, $2::text::float8, $3::text::boolean) as lost
- where lost is not null`;
+select floor(extract(epoch from lower(lost)) * 1000)::float8 as "from", ceil(extract(epoch from upper(lost)) * 1000)::float8 as "to",
+       stamp, floor(extract(epoch from checked_at) * 1000)::float8 as "checkedAt",
+       floor(extract(epoch from copied_at) * 1000)::float8 as "copiedAt", other_server as "otherServer"
+  from inbox.check_use($1::text, $2::text::float8, $3::text::boolean, $4::text, $5::text::float8)`;
 
 /**
  * Records that a process uses the consumer, and how long it wants ids kept, in milliseconds. The longest time that any process wanted
- * within the last week applies. `Infinity`: forever. `fromQueue`: messages that were acknowledged do not come again. Resolves with the
- * time in which such messages may have been lost, until someone has dealt with it.
+ * within the last week applies. `Infinity`: forever. `fromQueue`: messages that were acknowledged do not come again.
  */
 export async function reportUse(
   store: StoreCore,
   consumer: string,
-  { retentionMs, fromQueue }: { readonly retentionMs: number; readonly fromQueue: boolean },
-): Promise<LostTime | undefined> {
-  const [lost] = await query<LostTime>(store, reportSql, [consumer, String(retentionMs), String(fromQueue)]);
-  return lost;
+  { retentionMs, fromQueue, last }: Use,
+): Promise<UseAnswer> {
+  const values = [consumer, String(retentionMs), String(fromQueue), last?.stamp, last?.checkedAt.toString()];
+  const [row] = await query<Omit<UseAnswer, "lost"> & Partial<LostTime>>(store, reportSql, values);
+  const { from, to, ...answer } = row!;
+  return { ...answer, lost: from === undefined || to === undefined ? undefined : { from, to } };
 }

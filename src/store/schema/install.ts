@@ -92,6 +92,7 @@ async function migrateOnce(
       await connection.query(await step.sql(schema));
       await connection.query(noteStep(schema, installed.version + i + 1, step));
     }
+    await raiseIfInstalled(connection, schema);
     if (grants !== undefined) await connection.query(grants);
     const { command } = await connection.query("commit");
     if (command !== "COMMIT")
@@ -107,6 +108,16 @@ async function migrateOnce(
   } finally {
     connection.release();
   }
+}
+
+/** After a move by logical replication, this also protects processes of earlier releases. */
+async function raiseIfInstalled(connection: DriverConnection, schema: string): Promise<void> {
+  const call = `${schema}.raise_sequences()`;
+  const { rows } = await connection.query(
+    "select 1 where has_function_privilege(to_regprocedure($1::text), 'execute')",
+    [call],
+  );
+  if (rows.length > 0) await connection.query(`select ${call}`);
 }
 
 /** `migrateSchema` over your own pool: a `pg` Pool or a `postgres` client. */

@@ -1,3 +1,5 @@
+import { nameSchema } from "../in-schema.ts";
+
 /** One step of the schema. Never edited once released: a change is a new step. */
 export interface Step {
   readonly name: string;
@@ -27,6 +29,24 @@ export const thisRelease: Release = {
       oldestRelease: "0.1.0",
       alters: [],
       sql: async (schema) => (await import("./baseline.ts")).baseline(schema),
+    },
+    {
+      name: "managed-servers",
+      oldestRelease: "0.1.0",
+      alters: ["attempt"],
+      sql: async (schema) => nameSchema((await import("./steps/managed-servers.ts")).managedServers, schema),
+    },
+    {
+      name: "restores",
+      oldestRelease: "0.1.0",
+      alters: ["log", "source"],
+      sql: async (schema) => nameSchema((await import("./steps/restores.ts")).restores, schema),
+    },
+    {
+      name: "delivery-count",
+      oldestRelease: "0.1.0",
+      alters: [],
+      sql: async (schema) => nameSchema((await import("./steps/delivery-count.ts")).deliveryCount, schema),
     },
   ],
 };

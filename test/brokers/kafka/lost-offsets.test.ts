@@ -135,7 +135,7 @@ describe("lost offsets", { concurrency: 4 }, () => {
       );
     });
 
-    test(`${name}: after a failover, a partition without new records is read again only once`, async (t) => {
+    test(`${name}: after a failover, a partition without new records gets a new note`, async (t) => {
       const at = await testTopic(t);
       const make = at && (await open(t, at));
       if (at === undefined || make === undefined) return;
@@ -150,7 +150,7 @@ describe("lost offsets", { concurrency: 4 }, () => {
         notes.map(({ offset, history }) => [offset, history]),
         [[9n, "1"]],
       );
-      assert.match(warnings.join(), /read again: .*\/0 from offset 10/);
+      assert.deepEqual(warnings, [], "nothing is missing");
     });
 
     test(`${name}: a new partition is noted before it is read, so that its first records are read again after a failover`, async (t) => {

@@ -10,7 +10,10 @@ import { effectIdOf, effectResults } from "../../../src/operate/effect-results.t
 import { createOutbox } from "../../../src/outbox/outbox.ts";
 import { refused } from "../../../src/relay/answer.ts";
 import { acceptRecords } from "../../../src/store/logs/accept-records.ts";
-import { knownLogs, noteSettled } from "../../../src/store/logs/settled-records.ts";
+import { transaction } from "../../../src/store/connection.ts";
+import { raiseSequences } from "../../../src/store/raise-sequences.ts";
+import { reportUse } from "../../../src/store/retention/report-use.ts";
+import { LogNotes } from "../../../src/store/logs/settled-records.ts";
 import { markEnd, takeLog } from "../../../src/store/logs/take-log.ts";
 import { ping } from "../../../src/store/ping.ts";
 import { destinationQueue } from "../../../src/store/queue/queue-name.ts";
@@ -252,15 +255,27 @@ export const messageOperations: Operations = {
     await tx.storeRecordsBehind([stored("r6", { key: "k" })]);
     await tx.moveLogs([{ ...taken.position, offset: 6n }]);
     await tx.commit();
-    const { history } = await knownLogs(store, "logs", [log], new Map([["new", 7n]]));
+    const notes = new LogNotes(store, "logs");
+    const { history } = await notes.known([log], new Map([["new", 7n]]));
     return [
       accepted,
-      (await noteSettled(store, "logs", [{ log, offset: 5n, digest: "d", history }])).behind,
+      (await notes.note([{ log, offset: 5n, digest: "d", history }])).behind,
       (await markEnd(store, "logs", taken.position, "0", 3n)).accept,
-      ...[...(await knownLogs(store, "logs", [log, "new"])).notes.values()].map(({ offset }) =>
-        String(offset),
-      ),
+      ...[...(await notes.known([log, "new"])).notes.values()].map(({ offset }) => String(offset)),
     ];
+  },
+  "notice moved tables": async ({ store, pool }) => {
+    const use = { retentionMs: Infinity, fromQueue: true };
+    await reportUse(store, "moved", use);
+    await pool.query("update source set copy_name = 'another' where consumer = 'moved'");
+    await pool.query("update retention_guard set mark = mark + 1");
+    await pool.query("insert into slot (queue, slot, next_xmax) values ('moved', 0, '99999999999')");
+    await transaction(store, raiseSequences);
+    const { copiedAt } = await reportUse(store, "moved", use);
+    await pool.query(
+      "delete from slot where queue = 'moved'; delete from source where consumer = 'moved'; delete from retention where consumer = 'moved'",
+    );
+    return copiedAt !== undefined;
   },
   "look at a schema": async ({ store }) => {
     await ping(store);
