@@ -17,7 +17,16 @@ interface Import {
 }
 
 /** Small helpers that every layer may import. */
-const ground = ["errors", "whole-number", "back-off", "within", "permits", "duration", "import-package"];
+const ground = [
+  "errors",
+  "whole-number",
+  "back-off",
+  "within",
+  "permits",
+  "duration",
+  "import-package",
+  "tuning",
+];
 
 /** What each layer of `src/` may import, besides itself and the ground. A layer may use what stands above it here. */
 const arrows: Readonly<Record<string, readonly string[]>> = {
@@ -26,6 +35,7 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
   "back-off": [],
   within: [],
   permits: [],
+  tuning: [],
   duration: [],
   "import-package": [],
   message: [],
@@ -57,6 +67,7 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
   "local-postgres": [],
   testing: ["known-options", "local-postgres", "inbox", "orm", "store", "message"],
   nestjs: ["inbox", "outbox", "message", "observe"],
+  compat: ["*"],
   "entry point": ["*"],
   cli: ["*"],
 };
@@ -103,6 +114,11 @@ function importsOf(file: string): Import[] {
 const nameOf = (file: string): string => relative(src, file).replaceAll("\\", "/").replace(/\.ts$/, "");
 /** Files of `src/` itself that users import by name: `transactional-inbox`, `transactional-inbox/relay` and so on. */
 const entryPoints = ["edi", "index", "relay", "retention", "replay"];
+
+/** Entry points in other layers. Besides the others and the command line, only they import `src/compat`. */
+const takeOldCalls = ["http", "kafka", "nats", "rabbitmq", "sqs"]
+  .map((name) => `brokers/${name}/${name}`)
+  .concat("nestjs/inboxes");
 
 function layerOf(file: string): string {
   const name = nameOf(file);
@@ -159,6 +175,7 @@ test("no module imports itself in a circle", () => {
 test("imports between layers point one way", () => {
   const wrong = imports.filter(({ from, to }) => {
     const [here, there] = [layerOf(from), layerOf(to)];
+    if (there === "compat" && takeOldCalls.includes(nameOf(from))) return false;
     if (here === there || ground.includes(there)) return false;
     const allowed = arrows[here];
     assert.ok(allowed !== undefined, `src/${here} is a layer that test/structure.test.ts does not know`);

@@ -30,13 +30,14 @@ import type { Source } from "./source.ts";
 import { createWakers } from "./wakers.ts";
 import { workPending, type WorkOptions } from "./work.ts";
 import { createWorker as createOrdinaryWorker, type WorkerOptions } from "./worker.ts";
+import { tuned } from "../tuning.ts";
 
 export type { Given, Inbox } from "./inbox.ts";
 
 /** Makes an inbox for one consumer. Throws `invalid-option` for wrong options. Opens no connection yet. */
 export const createInbox = <Schema extends StandardSchemaV1 | undefined = undefined, Orm = undefined>(
   options: InboxOptions<Schema, Orm, DbOf<Orm>>,
-): Inbox<DataOf<Schema>, DbOf<Orm>> => createInboxWith(usualLimits, options);
+): Inbox<DataOf<Schema>, DbOf<Orm>> => createInboxWith(tuned(options, usualLimits), options);
 
 /** `createInbox` with other limits, for tests. */
 export function createInboxWith<Schema extends StandardSchemaV1 | undefined = undefined, Orm = undefined>(
@@ -81,7 +82,10 @@ function makeInbox(
   /** Checks the parts of a run or a worker, and returns them with the context of their protection. */
   function checked<Options extends WorkerOptions>(handler: Handler, options: Options, source?: Source) {
     checkHandler(handler);
-    const own = withProtection(context, options.protect);
+    const ownLimits = tuned(options, limits);
+    const base =
+      ownLimits === limits ? context : { ...context, settings: { ...settings, limits: ownLimits } };
+    const own = withProtection(base, options.protect);
     if (source !== undefined) checkSource(own.settings.protect, source);
     return { context: own, handler, options, wakers, createWorker };
   }

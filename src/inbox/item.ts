@@ -5,6 +5,7 @@ import type { RecordPosition } from "../store/logs/log-position.ts";
 import type { Handler } from "./handler.ts";
 import type { Processed } from "./outcome.ts";
 import type { Delivery } from "./source.ts";
+import { anyRecord } from "../store/logs/own-log.ts";
 
 /** What the waiting queue knows about a message. */
 export interface FromPending {
@@ -24,6 +25,8 @@ export interface Item extends Claim {
   readonly pending: FromPending | undefined;
   /** The record's offset in its log, if new records are told from old ones by offset instead of by id. */
   readonly position: RecordPosition | undefined;
+  /** Set if the message has an id, and only the owner of its log may apply it. */
+  readonly owner: RecordPosition | undefined;
   /**
    * Names what must stay in order: the messages of one tenant with one key, or all records of one log. Two tenants may use the
    * same key. `undefined`: nothing must.
@@ -65,14 +68,18 @@ export const createItem = (message: Message, claim: Claim, origin: ItemOrigin): 
   handler: origin.handler,
   delivery: origin.delivery,
   pending: origin.pending,
-  position: origin.delivery?.position,
-  order: orderOf(message, origin.delivery?.position),
+  position: offsetOf(origin),
+  owner: origin.delivery?.position?.record === anyRecord ? origin.delivery.position : undefined,
+  order: orderOf(message, offsetOf(origin)),
   redelivered: origin.delivery?.redelivered ?? origin.suspect ?? false,
   conflicts: 0,
   deferrals: 0,
   processed: undefined,
   onSettled: origin.onSettled,
 });
+
+const offsetOf = ({ delivery }: ItemOrigin): RecordPosition | undefined =>
+  delivery?.position?.record === anyRecord ? undefined : delivery?.position;
 
 function orderOf({ tenant, key }: Message, position: RecordPosition | undefined): string | undefined {
   if (position !== undefined) return `log ${position.log}`;

@@ -21,6 +21,7 @@ import type { ErrorClassifier } from "./classify-error.ts";
 import type { OutboxSettings } from "./handler-outbox.ts";
 import type { Limits } from "./limits.ts";
 import { checkProtection, type Protection } from "./protection.ts";
+import { tuned } from "../tuning.ts";
 
 export interface InboxOptions<
   Schema extends StandardSchemaV1 | undefined = undefined,
@@ -243,7 +244,7 @@ export function settingsFrom(
     maxCrashes: wholeNumber("maxCrashes", options.maxCrashes, 3, 1, 1_000),
     classifyError: options.classifyError,
     outbox: { producer: options.outbox?.producer ?? options.consumer, headers: options.outbox?.headers },
-    retentionMs: retentionFrom(options.retention),
+    ...tuned(options, { retentionMs: retentionFrom(options.retention) }),
     idTimeOf: options.idTime === undefined ? undefined : idTimeReader(options.idTime),
     log: createLog(options.logger),
     limits,

@@ -10,6 +10,7 @@ import { newItem } from "./new-item.ts";
 import type { Processed } from "./outcome.ts";
 import { settle } from "./settle.ts";
 import type { Delivery, Intake } from "./source.ts";
+import { ownLog } from "../store/logs/own-log.ts";
 
 export interface RunIntakeParts {
   readonly context: LaneContext;
@@ -50,6 +51,7 @@ export class RunIntake {
         for (const delivery of deliveries) this.#take(delivery);
         await inHand.room();
       },
+      takeLog: (log) => ownLog(store, name.consumer, log),
       takeCursor: (log, ask) => takeLog(store, name.consumer, log, ask),
       markEnd: (position, part, end) => markEnd(store, name.consumer, position, part, end),
     };

@@ -2,6 +2,7 @@ import { delayAfter, type Delays } from "../back-off.ts";
 import { checkNames, type OptionNames } from "../known-options.ts";
 import type { AttemptCount } from "../store/queue/attempts.ts";
 import { wholeNumber } from "../whole-number.ts";
+import { tuned } from "../tuning.ts";
 
 /** When a failed message or effect is tried again. */
 export interface RetryOptions {
@@ -63,7 +64,7 @@ export function retryPolicies(options: RetryOptions, limits: RetryLimits): Retry
   checkNames("retry.", options, names);
   const { maxElapsedMs } = options;
   const delayMs = wholeNumber("retry.delayMs", options.delayMs, 1_000, 0, dayMs);
-  const growth = { factor: 2, jitter: limits.jitter };
+  const growth = tuned(options, { factor: 2, jitter: limits.jitter });
   return {
     counted: {
       ...growth,
@@ -79,6 +80,7 @@ export function retryPolicies(options: RetryOptions, limits: RetryLimits): Retry
       ...growth,
       delayMs,
       maxDelayMs: limits.maxUncountedDelayMs,
+      ...tuned(options, { environment: {} }).environment,
       maxAttempts: limits.maxUncountedFailures,
       maxElapsedMs: Infinity,
     },

@@ -19,6 +19,7 @@ import { pollForWork } from "./poll.ts";
 import type { RelayContext } from "./relay-context.ts";
 import { relaySchemas } from "./relay-schemas.ts";
 import { StoreWatch } from "./store-watch.ts";
+import { tuned } from "../tuning.ts";
 
 export interface RelayOptions {
   /** Where the effects are requested: `postgres(pool)`. For many schemas, see docs/many-schemas.md. */
@@ -65,7 +66,8 @@ const optionNames: OptionNames<RelayOptions> = {
 };
 
 /** Makes a relay. Throws `invalid-option` for wrong options. Opens no connection yet. */
-export const createRelay = (options: RelayOptions): Relay => createRelayWith(relayLimits, options);
+export const createRelay = (options: RelayOptions): Relay =>
+  createRelayWith(tuned(options, relayLimits), options);
 
 /** `createRelay` with other limits, for tests. */
 export function createRelayWith(limits: RelayLimits, options: RelayOptions): Relay {

@@ -14,6 +14,7 @@ import { Sender } from "./sender.ts";
 import { Settler } from "./settler.ts";
 import { TrackRecord } from "./track-record.ts";
 import { crashed } from "./verdict.ts";
+import { tuned } from "../tuning.ts";
 
 const maxBytesInHand = 64 * 1024 * 1024;
 const longestPauseMs = 60_000;
@@ -46,8 +47,9 @@ export class DestinationWorker {
     this.name = name;
     this.#settings = settings;
     this.#context = context;
-    this.#breaker = new Breaker(limits.pauseAfter, longestPauseMs);
-    this.#recipients = new Recipients(settings, limits.pauseAfter);
+    const { pauseAfter } = tuned(settings.destination, limits);
+    this.#breaker = new Breaker(pauseAfter, longestPauseMs);
+    this.#recipients = new Recipients(settings, pauseAfter);
     this.#record = new TrackRecord(name, log);
     this.#slots = new SlotLeases({
       store,

@@ -19,6 +19,8 @@ export interface Effect {
   readonly digest: string;
   /** Milliseconds since it was requested, by the database's clock. */
   readonly waitedMs: number;
+  /** Which attempt this is, from 1. An attempt whose process died may be missing. */
+  readonly attempt: number;
   /** The payload as strict UTF-8, `null` for none. Throws `malformed` for other bytes. */
   text(): string | null;
   /** The payload through JSON.parse, `null` for none. Throws `malformed`. */
@@ -50,6 +52,7 @@ export function effectOf(destination: string, taken: TakenMessage): Effect {
     payload,
     digest: taken.digest,
     waitedMs: taken.waitedMs,
+    attempt: taken.attempts + taken.deferrals + 1,
     text,
     json() {
       const read = text();

@@ -10,6 +10,7 @@ import { withShortPause, type Recipient } from "./recipients.ts";
 import type { Settler } from "./settler.ts";
 import type { TrackRecord } from "./track-record.ts";
 import { verdictOf } from "./verdict.ts";
+import { toChannel } from "../observe/to-channel.ts";
 
 export interface EffectsInHandParts {
   readonly settings: DestinationSettings;
@@ -77,6 +78,11 @@ export class EffectsInHand {
     recipient?.ended(tookMs, !isAgain(given));
     const answer = recipient === undefined ? given : withShortPause(given);
     const breaker = recipient?.breaker ?? this.#parts.breaker;
+    toChannel("transactional-inbox:relay:answered", {
+      destination: settings.name,
+      effect: taken,
+      answer: kindOf(answer),
+    });
     publish("relay-answered", { destination: settings.name, id: taken.id, answer: kindOf(answer) });
     this.conclude(taken, verdictOf(taken, { answer, tookMs, healthy: breaker.healthy() }, settings));
     if (isAgain(answer)) {

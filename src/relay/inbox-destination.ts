@@ -12,6 +12,7 @@ import type { Store } from "../store/store.ts";
 import { again, refused, sent, type Answer } from "./answer.ts";
 import type { DeliveryOptions, Destination } from "./destination.ts";
 import type { Effect } from "./effect.ts";
+import { tuned } from "../tuning.ts";
 
 export interface InboxDestinationOptions extends DeliveryOptions {
   /** The store of the receiving inbox: another schema, or another database. */
@@ -23,7 +24,7 @@ export interface InboxDestinationOptions extends DeliveryOptions {
 }
 
 /** How long to wait for another transaction that stores the same message. */
-const lockTimeoutMs = 1_000;
+const limits = { lockTimeoutMs: 1_000 };
 
 /**
  * Another inbox as the destination, without a broker. Effects become its waiting messages, with the same tenant, producer, id and
@@ -32,6 +33,7 @@ const lockTimeoutMs = 1_000;
  */
 export function inboxDestination(options: InboxDestinationOptions): Destination {
   const { store, consumer } = options;
+  const { lockTimeoutMs } = tuned(options, limits);
   checkStore(store);
   checkConsumer("consumer", consumer);
   const mode = fingerprintMode(options.fingerprint);

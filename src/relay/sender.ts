@@ -10,6 +10,7 @@ import type { EffectsInHand } from "./effects-in-hand.ts";
 import { answerOfError } from "./failure.ts";
 import type { Recipients } from "./recipients.ts";
 import { expired, postponed, undecipherable } from "./verdict.ts";
+import { toChannel } from "../observe/to-channel.ts";
 
 export interface SenderParts {
   readonly settings: DestinationSettings;
@@ -114,7 +115,7 @@ export class Sender {
       hand.conclude(taken, postponed(taken, waitMs));
       return false;
     }
-    const startedAt = this.#begin(1);
+    const startedAt = this.#begin([effect]);
     const answer = await this.#call(async (context) =>
       checkedAnswer(await settings.destination.deliver!(effect, context)),
     );
@@ -126,7 +127,7 @@ export class Sender {
     if (batch.length === 0) return false;
     const { settings, hand } = this.#parts;
     const effects = batch.map((taken) => effectOf(settings.name, taken));
-    const startedAt = this.#begin(batch.length);
+    const startedAt = this.#begin(effects);
     const answers = await this.#call(async (context) =>
       checkedAnswers(await settings.destination.deliverBatch!(effects, context)),
     );
@@ -141,9 +142,11 @@ export class Sender {
     return allSent;
   }
 
-  #begin(size: number): number {
+  #begin(effects: readonly object[]): number {
     this.#parts.breaker.trying();
-    publish("relay-sending", { destination: this.#parts.settings.name, size });
+    const destination = this.#parts.settings.name;
+    publish("relay-sending", { destination, size: effects.length });
+    toChannel("transactional-inbox:relay:sending", { destination, effects });
     return performance.now();
   }
 

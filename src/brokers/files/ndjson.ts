@@ -7,6 +7,7 @@ import { resumeFrom, type CheckpointStore } from "./checkpoint.ts";
 import { openFile, refuseForeign, streamInput } from "./input.ts";
 import { NdjsonSession, type NdjsonLimits } from "./ndjson-session.ts";
 import { createLineReader } from "./read-line.ts";
+import { tuned } from "../../tuning.ts";
 
 export interface NdjsonOptions {
   /** The path of a file, or a stream such as `process.stdin`. */
@@ -76,7 +77,7 @@ export function createNdjsonSource(options: NdjsonOptions, limits: Partial<Ndjso
         intake,
         resume,
         maxLineBytes,
-        limits: { ...usualLimits, ...limits },
+        limits: { ...tuned(options, usualLimits), ...limits },
         saving: store && { store, key, onFailure: onNotice },
       });
       session.start();

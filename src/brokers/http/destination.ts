@@ -13,6 +13,7 @@ import {
   type HttpClientOptions,
   type OutgoingRequest,
 } from "./send-request.ts";
+import { tuned } from "../../tuning.ts";
 
 export interface HttpDestinationOptions extends DeliveryOptions {
   /**
@@ -41,14 +42,14 @@ export interface HttpDestinationOptions extends DeliveryOptions {
   readonly judge?: ((answer: HttpAnswer, effect: Effect) => Answer | undefined) | undefined;
 }
 
-const maxRedirects = 3;
+const limits = { maxRedirects: 3 };
 
 /**
  * Sends each effect with one HTTP request. The effect's id is in the headers `Idempotency-Key`, `ce-id` and, if requests are
  * signed, `webhook-id`. A status of 2xx confirms it. Throws `invalid-option`.
  */
 export const httpDestination = (options: HttpDestinationOptions): Destination =>
-  createHttpDestination(options, Date.now);
+  createHttpDestination(options, tuned(options, { now: Date.now }).now);
 
 /** The same, with a clock, in milliseconds since 1970, that a test can replace. */
 export function createHttpDestination(options: HttpDestinationOptions, now: () => number): Destination {
@@ -61,6 +62,7 @@ export function createHttpDestination(options: HttpDestinationOptions, now: () =
     tls,
     allowPrivateAddresses = false,
   } = options;
+  const { maxRedirects } = tuned(options, limits);
   const keys = [secret].flat().map(signingKey);
   const fixedUrl = typeof url === "function" ? undefined : readUrl(url);
   const urlOf = (effect: Effect): URL => (typeof url === "function" ? readUrl(url(effect)) : fixedUrl!);

@@ -9,6 +9,7 @@ import { answerMessages } from "./answer-messages.ts";
 import { problemResponse, Refusal } from "./problem.ts";
 import { readBody } from "./read-body.ts";
 import type { SignedRequest } from "./signature-schemes.ts";
+import { tuned } from "../../tuning.ts";
 
 // The sender waits until all of them are settled.
 const maxMessagesPerRequest = 1_000;
@@ -25,14 +26,14 @@ export interface HttpReceiver {
  * tells the sender whether to send the message again. Throws `invalid-option`.
  */
 export const httpReceiver = <Data, Db>(options: HttpReceiverOptions<Data, Db>): HttpReceiver =>
-  createHttpReceiver(options as HttpReceiverOptions<Data>, Date.now);
+  createHttpReceiver(options as HttpReceiverOptions<Data>, tuned(options, { now: Date.now }).now);
 
 /** The same, with a clock, in milliseconds since 1970, that a test can replace. */
 export function createHttpReceiver<Data>(
   options: HttpReceiverOptions<Data>,
   now: () => number,
 ): HttpReceiver {
-  const settings = receiverSettings(options, now);
+  const settings = tuned(options, receiverSettings(options, now));
   const { format } = settings;
   const items = format && createItemReader(format, maxMessagesPerRequest);
   const keyed = new KeyedRequests();

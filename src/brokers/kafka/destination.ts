@@ -9,6 +9,7 @@ import { answerWithin, within } from "../../within.ts";
 import { isTopic } from "./kafka-options.ts";
 import type { KafkaProducer, OutgoingRecord, SendFailure } from "./kafka-producer.ts";
 import { sendInOrder, type Outgoing } from "./send-in-order.ts";
+import { tuned } from "../../tuning.ts";
 
 export interface KafkaDestinationOptions extends DeliveryOptions {
   /** `confluentProducer(...)` or `kafkajsProducer(...)`. Use one for each destination. */
@@ -18,8 +19,7 @@ export interface KafkaDestinationOptions extends DeliveryOptions {
 }
 
 // By default, brokers accept 1,048,588 bytes for the records of one partition. A larger record is sent alone.
-const maxRequestBytes = 900_000;
-const connectTimeoutMs = 10_000;
+const limits = { maxRequestBytes: 900_000, connectTimeoutMs: 10_000 };
 /** A generous estimate of what a record takes besides its key, value and headers. */
 const overheadBytes = 80;
 
@@ -29,6 +29,7 @@ const overheadBytes = 80;
  */
 export function kafkaDestination(options: KafkaDestinationOptions): Destination {
   const { producer, topic } = options;
+  const { maxRequestBytes, connectTimeoutMs } = tuned(options, limits);
   if (typeof producer?.send !== "function" || typeof producer.connect !== "function") {
     const text = "producer must be made by confluentProducer(...) or kafkajsProducer(...).";
     throw invalidOption(text);

@@ -7,6 +7,7 @@ import type { Effect } from "../../relay/effect.ts";
 import { digestId } from "../../relay/wire-id.ts";
 import type { NatsHeaders, NatsPublishClient, NatsPublished } from "./jetstream.ts";
 import { checkName } from "./nats-options.ts";
+import { tuned } from "../../tuning.ts";
 
 export interface NatsDestinationOptions<Headers extends NatsHeaders = NatsHeaders> extends DeliveryOptions {
   /** `jetstream(connection)` of `@nats-io/jetstream`. You close the connection yourself. */
@@ -28,7 +29,7 @@ export interface NatsDestinationOptions<Headers extends NatsHeaders = NatsHeader
  */
 export const natsDestination = <Headers extends NatsHeaders>(
   options: NatsDestinationOptions<Headers>,
-): Destination => createNatsDestination(options, 10_000);
+): Destination => createNatsDestination(options, tuned(options, { answerTimeoutMs: 10_000 }).answerTimeoutMs);
 
 /** The same, with the time for an answer of the server, in milliseconds, which a test can change. */
 export function createNatsDestination<Headers extends NatsHeaders>(

@@ -38,7 +38,7 @@ export function natsSettings(options: NatsOptions): NatsSettings {
   checkName("stream", stream);
   checkName("consumer", consumer);
   checkKeyOption(key, "subject");
-  return { jetstream, stream, consumer, tenant, key, format: sourceFormat("nats", options) };
+  return { ...options, jetstream, stream, consumer, tenant, key, format: sourceFormat("nats", options) };
 }
 
 /** Throws `invalid-option` unless this can be the name of a stream or consumer. */

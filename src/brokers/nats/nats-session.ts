@@ -9,6 +9,7 @@ import type { ItemReader } from "../read-items.ts";
 import type { NatsConsumer, NatsMessage } from "./jetstream.ts";
 import type { NatsSettings } from "./nats-options.ts";
 import { openSecondReading, stateOfReading, type LostRange } from "./second-reading.ts";
+import { tuned } from "../../tuning.ts";
 
 /** A message that is not settled. */
 interface MessageInHand {
@@ -35,10 +36,9 @@ export interface SessionParts {
 const pullMs = 1_000;
 const pullGraceMs = 1_500;
 const firstBatch = 64;
-const mostInPull = 256;
+const limits = { mostInPull: 256, confirmTimeoutMs: 5_000 };
 // The share of the inbox's memory limit that one pull may fill.
 const pullShare = 4;
-const confirmTimeoutMs = 5_000;
 
 /** Pulls messages from one consumer until the source is closed. */
 export class NatsSession {
@@ -135,7 +135,10 @@ export class NatsSession {
     await this.stop();
     // When the server answers this, it has processed everything that was sent before.
     const answered = this.#consumer?.info().catch(() => undefined);
-    await Promise.race([answered, sleep(confirmTimeoutMs, undefined, { ref: false })]);
+    await Promise.race([
+      answered,
+      sleep(tuned(this.#parts.settings, limits).confirmTimeoutMs, undefined, { ref: false }),
+    ]);
   }
 
   async #pullUntilStopped(): Promise<void> {
@@ -259,7 +262,7 @@ export class NatsSession {
     const { maxInHand, maxInHandBytes } = this.#parts.intake.facts;
     const fitting =
       this.#largeBytes === 0 ? firstBatch : Math.floor(maxInHandBytes / pullShare / this.#largeBytes);
-    return Math.max(1, Math.min(mostInPull, maxInHand, fitting));
+    return Math.max(1, Math.min(tuned(this.#parts.settings, limits).mostInPull, maxInHand, fitting));
   }
 
   #take(message: NatsMessage): readonly Delivery[] {
@@ -296,7 +299,7 @@ export class NatsSession {
 
   /** Acknowledges messages, and waits until the server confirms it. */
   async #confirm(messages: readonly NatsMessage[]): Promise<void> {
-    const options = { timeout: confirmTimeoutMs };
+    const options = { timeout: tuned(this.#parts.settings, limits).confirmTimeoutMs };
     const answers = await Promise.allSettled(messages.map(async (message) => message.ackAck(options)));
     const failed = answers.filter((answer) => answer.status === "rejected");
     if (failed[0] === undefined) return;

@@ -6,6 +6,7 @@ import type { NatsConsumer, NatsConsumerInfo } from "./jetstream.ts";
 import { ackWaitsMs, reportKept } from "./kept.ts";
 import { natsSettings, type NatsOptions, type NatsSettings } from "./nats-options.ts";
 import { NatsSession } from "./nats-session.ts";
+import { tuned } from "../../tuning.ts";
 
 /** What a source has in hand, and what happened so far. */
 export interface NatsProgress {
@@ -25,7 +26,8 @@ export interface NatsSource extends Source {
  * Takes messages from a durable JetStream pull consumer. Throws `invalid-option`. `start` rejects with `source-failed` if
  * the consumer does not exist or has no explicit acknowledgement.
  */
-export const nats = (options: NatsOptions): NatsSource => createNatsSource(options, 60_000);
+export const nats = (options: NatsOptions): NatsSource =>
+  createNatsSource(options, tuned(options, { missingConsumerMs: 60_000 }).missingConsumerMs);
 
 /** The same, with the time that a consumer may be missing, in milliseconds, which a test can change. */
 export function createNatsSource(options: NatsOptions, missingConsumerMs: number): NatsSource {

@@ -8,6 +8,7 @@ import type { RabbitmqClient } from "./amqplib.ts";
 import { checkClient, RabbitmqConnection } from "./connection.ts";
 import { outgoingMessage, type OutgoingMessage } from "./outgoing-message.ts";
 import { Publisher } from "./publisher.ts";
+import { tuned } from "../../tuning.ts";
 
 type Target = string | ((effect: Effect) => string);
 
@@ -31,7 +32,7 @@ export interface RabbitmqDestinationOptions extends DeliveryOptions {
  * is paused. Default `concurrency`: 256. Throws `invalid-option`.
  */
 export const rabbitmqDestination = (options: RabbitmqDestinationOptions): Destination =>
-  createRabbitmqDestination(options, 10_000);
+  createRabbitmqDestination(options, tuned(options, { connectTimeoutMs: 10_000 }).connectTimeoutMs);
 
 /** The same, with a time to connect that a test can change. */
 export function createRabbitmqDestination(

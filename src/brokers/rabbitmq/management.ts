@@ -1,5 +1,6 @@
 import { InboxError } from "../../errors.ts";
 import { property, propertyText } from "../../message/property.ts";
+import { tuned } from "../../tuning.ts";
 
 /** Where RabbitMQ's management plugin listens. */
 export interface Management {
@@ -83,14 +84,16 @@ export async function queuesBehind(management: Management, exchange: string): Pr
 
 /** Asks for something in the virtual host: its kind, its name, and perhaps a part of it. */
 async function askManagement(
-  { url, username = "guest", password = "guest", vhost = "/" }: Management,
+  management: Management,
   [kind, ...path]: readonly [string, ...string[]],
 ): Promise<unknown> {
+  const { url, username = "guest", password = "guest", vhost = "/" } = management;
+  const { ask, timeoutMs } = tuned(management, { ask: fetch, timeoutMs: answerTimeoutMs });
   const relative = `api/${[kind, vhost, ...path].map(encodeURIComponent).join("/")}`;
   const token = Buffer.from(`${username}:${password}`).toString("base64");
-  const response = await fetch(new URL(relative, `${url.replace(/\/+$/, "")}/`), {
+  const response = await ask(new URL(relative, `${url.replace(/\/+$/, "")}/`), {
     headers: { authorization: `Basic ${token}` },
-    signal: AbortSignal.timeout(answerTimeoutMs),
+    signal: AbortSignal.timeout(timeoutMs),
   });
   if (response.ok) return response.json();
   await response.body?.cancel();

@@ -8,6 +8,7 @@ import type { AmqpMessage } from "./incoming-message.ts";
 import { checkClient } from "./connection.ts";
 import { checkManagement, type Management } from "./management.ts";
 import type { QueueFacts } from "./queue-facts.ts";
+import { tuned } from "../../tuning.ts";
 
 /** With `producer`, the id of a message is its property `message_id`. Any other way to find the id is an `identity`. */
 export type RabbitmqOptions = SourceIdentity & {
@@ -78,7 +79,7 @@ export function rabbitmqSettings(
   if (management !== undefined) checkManagement(management);
   const { acknowledgementTimeoutMs: timeoutMs } = queueFacts;
   wholeNumber("queueFacts.acknowledgementTimeoutMs", timeoutMs, 1, 1, Number.MAX_SAFE_INTEGER);
-  const times = { ...usualTiming, ...timing };
+  const times = { ...tuned(options, usualTiming), ...timing };
   const goodbyeMs = Math.min(times.answerTimeoutMs, longestGoodbyeMs);
   return { ...options, ...times, goodbyeMs, queueFacts, format: sourceFormat("rabbitmq", options) };
 }

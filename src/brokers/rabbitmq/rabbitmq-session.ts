@@ -139,6 +139,7 @@ export class RabbitmqSession {
     const { tracker, lostChannels } = this.#subscription;
     return {
       unsettled: tracker?.count ?? 0,
+      unsettledBytes: tracker?.bytes ?? 0,
       held: this.#delayed.count,
       prefetch: this.#window.size,
       lateSettlements: this.#lateSettlements,

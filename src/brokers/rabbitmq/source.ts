@@ -8,6 +8,8 @@ import { rabbitmqSettings, type RabbitmqOptions, type RabbitmqTiming } from "./r
 export interface RabbitmqProgress {
   /** Messages that are not acknowledged, including those that wait for a retry. */
   readonly unsettled: number;
+  /** The size of their bodies. */
+  readonly unsettledBytes: number;
   /** Messages that wait in memory for a retry. */
   readonly held: number;
   /** The current prefetch. */
@@ -57,6 +59,7 @@ export function createRabbitmqSource(
 
 const nothingInHand = {
   unsettled: 0,
+  unsettledBytes: 0,
   held: 0,
   prefetch: 0,
   lateSettlements: 0,

@@ -7,6 +7,7 @@ import type { AmqplibChannel } from "./amqplib.ts";
 import type { OpenChannel, RabbitmqConnection } from "./connection.ts";
 import { amqpMessage, type AmqpMessage } from "./incoming-message.ts";
 import type { RabbitmqSettings } from "./rabbitmq-options.ts";
+import { tuned } from "../../tuning.ts";
 
 export interface SubscriptionEvents {
   /** The prefetch to ask for. */
@@ -134,10 +135,14 @@ export class QueueSubscription {
     const { queue, answerTimeoutMs } = this.#settings;
     const limiting = channel.prefetch(this.#events.prefetch());
     await answerWithin(limiting, answerTimeoutMs, "setting the prefetch");
-    const consuming = channel.consume(queue, (message) => {
-      if (message === null) lose(new Error("the broker cancelled the consumer"));
-      else this.#receive(tracker, amqpMessage(message));
-    });
+    const consuming = channel.consume(
+      queue,
+      (message) => {
+        if (message === null) lose(new Error("the broker cancelled the consumer"));
+        else this.#receive(tracker, amqpMessage(message));
+      },
+      tuned(this.#settings, { arguments: {} }),
+    );
     return (await answerWithin(consuming, answerTimeoutMs, "subscribing")).consumerTag;
   }
 
@@ -171,7 +176,7 @@ export class QueueSubscription {
     const { signal } = this.#stopping;
     let missingSince: number | undefined;
     for (;;) {
-      await pauseAfterFailure(this.#failures++, signal);
+      await pauseAfterFailure(this.#failures++, signal, this.#settings);
       if (signal.aborted) return;
       try {
         return await this.#subscribe();

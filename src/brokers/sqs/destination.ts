@@ -7,6 +7,7 @@ import { errorName, isNetwork } from "./sdk-error.ts";
 import { connectSqs, notAnswered, type SentEntry, type SqsApi, type SqsClient } from "./sqs-api.ts";
 import { sqsEntry, type SizedEntry } from "./sqs-entry.ts";
 import { checkQueue } from "./sqs-options.ts";
+import { tuned } from "../../tuning.ts";
 
 export interface SqsDestinationOptions extends DeliveryOptions {
   /** An `SQSClient` of `@aws-sdk/client-sqs`. You close it yourself. */
@@ -36,7 +37,7 @@ const mostEntries = 10;
  * key, one message is sent at a time. Throws `invalid-option`.
  */
 export const sqsDestination = (options: SqsDestinationOptions): Destination =>
-  createSqsDestination(options, { requests: 8, requestBytes: 262_144 });
+  createSqsDestination(options, tuned(options, { requests: 8, requestBytes: 262_144 }));
 
 /** The same, with limits that a test can change. */
 export function createSqsDestination(

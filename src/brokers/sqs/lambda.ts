@@ -19,6 +19,7 @@ import {
   type SqsRecord,
 } from "./lambda-event.ts";
 import { isFifoName, readRaw, type ReadContext } from "./raw-message.ts";
+import { tuned } from "../../tuning.ts";
 
 /** `producer` and `identity` are the same as for `sqs(...)`. */
 export type SqsLambdaOptions = SourceIdentity & {
@@ -73,7 +74,10 @@ export const sqsLambda = <Data, Db>(
   handler: Handler<Data, unknown, Db>,
   options: SqsLambdaOptions,
 ): SqsLambda =>
-  createSqsLambda(inbox as Inbox<Data>, handler as Handler<Data>, { ...options, answerBeforeMs });
+  createSqsLambda(inbox as Inbox<Data>, handler as Handler<Data>, {
+    ...options,
+    ...tuned(options, { answerBeforeMs }),
+  });
 
 /** The same, with a time that a test can change. */
 export function createSqsLambda<Data>(

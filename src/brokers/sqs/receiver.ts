@@ -4,6 +4,8 @@ import type { RawMessage } from "./raw-message.ts";
 import { errorName } from "./sdk-error.ts";
 
 export interface ReceiverParts {
+  /** How many requests run at once while the queue is full. Default 8. */
+  readonly maxRequests?: number;
   /** Asks for up to `count` messages, and waits for the first. */
   receive(count: number, signal: AbortSignal): Promise<readonly RawMessage[]>;
   /** Takes received messages. Resolves when there is room for more. */
@@ -89,7 +91,8 @@ export class Receiver {
 
   #adaptTo(received: number, count: number): void {
     if (received === 0) this.#wanted = 1;
-    else if (received === count) this.#wanted = Math.min(this.#wanted + 1, maxRequests);
+    else if (received === count)
+      this.#wanted = Math.min(this.#wanted + 1, this.#parts.maxRequests ?? maxRequests);
     else this.#wanted = Math.max(this.#wanted - 1, 1);
   }
 

@@ -6,6 +6,7 @@ import { errorAdvice, errorName, isDenied } from "./sdk-error.ts";
 import { connectSqs, type SqsApi } from "./sqs-api.ts";
 import { sqsSettings, type SqsSourceOptions } from "./sqs-options.ts";
 import { SqsSession } from "./sqs-session.ts";
+import { tuned } from "../../tuning.ts";
 
 export interface SqsSource extends Source {
   /** Counts parts of deliveries that are not messages, by reason. */
@@ -39,7 +40,9 @@ export function createSqsSource(options: SqsSourceOptions, now: () => number): S
       const { retentionMs } = attributes;
       if (retentionMs !== undefined) intake.kept?.([{ name, retentionMs }]);
       // With a timeout of 0, SQS would deliver each message again at once.
-      const visibilityTimeoutMs = attributes.visibilityTimeoutMs || defaultVisibilityTimeoutMs;
+      const { visibilityTimeoutMs } = tuned(options, {
+        visibilityTimeoutMs: attributes.visibilityTimeoutMs || defaultVisibilityTimeoutMs,
+      });
       session = new SqsSession({ settings, api, items, intake, visibilityTimeoutMs, now });
       session.start();
     },

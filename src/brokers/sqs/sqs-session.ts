@@ -6,12 +6,13 @@ import type { ItemReader } from "../read-items.ts";
 import { GroupOrder } from "./group-order.ts";
 import { MessagesInHand, type MessageInHand } from "./messages-in-hand.ts";
 import { readRaw, sentTimestamp, wasReceivedBefore, type RawMessage } from "./raw-message.ts";
-import { Receiver } from "./receiver.ts";
+import { maxRequests, Receiver } from "./receiver.ts";
 import { errorAdvice, errorName, isMissingQueue, isNetwork } from "./sdk-error.ts";
 import { Settler, type VisibilityChange } from "./settler.ts";
 import type { SqsApi } from "./sqs-api.ts";
 import type { SqsSettings } from "./sqs-options.ts";
 import { createExtender, retrySeconds } from "./visibility.ts";
+import { tuned } from "../../tuning.ts";
 
 export interface SessionParts {
   readonly settings: SqsSettings;
@@ -51,6 +52,7 @@ export class SqsSession {
     const { warn } = intake;
     this.#settler = new Settler({ api, fifo: settings.fifo, warn });
     this.#receiver = new Receiver({
+      ...tuned(settings, { maxRequests }),
       receive: (count, signal) => this.#receive(count, signal),
       take: (messages) => this.#take(messages),
       room: () => this.#room(),

@@ -9,6 +9,7 @@ import { claimFromQueue } from "./claim-from-queue.ts";
 import { claimNothing } from "./claim-nothing.ts";
 import type { Known } from "./known.ts";
 import type { Work } from "./work.ts";
+import { claimOwned } from "./claim-owned.ts";
 
 /** What a claim found out about a batch. */
 export interface Claimed {
@@ -41,7 +42,12 @@ export const joinedClaiming = ({ settings: { protect } }: LaneContext): Claiming
   protect.kind === "versions" ? claimByVersion(protect, claimNothing()) : claimById;
 
 /** Chooses how a batch is claimed. Lanes never mix messages of the queue, records of a log and others. */
-export function claimingFor({ settings: { protect } }: LaneContext, [first]: Batch): Claiming {
+export function claimingFor(context: LaneContext, batch: Batch): Claiming {
+  const claiming = byProtection(context, batch);
+  return batch.some(({ owner }) => owner !== undefined) ? claimOwned(claiming) : claiming;
+}
+
+function byProtection({ settings: { protect } }: LaneContext, [first]: Batch): Claiming {
   const fromQueue = first?.pending !== undefined;
   if (protect.kind === "versions")
     return claimByVersion(protect, fromQueue ? claimFromQueue : claimNothing());

@@ -12,6 +12,7 @@ import {
 } from "../transaction-control.ts";
 import type { HandlerStyle } from "./overlap.ts";
 import { OutOfTurn, type Turns } from "./turns.ts";
+import { toChannel } from "../../observe/to-channel.ts";
 
 export interface SealedTxParts {
   readonly transaction: LaneTransaction;
@@ -78,6 +79,7 @@ export class SealedTx implements HandlerTx, HandlerStyle, HandlerWatch {
     if (this.#sealed) {
       // The handler may not await this call, and then only the log says that its statement did not run.
       this.#parts.log.repeated("warn", "sealed tx", usedTooLate);
+      toChannel("transactional-inbox:sealed", {});
       throw new InboxError(
         "transaction-sealed",
         "This transaction is over: its handler has settled. Await every query in the handler.",

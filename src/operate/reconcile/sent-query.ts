@@ -8,6 +8,7 @@ import { readCursor } from "../../store/read-cursor.ts";
 import type { Store } from "../../store/store.ts";
 import { refused, sentMessage, type SentFields } from "./sent-fields.ts";
 import type { SentDefaults, SentMessage, SentReading, SentSource, TimeRange } from "./sent.ts";
+import { tuned } from "../../tuning.ts";
 
 export interface SentQueryOptions extends SentDefaults {
   /** The name of the list in errors and reports. Default `query`. */
@@ -55,7 +56,7 @@ export function sentQuery(pool: unknown, query: string, options: SentQueryOption
   const driver = driverFor(pool);
   return fromRows({
     name: options.name ?? "query",
-    connect: () => driver.connect(connectTimeoutMs),
+    connect: () => driver.connect(tuned(options, { connectTimeoutMs }).connectTimeoutMs),
     // People paste queries with a semicolon at the end.
     select: wrap(query.trim().replace(/;\s*$/, "")),
     values: [],

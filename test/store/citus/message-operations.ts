@@ -26,6 +26,7 @@ import { keepLog } from "../../support/log.ts";
 import { until } from "../../support/wait.ts";
 import { failed, name, randomWorker, stored } from "../support.ts";
 import type { Place } from "./place.ts";
+import { ownLog, ownsLog } from "../../../src/store/logs/own-log.ts";
 
 export type Operations = Readonly<Record<string, (place: Place) => Promise<unknown>>>;
 
@@ -236,6 +237,10 @@ export const messageOperations: Operations = {
     return [await putOffMessage(store, name, request), await putOffMessage(store, name, request)].map(
       ({ kind }) => kind,
     );
+  },
+  "own a log": async ({ store, pool }) => {
+    const { text, values } = ownsLog(store.schema, "logs", await ownLog(store, "logs", "kafka:b/0"));
+    return (await pool.query(text, [...values])).rowCount;
   },
   "follow a log": async ({ store }) => {
     const log = "kafka:a/0";
