@@ -105,7 +105,7 @@ test("the examples of docs/http.md, docs/nestjs.md and docs/outbox.md compile un
 
 test("the README's program without a broker prints what the README says, and fails for an unknown account", async (t) => {
   const database = await testDatabase(t);
-  const [, program = ""] = blocks("README.md", "js");
+  const [program = ""] = blocks("README.md", "js");
   const [printed = ""] = blocks("README.md", "text");
   const run = (text: string): Promise<string> =>
     runExample(t, database, "readme", text.replace("migrate(pool)", migrateIn(database)), {});

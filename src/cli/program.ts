@@ -89,7 +89,8 @@ attention, 130 stopped at once by a second Ctrl-C.`;
 export const runProgram = (args: readonly string[], io: Io): Promise<ExitCode> =>
   runForEachSchema(args, io, runOnce);
 
-async function runOnce(args: readonly string[], io: Io): Promise<ExitCode> {
+/** Builds the command `inbox` with all commands below it. */
+export function createProgram(io: Io): Command {
   const program = group(
     "inbox",
     "Applies each message to PostgreSQL once, however often it arrives.",
@@ -103,6 +104,11 @@ async function runOnce(args: readonly string[], io: Io): Promise<ExitCode> {
         throw new UsageError("Each schema has another entry with this id. Name the schema that you mean.");
     });
   quietly(program, io);
+  return program;
+}
+
+async function runOnce(args: readonly string[], io: Io): Promise<ExitCode> {
+  const program = createProgram(io);
   try {
     await program.parseAsync([...args], { from: "user" });
     return io.exitCode();

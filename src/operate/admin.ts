@@ -167,7 +167,7 @@ export interface Admin {
   erase(consumer: string, identity: Identity, decider: Decider, options?: EraseOptions): Promise<Erased>;
 }
 
-/** Throws `invalid-option` if `redact` contains something that is not a JSON pointer. */
+/** Returns the operations of the command line as functions. Throws `invalid-option` if `redact` contains something that is not a JSON pointer. */
 export function createAdmin({ store, payloadSchema, ...hidden }: AdminOptions): Admin {
   const redaction = createRedaction(hidden);
 

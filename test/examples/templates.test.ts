@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { createHmac } from "node:crypto";
-import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import test from "node:test";
 import { promisify } from "node:util";
@@ -11,7 +10,7 @@ import { testQueue } from "../brokers/rabbitmq/support.ts";
 import { bundle } from "../../scripts/bundle.ts";
 import { freePorts } from "../services/ports.ts";
 import { compileErrors } from "../support/compile-examples.ts";
-import { exampleDatabase, followedBy, runExample } from "../support/run-example.ts";
+import { exampleDatabase, examplesOf, followedBy, runExample } from "../support/run-example.ts";
 import { until } from "../support/wait.ts";
 import { databaseOf, startExample } from "./support.ts";
 
@@ -20,19 +19,19 @@ const payment = '{"account":"a","amount":5}';
 const balance = async (pool: pg.Pool): Promise<number> =>
   (await pool.query<{ balance: number }>("select balance::int from account where id = 'a'")).rows[0]!.balance;
 
-test("the README's consumer applies a payment once, and ends on SIGTERM", async (t) => {
+test("the consumer of docs/rabbitmq.md applies a payment once, and ends on SIGTERM", async (t) => {
   const at = await testQueue(t);
   if (at === undefined) return;
   const database = await exampleDatabase(t);
   for (let copy = 0; copy < 2; copy++) await at.publish(payment, { messageId: "p1" });
-  const [, consumer = ""] = /^```js\n([\s\S]*?)^```/m.exec(readFileSync("README.md", "utf8"))!;
+  const [consumer = ""] = examplesOf("docs/rabbitmq.md");
   const stop = `
     while (run.stats().settled < 2) await new Promise((resolve) => setTimeout(resolve, 10));
     process.kill(process.pid, "SIGTERM");
     await run.finished;
     await pool.end();`;
-  const program = followedBy(consumer.replace('queue: "payments"', `queue: "${at.queue}"`), stop);
-  await runExample(t, database, "readme-consumer", program, { AMQP_URL: at.url });
+  const program = followedBy(consumer, stop);
+  await runExample(t, database, "rabbitmq-consumer", program, { QUEUE: at.queue, AMQP_URL: at.url });
   assert.equal(await balance(database.pool), 5);
 });
 

@@ -66,7 +66,9 @@ export async function reportKept(
     } catch (error) {
       intake.warn(
         `The source could not ask how long Kafka keeps ${topic} (${errorToLog(error)}), so it cannot check whether ids are kept long enough. ` +
-          "Allow this user DescribeConfigs on the topic, or set `kept` in the options of the run.",
+          (client.topicConfig === undefined
+            ? "To tell it, set `kept` in the options of the run."
+            : "Allow this user DescribeConfigs on the topic, or set `kept` in the options of the run."),
       );
     }
   }

@@ -33,7 +33,7 @@ Examples:
 
 /** `inbox console`: pages for people, on this machine. */
 export const consoleCommand = (io: Io): Command =>
-  storeCommand("console", "open pages that show the inbox, and decide there", notes)
+  storeCommand("console", "open the web console", notes)
     .argument("[handlers...]", "JavaScript or TypeScript modules whose options name their consumer")
     .option("--port <n>", "where to listen on 127.0.0.1 (default: a free port)", wholeNumber(0, 65_535), 0)
     .option("--read-only", "do not offer decisions")

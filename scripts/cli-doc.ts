@@ -1,0 +1,85 @@
+import type { Command, Option } from "commander";
+import { processIo } from "../src/cli/io.ts";
+import { createProgram } from "../src/cli/program.ts";
+import { redactFor } from "../src/cli/redact.ts";
+import { markdownTable } from "./markdown-table.ts";
+
+const head = `# Command line reference
+
+Run a command as \`npx inbox COMMAND\`. \`--help\` adds examples, and \`inbox --version\` prints the version.
+\`npm run docs\` writes this page from the commands in \`src/cli\`.
+
+Commands find the database by \`DATABASE_URL\`, or by \`PGHOST\` and the other variables of libpq. They write data to stdout and
+everything else to stderr.
+
+## Exit codes
+
+| code | meaning |
+| --- | --- |
+| 0 | success |
+| 1 | failed, or refused |
+| 2 | wrong usage |
+| 3 | found something that needs your attention, such as a message in quarantine |
+| 130 | stopped at once by a second Ctrl-C |
+`;
+
+/** An option that so many commands share is described once. */
+const commonFrom = 6;
+
+const leavesOf = (command: Command): Command[] =>
+  command.commands.length === 0 ? [command] : command.createHelp().visibleCommands(command).flatMap(leavesOf);
+const optionsOf = (command: Command): Option[] => command.options.filter(({ hidden }) => !hidden);
+const pathOf = (command: Command): string =>
+  command.parent ? `${pathOf(command.parent)} ${command.name()}` : command.name();
+const plain = (text: string): string => text.replaceAll(/[*<]/g, "\\$&");
+
+/** The text of `docs/cli.md`, made from the same definitions as `--help`. */
+export function cliDocument(): string {
+  const program = createProgram(processIo(redactFor({})));
+  const help = program.createHelp();
+  const commands = leavesOf(program);
+  const rowOf = (option: Option): string[] => [
+    `\`${option.flags}\``,
+    plain(help.optionDescription(option)) + (option.mandatory ? " (required)" : ""),
+  ];
+  const keyOf = (option: Option): string => rowOf(option).join();
+  const all = commands.flatMap(optionsOf);
+  const keys = all.map(keyOf);
+  const isCommon = (option: Option): boolean =>
+    keys.filter((key) => key === keyOf(option)).length >= commonFrom;
+
+  const section = (command: Command): string[] => {
+    const common = optionsOf(command)
+      .filter(isCommon)
+      .map(({ long }) => `\`${long}\``);
+    return [
+      `## ${pathOf(command)}`,
+      "",
+      `\`${pathOf(command)} ${command.usage()}\`: ${plain(command.description())}.`,
+      "",
+      ...markdownTable(
+        ["argument or option", "description"],
+        [
+          ...command.registeredArguments.map((one) => [
+            `\`${one.name()}\``,
+            plain(help.argumentDescription(one)),
+          ]),
+          ...optionsOf(command)
+            .filter((option) => !isCommon(option))
+            .map(rowOf),
+        ],
+      ),
+      ...(common.length === 0 ? [] : [`Common options: ${common.join(", ")}.`, ""]),
+    ];
+  };
+  return [
+    head,
+    "## Common options",
+    "",
+    ...markdownTable(
+      ["option", "description"],
+      all.filter((option, i) => isCommon(option) && keys.indexOf(keyOf(option)) === i).map(rowOf),
+    ),
+    ...commands.flatMap(section),
+  ].join("\n");
+}
