@@ -1,0 +1,93 @@
+// Installs the package in each way that docs/installing.md shows, outside the checkout, and runs the README's program.
+// The git URL gives the last commit. The packed file needs a build in dist/.
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { pathToFileURL } from "node:url";
+import { promisify } from "node:util";
+import { startTestServer } from "../test/support/server.ts";
+
+const root = resolve(import.meta.dirname, "..");
+const readme = readFileSync(join(root, "README.md"), "utf8");
+const [, program = ""] = /^```js\n(.*?)^```/ms.exec(readme)!;
+const [, printed = ""] = /^```text\n(.*?)^```/ms.exec(readme)!;
+const work = mkdtempSync(join(tmpdir(), "inbox-install-"));
+const pnpm = ["npx", "-y", "pnpm@10"];
+
+try {
+  await run(root, ["npm", "pack", "--ignore-scripts", "--pack-destination", work]);
+  const file = join(work, readdirSync(work)[0]!);
+  const url = await gitUrl();
+  await check("npm-file", ["npm", "install", "pg", file]);
+  await check("pnpm-file", [...pnpm, "add", "pg", file]);
+  await check("npm-git", ["npm", "install", "pg", url]);
+  await check("pnpm-git", [...pnpm, "add", "--allow-build=transactional-inbox", "pg", url]);
+} finally {
+  rmSync(work, { recursive: true, force: true });
+}
+
+/** Makes a repository of the last commit's files. The checkout itself may be shallow, or on no branch. */
+async function gitUrl(): Promise<string> {
+  const repository = join(work, "repository");
+  await run(root, ["git", "archive", "--prefix=repository/", "-o", join(work, "files.tar"), "HEAD"]);
+  await run(work, ["tar", "-xf", "files.tar"]);
+  const git = ["git", "-c", "user.name=check", "-c", "user.email=check@example.com"];
+  for (const args of [["init"], ["add", "."], ["commit", "-qm", "Files"]])
+    await run(repository, [...git, ...args]);
+  return `git+${pathToFileURL(repository).href}`;
+}
+
+async function check(name: string, install: readonly string[]): Promise<void> {
+  const project = join(work, name);
+  mkdirSync(project);
+  writeFileSync(join(project, "package.json"), '{ "name": "a-user", "private": true }');
+  writeFileSync(join(project, "first.mjs"), program);
+  await run(project, install);
+  assert.ok(
+    existsSync(join(project, "node_modules/transactional-inbox/dist/index.d.ts")),
+    `${name}: no types`,
+  );
+  const server = await startTestServer();
+  try {
+    const env = { DATABASE_URL: server.url };
+    assert.equal(await run(project, [process.execPath, "first.mjs"], env), printed);
+    assert.match(
+      await run(
+        project,
+        [
+          "node_modules/.bin/inbox",
+          "explain",
+          "payment-1",
+          "--consumer",
+          "accounting",
+          "--producer",
+          "payments",
+        ],
+        env,
+      ),
+      /applied/,
+    );
+  } finally {
+    await server.stop();
+  }
+  console.log(`${name}: fine`);
+}
+
+async function run(
+  cwd: string,
+  [command = "", ...args]: readonly string[],
+  env: NodeJS.ProcessEnv = {},
+): Promise<string> {
+  const options = { cwd, env: { ...process.env, ...env }, timeout: 15 * 60_000 };
+  return (await promisify(execFile)(command, args, options)).stdout;
+}
