@@ -1,5 +1,6 @@
 import { hash } from "node:crypto";
 import { invalidOption } from "../errors.ts";
+import { canonicalHash } from "./former-json-hash/canonical-hash.ts";
 import { jsonMeaning } from "./json-meaning.ts";
 import { minimalPointers, pointerTree, type PointerTree } from "./json-pointer.ts";
 import { showValue } from "./show-value.ts";
@@ -13,7 +14,7 @@ export type FingerprintOptions =
 
 /**
  * The options as they are stored beside each fingerprint: `b` compares bytes, `j` JSON, and `j-/a,/b/c` JSON without these
- * pointers.
+ * pointers. `j1` in place of `j`: by the hash of commit 1416288, which only converted databases hold.
  */
 export type FingerprintMode = "b" | `j${string}`;
 
@@ -59,6 +60,7 @@ export function parseFingerprintMode(
   mode: string,
 ): { readonly by: "bytes" } | { readonly by: "json"; readonly except: PointerTree | undefined } {
   if (mode === "b") return { by: "bytes" };
+  if (mode === "j1" || mode.startsWith("j1-")) return parseFingerprintMode(`j${mode.slice(2)}`);
   if (mode === "j") return { by: "json", except: undefined };
   if (!mode.startsWith("j-/"))
     throw invalidOption(`This release does not know the fingerprint mode ${showValue(mode)}.`);
@@ -77,6 +79,7 @@ export function computeFingerprint(mode: FingerprintMode, payload: Uint8Array | 
   const parsed = parseFingerprintMode(mode);
   if (payload === null) return { mode, digest: "" };
   if (parsed.by === "json") {
+    if (mode[1] === "1") return { mode, digest: shortened(canonicalHash(payload, parsed.except)) };
     const meaning = jsonMeaning(typeof payload === "string" ? Buffer.from(payload) : payload, parsed.except);
     if (meaning !== undefined) return { mode, digest: meaning };
   }

@@ -1,6 +1,7 @@
 import { InboxError } from "../errors.ts";
 import { showValue } from "../message/show-value.ts";
 import { decodeUtf8 } from "../message/utf8.ts";
+import { digestToSend } from "../store/converted-effect.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
 
 /** An effect as its destination gets it. */
@@ -50,7 +51,7 @@ export function effectOf(destination: string, taken: TakenMessage): Effect {
     time: taken.time,
     headers: taken.headers,
     payload,
-    digest: taken.digest,
+    digest: digestToSend(destination, taken),
     waitedMs: taken.waitedMs,
     attempt: taken.attempts + taken.deferrals + 1,
     text,

@@ -1,6 +1,7 @@
 import { createCipheriv, createDecipheriv, randomBytes } from "node:crypto";
 import { InboxError } from "../errors.ts";
 import { showValue } from "../message/show-value.ts";
+import { convertedHeadersMark, formerOwner, type EffectName } from "./converted-effect.ts";
 import { safeJson } from "./safe-text.ts";
 
 /** A key of 32 bytes for AES-256-GCM, and its name. Never use a name for a second key. */
@@ -27,6 +28,8 @@ export interface BodyOwner {
   readonly consumer: string;
   /** The digest of the message's identity, as 32 hex digits; `undefined` if it has none. */
   readonly digest: string | undefined;
+  /** Needed to decrypt the effects of a converted database. */
+  readonly identity?: EffectName;
 }
 
 /** A payload and its headers, as the producer wrote them. */
@@ -75,6 +78,8 @@ export interface Sealer {
    * the body was changed or belongs to another message.
    */
   open(owner: BodyOwner, stored: StoredBody): Promise<Body>;
+  /** The same for a payload that was kept without headers. */
+  openPayload(owner: BodyOwner, stored: Omit<StoredBody, "headers">): Promise<Body["payload"]>;
   /**
    * Encrypts a text that may quote a body, such as an error. Never rejects: without the key it stores a note
    * instead, so that the failure still counts.
@@ -113,14 +118,21 @@ export function createSealer(keys: PayloadKeys | undefined): Sealer {
         keyId: id,
       };
     },
-    async open(owner, { payload, headers, keyId }) {
+    async open(given, { payload, headers, keyId }) {
       if (keyId === null) return { payload, ...headersIn(headers) };
       const key = await keyOf(keys, keyId);
-      const text = openBytes(key, owner, "headers", Buffer.from(headers.slice(headersMark.length), "base64"));
+      const converted = headers.startsWith(convertedHeadersMark);
+      const owner = converted ? formerOwner(given.consumer, given.identity) : given;
+      const mark = converted ? convertedHeadersMark : headersMark;
+      const text = openBytes(key, owner, "headers", Buffer.from(headers.slice(mark.length), "base64"));
       return {
         payload: payload === null ? null : openBytes(key, owner, "payload", payload),
         ...headersIn(text.toString()),
       };
+    },
+    async openPayload(owner, { payload, keyId }) {
+      if (payload === null || keyId === null) return payload;
+      return openBytes(await keyOf(keys, keyId), owner, "payload", payload);
     },
     async sealText(text) {
       // A text that only looks encrypted must stay readable.

@@ -21,13 +21,16 @@ export const migrateCommand = (io: Io): Command =>
       const { schema, role, print, json } = options;
       if (print) return io.print((await printMigrations({ schema, role })).trimEnd());
       await withStore(io, options, async ({ pool, description }) => {
-        const result = await migrateSchema(driverFor(pool), { schema, role });
+        const result = await migrateSchema(driverFor(pool), {
+          schema,
+          role,
+          onProgress: (doing) => io.say(`${doing}.`),
+        });
         const { from, to, applied } = result;
         if (json) io.print(JSON.stringify({ schema, ...result }));
+        const before = applied[0] === "conversion" ? "converted to version" : `version ${from} to`;
         const change =
-          applied.length === 0
-            ? ` is at version ${to} already`
-            : `: version ${from} to ${to} (${applied.join(", ")})`;
+          applied.length === 0 ? ` is at version ${to} already` : `: ${before} ${to} (${applied.join(", ")})`;
         io.say(`Schema "${schema}" on ${description}${change}.`);
         if (role !== undefined) io.say(`Granted role ${showValue(role)} the right to use its tables.`);
       });

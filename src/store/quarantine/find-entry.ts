@@ -28,7 +28,9 @@ select ${quarantineColumns}, q.raw_identity as "rawIdentity", w.message_time as 
        replace(q.digest::text, '-', '') as digest, replace(w.digest::text, '-', '') as "waitingDigest",
        w.headers, encode(w.payload, 'hex') as "payloadHex", w.payload_key_id as "keyId",
        q.original_headers as "originalHeaders", encode(q.original_payload, 'hex') as "originalHex",
-       q.original_key_id as "originalKeyId"
+       q.original_key_id as "originalKeyId", replace(q.repaired_digest::text, '-', '') as "repairedDigest",
+       q.repaired_headers as "repairedHeaders", encode(q.repaired_payload, 'hex') as "repairedHex",
+       q.repaired_key_id as "repairedKeyId"
   from inbox.quarantine q
   left join inbox.decision d on d.id = q.decision_id
   left join inbox.waiting w
@@ -47,6 +49,10 @@ interface EntryRow extends Omit<QuarantineEntry, "time" | "body" | "repairedBody
   readonly originalHeaders: string | undefined;
   readonly originalHex: string | undefined;
   readonly originalKeyId: string | undefined;
+  readonly repairedDigest: string | undefined;
+  readonly repairedHeaders: string | undefined;
+  readonly repairedHex: string | undefined;
+  readonly repairedKeyId: string | undefined;
 }
 
 /**
@@ -58,7 +64,10 @@ export async function findEntry(store: StoreCore, id: string): Promise<Quarantin
   const [found] = await openErrors(store, await query<EntryRow>(store, findSql, [id]));
   if (found === undefined) return undefined;
   const { digest, waitingDigest, headers, payloadHex, keyId, ...rest } = found;
-  const { originalHeaders, originalHex, originalKeyId, time, ...row } = rest;
+  const { originalHeaders, originalHex, originalKeyId, time, ...more } = rest;
+  const { repairedDigest, repairedHeaders, repairedHex, repairedKeyId, ...row } = more;
+  const consumer = queueOf(row)!;
+  const identity = { tenant: row.tenant, producer: row.producer, id: row.messageId };
   const open = async (
     owner: string | undefined,
     text: string | undefined,
@@ -66,14 +75,25 @@ export async function findEntry(store: StoreCore, id: string): Promise<Quarantin
   ): Promise<Body | undefined> => {
     if (text === undefined) return undefined;
     const stored = storedBody({ ...payload, headers: text });
-    return store.sealer.open({ consumer: queueOf(row)!, digest: owner }, stored);
+    return store.sealer.open({ consumer, digest: owner, identity }, stored);
   };
   const waiting = await open(waitingDigest, headers, { payloadHex, keyId });
   const original = await open(digest, originalHeaders, { payloadHex: originalHex, keyId: originalKeyId });
+  /** Only converted entries keep the body of a repair. That of a message has no headers of its own. */
+  const keptRepair = async (): Promise<Body | undefined> => {
+    const kept = { payloadHex: repairedHex, keyId: repairedKeyId };
+    if (repairedHeaders !== undefined) return open(repairedDigest, repairedHeaders, kept);
+    if (repairedHex === undefined) return undefined;
+    const payload = await store.sealer.openPayload(
+      { consumer, digest: repairedDigest },
+      storedBody({ ...kept, headers: "" }),
+    );
+    return { payload, headers: original?.headers ?? {} };
+  };
   return {
     ...row,
     time: time === undefined ? undefined : new Date(time),
-    body: row.status === "repaired" ? original : waiting,
-    repairedBody: row.status === "repaired" ? waiting : undefined,
+    body: row.status === "repaired" ? original : (original ?? waiting),
+    repairedBody: row.status === "repaired" ? (waiting ?? (await keptRepair())) : undefined,
   };
 }

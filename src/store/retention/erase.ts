@@ -100,7 +100,8 @@ returning 1`;
 const eraseEntries = (which: string): string => `
 update inbox.quarantine e
    set original_payload = null, original_headers = null, original_key_id = null, payload_bytes = 0, raw_identity = null,
-       error = 'erased', error_shape = 'erased', message_key = null, message_type = null
+       error = 'erased', error_shape = 'erased', message_key = null, message_type = null, repaired_headers = null,
+       repaired_payload = null, repaired_key_id = null
  where ${which} and (e.error <> 'erased' or e.original_headers is not null)
 returning 1`;
 

@@ -2,9 +2,12 @@ import { setTimeout as pause } from "node:timers/promises";
 import { hasCode, InboxError, invalidOption } from "../../errors.ts";
 import { driverFor } from "../drivers/detect.ts";
 import type { Driver, DriverConnection } from "../drivers/driver.ts";
-import { isOlder, thisRelease, type Release, type Step } from "./release.ts";
-import { explainRights, grantRights } from "./rights.ts";
+import { conversion, type Stage } from "./conversion/conversion.ts";
+import { migrationTable, needsConversion, noteStep, timeoutsOff } from "./migration-table.ts";
+import { isOlder, thisRelease, type Release } from "./release.ts";
+import { carryRights, explainRights, grantRights, noteRights } from "./rights.ts";
 import { quoteSchema } from "./schema-name.ts";
+import { migrationScript } from "./script.ts";
 
 /** Where to install, and for whom. */
 export interface MigrateOptions {
@@ -14,6 +17,8 @@ export interface MigrateOptions {
   readonly role?: string | undefined;
   /** How long to wait for a connection, in milliseconds. Default 10,000. */
   readonly connectTimeoutMs?: number | undefined;
+  /** Called before each stage of the conversion of a database of commit 1416288, which can take minutes. */
+  readonly onProgress?: ((doing: string) => void) | undefined;
 }
 
 /** What `migrate` found and did. */
@@ -21,7 +26,7 @@ export interface MigrateResult {
   /** The version it found, 0 if there was no inbox. */
   readonly from: number;
   readonly to: number;
-  /** The names of the steps that ran, in order. */
+  /** The names of the steps that ran, in order. If the first is `conversion`, `from` is 13: versions began again after it. */
   readonly applied: readonly string[];
 }
 
@@ -77,11 +82,18 @@ async function migrateOnce(
       advice = `Run as the owner of the schema: grant usage, create on schema ${schema} to ${place.role};`;
       await connection.query(migrationTable(schema));
     }
+    const converting = place.unconverted ? conversion(schema) : undefined;
+    await connection.query(noteRights(schema));
+    if (converting !== undefined) {
+      advice = ownerAdvice;
+      await convert(connection, converting.beforeSteps, options);
+      await connection.query(migrationTable(schema));
+    }
     advice = useAdvice(name, place);
     const installed = await readInstalled(connection, schema, release);
     refuseTooOld(name, installed, release);
     const pending = release.steps.slice(installed.version);
-    if (place.installed) advice = "Migrate as the role that owns the tables.";
+    if (place.installed) advice = ownerAdvice;
     await lockTables(
       connection,
       pending.flatMap(({ alters }) => alters.map((table) => `${schema}.${table}`)),
@@ -89,18 +101,21 @@ async function migrateOnce(
     );
     for (const [i, step] of pending.entries()) {
       // Without values a text may hold many statements. All are part of the open transaction.
-      await connection.query(await step.sql(schema));
+      await connection.query(step.sql(schema));
       await connection.query(noteStep(schema, installed.version + i + 1, step));
+      if (converting !== undefined && i === 0) await convert(connection, converting.afterBaseline, options);
     }
+    if (converting !== undefined) await convert(connection, converting.afterSteps, options);
+    if (place.installed && pending.length > 0) await connection.query(carryRights(schema));
     await raiseIfInstalled(connection, schema);
     if (grants !== undefined) await connection.query(grants);
     const { command } = await connection.query("commit");
     if (command !== "COMMIT")
       throw new InboxError("commit-refused", `The migration of schema ${schema} was rolled back.`);
     return {
-      from: installed.version,
+      from: place.unconverted ? 13 : installed.version,
       to: installed.version + pending.length,
-      applied: pending.map((step) => step.name),
+      applied: [...(place.unconverted ? ["conversion"] : []), ...pending.map((step) => step.name)],
     };
   } catch (error) {
     connection.discard();
@@ -120,6 +135,24 @@ async function raiseIfInstalled(connection: DriverConnection, schema: string): P
   if (rows.length > 0) await connection.query(`select ${call}`);
 }
 
+const ownerAdvice = "Migrate as the role that owns the tables.";
+
+/** Runs stages of the conversion. Throws `schema-outdated` if one of them refuses. */
+async function convert(
+  connection: DriverConnection,
+  stages: readonly Stage[],
+  options: MigrateOptions,
+): Promise<void> {
+  for (const { doing, sql } of stages) {
+    options.onProgress?.(doing);
+    await connection.query(sql).catch((cause: unknown) => {
+      if (!hasCode(cause, "55000")) throw cause;
+      const text = `Schema ${quoteSchema(options.schema ?? "inbox")} was not converted. ${(cause as Error).message}`;
+      throw new InboxError("schema-outdated", text, { cause });
+    });
+  }
+}
+
 /** `migrateSchema` over your own pool: a `pg` Pool or a `postgres` client. */
 export const migrate = (pool: unknown, options: MigrateOptions = {}): Promise<MigrateResult> =>
   migrateSchema(driverFor(pool), options);
@@ -128,26 +161,7 @@ export const migrate = (pool: unknown, options: MigrateOptions = {}): Promise<Mi
 export async function printMigrations(
   options: Pick<MigrateOptions, "schema" | "role"> = {},
 ): Promise<string> {
-  const schema = quoteSchema(options.schema ?? "inbox");
-  const steps = thisRelease.steps.map(
-    async (step, i) => `-- ${i + 1} ${step.name}
-do $migration$
-begin
-if not exists (select from ${schema}.migration where version = ${i + 1}) then
-execute $step$${await step.sql(schema)}$step$;
-${noteStep(schema, i + 1, step)};
-end if;
-end
-$migration$;
-`,
-  );
-  return `begin isolation level read committed;
-create schema if not exists ${schema};
-${migrationTable(schema)}
-
-${(await Promise.all(steps)).join("\n")}
-${options.role === undefined ? "" : grantRights(schema, options.role)}commit;
-`;
+  return migrationScript(options);
 }
 
 /**
@@ -165,6 +179,12 @@ export async function checkSchema(
     throw new InboxError(
       "schema-missing",
       `Schema ${schema} holds no inbox. Run: inbox migrate${schemaFlag(name)}`,
+    );
+  }
+  if (place.unconverted) {
+    throw new InboxError(
+      "schema-outdated",
+      `Schema ${schema} is from an earlier release and must be converted. Do not use a new schema: old messages would be applied again. Stop the old processes. Run: inbox migrate${schemaFlag(name)}`,
     );
   }
   const installed = await readInstalled(connection, schema, release).catch((error: unknown) => {
@@ -211,11 +231,6 @@ async function lockTables(
   await connection.query("set local statement_timeout = 0");
 }
 
-/** A process may have to wait for another one's migration for longer than its role may wait for anything else. */
-const timeoutsOff = `
-select set_config(name, '0', true) from pg_settings
- where name in ('statement_timeout', 'lock_timeout', 'idle_in_transaction_session_timeout', 'transaction_timeout')`;
-
 interface Place {
   /** Quoted, as a grant takes them. */
   readonly role: string;
@@ -223,6 +238,7 @@ interface Place {
   readonly encoding: string;
   readonly schema: boolean;
   readonly installed: boolean;
+  readonly unconverted: boolean;
 }
 
 /** Reads the catalog only, which every role may. */
@@ -232,7 +248,8 @@ async function lookAt(connection: DriverConnection, name: string): Promise<Place
             current_setting('server_encoding') as encoding,
             exists (select from pg_namespace n where n.nspname = $1::text) as schema,
             exists (select from pg_class c join pg_namespace n on n.oid = c.relnamespace
-                     where n.nspname = $1::text and c.relname = 'migration') as installed`,
+                     where n.nspname = $1::text and c.relname = 'migration') as installed,
+            ${needsConversion("$1::text")} as unconverted`,
     [name],
   );
   return rows[0]!;
@@ -248,20 +265,6 @@ function checkEncoding({ database, encoding }: Place): void {
 
 const useAdvice = (name: string, { role }: Place): string =>
   `Run as the role that owns the tables: inbox migrate${schemaFlag(name)} --role ${role}`;
-
-const migrationTable = (schema: string): string =>
-  `create table if not exists ${schema}.migration (
-  version         integer primary key,
-  name            text not null,
-  oldest_release  text not null,
-  applied_at      timestamptz not null default clock_timestamp()
-);
-comment on table ${schema}.migration is 'One row for each installed step of the schema.';
-comment on column ${schema}.migration.oldest_release is
-  'The oldest release that can work with the schema since this step. Processes of older releases refuse to start.';`;
-
-const noteStep = (schema: string, version: number, { name, oldestRelease }: Step): string =>
-  `insert into ${schema}.migration (version, name, oldest_release) values (${version}, '${name}', '${oldestRelease}')`;
 
 interface Installed {
   readonly version: number;

@@ -1,4 +1,9 @@
 import { nameSchema } from "../in-schema.ts";
+import { baseline } from "./baseline.ts";
+import { managedServers } from "./steps/managed-servers.ts";
+import { restores } from "./steps/restores.ts";
+import { deliveryCount } from "./steps/delivery-count.ts";
+import { repairedBodies } from "./steps/repaired-bodies.ts";
 
 /** One step of the schema. Never edited once released: a change is a new step. */
 export interface Step {
@@ -10,8 +15,8 @@ export interface Step {
   readonly oldestRelease: string;
   /** Tables of earlier steps that it alters. They are locked first, without holding up running processes for long. */
   readonly alters: readonly string[];
-  /** The statements, with the quoted schema name filled in. Only a migration loads them. */
-  readonly sql: (schema: string) => string | Promise<string>;
+  /** The statements, with the quoted schema name filled in. */
+  readonly sql: (schema: string) => string;
 }
 
 /** A release of this package, and the steps it knows. The version of a schema is the number of its steps. */
@@ -28,25 +33,31 @@ export const thisRelease: Release = {
       name: "baseline",
       oldestRelease: "0.1.0",
       alters: [],
-      sql: async (schema) => (await import("./baseline.ts")).baseline(schema),
+      sql: baseline,
     },
     {
       name: "managed-servers",
       oldestRelease: "0.1.0",
       alters: ["attempt"],
-      sql: async (schema) => nameSchema((await import("./steps/managed-servers.ts")).managedServers, schema),
+      sql: (schema) => nameSchema(managedServers, schema),
     },
     {
       name: "restores",
       oldestRelease: "0.1.0",
       alters: ["log", "source"],
-      sql: async (schema) => nameSchema((await import("./steps/restores.ts")).restores, schema),
+      sql: (schema) => nameSchema(restores, schema),
     },
     {
       name: "delivery-count",
       oldestRelease: "0.1.0",
       alters: [],
-      sql: async (schema) => nameSchema((await import("./steps/delivery-count.ts")).deliveryCount, schema),
+      sql: (schema) => nameSchema(deliveryCount, schema),
+    },
+    {
+      name: "repaired-bodies",
+      oldestRelease: "0.1.0",
+      alters: ["quarantine"],
+      sql: (schema) => nameSchema(repairedBodies, schema),
     },
   ],
 };

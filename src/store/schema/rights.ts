@@ -27,3 +27,51 @@ export function explainRights(error: unknown, advice: string): unknown {
     cause: error,
   });
 }
+
+/** Tables that every release has. A role with a right on all of them was given it for the whole schema. */
+const lastingTables = [
+  "message",
+  "quarantine",
+  "attempt",
+  "worker",
+  "retention",
+  "decision",
+  "replay",
+  "migration",
+];
+
+/** Notes, until the commit, which tables exist and who may use all of them. For `carryRights`. */
+export const noteRights = (schema: string): string => `
+do $rights$
+begin
+perform set_config('transactional_inbox.rights', json_build_object(
+  'known', (select json_agg(oid) from pg_class where relnamespace = '${schema}'::regnamespace),
+  'grants', (select coalesce(json_agg(g), '[]')
+               from (select a.grantee, a.privilege_type as privilege
+                       from pg_class c, aclexplode(coalesce(c.relacl, acldefault('r', c.relowner))) a
+                      where c.relnamespace = '${schema}'::regnamespace and c.relname = any ('{${lastingTables.join()}}')
+                        and a.privilege_type in ('SELECT', 'INSERT', 'UPDATE', 'DELETE')
+                      group by 1, 2 having count(distinct c.oid) = ${lastingTables.length}) g))::text, true);
+end
+$rights$;`;
+
+/** Gives these roles the same rights on the tables and sequences that the migration has made, so that their processes go on. */
+export const carryRights = (schema: string): string => `
+do $rights$
+declare
+  noted constant jsonb := current_setting('transactional_inbox.rights');
+  command text;
+begin
+  for command in
+    select format('grant %s on %s to %s', case when c.relkind = 'S' and g.privilege = 'INSERT' then 'usage' else g.privilege end,
+                  c.oid::regclass, case when g.grantee = 0 then 'public' else g.grantee::regrole::text end)
+      from pg_class c, jsonb_to_recordset(noted -> 'grants') as g (grantee oid, privilege text)
+     where c.relnamespace = '${schema}'::regnamespace and not noted -> 'known' @> to_jsonb(c.oid) and g.grantee <> c.relowner
+       -- Not a table that another session has made in the meantime.
+       and c.oid in (select l.relation from pg_locks l where l.pid = pg_backend_pid())
+       and (c.relkind in ('r', 'v') or c.relkind = 'S' and g.privilege <> 'DELETE')
+  loop
+    execute command;
+  end loop;
+end
+$rights$;`;

@@ -1,0 +1,117 @@
+const words = (text: string): readonly string[] => text.trim().split(/\s+/);
+
+// Listed by name, because the schema may also hold tables and functions of the application.
+const tables = words(`
+  message message_closed answer attempt cleanup closed_reach cursor decision decision_batch ledger_stretch log_owner log_taker
+  migration outbox outbox_attempt outbox_bundle outbox_cleanup outbox_decision outbox_decision_batch outbox_id outbox_lane
+  outbox_refusal outbox_relay parked_key pending pending_lane quarantine repair replay retention retention_decision
+  retention_guard retired_consumer source_clock source_stop source_worker started worker`);
+const sequences = words("arrival generation horizon_mark lease outbox_lease outbox_position");
+const identities = words("decision_id_seq quarantine_id_seq replay_id_seq");
+const functions = words(`
+  accept advance_key claim finish hold in_closed lane_of lane_work look_again not_new note_reach outbox_advance
+  outbox_bundle_up outbox_lane_look outbox_marks_move outbox_send outbox_settle outbox_take outbox_unpack outbox_with_work
+  publish_horizon refuse_moved release_keys report_progress requeue reserve_identity rotate suspects take`);
+
+const list = (names: readonly string[], prefix: string): string =>
+  names.map((name) => `inbox.${prefix}${name}`).join(", ");
+
+const refuseRunning = `
+  select string_agg(distinct r.name, ', '), ceil(extract(epoch from max(r.until) - clock_timestamp())) into running, seconds
+    from (select case when consumer = 'outbox:relay' then 'a relay' else 'consumer ' || to_json(consumer) end as name, lease_until as until
+            from inbox.worker where closed_at is null) r
+   where r.until > clock_timestamp();
+  if running is not null then
+    raise object_not_in_prerequisite_state using message = format(
+      'Processes of the old release are still running: %s. Stop them all, then migrate again. If they were killed, wait %s seconds. Nothing was changed.',
+      running, seconds);
+  end if;`;
+
+/** Refuses unless the old tables can be converted now, and locks them until the commit. */
+export const lockOld = `
+do $lock$
+declare
+  running text;
+  seconds bigint;
+begin
+  if (select max(version) from inbox.migration) is distinct from 13 then
+    raise object_not_in_prerequisite_state using message =
+      'Only version 13 can be converted. Migrate with commit 1416288 first. Nothing was changed.';
+  end if;
+  -- Before the locks, so that running processes are not held up.${refuseRunning}
+  set local lock_timeout = '3s';
+  lock table ${list(tables, "")} in access exclusive mode;
+  set local lock_timeout = 0;${refuseRunning}
+exception when lock_not_available then
+  raise object_not_in_prerequisite_state using message =
+    'An open transaction uses the tables of the old release. Stop all of its processes, and let backups finish. Then migrate again. Nothing was changed.';
+end
+$lock$;`;
+
+/** Frees the names that the baseline needs. Without its functions, an old process that was overlooked cannot claim or send anything. */
+export const setAside = `
+do $aside$
+declare
+  old record;
+begin
+  perform inbox.outbox_unpack(b.destination, 2147483647) from (select distinct destination from inbox.outbox_bundle) b;
+  execute (select 'drop function ' || string_agg(p.oid::regprocedure::text, ', ') from pg_proc p
+            where p.pronamespace = (select relnamespace from pg_class where oid = 'inbox.message'::regclass)
+              and p.proname = any ('{${functions.join()}}'));
+  for old in select indexrelid as id from pg_index
+              where indrelid = any (array[${tables.map((name) => `'inbox.${name}'`).join(", ")}]::regclass[]) loop
+    execute format('alter index %s rename to %I', old.id::regclass, 'v13_index_' || old.id);
+  end loop;
+end
+$aside$;
+${[...tables, ...sequences, ...identities, "ledger", "seen"].map((name) => `alter table inbox.${name} rename to v13_${name};`).join("\n")}
+
+-- The JSON mode was another hash, which is called j1 now.
+create function inbox.v13_mode(mode text) returns text language sql immutable
+return case when mode = 'b' then mode else 'j1' || substr(mode, 2) end;
+
+-- Positions, entries and decisions of effects were numbered apart. They come after those of messages now.
+create table inbox.v13_shift as
+select (select last_value from inbox.v13_arrival) as positions, (select last_value from inbox.v13_quarantine_id_seq) as entries,
+       (select last_value from inbox.v13_decision_id_seq) as decisions;
+analyze inbox.v13_shift;
+
+-- A text may be cut, or hold an escape that jsonb refuses.
+create function inbox.v13_subject(subject text) returns jsonb language plpgsql as $function$
+begin
+  return coalesce(subject, '{}')::jsonb;
+exception when data_exception then
+  return jsonb_build_object('text', subject);
+end
+$function$;`;
+
+/** The view `seen` stays the same object, with its grants and the views that people have built on it. */
+export const keepSeen = `
+do $seen$
+begin
+  execute 'create or replace view inbox.v13_seen as ' || pg_get_viewdef('inbox.seen'::regclass);
+  execute format('comment on view inbox.v13_seen is %L', obj_description('inbox.seen'::regclass, 'pg_class'));
+end
+$seen$;
+drop view inbox.seen;
+alter view inbox.v13_seen rename to seen;`;
+
+/** Never with `cascade`: that would drop views and foreign keys of the application. */
+export const dropOld = `
+do $drop$
+declare
+  dependents text;
+begin
+  drop view inbox.v13_ledger;
+  drop table ${list([...tables, "shift", "effect_digest"], "v13_")};
+  drop sequence ${list(sequences, "v13_")};
+  drop function inbox.v13_mode, inbox.v13_subject;
+exception when dependent_objects_still_exist then
+  get stacked diagnostics dependents = pg_exception_detail;
+  raise object_not_in_prerequisite_state using message = format(
+    'The old tables cannot be replaced: %s. Drop that, or build it on the view seen. Then migrate again. Nothing was changed.',
+    replace(replace(dependents, 'v13_', ''), chr(10), '; '));
+end
+$drop$;
+-- Release 0.1.0 knows neither the former ids of webhooks nor the former keys of effects, so it must not start.
+update inbox.migration set oldest_release = '0.2.0' where oldest_release = '0.1.0';`;

@@ -1,0 +1,56 @@
+import { conversion, type Stage } from "./conversion/conversion.ts";
+import { migrationTable, needsConversion, noteStep, timeoutsOff } from "./migration-table.ts";
+import { thisRelease } from "./release.ts";
+import { carryRights, grantRights, noteRights } from "./rights.ts";
+import { quoteSchema } from "./schema-name.ts";
+
+/** Returns what `migrate` does as one SQL script. The script finds out by itself what the database needs. */
+export function migrationScript({
+  schema: name = "inbox",
+  role,
+}: { readonly schema?: string | undefined; readonly role?: string | undefined } = {}): string {
+  const schema = quoteSchema(name);
+  const { beforeSteps, afterBaseline, afterSteps } = conversion(schema);
+  const converting = `to_regclass('${schema}.v13_shift') is not null`;
+  const [baseline, ...later] = thisRelease.steps.map(
+    (step, i) =>
+      `-- ${i + 1} ${step.name}\n` +
+      onlyIf(
+        `not exists (select from ${schema}.migration where version = ${i + 1})`,
+        `execute $step$${step.sql(schema)}$step$;\n${noteStep(schema, i + 1, step)};`,
+      ),
+  );
+  return `begin isolation level read committed;
+do $migration$
+begin
+${timeoutsOff.replace("\nselect", "perform")};
+perform pg_advisory_xact_lock(hashtextextended('transactional-inbox ${name}', 0));
+end
+$migration$;
+create schema if not exists ${schema};${noteRights(schema)}
+
+${convertIf(needsConversion(`'${name}'`), beforeSteps)}
+${migrationTable(schema)}
+
+${baseline}
+${convertIf(converting, afterBaseline)}
+${later.join("\n")}
+${convertIf(converting, afterSteps)}${carryRights(schema)}
+${role === undefined ? "" : grantRights(schema, role)}commit;
+`;
+}
+
+const onlyIf = (condition: string, statements: string): string => `do $migration$
+begin
+if ${condition} then
+${statements}
+end if;
+end
+$migration$;
+`;
+
+const convertIf = (condition: string, stages: readonly Stage[]): string =>
+  "-- Only for a database of commit 1416288\n" +
+  stages
+    .map(({ doing, sql }) => onlyIf(condition, `raise notice '${doing}.';\nexecute $step$${sql}$step$;`))
+    .join("");
