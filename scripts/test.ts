@@ -18,6 +18,7 @@ const onlyInAll =
  */
 const slow =
   /\b(?:docs|documented|certification|browser|property|projection|lost-connection|isolation|checkpoint|outage|cleanup|repair|dead-letters|bundles|requests|cli|sqs|citus|orm|nestjs|console|replay|reconcile|testing|schemas)\b/;
+const isSlow = (path: string): boolean => onlyInAll.test(path) || slow.test(path);
 /** These measure time, so they do not run beside everything else. */
 const needsQuiet = /\bconformance\b/;
 /** A process takes 0.3 s to start, so a long run starts fewer. */
@@ -32,13 +33,14 @@ async function main(argv: readonly string[]): Promise<number> {
     allowPositionals: true,
     options: {
       all: { type: "boolean", default: false },
+      slow: { type: "boolean", default: false },
       except: { type: "string", multiple: true, default: [] },
     },
   });
-  const everything = values.all || words.length > 0;
+  const everything = values.all || values.slow || words.length > 0;
   const named = words.filter((word) => word.endsWith(".test.ts") && existsSync(word));
   const files = [...new Set([...testFiles(), ...named])]
-    .filter((path) => everything || !(onlyInAll.test(path) || slow.test(path)))
+    .filter((path) => (isSlow(path) ? everything : !values.slow))
     .filter((path) => words.length === 0 || words.some((word) => path.includes(word)))
     .filter((path) => !values.except.some((word) => path.includes(word)));
   if (files.length === 0) {
@@ -55,16 +57,16 @@ async function main(argv: readonly string[]): Promise<number> {
   try {
     // Reversed, because the longest of them come last by name.
     const quiet = files.filter((path) => needsQuiet.test(path)).toReversed();
-    const beside = files.filter((path) => onlyInAll.test(path) && !needsQuiet.test(path));
-    const quick = files.filter((path) => !onlyInAll.test(path));
+    const others = files.filter((path) => !needsQuiet.test(path));
     const results = [
-      ...(await runGroups([...beside.map((path) => [path]), ...groupsOf(quick)], 2 * availableParallelism())),
+      ...(await runGroups(groupsOf(others), 2 * availableParallelism())),
       ...(await runGroups(
         quiet.map((path) => [path]),
         2,
       )),
     ];
     summarize(results);
+    if (!everything) sayWhatIsLeftOut();
     return results.every(({ failures }) => failures === 0) ? 0 : 1;
   } finally {
     await services.close();
@@ -79,16 +81,23 @@ function testFiles(): readonly string[] {
     .sort();
 }
 
-/** Files that compile examples share a process: there, the compiler reads the library only once. */
+/**
+ * Chooses which files share a process, the longest groups first. Files that compile examples stay together, so that the compiler
+ * reads the library once for many of them. Other slow files run alone.
+ */
 function groupsOf(files: readonly string[]): readonly (readonly string[])[] {
-  const compiles = (path: string): boolean => readFileSync(path, "utf8").includes("compile-examples.ts");
-  const compiling = files.filter(compiles);
-  const others = spread(files.filter((path) => !compiling.includes(path)));
-  return compiling.length === 0 ? others : [compiling, ...others];
+  const compiling = files.filter((path) => readFileSync(path, "utf8").includes("compile-examples.ts"));
+  const others = files.filter((path) => !compiling.includes(path));
+  const quick = others.filter((path) => !isSlow(path));
+  return [
+    ...spread(compiling, 2 * filesPerProcess),
+    ...spread(others.filter(isSlow), 1),
+    ...spread(quick, quick.length < longRun ? 1 : filesPerProcess),
+  ];
 }
 
-function spread(files: readonly string[]): readonly (readonly string[])[] {
-  const count = files.length < longRun ? files.length : Math.ceil(files.length / filesPerProcess);
+function spread(files: readonly string[], size: number): readonly (readonly string[])[] {
+  const count = Math.ceil(files.length / size);
   // Neighbours go to different groups: files of a folder are slow together.
   return Array.from({ length: count }, (_, group) => files.filter((_, i) => i % count === group));
 }
@@ -115,5 +124,12 @@ function summarize(results: readonly GroupResult[]): void {
   const sum = (name: "passes" | "failures"): number => results.reduce((total, one) => total + one[name], 0);
   console.log(
     `\n${sum("passes")} passed, ${sum("failures")} failed, ${skipped.length} skipped (TEST_SEED=${testSeed})`,
+  );
+}
+
+function sayWhatIsLeftOut(): void {
+  const all = testFiles();
+  console.log(
+    `Left out: ${all.filter(isSlow).length} of ${all.length} files. Run them with: npm test -- --slow`,
   );
 }
