@@ -59,7 +59,15 @@ export async function withDriverConnection<T>(
   for (let triesLeft = 20; ; triesLeft--) {
     const connection = await store.connect();
     try {
+      const style = (await connection.dateStyle?.()) ?? "ISO";
+      // Only times in the ISO style can be read. The setting is the application's, so it is put back.
+      const isOther = !style.startsWith("ISO");
+      if (isOther) await connection.query("set DateStyle = ISO");
       const result = await use(connection);
+      if (isOther)
+        await connection
+          .query("select set_config('DateStyle', $1::text, false)", [style])
+          .catch(() => connection.discard());
       connection.release();
       return result;
     } catch (error) {

@@ -19,11 +19,22 @@ export interface TypeParsers {
 /** How to read the rows of a statement. */
 export type RowFormat = Pick<Statement, "rowMode" | "types">;
 
+/** How to send a handler's statement, and to read its rows. */
+export interface HandlerFormat extends RowFormat {
+  /**
+   * Whether it may stay prepared. It may then fail as out of date after it has run, so the caller must have its answer before it
+   * commits.
+   */
+  readonly prepare?: boolean | undefined;
+}
+
 export interface QueryResult<Row = Record<string, unknown>> {
   readonly rows: Row[];
   readonly rowCount: number | null;
   /** The command tag's first word: `SELECT`, `INSERT`, `COMMIT`, `ROLLBACK`, … */
   readonly command: string;
+  /** The columns, as `pg` describes them. Only with that driver. */
+  readonly fields?: readonly { readonly name: string; readonly dataTypeID: number }[] | undefined;
 }
 
 /** The error of a statement that changed another number of rows than it expects, or `undefined`. */

@@ -1,4 +1,4 @@
-import type { QueryResult, RowFormat } from "../statement.ts";
+import type { HandlerFormat, QueryResult } from "../statement.ts";
 
 /**
  * What the store needs from a PostgreSQL driver. Each adapter is a file in this folder, and
@@ -13,6 +13,10 @@ export interface Driver {
   readonly pipelined: boolean;
   /** How many connections the pool can give; `undefined` if that is unknown. */
   readonly maxConnections: number | undefined;
+  /** The same object for all drivers of one pool. */
+  readonly pool?: object;
+  /** How many connections of the pool are in use or asked for. Missing if the driver does not tell. */
+  demand?(): number;
   /**
    * Takes a connection from the pool. Throws `store-unavailable` after `timeoutMs`. A connection that arrives
    * later goes back to the pool.
@@ -42,15 +46,21 @@ export interface DriverConnection {
    * Sends a statement. Statements run in the order of the calls. Never throws synchronously, and a rejection
    * that is not awaited does not end the process. Errors of the server arrive as the driver made them, with the
    * SQLSTATE in `code`. If the connection is lost, it rejects with `connection-lost`, whose cause is the
-   * driver's error.
+   * driver's error. A statement without `format` is the inbox's own: the application's type parsers do not read its rows.
    */
   query<Row = Record<string, unknown>>(
     text: string,
     values?: readonly unknown[],
-    format?: RowFormat,
+    format?: HandlerFormat,
   ): Promise<QueryResult<Row>>;
   /** Names the server process at the other end. Empty: none has answered yet. `undefined`: a pooler is between. */
   server?(): string | undefined;
+  /** The id of the server's process. `undefined` if it is unknown, or a pooler is between. */
+  pid?(): number | undefined;
+  /** The setting `DateStyle`. */
+  dateStyle?(): string | Promise<string>;
+  /** Whether the next transaction may be sent right behind a COMMIT, without the connection going back to the pool. */
+  mayChain?(): boolean;
   /** The state of the transaction as the server last reported it. `unknown` if the driver does not tell. */
   status(): TransactionStatus;
   /** `listener` is called once if the connection is lost while it is held, or at once if it is lost already. */
@@ -59,6 +69,6 @@ export interface DriverConnection {
    * Gives the connection back to the pool, or closes it if it is lost or in a transaction. May be called twice.
    */
   release(): void;
-  /** Closes the connection. Use it after anything that leaves its state in doubt. */
-  discard(): void;
+  /** Closes the connection. Use it after anything that leaves its state in doubt. `reason`: the cause that unanswered statements get. */
+  discard(reason?: Error): void;
 }

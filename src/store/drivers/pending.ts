@@ -1,12 +1,12 @@
 import { InboxError } from "../../errors.ts";
 import { errorToLog } from "../../message/error-text.ts";
-import type { QueryResult, RowFormat } from "../statement.ts";
+import type { HandlerFormat, QueryResult } from "../statement.ts";
 
 /** A statement that has no answer yet. */
 export interface PendingStatement {
   readonly text: string;
   readonly values: readonly unknown[] | undefined;
-  readonly format: RowFormat | undefined;
+  readonly format: HandlerFormat | undefined;
   resolve(result: QueryResult<never>): void;
   reject(error: unknown): void;
 }
@@ -60,9 +60,6 @@ export function storeUnavailable(reason: string, cause?: unknown): InboxError {
   return new InboxError("store-unavailable", `Could not connect to PostgreSQL: ${reason}`, options);
 }
 
-/**
- * Sent first on each connection. Drivers can only read times in the ISO style, and a role may have another one. The role's order of
- * day and month stays. `server`: each start of a server has its own time.
- */
+/** Asked first on each connection. `server`: each start of a server has its own time. */
 export const greeting =
-  "set_config('DateStyle', 'ISO', false), extract(epoch from pg_postmaster_start_time())::text as server";
+  "current_setting('DateStyle') as style, extract(epoch from pg_postmaster_start_time())::text as server";

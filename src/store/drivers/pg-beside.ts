@@ -38,8 +38,7 @@ export function pgBeside(pool: PgPoolLike): { readonly pool: PgPoolLike; close()
     };
     try {
       await client.connect();
-      const prepare = pool.options?.onConnect as ((client: PgClientLike) => unknown) | undefined;
-      await prepare?.(client);
+      await prepareLike(pool, client);
     } catch (error) {
       void client.end().catch(() => undefined);
       throw error;
@@ -48,4 +47,17 @@ export function pgBeside(pool: PgPoolLike): { readonly pool: PgPoolLike; close()
   }
 
   return { pool: { Client, options: { max: 1 }, on: () => undefined, connect }, close };
+}
+
+/** Does with a new client what the pool does with its own. Applications set their role or their search path that way. */
+async function prepareLike(pool: PgPoolLike, client: PgClientLike): Promise<void> {
+  type Hook = (client: PgClientLike, done?: (error?: Error) => void) => unknown;
+  const { onConnect, verify } = (pool.options ?? {}) as { onConnect?: Hook; verify?: Hook };
+  await onConnect?.(client);
+  for (const event of ["connect", "acquire"] as const)
+    for (const listener of pool.listeners?.(event) ?? []) await (listener as Hook).call(pool, client);
+  if (verify !== undefined)
+    await new Promise<void>(
+      (resolve, reject) => void verify(client, (error) => (error ? reject(error) : resolve())),
+    );
 }

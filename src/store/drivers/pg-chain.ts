@@ -1,3 +1,5 @@
+import type { TypeParsers } from "../statement.ts";
+import { ownParser } from "./own-types.ts";
 import type { PgClientLike } from "./pg-client.ts";
 import type { PendingStatement, Wire, WireEvents } from "./pending.ts";
 
@@ -8,6 +10,9 @@ import type { PendingStatement, Wire, WireEvents } from "./pending.ts";
 export function pgChain(client: PgClientLike, events: WireEvents): Wire {
   const waiting: PendingStatement[] = [];
   let running: PendingStatement | null = null;
+  const ownTypes: TypeParsers | undefined = client.getTypeParser && {
+    getTypeParser: (typeId) => ownParser(typeId) ?? client.getTypeParser!(typeId, "text"),
+  };
   let closedBy: Error | null = null;
 
   return {
@@ -30,11 +35,18 @@ export function pgChain(client: PgClientLike, events: WireEvents): Wire {
       running = statement;
       try {
         const { text, values, format } = statement;
-        const query = format === undefined ? text : { ...format, text };
+        const query = format === undefined ? { text, types: ownTypes } : { ...format, text };
         const answer = await client.query(query, values as unknown[] | undefined);
-        const { rows, rowCount, command } = Array.isArray(answer) ? answer[answer.length - 1]! : answer;
+        const { rows, rowCount, command, fields } = Array.isArray(answer)
+          ? answer[answer.length - 1]!
+          : answer;
         events.ready(client.getTransactionStatus?.() ?? undefined);
-        statement.resolve({ rows: rows as never[], rowCount, command: command ?? "" });
+        statement.resolve({
+          rows: rows as never[],
+          rowCount,
+          command: command ?? "",
+          ...(format && { fields }),
+        });
       } catch (error) {
         if (endsTheConnection(error)) events.lost(error);
         else {

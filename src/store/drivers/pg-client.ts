@@ -5,14 +5,17 @@ export interface PgPoolLike {
   connect(): Promise<PgClientLike>;
   on(event: "error", listener: (error: Error) => void): unknown;
   on(event: "connect", listener: (client: PgClientLike) => void): unknown;
-  listeners?(event: "error"): unknown[];
+  listeners?(event: "error" | "connect" | "acquire"): unknown[];
   readonly options?:
     | {
         readonly max?: number | undefined;
         readonly onConnect?: unknown;
+        readonly verify?: unknown;
       }
     | undefined;
   readonly totalCount?: number;
+  readonly idleCount?: number;
+  readonly waitingCount?: number;
   readonly Client?: unknown;
   readonly ending?: boolean | undefined;
 }
@@ -26,6 +29,10 @@ export interface PgClientLike {
   removeListener(event: "error", listener: (error: Error) => void): unknown;
   removeListener(event: "end", listener: () => void): unknown;
   release(error?: Error | boolean): void;
+  getTypeParser?(typeId: number, format: "text"): (text: string) => unknown;
+  readonly connection?: { readonly stream?: { destroy?(): void } };
+  /** False while a query runs. */
+  readonly readyForQuery?: boolean;
   /** Since pg 8.21. */
   getTransactionStatus?(): string | null;
   /** The process id that the server reported when it connected. A pooler makes one up. */
@@ -39,6 +46,7 @@ interface PgOneResult {
   readonly rows: unknown[];
   readonly rowCount: number | null;
   readonly command: string | null;
+  readonly fields?: readonly PgField[];
 }
 
 /** A column of an answer, as pg's parser gives it. */
@@ -53,16 +61,22 @@ export interface PgProtocol {
   query(text: string): unknown;
   parse(message: { text: string; name?: string }): unknown;
   bind(message: { values: readonly unknown[]; statement?: string }): unknown;
-  describe(message: { type: "P"; name: string }): unknown;
+  describe(message: { type: "S"; name: string }): unknown;
   close(message: { type: "S"; name: string }): unknown;
   execute(message?: object): unknown;
   sync(): unknown;
   sendCopyFail?(reason: string): unknown;
-  on(event: "readyForQuery", listener: (message: { status?: string } | undefined) => void): unknown;
-  removeListener(
-    event: "readyForQuery",
-    listener: (message: { status?: string } | undefined) => void,
+  on<Name extends keyof PgMessages>(event: Name, listener: (message: PgMessages[Name]) => void): unknown;
+  removeListener<Name extends keyof PgMessages>(
+    event: Name,
+    listener: (message: PgMessages[Name]) => void,
   ): unknown;
+}
+
+interface PgMessages {
+  readonly readyForQuery: { status?: string } | undefined;
+  readonly parameterDescription: { readonly dataTypeIDs: readonly number[] };
+  readonly parameterStatus: { readonly parameterName: string; readonly parameterValue: string };
 }
 
 /** What a client must have so that we can send its statements in flights. */
@@ -74,6 +88,10 @@ export interface PgFlightParts {
   readonly parserOf: (typeId: number) => (text: string) => unknown;
   /** Gives pg an object that receives the answers up to the next ReadyForQuery. */
   readonly submit: (receiver: object) => void;
+  /** Whether pg has no query under way. */
+  readonly isIdle: () => boolean;
+  /** Whether someone has wrapped the client's `query`, as OpenTelemetry, Sentry and Datadog do. */
+  readonly isTraced: () => boolean;
   /** The prototype that a receiver needs for a client with `pipeline: true`; otherwise null. */
   readonly receiverPrototype: object | null;
 }
@@ -118,12 +136,15 @@ export function flightParts(client: PgClientLike): PgFlightParts | null {
   if (typeof inner.getTypeParser !== "function" || !hasFlights(inner.constructor)) return null;
   const Query = (inner.constructor as { Query: QueryClass }).Query;
   const toWire = valueMapperOf(Query);
-  if (!toWire) return null;
+  if (!toWire || typeof client.readyForQuery !== "boolean") return null;
   return {
     protocol,
     toWire,
     parserOf: (typeId) => inner.getTypeParser!(typeId, "text"),
     submit: (receiver) => inner.query(receiver),
+    isIdle: () => client.readyForQuery === true,
+    // Tracers do not agree on a mark. These words are in pg's own function.
+    isTraced: () => !Function.prototype.toString.call(inner.query).includes("null or undefined query"),
     receiverPrototype: inner.pipeline === true ? Query.prototype : null,
   };
 }

@@ -1,45 +1,9 @@
-import type { RowFormat } from "../statement.ts";
+import { AsyncResource } from "node:async_hooks";
 import type { PendingStatement, Wire, WireEvents } from "./pending.ts";
-import type { PgField, PgFlightParts, PgProtocol } from "./pg-client.ts";
-import type { RowShape, StatementMemory, StatementUse } from "./pg-kept-statements.ts";
-
-/** A statement of a group, and what was received for it. */
-interface Entry {
-  readonly statement: PendingStatement;
-  /** The values as pg sends them. */
-  readonly wireValues: readonly unknown[];
-  shape: RowShape;
-  rows: unknown[];
-  rowCount: number | null;
-  command: string;
-  /** A value of the answer that could not be parsed. */
-  parseError: unknown;
-  complete: boolean;
-}
-
-/** Statements that end with one Sync. The server answers them with one ReadyForQuery. */
-interface Group {
-  readonly entries: Entry[];
-  /** Whether it can begin or end the transaction. */
-  readonly control: boolean;
-  /** Whether it is one text for the simple protocol, which may contain several statements. */
-  readonly simple: boolean;
-  /** How its statements were sent. */
-  readonly uses: StatementUse[];
-  /** The index of the statement that is answered next. */
-  at: number;
-  error: unknown;
-}
-
-const unknownShape: RowShape = { fields: [], parsers: [] };
-
-// Statements that cannot begin, end or leave a transaction. Only these share a Sync. With values, PostgreSQL
-// refuses a second statement in the text. Without values, the text must not look as if it contained one.
-const staysInside = /^\s*(?:insert|update|delete|select|with|merge|values|set|show)\b/i;
-const several = /;\s*\S/;
-
-// Exactly BEGIN, without a second statement.
-const begins = /^\s*begin(?:\s+[a-z ]+)?\s*$/i;
+import type { PgFlightParts, PgProtocol } from "./pg-client.ts";
+import { begins, groupsOf, type Entry, type Group } from "./pg-groups.ts";
+import { isOutOfDate, outOfDate, unnamed, type KeptStatements } from "./pg-kept-statements.ts";
+import { createReceiver, type Receiver } from "./pg-receiver.ts";
 
 /**
  * Sends the statements of a `pg` client in flights. All statements that are requested before the event loop
@@ -54,86 +18,32 @@ const begins = /^\s*begin(?:\s+[a-z ]+)?\s*$/i;
  * µs. Names do the same for texts that alternate: an insert and an update in turn went from 52,000 to 110,000
  * statements/s.
  *
- * This is safe because a statement joins a group only while the server's last report was "in a transaction",
- * and only inserts, updates, deletes and selects are unanswered. Outside a transaction, one Sync would turn the
- * group into one implicit transaction, and an error would undo statements that were already reported as done.
+ * If a tracer has wrapped the client's `query`, each statement has a Sync and a call of `query` of its own, so it gets a span.
  */
 export function pgFlights(
   parts: PgFlightParts,
-  options: { readonly initialStatus: string | null; readonly memory: StatementMemory },
+  options: { readonly initialStatus: string | null; readonly memory: KeptStatements },
   events: WireEvents,
 ): Wire {
-  const { protocol, toWire, parserOf, submit } = parts;
+  const { protocol, toWire } = parts;
   // pg's mapper takes more arguments than map may give it.
   const toWireValue = (value: unknown) => toWire(value);
   const out = collectingProtocol(protocol);
+  const traced = parts.isTraced();
   let waiting: Entry[] = [];
   const sent: Group[] = [];
+  const receiver = createReceiver(parts, sent, events.lost);
+  /** The receiver that pg has now. */
+  let active: Receiver | undefined;
   let scheduled = false;
   let unanswered = 0;
-  let controlsInFlight = 0;
   let status = options.initialStatus;
   let closedBy: Error | null = null;
   const { memory } = options;
-  memory.forget();
-
-  const onCallback = (error: unknown) => {
-    // Only pg's own query_timeout ends up here. The statement may still run, and may still commit.
-    if (error) events.lost(error);
-  };
-
-  const receiver = Object.assign(Object.create(parts.receiverPrototype ?? Object.prototype) as object, {
-    callback: onCallback,
-    submit: () => null, // it was written with its flight
-    handleRowDescription({ fields }: { fields: readonly PgField[] }) {
-      const entry = current();
-      if (!entry) return;
-      entry.shape.fields = fields;
-      entry.shape.parsers = fields.map((field) => parserOf(field.dataTypeID));
-      if (entry.complete) startAgain(entry);
-    },
-    handleDataRow(message: { fields: readonly (string | null)[] }) {
-      const entry = current();
-      if (!entry || entry.parseError !== undefined) return;
-      try {
-        const { format } = entry.statement;
-        entry.rows.push(
-          format === undefined
-            ? rowOf(entry.shape, message.fields)
-            : formattedRow(entry.shape, message.fields, format),
-        );
-      } catch (error) {
-        entry.parseError = error ?? new Error("A type parser threw nothing.");
-      }
-    },
-    handleCommandComplete(message: { text: string }) {
-      const entry = current();
-      if (!entry) return;
-      if (entry.complete) entry.rows = [];
-      readTag(entry, message.text);
-      next();
-    },
-    handleEmptyQuery() {
-      const entry = current();
-      if (entry) readTag(entry, "");
-      next();
-    },
-    handlePortalSuspended() {},
-    handleCopyInResponse() {
-      protocol.sendCopyFail?.("COPY FROM STDIN cannot be used here");
-    },
-    handleCopyData() {},
-    handleReadyForQuery() {}, // pg leaves it out after an error, so it is taken from the protocol below
-    handleError(error: unknown) {
-      const group = sent[0];
-      // After an error of the server, ReadyForQuery or the end of the connection follows. After an error of the
-      // driver, nothing does.
-      if (isServerError(error) && group) group.error ??= error;
-      else events.lost(error);
-    },
-  });
+  memory.endTransaction();
 
   protocol.on("readyForQuery", onReady);
+  protocol.on("parameterDescription", onParameters);
 
   return {
     send(statement) {
@@ -142,142 +52,167 @@ export function pgFlights(
       const entry = entryOf(statement);
       if (!entry) return;
       waiting.push(entry);
-      if (scheduled) return;
-      scheduled = true;
-      process.nextTick(flush);
+      flushSoon();
     },
     unanswered: () => unanswered,
     close(error) {
       if (closedBy) return;
       closedBy = error;
       protocol.removeListener("readyForQuery", onReady);
-      settleTimer();
+      protocol.removeListener("parameterDescription", onParameters);
+      endQuery(error);
       for (const group of sent.splice(0)) for (const { statement } of group.entries) reject(statement, error);
       for (const { statement } of waiting.splice(0)) reject(statement, error);
     },
   };
 
   function entryOf(statement: PendingStatement): Entry | null {
-    const { values } = statement;
-    let wireValues: unknown[] = [];
-    if (values && values.length > 0) {
-      try {
-        wireValues = values.map(toWireValue);
-      } catch (error) {
-        reject(statement, error);
-        return null;
-      }
+    let wireValues: unknown[];
+    try {
+      wireValues = statement.values?.map(toWireValue) ?? [];
+    } catch (error) {
+      reject(statement, error);
+      return null;
     }
     return {
       statement,
       wireValues,
-      shape: unknownShape,
+      caller: traced ? new AsyncResource("inbox statement") : undefined,
+      use: undefined,
       rows: [],
       rowCount: null,
       command: "",
-      parseError: undefined,
+      fault: undefined,
       complete: false,
     };
   }
 
+  function flushSoon(): void {
+    if (scheduled) return;
+    scheduled = true;
+    process.nextTick(flush);
+  }
+
   function flush(): void {
     scheduled = false;
-    if (waiting.length === 0 || closedBy) return;
-    const groups: Group[] = [];
-    let open: Group | null = null;
-    for (const entry of waiting) {
-      const inside = canShareSync(entry);
-      if (inside && open) {
-        open.entries.push(entry);
-      } else if (
-        status === "I" &&
-        unanswered === waiting.length &&
-        entry === waiting[0] &&
-        begins.test(entry.statement.text)
-      ) {
-        // BEGIN makes the transaction of its Sync an explicit one, so the following statements may share it.
-        controlsInFlight++;
-        groups.push(
-          (open = { entries: [entry], control: true, simple: false, uses: [], at: 0, error: undefined }),
-        );
-      } else if (status !== "T" || controlsInFlight > 0 || !inside) {
-        controlsInFlight++;
-        const simple = entry.wireValues.length === 0;
-        groups.push({ entries: [entry], control: true, simple, uses: [], at: 0, error: undefined });
-        open = null;
-      } else {
-        groups.push(
-          (open = { entries: [entry], control: false, simple: false, uses: [], at: 0, error: undefined }),
-        );
-      }
-    }
-    waiting = [];
+    // If the COMMIT of a chain fails, the server skips its BEGIN. A statement behind it would run outside a transaction.
+    if (waiting.length === 0 || closedBy || sent.at(-1)?.kind === "chain") return;
     const idle = sent.length === 0;
+    if (idle && !parts.isIdle()) return events.lost(new Error(usedByOthers));
+    const groups = groupsOf(waiting, sent.every(({ kind }) => kind === "inside") ? status : null, traced);
+    waiting = [];
+    for (const group of groups) sent.push(group);
     try {
-      for (const group of groups) {
-        write(group, idle && group === groups[0]);
-        sent.push(group);
-      }
+      for (const group of groups) write(group);
       out.leave();
     } catch (error) {
       return events.lost(error);
     }
-    if (idle && sent.length > 0) submit(receiver);
+    if (idle) beginQuery();
   }
 
-  function write(group: Group, nothingBefore: boolean): void {
+  function write(group: Group): void {
     const { messages } = out;
-    // One of the unanswered statements can still fail, and then the following ones are not parsed.
-    if (group.control || !nothingBefore) {
-      memory.forget();
+    if (group.kind !== "inside") {
+      memory.endTransaction();
       for (const name of memory.toClose()) messages.close({ type: "S", name });
     }
-    const first = group.entries[0]!;
-    if (group.simple) {
-      first.shape = { fields: [], parsers: [] };
-      messages.query(first.statement.text);
-      return;
-    }
+    // One of the unanswered statements can still fail, and then the following ones are not parsed.
+    else if (group !== sent[0]) memory.forgetUnnamed();
     for (const entry of group.entries) {
-      const use = memory.use(entry.statement.text);
-      const { name, parse } = use;
-      entry.shape = use.shape;
-      group.uses.push(use);
-      if (parse) {
-        if (name !== "") messages.close({ type: "S", name });
-        messages.parse({ text: entry.statement.text, name });
+      const { text } = entry.statement;
+      // BEGIN and COMMIT must not fail because someone has deallocated them.
+      const bare =
+        group.kind === "simple" || (group.kind !== "inside" && (text === "commit" || begins(entry)));
+      const { name, parseAs } = (entry.use = bare ? unnamed() : memory.use(entry.statement));
+      if (group.kind === "simple") return void messages.query(text);
+      if (parseAs !== undefined) {
+        messages.parse({ text, name: parseAs });
+        if (!bare) messages.describe({ type: "S", name: parseAs });
       }
       messages.bind({ values: entry.wireValues, statement: name });
-      if (parse) messages.describe({ type: "P", name: "" });
       messages.execute();
     }
     messages.sync();
-    if (group.control) memory.forget();
+    if (group.kind !== "inside") memory.forgetUnnamed();
+  }
+
+  /** Tells pg that the first group is its query. */
+  function beginQuery(): void {
+    const { statement, caller } = sent[0]!.entries.at(-1)!;
+    // A tracer may keep its query, or change it.
+    const own = (active = traced ? (Object.create(receiver) as Receiver) : receiver);
+    own.text = statement.text;
+    own.values = statement.values;
+    own.callback = onCallback;
+    if (caller === undefined) parts.submit(own);
+    else caller.runInAsyncScope(parts.submit, undefined, own);
+  }
+
+  /** Calling the callback ends a tracer's span, and stops the timer of pg's query_timeout. */
+  function endQuery(error: unknown, entry?: Entry): void {
+    const ended = active;
+    active = undefined;
+    ended?.callback(
+      error ?? null,
+      entry && { rows: entry.rows, rowCount: entry.rowCount, command: entry.command },
+    );
+  }
+
+  function onCallback(error: unknown): void {
+    if (active === undefined || !error) return;
+    // This is pg's own query_timeout. The statement may still run, and may still commit.
+    active = undefined;
+    events.lost(error);
+  }
+
+  function onParameters({ dataTypeIDs }: { readonly dataTypeIDs: readonly number[] }): void {
+    const entry = sent[0]?.entries[sent[0].at];
+    if (entry === undefined) return;
+    const types = dataTypeIDs.join();
+    if ((entry.use!.description.parameters ??= types) === types) return;
+    entry.fault = outOfDate();
+    memory.forgetAll();
   }
 
   function onReady(message: { status?: string } | undefined): void {
     status = message?.status ?? null;
     events.ready(message?.status);
-    const group = sent.shift();
+    const group = sent[0];
     if (!group) return;
-    settleTimer();
-    if (group.control) controlsInFlight--;
-    memory.answered(group.uses, group.error);
-    if (group.error !== undefined) memory.forget();
-    if (sent.length > 0) submit(receiver);
+    const { entries, error, at } = group;
+    const failed = error !== undefined;
+    const skippedBegin = failed && group.kind === "chain" && at === 0;
+    if (!parts.isIdle() || (!failed && !entries.at(-1)!.complete))
+      return events.lost(new Error(usedByOthers));
+    if (skippedBegin ? status !== "I" : failed && entries.length > 1 && begins(entries[at]))
+      return events.lost(error);
+    sent.shift();
+    endQuery(error, entries.at(-1));
+    for (const { statement, use } of entries) memory.answered(statement.text, use!, failed);
+    if (failed) memory.endTransaction();
+    if (failed && isOutOfDate(error)) memory.forgetAll();
+    if (skippedBegin) waiting.unshift(...entries.splice(1));
+    if (sent.length > 0) beginQuery();
+    if (waiting.length > 0) flushSoon();
     settle(group);
   }
 
-  function settle(group: Group): void {
-    group.entries.forEach((entry, index) => {
-      const { statement, parseError, rows, rowCount, command } = entry;
-      if (group.error !== undefined && index >= group.at) {
-        reject(statement, index === group.at ? group.error : skipped(group.error));
-      } else if (parseError !== undefined) {
-        reject(statement, parseError);
-      } else {
+  function settle({ entries, error, at }: Group): void {
+    // Outside a transaction, the server commits at the Sync. That can fail after the statement was reported as complete.
+    const failedAt = error === undefined ? entries.length : Math.min(at, entries.length - 1);
+    entries.forEach(({ statement, use, fault, rows, rowCount, command }, index) => {
+      if (index > failedAt) reject(statement, skipped(error));
+      else if (index === failedAt) reject(statement, isOutOfDate(fault) ? fault : error);
+      else if (fault !== undefined) reject(statement, fault);
+      else {
         unanswered--;
-        statement.resolve({ rows: rows as never[], rowCount, command });
+        const result = { rows: rows as never[], rowCount, command };
+        statement.resolve(
+          statement.format === undefined
+            ? result
+            : Object.assign(result, { fields: use!.description.fields }),
+        );
       }
     });
   }
@@ -286,28 +221,9 @@ export function pgFlights(
     unanswered--;
     statement.reject(error);
   }
-
-  /** Calling the callback stops the timer of pg's query_timeout. */
-  function settleTimer(): void {
-    receiver.callback(null);
-    receiver.callback = onCallback;
-  }
-
-  function current(): Entry | undefined {
-    const group = sent[0];
-    return group?.entries[group.at];
-  }
-
-  function next(): void {
-    const group = sent[0];
-    // The text of a simple group can contain several statements. The last answer counts.
-    if (group && !group.simple) group.at++;
-  }
 }
 
-function canShareSync({ statement, wireValues }: Entry): boolean {
-  return staysInside.test(statement.text) && (wireValues.length > 0 || !several.test(statement.text));
-}
+const usedByOthers = "Other code sent a query on this client after it had given the client back to the pool.";
 
 /** pg writes each message of a statement separately. Collected, a whole flight is one buffer and one write. */
 function collectingProtocol(protocol: PgProtocol): { readonly messages: PgProtocol; leave(): void } {
@@ -321,44 +237,6 @@ function collectingProtocol(protocol: PgProtocol): { readonly messages: PgProtoc
       if (protocol.stream.writable) protocol.stream.write(flight);
     },
   };
-}
-
-function rowOf({ fields, parsers }: RowShape, values: readonly (string | null)[]): Record<string, unknown> {
-  const row: Record<string, unknown> = {};
-  for (let i = 0; i < fields.length; i++) {
-    const value = values[i];
-    row[fields[i]!.name] = value === null || value === undefined ? null : parsers[i]!(value);
-  }
-  return row;
-}
-
-function formattedRow(
-  { fields, parsers }: RowShape,
-  values: readonly (string | null)[],
-  { rowMode, types }: RowFormat,
-): unknown {
-  const row = fields.map(({ dataTypeID }, i) => {
-    const value = values[i] ?? null;
-    return value === null ? null : (types?.getTypeParser(dataTypeID, "text") ?? parsers[i]!)(value);
-  });
-  return rowMode === "array" ? row : Object.fromEntries(row.map((value, i) => [fields[i]!.name, value]));
-}
-
-function startAgain(entry: Entry): void {
-  entry.rows = [];
-  entry.complete = false;
-}
-
-function readTag(entry: Entry, tag: string): void {
-  const words = tag.split(" ");
-  const last = words.length > 1 ? Number(words[words.length - 1]) : NaN;
-  entry.command = words[0]!;
-  entry.rowCount = Number.isNaN(last) ? null : last;
-  entry.complete = true;
-}
-
-function isServerError(error: unknown): boolean {
-  return error instanceof Error && typeof (error as { severity?: unknown }).severity === "string";
 }
 
 /** After an error, the server skips everything up to the next Sync. This is what it would have answered. */

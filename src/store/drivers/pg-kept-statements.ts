@@ -1,98 +1,134 @@
+import type { PendingStatement } from "./pending.ts";
 import type { PgField } from "./pg-client.ts";
 
-/** The columns of an answer and how to read them. Known after the server has described the statement. */
-export interface RowShape {
+/** What the server has said about a statement. */
+export interface Description {
   fields: readonly PgField[];
-  parsers: readonly ((text: string) => unknown)[];
+  /** The ids of the parameters' types, with commas between them. */
+  parameters: string | undefined;
 }
 
 /** How to send a statement. */
 export interface StatementUse {
   /** Its name on the server; empty for the unnamed statement. */
   readonly name: string;
-  /** Whether the server still has to parse and describe it. */
-  readonly parse: boolean;
-  readonly shape: RowShape;
+  /** The name under which the server must parse and describe the text first. `undefined`: it need not. */
+  readonly parseAs: string | undefined;
+  readonly description: Description;
 }
-
-/** Which statements the server still has parsed. */
-export interface StatementMemory {
-  use(text: string): StatementUse;
-  /** A group of statements was answered. `error`: it ended with an error. */
-  answered(uses: readonly StatementUse[], error: unknown): void;
-  /** The unnamed statement may be gone. */
-  forget(): void;
-  /** Names that the server may still hold and that will not be used again. */
-  toClose(): readonly string[];
-}
-
-const maxSeen = 256;
 
 interface Kept extends StatementUse {
   /** Whether the server has answered the group in which it was parsed. */
   confirmed: boolean;
+  /** The transaction in which its parameters were last compared. */
+  checkedIn: number;
 }
+
+const maxSeen = 256;
+
+/** A statement that is parsed for one use. */
+export const unnamed = (): StatementUse => ({
+  name: "",
+  parseAs: "",
+  description: { fields: [], parameters: undefined },
+});
 
 /**
  * Remembers the unnamed statement, which is the text that was parsed last, and up to `most` statements that stay prepared as
  * long as their connection lives. A text gets a name when it is sent for the second time.
+ *
+ * After a migration, PostgreSQL plans a prepared statement again, but keeps the types of its parameters: an amount would still pass
+ * through `real`. So a handler's text is also parsed once in each transaction, without being planned, and the types are compared. Parsing
+ * locks the tables, so the result holds until the transaction ends. The inbox's own statements name their types.
  */
-export function keptStatements(prefix: string, most: number): StatementMemory {
-  const kept = new Map<string, Kept>();
-  const seen = new Set<string>();
-  let last: { text: string; again: StatementUse } | null = null;
-  let stale: string[] = [];
-  let made = 0;
+export class KeptStatements {
+  readonly #prefix: string;
+  readonly #most: number;
+  readonly #kept = new Map<string, Kept>();
+  readonly #seen = new Set<string>();
+  #last: { readonly text: string; readonly again: StatementUse } | undefined;
+  #toClose: string[] = [];
+  #made = 0;
+  #transaction = 0;
 
-  return {
-    use(text) {
-      const known = kept.get(text);
-      if (known?.confirmed) return known;
-      if (last?.text === text) return last.again;
-      const shape: RowShape = { fields: [], parsers: [] };
-      if (!known && seen.has(text) && kept.size < most) {
-        const name = `${prefix}_${made++}`;
-        kept.set(text, { name, parse: false, shape, confirmed: false });
-        return { name, parse: true, shape };
-      }
-      if (most > 0 && seen.size < maxSeen) seen.add(text);
-      last = { text, again: { name: "", parse: false, shape } };
-      return { name: "", parse: true, shape };
-    },
-    answered(uses, error) {
-      if (error !== undefined && isLost(error)) {
-        stale.push(...[...kept.values()].map(({ name }) => name));
-        kept.clear();
-        return;
-      }
-      for (const { name, parse } of uses) {
-        if (!parse || name === "") continue;
-        for (const [text, entry] of kept) {
-          if (entry.name !== name) continue;
-          if (error === undefined) entry.confirmed = true;
-          else {
-            kept.delete(text);
-            stale.push(name);
-          }
-        }
-      }
-    },
-    forget() {
-      last = null;
-    },
-    toClose() {
-      const names = stale;
-      stale = [];
-      return names;
-    },
-  };
+  constructor(prefix: string, most: number) {
+    this.#prefix = prefix;
+    this.#most = most;
+  }
+
+  use({ text, values, format }: PendingStatement): StatementUse {
+    // The same names may now mean other tables.
+    if (text.includes("search_path")) this.#transaction++;
+    const mayKeep = this.#most > 0 && (format === undefined || format.prepare === true);
+    const known = mayKeep ? this.#kept.get(text) : undefined;
+    if (known?.confirmed === true) {
+      if (format === undefined || !values?.length || known.checkedIn === this.#transaction) return known;
+      known.checkedIn = this.#transaction;
+      this.#last = undefined;
+      return { name: known.name, parseAs: "", description: known.description };
+    }
+    const use = unnamed();
+    if (mayKeep && known === undefined && this.#seen.has(text) && this.#kept.size < this.#most) {
+      const name = `${this.#prefix}_${this.#made++}`;
+      this.#kept.set(text, {
+        ...use,
+        name,
+        parseAs: undefined,
+        confirmed: false,
+        checkedIn: this.#transaction,
+      });
+      return { ...use, name, parseAs: name };
+    }
+    if (this.#last?.text === text) return this.#last.again;
+    if (mayKeep && this.#seen.size < maxSeen) this.#seen.add(text);
+    this.#last = { text, again: { ...use, parseAs: undefined } };
+    return use;
+  }
+
+  /** Called for each statement of a group that was answered. `failed`: the group ended with an error. */
+  answered(text: string, { name, parseAs }: StatementUse, failed: boolean): void {
+    const kept = name !== "" && parseAs === name ? this.#kept.get(text) : undefined;
+    if (kept?.name !== name) return;
+    kept.confirmed = !failed;
+    if (!failed) return;
+    this.#kept.delete(text);
+    this.#toClose.push(name);
+  }
+
+  /** The unnamed statement may be gone. */
+  forgetUnnamed(): void {
+    this.#last = undefined;
+  }
+
+  /** The locks of the transaction may be gone. */
+  endTransaction(): void {
+    this.#last = undefined;
+    this.#transaction++;
+  }
+
+  /** A statement was out of date, so the others may be, too. */
+  forgetAll(): void {
+    for (const { name } of this.#kept.values()) this.#toClose.push(name);
+    this.#kept.clear();
+  }
+
+  /** Names that the server may still hold and that will not be used again. */
+  toClose(): readonly string[] {
+    return this.#toClose.splice(0);
+  }
 }
 
+/** The error of a prepared statement whose parameters have other types by now. It has the server's code for a statement that is gone. */
+export const outOfDate = (): Error =>
+  Object.assign(new Error("A table has changed under a prepared statement. The transaction runs again."), {
+    code: "26000",
+  });
+
 /**
- * The server no longer has the statement, for example after DISCARD ALL, or a table has changed. The
- * transaction is lost, and the next attempt parses the text again.
+ * Whether the server no longer has a prepared statement, for example after DISCARD ALL, or a table has changed under it. The transaction
+ * must be rolled back, and the next attempt parses the text again.
  */
-function isLost(error: unknown): boolean {
-  const { code, routine } = error as { code?: unknown; routine?: unknown };
+export function isOutOfDate(error: unknown): boolean {
+  const { code, routine } = (error ?? {}) as { code?: unknown; routine?: unknown };
   return code === "26000" || (code === "0A000" && routine === "RevalidateCachedQuery");
 }

@@ -1,21 +1,19 @@
 import { randomBytes } from "node:crypto";
+import { longestTimerMs } from "../../back-off.ts";
 import { ignore, InboxError } from "../../errors.ts";
+import { errorToLog } from "../../message/error-text.ts";
+import { within } from "../../within.ts";
 import type { QueryResult } from "../statement.ts";
 import type { Driver, DriverConnection, TransactionStatus } from "./driver.ts";
 import { connectInTime } from "./connect-in-time.ts";
-import { connectionLost, greeting, refusal, type Wire } from "./pending.ts";
+import { connectionLost, refusal, storeUnavailable, type Wire } from "./pending.ts";
 import { pgBeside } from "./pg-beside.ts";
 import { pgChain } from "./pg-chain.ts";
-import {
-  flightParts,
-  hasFlights,
-  type PgClientLike,
-  type PgFlightParts,
-  type PgPoolLike,
-} from "./pg-client.ts";
+import { hasFlights, type PgClientLike, type PgPoolLike } from "./pg-client.ts";
 import { pgFlights } from "./pg-flight.ts";
+import { greet, idleSession, type Session } from "./pg-greeting.ts";
 import { pgListen } from "./pg-listen.ts";
-import { keptStatements, type StatementMemory } from "./pg-kept-statements.ts";
+import { KeptStatements } from "./pg-kept-statements.ts";
 
 // Enough for an inbox and its handlers. Further statements are parsed each time.
 const maxKept = 64;
@@ -28,12 +26,11 @@ export interface PgDriverOptions {
   readonly prepare?: boolean | undefined;
 }
 
-/** What stays the same as long as a client lives. */
-interface Known {
-  readonly memory: StatementMemory;
-  readonly parts: PgFlightParts | null;
-  /** See `DriverConnection.server`. */
-  readonly server: string | undefined;
+/** What a held client needs beside its session. */
+interface Holding {
+  readonly memory: KeptStatements;
+  /** Whether the pool needs the client back. */
+  readonly wanted: () => boolean;
 }
 
 /**
@@ -44,22 +41,22 @@ export function pgDriver(pool: PgPoolLike, options: PgDriverOptions = {}): Drive
   survive(pool);
   // Another driver on the same pool uses other names.
   const prefix = `inbox_${randomBytes(4).toString("hex")}`;
-  const known = new WeakMap<PgClientLike, Known>();
+  const memories = new WeakMap<Session, KeptStatements>();
+  const demand = (): number => (pool.totalCount ?? 0) - (pool.idleCount ?? 0) + (pool.waitingCount ?? 0);
+  const wanted = (): boolean => demand() > (pool.options?.max ?? 0) || pool.ending === true;
 
-  async function know(client: PgClientLike): Promise<Known> {
-    const before = known.get(client);
-    if (before !== undefined) return before;
-    const server = await greet(client);
-    const memory = keptStatements(prefix, server !== undefined && options.prepare !== false ? maxKept : 0);
-    const now = { memory, parts: flightParts(client), server };
-    known.set(client, now);
-    return now;
+  function memoryOf(session: Session): KeptStatements {
+    const most = session.server !== undefined && options.prepare !== false ? maxKept : 0;
+    if (!memories.has(session)) memories.set(session, new KeptStatements(prefix, most));
+    return memories.get(session)!;
   }
 
   return {
     name: "pg",
     pipelined: hasFlights(pool.Client),
     maxConnections: pool.options?.max,
+    pool,
+    demand,
     ...(typeof pool.Client === "function" && {
       listen: (channel, onNotification, onLost) => pgListen(pool, channel, onNotification, onLost),
       beside() {
@@ -68,20 +65,39 @@ export function pgDriver(pool: PgPoolLike, options: PgDriverOptions = {}): Drive
       },
     }),
     async connect(timeoutMs) {
-      for (;;) {
+      // Each client of the pool may be unusable. After those, a new one comes.
+      for (let left = (pool.totalCount ?? 0) + 1; ; left--) {
         const client = await connectInTime(
           () => pool.connect(),
           (late) => late.release(),
           { timeoutMs, why: () => whyNone(pool) },
         );
-        // It was given back inside a transaction, so our statements would become part of that.
-        const said = client.getTransactionStatus?.();
-        if (said !== "T" && said !== "E") return hold(client, await know(client));
-        client.release(new Error("The connection was given back inside an open transaction."));
+        try {
+          const session = idleSession(client) ?? (await greetInTime(client, timeoutMs));
+          // Our statements would become part of that transaction.
+          if (["T", "E"].includes(letterOf(client, session) ?? ""))
+            throw new Error("The connection was given back inside an open transaction.");
+          return hold(client, session, { memory: memoryOf(session), wanted });
+        } catch (error) {
+          client.release(error as Error);
+          // A goodbye would wait for the running statement, which may never end.
+          if (client.readyForQuery === false) client.connection?.stream?.destroy?.();
+          if (error instanceof InboxError) throw error;
+          if (left <= 0) throw storeUnavailable(errorToLog(error), error);
+        }
       }
     },
   };
 }
+
+async function greetInTime(client: PgClientLike, timeoutMs: number): Promise<Session> {
+  const greeted = greet(client);
+  if (await within(greeted, Math.min(timeoutMs, longestTimerMs))) return greeted;
+  throw storeUnavailable(`a connection of the pool did not answer within ${timeoutMs} ms.`);
+}
+
+const letterOf = (client: PgClientLike, { status }: Session): string | null =>
+  client.getTransactionStatus?.() ?? status;
 
 /** A full pool looks like a server that does not answer. */
 function whyNone({ totalCount, options }: PgPoolLike): string | undefined {
@@ -116,28 +132,9 @@ function ignoreLostIdleClient(): void {
   // The pool has removed the client already; the next connect makes a new one.
 }
 
-/**
- * Prepares a client for its first use. Resolves with the name of the server if the client talks to it directly. A pooler
- * reports a process id that it made up.
- */
-async function greet(client: PgClientLike): Promise<string | undefined> {
-  // The connection can be lost before there is a listener. The next statement then fails.
-  client.on("error", ignoreLostIdleClient);
-  try {
-    const answer = await client.query(`select pg_backend_pid()::text as pid, ${greeting}`);
-    const [row] = Array.isArray(answer) ? [] : (answer.rows as { pid: unknown; server: string }[]);
-    return typeof client.processID === "number" && Number(row?.pid) === client.processID
-      ? row?.server
-      : undefined;
-  } catch {
-    return undefined;
-  } finally {
-    client.removeListener("error", ignoreLostIdleClient);
-  }
-}
-
-function hold(client: PgClientLike, { memory, parts, server }: Known): DriverConnection {
-  const initialStatus = client.getTransactionStatus?.() ?? null;
+function hold(client: PgClientLike, session: Session, { memory, wanted }: Holding): DriverConnection {
+  const { parts, server } = session;
+  const initialStatus = letterOf(client, session);
   let status = statusOf(initialStatus);
   let lost: InboxError | null = null;
   let held = true;
@@ -176,6 +173,10 @@ function hold(client: PgClientLike, { memory, parts, server }: Known): DriverCon
       return answer;
     },
     server: () => server,
+    pid: () => (server === undefined ? undefined : (client.processID ?? undefined)),
+    dateStyle: () => session.dateStyle,
+    // A pooler may give the server's connection to someone else as soon as it sees the COMMIT's answer.
+    mayChain: () => parts !== null && server !== undefined && !wanted(),
     status: () => (lost ? "lost" : status),
     onLost(listener) {
       if (lost) listener(lost);
@@ -184,8 +185,8 @@ function hold(client: PgClientLike, { memory, parts, server }: Known): DriverCon
     release() {
       giveBack(lost !== null || wire.unanswered() > 0 || (status !== "idle" && status !== "unknown"));
     },
-    discard() {
-      giveBack(true);
+    discard(reason) {
+      giveBack(true, reason);
     },
   };
 
@@ -198,13 +199,16 @@ function hold(client: PgClientLike, { memory, parts, server }: Known): DriverCon
     for (const listener of told) listener(lost);
   }
 
-  function giveBack(close: boolean): void {
+  function giveBack(close: boolean, reason?: Error): void {
     if (!held) return;
     held = false;
     const busy = lost !== null || wire.unanswered() > 0;
     // An error records its stack, so make one only if it is needed.
     wire.close(
-      lost ?? (busy ? connectionLost(new Error("it was closed while statements were running")) : givenBack),
+      lost ??
+        (busy
+          ? connectionLost(reason ?? new Error("it was closed while statements were running"))
+          : givenBack),
     );
     // After the release the pool listens. Before it, an error would have no listener.
     if (close) client.release(lost ?? new Error("The connection's state is in doubt."));

@@ -1,4 +1,5 @@
 import type { QueryResult } from "../statement.ts";
+import { ownParser, type Parser } from "./own-types.ts";
 
 /** The part of a client of `postgres` (3.4) that is used. */
 export interface PostgresJsLike extends PostgresJsHandle {
@@ -20,7 +21,7 @@ export interface PostgresJsHandle {
     text: string,
     values?: unknown[],
     options?: object,
-  ): PromiseLike<PostgresJsResult> & { values(): PromiseLike<PostgresJsResult> };
+  ): PromiseLike<PostgresJsResult> & Record<"values" | "raw", () => PromiseLike<PostgresJsResult>>;
 }
 
 /** A reserved connection. */
@@ -46,20 +47,43 @@ export interface PostgresJsConnection {
 export interface PostgresJsResult extends Array<unknown> {
   readonly count?: number | null;
   readonly command?: string | null;
+  readonly columns?: readonly {
+    readonly name: string;
+    readonly type: number;
+    readonly parser?: Parser & { array?: boolean };
+  }[];
   readonly state?: { readonly pid: number | null };
 }
 
 /**
  * A statement's answer in the store's form, and which connection answered. If the text contained several
- * statements, it is the last answer.
+ * statements, it is the last answer. `raw`: its rows are bytes, which the inbox's own parsers read.
  */
-export function asResult<Row>(answer: PostgresJsResult): QueryResult<Row> & { readonly pid: number | null } {
+export function asResult<Row>(
+  answer: PostgresJsResult,
+  raw = false,
+): QueryResult<Row> & { readonly pid: number | null } {
   const several = answer.command === undefined && Array.isArray(answer[answer.length - 1]);
   const last = several ? (answer[answer.length - 1] as PostgresJsResult) : answer;
   return {
-    rows: [...last] as Row[],
+    rows: (raw ? ownRows(last) : [...last]) as Row[],
     rowCount: last.count ?? null,
     command: last.command?.split(" ")[0] ?? "",
     pid: last.state?.pid ?? null,
   };
+}
+
+function ownRows(result: PostgresJsResult): unknown[] {
+  return Array.from(result as (Buffer | null)[][], (values) => {
+    const row: Record<string, unknown> = {};
+    for (const [i, { name, type, parser }] of (result.columns ?? []).entries()) {
+      const text = values[i]?.toString();
+      // The driver's parsers of arrays expect the text without its first brace.
+      row[name] =
+        text === undefined
+          ? null
+          : (ownParser(type) ?? parser ?? String)(parser?.array === true ? text.slice(1) : text);
+    }
+    return row;
+  });
 }

@@ -30,10 +30,12 @@ export function postgresJsDriver(sql: PostgresJsLike): Driver {
   checkOptions(sql.options);
   const open = openConnections();
   let carefulUntil = 0;
+  const seen = { dateStyle: "" };
   return {
     name: "postgres",
     pipelined: sql.options.prepare !== false,
     maxConnections: sql.options.max,
+    pool: sql,
     ...(sql.listen && {
       // After a reconnect it listens again, without telling us.
       async listen(channel, onNotification) {
@@ -47,6 +49,7 @@ export function postgresJsDriver(sql: PostgresJsLike): Driver {
           if (open.size() === 0) await openOne(sql, open);
           return capture(await sql.reserve(), {
             open,
+            seen,
             oneByOne: sql.options.prepare === false || performance.now() < carefulUntil,
             onUnconverted: () => (carefulUntil = performance.now() + carefulMs),
           });
@@ -108,13 +111,15 @@ interface Held {
 
 interface CaptureOptions {
   readonly open: OpenConnections;
+  /** What the last connection said about itself. */
+  readonly seen: { dateStyle: string };
   /** Whether each statement waits for the answer to the one before it. */
   readonly oneByOne: boolean;
   /** Called when `postgres` could not convert a value. */
   readonly onUnconverted: () => void;
 }
 
-function capture(handle: PostgresJsReserved, { open, oneByOne, onUnconverted }: CaptureOptions): Held {
+function capture(handle: PostgresJsReserved, { open, seen, oneByOne, onUnconverted }: CaptureOptions): Held {
   const watch = transactionWatch();
   const unanswered = new Set<PendingStatement>();
   let raw: PostgresJsConnection | null = null;
@@ -137,6 +142,7 @@ function capture(handle: PostgresJsReserved, { open, oneByOne, onUnconverted }: 
     (answer) => {
       pid = answer.state?.pid ?? null;
       server = (answer[0] as { server?: string } | undefined)?.server ?? "";
+      seen.dateStyle = (answer[0] as { style?: string } | undefined)?.style ?? "ISO";
       if (raw !== null && pid !== null) return;
       handle.release();
       throw invalidOption("This version of postgres is not known to the adapter: use postgres 3.4.");
@@ -170,6 +176,7 @@ function capture(handle: PostgresJsReserved, { open, oneByOne, onUnconverted }: 
       return answer;
     },
     server: () => server,
+    dateStyle: () => (seen.dateStyle.startsWith("ISO") ? seen.dateStyle : usable.then(() => seen.dateStyle)),
     status: () => (lost ? "lost" : watch.status()),
     onLost(listener) {
       if (lost) listener(lost);
@@ -191,14 +198,19 @@ function capture(handle: PostgresJsReserved, { open, oneByOne, onUnconverted }: 
     // The probe counts as a neighbour while it is on the wire.
     const alone = () => oneByOne || (unanswered.size === 1 && pid !== null);
     const wasAlone = alone();
-    const { text } = statement;
+    const { text, format } = statement;
     const values = statement.values?.map((value) => (value === undefined ? null : value)) ?? [];
     try {
       // `prepare` follows the client's own option: with prepare: false there it stays off.
-      const query = handle.unsafe(text, values, { prepare: true });
-      const answer = await (statement.format?.rowMode === "array" ? query.values() : query);
+      // A prepared statement keeps the types of its parameters after a migration. Those of the inbox name their types.
+      const query = handle.unsafe(text, values, { prepare: format === undefined });
+      const answer = await (format === undefined
+        ? query.raw()
+        : format.rowMode === "array"
+          ? query.values()
+          : query);
+      const result = asResult<never>(answer, format === undefined);
       if (!unanswered.delete(statement)) return;
-      const result = asResult<never>(answer);
       if (pid !== null && result.pid !== null && result.pid !== pid) {
         unanswered.add(statement);
         return doubt(new Error("The statement was answered by another server connection."));
@@ -222,10 +234,10 @@ function capture(handle: PostgresJsReserved, { open, oneByOne, onUnconverted }: 
     handle.release();
   }
 
-  function discard(): void {
+  function discard(reason?: Error): void {
     if (!held) return;
     held = false;
-    if (!lost) close(connectionLost(new Error("it was closed while statements were running")));
+    if (!lost) close(connectionLost(reason ?? new Error("it was closed while statements were running")));
   }
 
   function doubt(cause: unknown): void {

@@ -90,8 +90,8 @@ export interface LaneTransaction {
    * messages that this transaction has claimed, so nobody else can have requested them. `undefined` if bodies are encrypted.
    */
   readonly bundleEffects: ((effects: readonly AskedEffect[]) => Promise<QueryResult>) | undefined;
-  /** A rejection that is not awaited does not end the process. */
-  query<Row = Record<string, unknown>>(statement: Statement): Promise<QueryResult<Row>>;
+  /** Sends a statement of a handler. A rejection that is not awaited does not end the process. `prepare`: see `HandlerFormat`. */
+  query<Row = Record<string, unknown>>(statement: Statement, prepare?: boolean): Promise<QueryResult<Row>>;
   /** The ORM's own transaction, if an ORM opened this one. */
   readonly db?: object | undefined;
   /** Whether the transaction can still commit. Asks the server only if the driver does not know. */
@@ -146,8 +146,8 @@ export function laneTransaction(
   const { schema, sealer } = store;
   const { consumer, handlerVersion } = name;
   const own = connectionOver(store, (text, values) => connection.query(text, values));
-  const send = <Row>({ text, values, rowMode, types }: Statement): Promise<QueryResult<Row>> =>
-    connection.query<Row>(text, values, (rowMode ?? types) && { rowMode, types });
+  const send = <Row>({ text, values }: Statement): Promise<QueryResult<Row>> =>
+    connection.query<Row>(text, values);
   /** Positions of held messages, by their digests. */
   const held = new Map<string, string>();
   let over = false;
@@ -262,7 +262,8 @@ export function laneTransaction(
       return { conflict };
     },
     bundleEffects: sealer.seals ? undefined : (effects) => send(bundleStatement(schema, effects)),
-    query: send,
+    query: ({ text, values, rowMode, types }, prepare) =>
+      connection.query(text, values, { rowMode, types, prepare }),
     healthy(suspect) {
       const status = connection.status();
       if (status !== "unknown") return status === "open";

@@ -6,7 +6,7 @@ import { connectInTime } from "../drivers/connect-in-time.ts";
 import type { DriverConnection } from "../drivers/driver.ts";
 import { connectionLost } from "../drivers/pending.ts";
 import { userTransaction, type UserTransaction } from "../drivers/user-transaction.ts";
-import type { QueryResult } from "../statement.ts";
+import type { QueryResult, RowFormat } from "../statement.ts";
 import type { ConsumerName, Store } from "../store.ts";
 import { laneTransaction, type BeginOptions, type LaneTransaction } from "./lane-transaction.ts";
 
@@ -127,9 +127,9 @@ function connectionIn(
   }
 
   return {
-    query<Row>(text: string, values?: readonly unknown[], format?: object) {
+    query<Row>(text: string, values?: readonly unknown[], format?: RowFormat) {
       const answer =
-        format === undefined
+        (format?.rowMode ?? format?.types) === undefined
           ? last.then(() => send<Row>(text, values))
           : Promise.reject(
               new TypeError("The ORM opened this transaction, so use `db` for rowMode and types."),

@@ -95,6 +95,7 @@ export async function* readApplied(
     await connection.query("begin read only");
     // All rows are read, so the plan must not favour the first ones.
     await connection.query("set local cursor_tuple_fraction = 1");
+    await connection.query("set local DateStyle = ISO");
     const values = [...valuesOf(filter), bitsOf(buckets).toString("hex")];
     yield* readCursor<AppliedRow>(connection, inSchema(rowsSql, store.schema), values);
     await connection.query("rollback");

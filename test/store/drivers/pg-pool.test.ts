@@ -10,7 +10,7 @@ void test("adds one error listener to a pool, however many drivers are made", as
   assert.equal(pool.listenerCount("error"), before + 1);
 });
 
-void test("leaves no listener of its own on a client that went back to the pool", async (t) => {
+void test("adds no listener to a client with each use", async (t) => {
   const { pool } = await testDatabase(t, { max: 1 });
   const driver = pgDriver(pool);
   const counts = async () => {
@@ -24,6 +24,7 @@ void test("leaves no listener of its own on a client that went back to the pool"
     client.release();
     return count;
   };
+  (await driver.connect(5_000)).release();
   const before = await counts();
   for (let i = 0; i < 20; i++) {
     const connection = await driver.connect(1_000);
@@ -63,14 +64,14 @@ void test("a burst on a pool without pipeline draws no deprecation warning", asy
   assert.deepEqual(warnings, []);
 });
 
-void test("reads values with the parsers the user gave the pool", async (t) => {
+void test("reads a handler's values with the parsers the user gave the pool", async (t) => {
   const types = {
     getTypeParser: (id: number) => (id === 20 ? (text: string) => BigInt(text) : (text: string) => text),
   };
   const { pool } = await testDatabase(t, { types: types });
   const connection = await pgDriver(pool).connect(5_000);
   assert.deepEqual(
-    (await connection.query("select $1::bigint as v", ["12345678901234567890".slice(0, 18)])).rows,
+    (await connection.query("select $1::bigint as v", ["12345678901234567890".slice(0, 18)], {})).rows,
     [{ v: 123456789012345678n }],
   );
   connection.release();

@@ -1,0 +1,85 @@
+import type { AsyncResource } from "node:async_hooks";
+import type { PendingStatement } from "./pending.ts";
+import type { StatementUse } from "./pg-kept-statements.ts";
+
+/** A statement of a group, and what was received for it. */
+export interface Entry {
+  readonly statement: PendingStatement;
+  /** The values as pg sends them. */
+  readonly wireValues: readonly unknown[];
+  /** The async context in which it was requested, if a tracer needs that. */
+  readonly caller: AsyncResource | undefined;
+  /** How it was sent. */
+  use: StatementUse | undefined;
+  rows: unknown[];
+  rowCount: number | null;
+  command: string;
+  /** Why the answer does not count: a value could not be parsed, or the prepared statement was out of date. */
+  fault: unknown;
+  complete: boolean;
+}
+
+/** Statements that end with one Sync. The server answers them with one ReadyForQuery. */
+export interface Group {
+  readonly entries: Entry[];
+  /**
+   * `inside`: it stays inside a transaction. `control`: it may begin or end one. `simple`: the same, as one text for the simple
+   * protocol, which may contain several statements. `chain`: COMMIT, BEGIN, and the first statements of the next transaction.
+   */
+  readonly kind: "inside" | "control" | "simple" | "chain";
+  /** The index of the statement that is answered next. */
+  at: number;
+  error: unknown;
+}
+
+// Statements that cannot begin, end or leave a transaction. Only these share a Sync. With values, PostgreSQL
+// refuses a second statement in the text. Without values, the text must not look as if it contained one.
+const staysInside = /^\s*(?:insert|update|delete|select|with|merge|values|set|show)\b/i;
+const several = /;\s*\S/;
+
+// Exactly BEGIN, without a second statement.
+const onlyBegin = /^\s*begin(?:\s+[a-z ]+)?\s*$/i;
+
+/** Whether the statement is BEGIN. */
+export const begins = (entry: Entry | undefined): boolean => onlyBegin.test(entry?.statement.text ?? "");
+
+const canShareSync = ({ statement, wireValues }: Entry): boolean =>
+  staysInside.test(statement.text) && (wireValues.length > 0 || !several.test(statement.text));
+
+/**
+ * Splits the statements of a flight into groups. `status`: the letter of the connection's state when the first one runs, if that is certain.
+ *
+ * Statements share a Sync only inside a transaction. Outside, one Sync would turn the group into one implicit transaction, and an error would
+ * undo statements that were already reported as done.
+ */
+export function groupsOf(entries: readonly Entry[], status: string | null, oneByOne: boolean): Group[] {
+  const groups: Group[] = [];
+  const add = (kind: Group["kind"], own: Entry[]): Group => {
+    const group = { entries: own, kind, at: 0, error: undefined };
+    groups.push(group);
+    return group;
+  };
+  let inTransaction = status === "T";
+  let open: Group | undefined;
+  for (const [i, entry] of entries.entries()) {
+    const inside = canShareSync(entry);
+    if (inside && open !== undefined && !oneByOne) open.entries.push(entry);
+    else if (inside && inTransaction) open = add("inside", [entry]);
+    // BEGIN makes the transaction of its Sync an explicit one, so the following statements may share it.
+    else if (i === 0 && status === "I" && begins(entry)) open = add("control", [entry]);
+    else if (inTransaction && !oneByOne && isChain(entries, i)) {
+      add("chain", entries.slice(i));
+      break;
+    } else {
+      add(entry.wireValues.length === 0 ? "simple" : "control", [entry]);
+      open = undefined;
+      inTransaction = false;
+    }
+  }
+  return groups;
+}
+
+const isChain = (entries: readonly Entry[], at: number): boolean =>
+  entries[at]?.statement.text === "commit" &&
+  begins(entries[at + 1]) &&
+  entries.slice(at + 2).every(canShareSync);
