@@ -1,10 +1,20 @@
 import { callBefore, hasMethods, type DbWork, type OrmKind, type Queries } from "./orm-kind.ts";
 import { pgClientOn } from "./pg-client-on.ts";
+import { classOf, families } from "./watch-family.ts";
 
 interface Session {
   /** A pool or client of `pg`, or of postgres.js. */
   readonly client: object;
+  readonly logger?: object;
+  prepareQuery(query: { readonly sql: string; readonly params: readonly unknown[] }): object;
   transaction(work: DbWork<Database>): Promise<void>;
+}
+
+/** A prepared statement of Drizzle 0.x. */
+interface Prepared {
+  readonly client?: object;
+  readonly logger?: object;
+  readonly queryString?: string;
 }
 
 interface Database {
@@ -32,9 +42,17 @@ export const drizzle: OrmKind<Database, Database> = {
     });
     return own.transaction(work);
   },
-  watch({ _: { session } }, { leaves }) {
-    callBefore(session, "prepareQuery", leaves);
-    callBefore(session, "transaction", leaves);
+  watch({ _: { session } }, calls) {
+    // Statements that were prepared earlier have the session's logger and client. A second database on the pool has another logger.
+    const strays = (text: string, client?: object): void => {
+      if (client === session.client) calls.strays(text);
+    };
+    families.add(session.logger, { ...calls, strays });
+    families.callBefore<Prepared>(classOf(session.prepareQuery({ sql: "", params: [] })), "execute", (own) =>
+      families.strays(own.logger, own.queryString ?? "", own.client),
+    );
+    callBefore(session, "prepareQuery", calls.leaves);
+    callBefore(session, "transaction", calls.leaves);
   },
   transaction: (db, work) => db.transaction(work),
 };
@@ -47,7 +65,11 @@ interface PostgresJs {
 
 /** A client of postgres.js for Drizzle, on a connection that is in a transaction already. */
 function postgresJsOn(tx: Queries): PostgresJs {
-  const run = async (text: string, values: readonly unknown[] = [], rowMode?: "array"): Promise<unknown> => {
+  const run = async (
+    text: string,
+    values: readonly unknown[] = [],
+    rowMode?: "array" | "raw",
+  ): Promise<unknown> => {
     const { rows, rowCount, command } = await tx.query({ text, values, rowMode } as never);
     return Object.assign(rows, { count: rowCount, command });
   };
@@ -67,6 +89,7 @@ function postgresJsOn(tx: Queries): PostgresJs {
       }
     },
     unsafe: (text, values) => ({
+      raw: () => run(text, values, "raw"),
       values: () => run(text, values, "array"),
       // Like a query of postgres.js, it is sent when someone waits for it.
       then: (onAnswer: (answer: unknown) => unknown, onError: (error: unknown) => unknown) =>

@@ -8,8 +8,10 @@ export interface HandlerWatch {
   touches(): void;
   /** Called before the ORM sends a statement in the handler's transaction. Throws if it must not. */
   sends(text: string): void;
-  /** Called before the ORM takes a connection outside the handler's transaction. Always throws. */
-  leaves(): never;
+  /** Called before the ORM takes a connection outside the handler's transaction. Throws if it must not. */
+  leaves(): void;
+  /** Called before a statement is sent outside the handler's transaction. Throws if it must not be. */
+  strays?(text: string): void;
 }
 
 interface Scope {

@@ -1,10 +1,15 @@
 import { callBefore, hasMethods, type DbWork, type OrmKind } from "./orm-kind.ts";
 import { pgClientOn } from "./pg-client-on.ts";
+import { classOf, families } from "./watch-family.ts";
 
 export interface Knex {
   readonly isTransaction?: boolean;
-  readonly client: { acquireConnection(): Promise<PgClient> };
+  readonly client: { readonly pool?: Pool; acquireConnection(): Promise<PgClient> };
   transaction(work: DbWork<Knex>, config?: { readonly connection: object }): Promise<void>;
+}
+
+interface Pool {
+  on?(event: "acquireSuccess", listener: (event: number, connection: object) => void): void;
 }
 
 interface PgClient {
@@ -27,6 +32,25 @@ export const knex: OrmKind<Knex, Knex> = {
   }),
   driverOf: () => "pg",
   on: (db, tx, work) => db.transaction(work, { connection: pgClientOn(tx) }),
-  watch: ({ client }, { leaves }) => callBefore(client, "acquireConnection", leaves),
+  followCommit(trx, afterCommit) {
+    let committed: Promise<void> | undefined;
+    Object.defineProperty(trx, "executionPromise", {
+      get: () => (committed ??= new Promise((resolve) => afterCommit(resolve))),
+    });
+  },
+  watch({ client }, calls) {
+    callBefore(client, "acquireConnection", calls.leaves);
+    // `withUserParams` makes another client on the same pool. The client of a transaction has no pool, so the
+    // connection is noted.
+    const taken = new WeakSet<object>();
+    client.pool?.on?.("acquireSuccess", (_event, connection) => {
+      if (!taken.has(connection)) families.add(connection, calls);
+      taken.add(connection);
+    });
+    families.callBefore(classOf(client), "_query", (_self, args) => {
+      const [connection, { sql }] = args as [object, { readonly sql: string }];
+      families.strays(connection, sql, connection);
+    });
+  },
   transaction: (db, work) => db.transaction(work),
 };

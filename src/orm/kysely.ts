@@ -1,4 +1,5 @@
 import { callBefore, hasMethods, type DbWork, type OrmKind } from "./orm-kind.ts";
+import { classOf, families } from "./watch-family.ts";
 
 interface CompiledQuery {
   readonly sql: string;
@@ -11,11 +12,14 @@ interface Answer {
 }
 
 interface Connection {
+  readonly ofInbox?: true;
   executeQuery(query: CompiledQuery): Promise<Answer>;
-  streamQuery(): never;
+  streamQuery(query: CompiledQuery): AsyncIterable<Answer>;
 }
 
 interface Executor {
+  /** The same for all objects that are derived from one database. */
+  readonly adapter: object;
   provideConnection<T>(use: (connection: Connection) => Promise<T>): Promise<T>;
   withConnectionProvider(provider: {
     provideConnection<T>(use: (connection: Connection) => Promise<T>): Promise<T>;
@@ -26,6 +30,7 @@ export interface Kysely {
   readonly isTransaction: boolean;
   executeQuery(query: CompiledQuery & { readonly query: object; readonly queryId: object }): Promise<Answer>;
   getExecutor(): Executor;
+  readonly introspection: object;
   withTables(): Kysely;
   transaction(): { execute(work: DbWork<Kysely>): Promise<void> };
 }
@@ -59,16 +64,39 @@ export const kysely: OrmKind<Kysely, Kysely> = {
         const { rows, rowCount, command } = await tx.query(sql as never, parameters);
         return changes.has(command) ? { rows, numAffectedRows: BigInt(rowCount ?? 0) } : { rows };
       },
-      streamQuery() {
-        throw new Error("Rows cannot be streamed in a handler of the inbox.");
+      async *streamQuery(query) {
+        yield await connection.executeQuery(query);
       },
+      ofInbox: true,
     };
+    const createIntrospector = (trx: Kysely): object =>
+      new (db.introspection.constructor as new (db: Kysely) => object)(trx);
     // The same plugins and compiler on our connection. Our driver sends no BEGIN.
     const Own = db.withTables().constructor as new (props: object) => Kysely;
     const driver = { beginTransaction: nothing, commitTransaction: nothing, rollbackTransaction: nothing };
     const executor = db.getExecutor().withConnectionProvider({ provideConnection: (use) => use(connection) });
-    return new Own({ config: {}, dialect: {}, driver, executor }).transaction().execute(work);
+    return new Own({ config: {}, dialect: { createIntrospector }, driver, executor })
+      .transaction()
+      .execute(work);
   },
-  watch: (db, { leaves }) => callBefore(db.getExecutor(), "provideConnection", leaves),
+  watch(db, calls) {
+    const executor = db.getExecutor();
+    families.add(executor.adapter, calls);
+    families.callBefore(classOf(executor), "provideConnection", watchConnection);
+    callBefore(executor, "provideConnection", calls.leaves);
+  },
   transaction: (db, work) => db.transaction().execute(work),
 };
+
+/** Makes the connection that an executor is about to provide report its statements. */
+function watchConnection({ adapter }: Executor, args: unknown[]): void {
+  if (!families.has(adapter)) return;
+  const use = args[0] as (connection: Connection) => unknown;
+  args[0] = (connection: Connection): unknown => {
+    if (connection.ofInbox !== true)
+      families.callBefore(connection, "executeQuery", (_self, [query]) =>
+        families.strays(adapter, (query as CompiledQuery).sql, connection),
+      );
+    return use(connection);
+  };
+}

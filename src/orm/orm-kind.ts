@@ -11,10 +11,12 @@ export interface Queries {
 /** Work inside an ORM's own transaction function. It gets what that function passes to its callback. */
 export type DbWork<Db> = (db: Db) => Promise<void>;
 
-/** What an ORM does. Both functions throw if the handler that called the ORM must not do that. */
+/** What an ORM does. The functions throw if the handler that called the ORM must not do that. */
 export interface OrmCalls {
   /** It takes a connection, or uses one, outside the handler's transaction. */
   leaves(): void;
+  /** It, or an object derived from it, sends a statement outside the handler's transaction, unless `connection` is in that. */
+  strays(text: string, connection?: object): void;
   /** It sends a statement in the handler's transaction. */
   sends(text: string): void;
 }
@@ -54,6 +56,8 @@ export interface OrmKind<Orm = object, Db = object> {
   transaction(orm: Orm, work: DbWork<Db>, connectTimeoutMs: number): PromiseLike<unknown>;
   /** Makes a `db` of its own for each handler of a transaction, whose `tx` is given too. Default: they share one. */
   forHandler?(db: Db, tx: Queries): Db;
+  /** Tells a `db` from `on` of the inbox's commit, if the ORM lets users wait for that. */
+  followCommit?(db: Db, afterCommit: (callback: () => void) => void): void;
   /** Sends what the ORM has kept back. */
   flush?(db: Db): Promise<void>;
 }

@@ -26,7 +26,7 @@ export interface Orm {
    * Makes the `db` of a handler on the lane's own connection. Missing if the ORM must open the lane's transaction
    * itself.
    */
-  readonly on?: ((tx: Queries) => Promise<object>) | undefined;
+  readonly on?: ((tx: Queries, afterCommit: (callback: () => void) => void) => Promise<object>) | undefined;
   /** Runs the ORM's transaction function, which begins and commits. */
   transaction(work: DbWork<object>, connectTimeoutMs: number): PromiseLike<unknown>;
   /** Makes the `db` of a handler in a transaction that the ORM opened. */
@@ -58,7 +58,13 @@ export function ormFrom(given: unknown, driver: string): Orm {
   watchOrm(orm, kind);
   return {
     name: kind.name,
-    on: kind.on && ((tx) => firstDb((work) => kind.on!(orm, tx, work))),
+    on:
+      kind.on &&
+      (async (tx, afterCommit) => {
+        const db = await firstDb((work) => kind.on!(orm, tx, work));
+        kind.followCommit?.(db, afterCommit);
+        return db;
+      }),
     transaction: (work, connectTimeoutMs) => watchedTransaction({ orm, kind }, work, connectTimeoutMs),
     call: (tx, db, handler) => inHandler(orm, tx, () => handler(kind.lazy === true ? noticing(db, tx) : db)),
     forHandler: (db, tx) => kind.forHandler?.(db, tx) ?? db,

@@ -1,3 +1,5 @@
+import { Readable } from "node:stream";
+import { InboxError } from "../errors.ts";
 import type { Queries } from "./orm-kind.ts";
 
 type Callback = (error: unknown, result?: unknown) => void;
@@ -17,6 +19,7 @@ export function pgClientOn(tx: Queries): PgClientLike {
   let begun = false;
   return {
     query(query, values, callback) {
+      if (typeof (query as Submittable).submit === "function") return streamOf(tx, query as Submittable);
       const listener = typeof values === "function" ? values : callback;
       const text = typeof query === "string" ? query : (query as { text?: string }).text;
       let answer: Promise<unknown>;
@@ -28,4 +31,28 @@ export function pgClientOn(tx: Queries): PgClientLike {
       answer.then((result) => listener(null, result), listener);
     },
   };
+}
+
+/** A query that writes to the connection itself. One of `pg-query-stream` has a cursor. */
+interface Submittable {
+  readonly submit?: unknown;
+  readonly cursor?: {
+    readonly text: string;
+    readonly values: readonly unknown[] | null;
+    readonly _conf?: object;
+  };
+}
+
+/** Reads all rows at once, because the inbox must see every statement on its connection. */
+function streamOf(tx: Queries, { cursor }: Submittable): Readable {
+  if (cursor === undefined)
+    throw new InboxError(
+      "invalid-handler",
+      "A handler cannot use pg-cursor or COPY streams. Use a query, or unnest($1) for many rows.",
+    );
+  const query = { ...cursor._conf, text: cursor.text, values: cursor.values ?? undefined };
+  async function* rows(): AsyncGenerator<unknown> {
+    yield* (await tx.query(query as never)).rows;
+  }
+  return Readable.from(rows());
 }

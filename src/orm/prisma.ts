@@ -1,4 +1,5 @@
 import { callBefore, hasMethods, type DbWork, type OrmKind } from "./orm-kind.ts";
+import { loneCall, onlyCounts } from "./statement-kind.ts";
 
 interface Transaction {
   $queryRawUnsafe(text: string, ...values: unknown[]): Promise<unknown[]>;
@@ -18,6 +19,7 @@ interface Client {
 interface Request {
   /** `itx` is the transaction of a callback. */
   readonly transaction?: { readonly kind: string } | undefined;
+  readonly action?: string;
   readonly args?: unknown;
 }
 
@@ -29,8 +31,14 @@ function textOf(args: unknown): string {
 
 const isClient = (given: object): boolean => hasMethods(given, "$queryRawUnsafe", "$executeRawUnsafe");
 
-/** Only the count of such statements is of interest, and Prisma tells it only if it is asked for nothing else. */
-const onlyChanges = /^\s*(?:insert|update|delete|merge)\b(?![\s\S]*\breturning\b)/i;
+/** Prisma runs a function that returns `void`, such as `pg_advisory_xact_lock`, and then fails to read its answer. */
+function voidRows(text: string, error: unknown): unknown[] {
+  const name = loneCall(text);
+  if (name === undefined || !/deserialize column of type 'void'/.test(String(error))) throw error;
+  return [{ [name]: "" }];
+}
+
+const changingAction = /^(?:create|update|upsert|delete)/;
 
 /** The inbox limits the time of each handler itself, so Prisma must not. */
 const longestTimeoutMs = 2_147_483_647;
@@ -44,18 +52,21 @@ export const prisma: OrmKind<Client, Transaction> = {
   connectionOf: (tx) => ({
     async query(text: string, given: readonly unknown[] = []) {
       const values = given.map((value) => value ?? null);
-      if (onlyChanges.test(text)) return { rows: [], rowCount: await tx.$executeRawUnsafe(text, ...values) };
-      const rows = await tx.$queryRawUnsafe(text, ...values);
+      // Prisma tells either the rows or their count.
+      if (onlyCounts(text)) return { rows: [], rowCount: await tx.$executeRawUnsafe(text, ...values) };
+      const rows = await tx.$queryRawUnsafe(text, ...values).catch((error: unknown) => voidRows(text, error));
       return { rows, rowCount: rows.length };
     },
   }),
-  watch(given, { leaves, sends }) {
+  watch(given, { leaves, strays, sends }) {
     // Clients that were made of this one with $extends share it.
     const client = given._originalClient ?? given;
     callBefore(client, "_request", ([request]) => {
-      const { transaction, args } = request as Request;
-      if (transaction?.kind === "itx") sends(textOf(args));
-      else leaves();
+      const { transaction, action = "", args } = request as Request;
+      if (transaction?.kind === "itx") return sends(textOf(args));
+      leaves();
+      // The SQL for a model does not exist yet, so a word stands for it.
+      strays(changingAction.test(action) ? "update" : textOf(args));
     });
     callBefore(client._engine, "transaction", ([action, , options]) => {
       const nested = (options as { newTxId?: string }).newTxId !== undefined;

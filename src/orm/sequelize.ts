@@ -9,6 +9,7 @@ interface Transaction {
 
 interface Sequelize {
   readonly connectionManager: object;
+  addHook(name: "beforeQuery", hook: (options: object, query: { readonly connection: object }) => void): void;
   transaction(work: DbWork<Transaction>): Promise<void>;
 }
 
@@ -19,7 +20,12 @@ export const sequelize: OrmKind<Sequelize, Transaction> = {
   isTransaction: (given) =>
     hasMethods(given, "commit", "rollback", "prepareEnvironment") && "sequelize" in given,
   connectionOf: ({ finished, connection }) => (finished === undefined ? connection : undefined),
-  watch: ({ connectionManager }, { leaves }) => callBefore(connectionManager, "getConnection", leaves),
+  watch(db, { leaves, strays }) {
+    callBefore(db.connectionManager, "getConnection", leaves);
+    db.addHook("beforeQuery", (_options, query) =>
+      callBefore(query, "run", ([text]) => strays(String(text), query.connection)),
+    );
+  },
   senderOf: ({ connection }) => [connection!, "query"],
   transaction: (db, work) => db.transaction(work),
   forHandler: (transaction, tx) =>

@@ -1,6 +1,11 @@
 import { callBefore, hasMethods, type DbWork, type OrmKind } from "./orm-kind.ts";
+import { classOf, families } from "./watch-family.ts";
 
 interface QueryRunner {
+  /** Named `connection` in TypeORM 0.3. */
+  readonly dataSource?: object;
+  readonly connection?: object;
+  readonly databaseConnection?: object;
   readonly isReleased: boolean;
   readonly isTransactionActive: boolean;
   /** Resolves with the client of `pg`. */
@@ -12,6 +17,7 @@ interface EntityManager {
 }
 
 interface DataSource {
+  readonly driver: { createQueryRunner(mode: "master"): QueryRunner };
   transaction(work: DbWork<EntityManager>): Promise<void>;
 }
 
@@ -27,7 +33,17 @@ export const typeorm: OrmKind<DataSource, EntityManager> = {
         (await runner.connect()).query(text, values),
     };
   },
-  watch: (source, { leaves }) => callBefore(source, "createQueryRunner", leaves),
+  watch(source, calls) {
+    callBefore(source, "createQueryRunner", calls.leaves);
+    families.add(source, calls);
+    // For runners that were made earlier. This one takes no connection.
+    families.callBefore<QueryRunner>(
+      classOf(source.driver.createQueryRunner("master")),
+      "query",
+      (own, [text]) =>
+        families.strays(own.dataSource ?? own.connection, String(text), own.databaseConnection),
+    );
+  },
   senderOf: async ({ queryRunner }) => [await queryRunner!.connect(), "query"],
   transaction: (source, work) => source.transaction(work),
 };

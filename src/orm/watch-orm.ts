@@ -13,7 +13,13 @@ export function watchOrm(orm: object, kind: OrmKind): void {
     const tx = callingHandler(orm);
     return tx?.ended === false ? tx : undefined;
   };
-  kind.watch(orm, { leaves: () => running()?.leaves(), sends: (text) => running()?.sends(text) });
+  kind.watch(orm, {
+    leaves: () => running()?.leaves(),
+    sends: (text) => running()?.sends(text),
+    strays(text, connection) {
+      if (connection === undefined || !inTransaction.has(connection)) running()?.strays?.(text);
+    },
+  });
 }
 
 /** The same `db`, which tells when it is used. */
@@ -22,8 +28,11 @@ export const noticing = (db: object, tx: HandlerWatch): object =>
     get(target, name) {
       tx.touches();
       const value: unknown = Reflect.get(target, name, target);
-      // Kysely's methods need the real object.
-      return typeof value === "function" ? (value.bind(target) as unknown) : value;
+      if (typeof value !== "function" || name === "constructor") return value;
+      // Kysely's methods need the real object. Unlike `bind`, a proxy keeps the members of a function, such as those of `db.fn`.
+      return new Proxy(value, {
+        apply: (method, _this, args): unknown => Reflect.apply(method, target, args),
+      });
     },
     apply(target, _this, args) {
       tx.touches();

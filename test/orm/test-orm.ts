@@ -23,6 +23,7 @@ export async function testOrm(
   return {
     ...base,
     ...open,
+    pool,
     store,
     inbox: base.inboxWith({ store, orm: open.orm }),
     async balance() {

@@ -49,7 +49,8 @@ export async function callHandler<Subject>(
   };
   try {
     let db: object | undefined;
-    if (orm !== undefined) db = tx.db === undefined ? await orm.on?.(sealed) : orm.forHandler(tx.db, sealed);
+    if (orm !== undefined)
+      db = tx.db === undefined ? await orm.on?.(sealed, afterCommit) : orm.forHandler(tx.db, sealed);
     value = orm === undefined ? run(db) : orm.call(sealed, db!, run);
     if (isThenable(value)) {
       sealed.watch();
