@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { formerIdentityOf } from "../message/former-identity.ts";
 import { createIdentityDigest } from "../message/identity.ts";
 import type { Identity, Message } from "../message/message.ts";
 import {
@@ -46,7 +47,12 @@ export function createAnswers({ store, name, identify, settings }: LaneContext):
     check: (answersAgain) => checkReceiver(settings.protect, answersAgain),
     keep: (message, answer) => keepResponse(store, consumer, digestOf(message), answer),
     keepNow: (message, answer) => keepResponseNow(store, consumer, digestOf(message), answer),
-    find: (message) => findResponse(store, digestOf(message)),
+    async find(message) {
+      const former = formerIdentityOf(message);
+      return (
+        (await findResponse(store, digestOf(message))) ?? (former && findResponse(store, digestOf(former)))
+      );
+    },
     markOf(message, request) {
       const { digest, fingerprint } = identify(message);
       return { digest, running: lockOf([digest]), body: lockOf([digest, fingerprint.digest, request]) };

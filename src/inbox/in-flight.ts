@@ -20,6 +20,7 @@ interface Follower {
 export class InFlight {
   readonly #leaders = new Map<string, Item>();
   readonly #followers = new Map<string, Follower[]>();
+  #enteredAs: WeakMap<Item, string> | undefined;
 
   /** Begins work on an item, unless a copy of it is being worked on. */
   enter(item: Item, begin: Begin): void {
@@ -32,13 +33,19 @@ export class InFlight {
     else followers.push({ item, begin });
   }
 
+  /** Call it before an item takes another digest. Its copies go on following it. */
+  keepPlace(item: Item): void {
+    (this.#enteredAs ??= new WeakMap()).set(item, item.digest);
+  }
+
   /** Answers the copies that followed this item, or begins work on them. */
   leave(context: LaneContext, leader: Item, processed: Processed): void {
-    if (this.#leaders.get(leader.digest) !== leader) return;
-    this.#leaders.delete(leader.digest);
-    const followers = this.#followers.get(leader.digest);
+    const digest = this.#enteredAs?.get(leader) ?? leader.digest;
+    if (this.#leaders.get(digest) !== leader) return;
+    this.#leaders.delete(digest);
+    const followers = this.#followers.get(digest);
     if (followers === undefined) return;
-    this.#followers.delete(leader.digest);
+    this.#followers.delete(digest);
     for (const { item, begin } of followers) {
       const answer = answerFor(context, item, { leader, processed });
       if (answer !== undefined) settle(context, item, answer);

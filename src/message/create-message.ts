@@ -3,7 +3,7 @@ import { InboxError } from "../errors.ts";
 import { checkContent, checkIdentity, storableKey } from "./check-message.ts";
 import type { Fault, MessageCandidate } from "./check-message.ts";
 import { computeFingerprint, type Fingerprint, type FingerprintMode } from "./fingerprint.ts";
-import type { Message, MessageInput, Received, RejectedMessage } from "./message.ts";
+import type { Identity, Message, MessageInput, Received, RejectedMessage } from "./message.ts";
 import type { Origin } from "./origin.ts";
 import { rejectMessage } from "./reject-message.ts";
 import { showValue } from "./show-value.ts";
@@ -64,6 +64,8 @@ export interface FormatNotes {
   readonly mode?: FingerprintMode | undefined;
   /** Other payloads that a copy may be stored with, for example by an earlier release. Only called before a conflict. */
   readonly otherPayloads?: (() => Iterable<Uint8Array | string>) | undefined;
+  /** The identity that an earlier release gave the same delivery. */
+  readonly former?: Identity | undefined;
   /** Logged once by each inbox, so it must not quote the message. */
   readonly warning?: string | undefined;
 }

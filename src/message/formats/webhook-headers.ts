@@ -1,10 +1,11 @@
-import { parseRfc3339 } from "../rfc3339.ts";
-import { isFault, readAs, refused } from "./format.ts";
+import { withFormerIdentity } from "../former-identity.ts";
+import { isFault, refused } from "./format.ts";
 import type { Format, RawDelivery, ReadItem, Why } from "./format.ts";
 import { headerValue, optionalHeader } from "./header-value.ts";
 import { joinName } from "./join-name.ts";
 import { headerNames, noId } from "./no-id.ts";
 import type { ProducerOption } from "./producer.ts";
+import { readTimed } from "./timed.ts";
 
 /*
  * Webhooks with their id in a header. Check their signatures first: a forged delivery would use up the id of a real one.
@@ -27,6 +28,7 @@ export function standardWebhooks(options: ProducerOption = {}): Format {
     read: (delivery) =>
       readHeaders(delivery, ["webhook-id", "svix-id"], why, {
         producer: options.producer ?? "standard-webhooks",
+        formerProducer: options.producer ?? delivery.channel,
       }),
   };
 }
@@ -52,6 +54,7 @@ export function github(options: ProducerOption = {}): Format {
       if (isFault(hook)) return refused(delivery, hook, { producer });
       return readHeaders(delivery, ["x-github-delivery"], why, {
         producer: hook === undefined ? producer : joinName([producer, hook]),
+        formerProducer: producer,
         key: optionalHeader(delivery.headers, "x-github-hook-installation-target-id"),
         type: optionalHeader(delivery.headers, "x-github-event"),
       });
@@ -81,7 +84,7 @@ export function shopify(options: ProducerOption = {}): Format {
       return readHeaders(delivery, ["x-shopify-webhook-id"], why, {
         producer: options.producer ?? shop,
         type: optionalHeader(delivery.headers, "x-shopify-topic"),
-        time: time === undefined ? undefined : parseRfc3339(time),
+        time,
       });
     },
   };
@@ -91,7 +94,9 @@ interface Rest {
   readonly producer: string | undefined;
   readonly key?: string | undefined;
   readonly type?: string | undefined;
-  readonly time?: Date | undefined;
+  readonly time?: string | undefined;
+  /** The producer under which commit 1416288 stored the same delivery. */
+  readonly formerProducer?: string | undefined;
 }
 
 function readHeaders(
@@ -103,7 +108,11 @@ function readHeaders(
   for (const name of names) {
     const id = headerValue(delivery.headers, name);
     if (isFault(id)) return refused(delivery, id, rest);
-    if (id !== undefined) return readAs(delivery, why, { ...rest, id, payload: delivery.body });
+    if (id === undefined) continue;
+    const items = readTimed(delivery, why, { ...rest, id, payload: delivery.body });
+    if (items[0]?.kind === "message" && rest.formerProducer !== undefined)
+      withFormerIdentity(items[0].received, { producer: rest.formerProducer });
+    return items;
   }
   const place = `the header ${names.join(" or ")}`;
   return refused(delivery, noId(place, undefined, headerNames(delivery.headers)), rest);

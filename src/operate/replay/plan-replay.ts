@@ -4,7 +4,7 @@ import { sentAt } from "../../message/sent-at.ts";
 import {
   countApplied,
   databaseTime,
-  findRecords,
+  findRecordsOf,
   type LedgerRecord,
 } from "../../store/replay/find-records.ts";
 import { listRetention, type RetentionRow } from "../../store/retention/list-retention.ts";
@@ -154,11 +154,9 @@ async function startComparison(store: Store, target: ReplayTarget): Promise<Comp
 
 async function compare(store: Store, comparison: Comparison, messages: readonly Message[]): Promise<void> {
   const { consumer, of, kind, appliedBy } = comparison.target;
-  const own = await findRecords(store, messages.map(createIdentityDigest(consumer)));
+  const own = await findRecordsOf(store, { consumer }, messages);
   const originals =
-    of === undefined
-      ? []
-      : await findRecords(store, messages.map(createIdentityDigest(of)), comparison.before);
+    of === undefined ? [] : await findRecordsOf(store, { consumer: of, before: comparison.before }, messages);
   for (const [at, message] of messages.entries()) {
     const original = originals[at];
     if (of !== undefined) countOriginal(comparison, message, original);

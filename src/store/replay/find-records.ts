@@ -1,4 +1,7 @@
 import type { FingerprintMode } from "../../message/fingerprint.ts";
+import { formerIdentityOf } from "../../message/former-identity.ts";
+import { createIdentityDigest } from "../../message/identity.ts";
+import type { Message } from "../../message/message.ts";
 import { hexArray } from "../array.ts";
 import { onlyValue, query, type StoreCore } from "../connection.ts";
 
@@ -36,6 +39,23 @@ export async function findRecords(
   const values = [hexArray(digests), before.toISOString()];
   const rows = await query<LedgerRecord | { readonly version: undefined }>(store, findSql, values);
   return rows.map((row) => (row.version === undefined ? undefined : row));
+}
+
+/** The same for a consumer's messages. It also looks under the identities that earlier releases gave them. */
+export async function findRecordsOf(
+  store: StoreCore,
+  { consumer, before }: { readonly consumer: string; readonly before?: Date },
+  messages: readonly Message[],
+): Promise<readonly (LedgerRecord | undefined)[]> {
+  const digestOf = createIdentityDigest(consumer);
+  const records = await findRecords(store, messages.map(digestOf), before);
+  if (!messages.some(formerIdentityOf)) return records;
+  const formers = await findRecords(
+    store,
+    messages.map((message) => digestOf(formerIdentityOf(message) ?? message)),
+    before,
+  );
+  return records.map((record, i) => formers[i] ?? record);
 }
 
 /** By a scan of the ledger. */
