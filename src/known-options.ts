@@ -1,4 +1,5 @@
-import { invalidOption } from "./errors.ts";
+import { InboxError, invalidOption } from "./errors.ts";
+import { property } from "./message/property.ts";
 import { refuseOption } from "./message/refuse-option.ts";
 import { showValue } from "./message/show-value.ts";
 
@@ -14,16 +15,63 @@ export function checkNames<Options extends object>(
   options: Options,
   known: OptionNames<Options>,
 ): void {
+  const [unknown] = unknownNames(path, options, known);
+  if (unknown !== undefined) throw invalidOption(`${unknown.text} Did you mean ${path}${unknown.nearest}?`);
+}
+
+/** Options that decide which messages count as the same. If one is lost to a typing error, messages are doubled or dropped. */
+const decidesIdentity = /^(?:identity|id[A-Z].*|producer(?:Path)?|tenant.*|period|unit)$/;
+
+/**
+ * `checkNames` for calls that have always accepted unknown options: it warns of them. It throws only for a misspelt option that
+ * decides the identity of messages.
+ */
+export function warnOfNames<Options extends object>(
+  path: string,
+  options: Options | undefined,
+  known: NoInfer<OptionNames<Options>>,
+): void {
+  for (const { text, nearest, edits } of unknownNames(path, options ?? {}, known)) {
+    const question = edits <= 3 ? ` Did you mean ${nearest}?` : "";
+    if (edits <= 2 && decidesIdentity.test(nearest) && property(options, nearest) === undefined)
+      throw invalidOption(
+        `${text}${question} It decides the ids. If messages were applied without it, adding it makes their copies new.`,
+      );
+    warnOfOption(`${text} It is ignored.${question}`);
+  }
+}
+
+/** Warns of a wrong option that does no harm. There may be no logger yet, so it is a warning of the process. */
+export const warnOfOption = (text: string): void => process.emitWarning(text, { code: "INBOX_OPTION" });
+
+/** Runs the check of an option that has always been accepted. If it fails, warns and returns `fallback`. */
+export function orWarn<Value>(check: () => Value, fallback: NoInfer<Value>): Value {
+  try {
+    return check();
+  } catch (error) {
+    if (!(error instanceof InboxError)) throw error;
+    warnOfOption(`${error.message} Using ${showValue(fallback)}.`);
+    return fallback;
+  }
+}
+
+interface UnknownName {
+  readonly text: string;
+  readonly nearest: string;
+  readonly edits: number;
+}
+
+function unknownNames(path: string, options: unknown, known: object): readonly UnknownName[] {
   if (typeof options !== "object" || options === null)
     refuseOption(`${path.replace(/\W+$/, "") || "This call"} needs an object of options`, options);
-  for (const [name, value] of Object.entries(options)) {
-    if (value === undefined || Object.hasOwn(known, name)) continue;
-    const near = Object.keys(known).map((one) => ({ one, edits: editsBetween(name.slice(0, 64), one) }));
-    const { one } = near.reduce((best, other) => (other.edits < best.edits ? other : best));
-    throw invalidOption(
-      `There is no option ${path}${showValue(name).slice(1, -1)}. Did you mean ${path}${one}?`,
-    );
-  }
+  return Object.entries(options)
+    .filter(([name, value]) => value !== undefined && !Object.hasOwn(known, name))
+    .map(([name]) => ({
+      text: `There is no option ${path}${showValue(name).slice(1, -1)}.`,
+      ...Object.keys(known)
+        .map((nearest) => ({ nearest, edits: editsBetween(name.slice(0, 64), nearest) }))
+        .reduce((best, other) => (other.edits < best.edits ? other : best), { nearest: "", edits: Infinity }),
+    }));
 }
 
 /** Returns the option, or the first of its allowed values. Throws `invalid-option` for any other value. */

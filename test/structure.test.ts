@@ -18,6 +18,7 @@ interface Import {
 
 /** Small helpers that every layer may import. */
 const ground = [
+  "known-options",
   "errors",
   "whole-number",
   "back-off",

@@ -20,3 +20,16 @@ export function checkConsumer(field: string, value: unknown): string {
   if (!consumer.startsWith(">")) return consumer;
   throw invalidOption(`${field} must not begin with ">", which stands for destinations.`);
 }
+
+/**
+ * Throws `invalid-option` if a name that is part of identities has characters that nobody sees, such as the line end of the
+ * file that it came from. With them it is another name, and all old messages would be new.
+ */
+export function refuseInvisible(field: string, name: unknown): void {
+  if (typeof name !== "string" || !/^[\s\p{Cc}\u200b]|[\s\p{Cc}\u200b]$/u.test(name)) return;
+  if (process.env["INBOX_EXACT_NAMES"] === "1") return;
+  throw invalidOption(
+    `${field} ${showValue(name)} begins or ends with white space or an invisible character. Remove it. ` +
+      "If messages were already applied under exactly this name, keep it and set INBOX_EXACT_NAMES=1.",
+  );
+}

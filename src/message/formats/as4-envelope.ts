@@ -24,6 +24,8 @@ export interface UserMessage {
   readonly parts: readonly PartInfo[];
   /** The content of the SOAP body exactly as it is written, or `undefined` if it is empty. */
   readonly body: string | undefined;
+  /** Whether WS-Security has encrypted the body or an attachment. */
+  readonly encrypted: boolean;
 }
 
 export interface PartInfo {
@@ -33,6 +35,7 @@ export interface PartInfo {
 
 const eb = "http://docs.oasis-open.org/ebxml-msg/ebms/v3.0/ns/core/200704/";
 const soaps = ["http://www.w3.org/2003/05/soap-envelope", "http://schemas.xmlsoap.org/soap/envelope/"];
+const xmlEncryption = "http://www.w3.org/2001/04/xmlenc#";
 const maxDepth = 200;
 const maxAttributes = 256;
 const maxNamespaceCharacters = 1_024;
@@ -132,7 +135,7 @@ const nameOf = ({ uri, local }: SaxesTagNS): string =>
   uri === eb ? `eb:${local}` : soaps.includes(uri) ? `soap:${local}` : "";
 
 function collect(text: string): UserMessage | "signal" {
-  const { root, body } = parse(text);
+  const { root, body, encrypted } = parse(text);
   const messaging = find(root, "soap:Envelope", "soap:Header", "eb:Messaging");
   const users = messaging.flatMap((element) => find(element, "eb:UserMessage"));
   const [user] = users;
@@ -165,16 +168,18 @@ function collect(text: string): UserMessage | "signal" {
       properties: find(part, "eb:PartProperties", "eb:Property").map((one) => namedText(one, "name")),
     })),
     body,
+    encrypted,
   };
 }
 
 /** Reads the header as a tree, and the content of the SOAP body as it is written. */
-function parse(text: string): { readonly root: Element; readonly body: string | undefined } {
+function parse(text: string): { readonly root: Element } & Pick<UserMessage, "body" | "encrypted"> {
   const parser = createEnvelopeParser();
   const root: Element = { name: "", attributes: {}, children: [], text: "" };
   const open = [root];
   let bodyStart = -1;
   let body: string | undefined;
+  let encrypted = false;
   parser.on("doctype", () => {
     throw new Stop(unsafe);
   });
@@ -186,6 +191,12 @@ function parse(text: string): { readonly root: Element; readonly body: string | 
     const element: Element = { name: nameOf(tag), attributes: tag.attributes, children: [], text: "" };
     if (bodyStart === -1) open.at(-1)!.children.push(element);
     open.push(element);
+    // The header refers to encrypted attachments. Encrypted elements deeper in the body belong to the document.
+    if (tag.uri === xmlEncryption)
+      encrypted ||=
+        bodyStart === -1
+          ? tag.local === "CipherReference"
+          : open.length === 4 && tag.local === "EncryptedData";
     const isBody = open.length === 3 && open[1]!.name === "soap:Envelope" && element.name === "soap:Body";
     if (isBody && !tag.isSelfClosing) bodyStart = parser.position;
   });
@@ -202,7 +213,7 @@ function parse(text: string): { readonly root: Element; readonly body: string | 
     bodyStart = -1;
   });
   parser.write(text).close();
-  return { root, body };
+  return { root, body, encrypted };
 }
 
 /** The elements at the end of a path of names. */

@@ -2,14 +2,17 @@ import { promisify } from "node:util";
 import { gunzip, gunzipSync, type ZlibOptions } from "node:zlib";
 import type { Fault } from "../check-message.ts";
 import { storeText } from "../create-message.ts";
-import { parseRfc3339 } from "../rfc3339.ts";
+import { warnOfNames } from "../../known-options.ts";
+import { refuseOption } from "../refuse-option.ts";
 import { readEnvelope, type PartInfo, type TypedName, type UserMessage } from "./as4-envelope.ts";
-import { fault, ignored, malformed, readAs, refused } from "./format.ts";
+import { fault, ignored, malformed, refused } from "./format.ts";
 import type { Format, RawDelivery, ReadItem, Why } from "./format.ts";
 import { optionalHeader } from "./header-value.ts";
 import { joinName } from "./join-name.ts";
 import { noId } from "./no-id.ts";
 import { mimeParts, multipartBoundary, splitHeaders, type MimePart } from "./mime.ts";
+import { noted } from "./notes.ts";
+import { readTimed } from "./timed.ts";
 
 export interface As4Options {
   /** The most bytes of all payload parts after decompression. Default 64 MiB. A larger message is `too-large`. */
@@ -20,9 +23,9 @@ const why: Why = {
   identity:
     "eb:MessageId of the user message, without the white space round it, in the name of the sending party",
   payload:
-    "the payload parts, decompressed: one as it is, several as a JSON list; else the SOAP body; else what the user message says, without its timestamp",
+    "the SOAP body and the attachments, decompressed: one as it is, several as a JSON list; else what the user message says, without its timestamp",
   key: "eb:ConversationId, as a text",
-  time: "eb:Timestamp, if it has a time zone",
+  time: "eb:Timestamp",
 };
 
 /**
@@ -30,21 +33,26 @@ const why: Why = {
  * the signature first. The payload leaves out what a resend may change, such as the timestamp. Signals (receipts, errors, pull
  * requests) are ignored.
  */
-export const as4 = ({ maxPayloadBytes = 64 * 1024 * 1024 }: As4Options = {}): Format => ({
-  name: "as4",
-  read(delivery) {
-    const reading = readDelivery(delivery, maxPayloadBytes);
-    let step = reading.next();
-    while (step.done !== true) step = reading.next(unpackSync(step.value));
-    return step.value;
-  },
-  async readAsync(delivery) {
-    const reading = readDelivery(delivery, maxPayloadBytes);
-    let step = reading.next();
-    while (step.done !== true) step = reading.next(await unpack(step.value));
-    return step.value;
-  },
-});
+export function as4(options: As4Options = {}): Format {
+  warnOfNames("as4: ", options, { maxPayloadBytes: true });
+  const { maxPayloadBytes = 64 * 1024 * 1024 } = options;
+  if (!(maxPayloadBytes >= 0)) refuseOption("maxPayloadBytes must be a number of bytes", maxPayloadBytes);
+  return {
+    name: "as4",
+    read(delivery) {
+      const reading = readDelivery(delivery, maxPayloadBytes);
+      let step = reading.next();
+      while (step.done !== true) step = reading.next(unpackSync(step.value));
+      return step.value;
+    },
+    async readAsync(delivery) {
+      const reading = readDelivery(delivery, maxPayloadBytes);
+      let step = reading.next();
+      while (step.done !== true) step = reading.next(await unpack(step.value));
+      return step.value;
+    },
+  };
+}
 
 /** A compressed part. The reading generator yields it, and continues with the decompressed bytes. */
 interface Packed {
@@ -98,6 +106,7 @@ export interface Opened {
 export function openAs4(delivery: RawDelivery, body: Uint8Array): Opened | string {
   let contentType = optionalHeader(delivery.headers, "content-type");
   let bytes = Buffer.from(body.buffer, body.byteOffset, body.byteLength);
+  if (bytes.toString("hex", 0, 3) === "efbbbf") bytes = bytes.subarray(3);
   const beginning = bytes.toString("latin1", 0, 300);
   if (contentType === undefined && /^[A-Za-z][A-Za-z0-9-]*:/.test(beginning)) {
     const split = splitHeaders(bytes);
@@ -129,26 +138,57 @@ function* readUserMessage(
   const identity = { producer, id: message.messageId };
   if (!message.messageId) return refused(delivery, noId("eb:MessageId", message.messageId), identity);
   if (!producer) return refused(delivery, noId("eb:From", producer, undefined, "producer"), identity);
-  const payload = yield* readPayload(message, parts, maxPayloadBytes);
-  if (typeof payload === "object" && "code" in payload) return refused(delivery, payload, identity);
-  return readAs(delivery, why, {
+  if (message.encrypted) return malformed(delivery, encrypted, identity);
+  const attachments = parts === undefined ? [] : yield* readAttachments(message, parts, maxPayloadBytes);
+  if ("code" in attachments) return refused(delivery, attachments, identity);
+  const all = [...bodyPart(message), ...attachments];
+  const items = readTimed(delivery, why, {
     ...identity,
-    payload,
+    payload: attachments.length === 0 ? (message.body ?? summary(message)) : joinContents(all),
     key: message.conversationId,
     type: message.action,
-    time: message.timestamp === undefined ? undefined : parseRfc3339(message.timestamp),
+    // ebMS times are in UTC, and the Z is optional.
+    time: message.timestamp?.replace(/T[\d:.]{8,30}$/, "$&Z"),
     headers: describe(message),
   });
+  const carried = (info: PartInfo): boolean =>
+    isInBody(info) ? message.body !== undefined : isAttached(info) && parts !== undefined;
+  if (!message.parts.every(carried)) noted(items, { warning: partsElsewhere });
+  if (attachments.length === 0 || message.body === undefined) return items;
+  // Release 0.1.0 left out the body.
+  return noted(items, { otherPayloads: () => [joinContents(attachments)] });
 }
 
-function* readPayload(
+const encrypted =
+  "The AS4 message is encrypted. The inbox cannot decrypt it: let your AS4 gateway do that first.";
+
+const partsElsewhere =
+  "An AS4 message names payload parts that it does not carry. The handler does not get them, and they are not compared.";
+
+interface Content {
+  readonly href: string;
+  readonly mimeType: string;
+  readonly content: Uint8Array;
+}
+
+const isAttached = ({ href }: PartInfo): boolean => href?.startsWith("cid:") === true;
+const isInBody = ({ href }: PartInfo): boolean => !href || href.startsWith("#");
+
+/** The SOAP body as a part, if the envelope names it or it holds an element. */
+function bodyPart({ body, parts }: UserMessage): readonly Content[] {
+  const info = parts.find(isInBody);
+  if (body === undefined || (info === undefined && !/<[^!?]/.test(body))) return [];
+  const mimeType = (info && propertyOf(info, "MimeType")) || "application/xml";
+  return [{ href: info?.href ?? "", mimeType, content: storeText(body) }];
+}
+
+function* readAttachments(
   message: UserMessage,
-  parts: readonly MimePart[] | undefined,
+  parts: readonly MimePart[],
   maxPayloadBytes: number,
-): Reading<Uint8Array | string | Fault> {
-  const attached = message.parts.filter(({ href }) => href?.startsWith("cid:") === true);
-  if (parts === undefined || attached.length === 0) return message.body ?? summary(message);
-  const contents: { href: string; mimeType: string; content: Uint8Array }[] = [];
+): Reading<readonly Content[] | Fault> {
+  const attached = message.parts.filter(isAttached);
+  const contents: Content[] = [];
   const byId = new Map(parts.map((part) => [part.headers.get("content-id"), part]));
   let left = maxPayloadBytes;
   for (const info of attached) {
@@ -168,6 +208,10 @@ function* readPayload(
     left -= content.byteLength;
     contents.push({ href: info.href!, mimeType: propertyOf(info, "MimeType"), content });
   }
+  return contents;
+}
+
+function joinContents(contents: readonly Content[]): Uint8Array | string {
   if (contents.length === 1) return contents[0]!.content;
   return JSON.stringify(
     contents.map(({ href, mimeType, content }) => ({
@@ -194,7 +238,7 @@ const joinParties = (parties: readonly TypedName[]): string =>
 
 /** What the message says, without what a resend may change. For an envelope whose parts are stored elsewhere. */
 const summary = (message: UserMessage): string =>
-  JSON.stringify({ ...message, timestamp: undefined, body: undefined });
+  JSON.stringify({ ...message, timestamp: undefined, body: undefined, encrypted: undefined });
 
 function describe(message: UserMessage): Record<string, string> {
   const headers: [string, string | undefined][] = [

@@ -1,3 +1,4 @@
+import { warnOfNames } from "../../known-options.ts";
 import { isRejected } from "../message.ts";
 import { readJson } from "../json-document.ts";
 import { maxMessagesPerDelivery } from "../limits.ts";
@@ -22,7 +23,8 @@ const why: Why = {
  * (`application/cloudevents+json`) or batch (`application/cloudevents-batch+json`). Otherwise the event is in binary mode if
  * it has attributes in headers, or else a structured event.
  */
-export function cloudevents(): Format {
+export function cloudevents(options?: Readonly<Record<string, never>>): Format {
+  warnOfNames("cloudevents: ", options, {});
   const names = createAttributeNames();
   return {
     name: "cloudevents",

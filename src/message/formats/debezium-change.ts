@@ -1,3 +1,4 @@
+import { warnOfNames } from "../../known-options.ts";
 import { canonicalJson } from "../canonical-json.ts";
 import { readJson, type JsonDocument } from "../json-document.ts";
 import { maxIdBytes } from "../limits.ts";
@@ -33,8 +34,9 @@ const why: Why = {
  * heartbeats and transaction markers are ignored. The fingerprint leaves out what describes the connector, such as
  * `ts_ms`, the time at which it read the change.
  */
-export const debeziumChange = (): Format =>
-  carryingFingerprint({
+export function debeziumChange(options?: Readonly<Record<string, never>>): Format {
+  warnOfNames("debeziumChange: ", options, {});
+  return carryingFingerprint({
     name: "debezium-change",
     fingerprint: {
       by: "json",
@@ -46,6 +48,7 @@ export const debeziumChange = (): Format =>
       return readChange(delivery, delivery.body);
     },
   });
+}
 
 function readChange(delivery: RawDelivery, body: Uint8Array | string): readonly ReadItem[] {
   const decoded = typeof body === "string" ? body : decodeUtf8(body);

@@ -1,3 +1,4 @@
+import { oneOf, warnOfNames } from "../../known-options.ts";
 import { producerReader, type NamedProducer } from "./producer.ts";
 import { ignored, isFault, readAs, refused, type Format, type RawDelivery, type Why } from "./format.ts";
 import { headerTexts, headerValue, keyText, optionalHeader, type IdRule } from "./header-value.ts";
@@ -20,8 +21,10 @@ export interface DebeziumOutboxOptions extends NamedProducer {
  * heartbeats are ignored.
  */
 export function debeziumOutbox(options: DebeziumOutboxOptions = {}): Format {
+  warnOfNames("debeziumOutbox: ", options, { producer: true, idRule: true, idHeader: true });
+  const idRule = oneOf("idRule", options.idRule ?? undefined, ["text", "uuid"]);
   const producerOf = producerReader(options);
-  const { idRule = "text", idHeader = "id" } = options;
+  const { idHeader = "id" } = options;
   const why: Why = {
     identity: `the header ${idHeader}, the outbox row's id${idRule === "uuid" ? ", as a UUID in lower case" : ""}`,
     payload: "the event's JSON, taken out of the string or schema that a converter may put round it",

@@ -1,9 +1,12 @@
 import {
+  fixedSegment,
   maxEnvelopeSegment,
   segmentElements,
   segmentEnd,
+  skipFiller,
   skipWhiteSpace,
   startsWith,
+  wrongBeginning,
   type EdiSyntax,
 } from "./edi-scanner.ts";
 import { edifactDecoder } from "./edifact-charset.ts";
@@ -26,6 +29,8 @@ export interface Interchange {
   readonly messageType: string | undefined;
   /** What is wrong with its envelope, if anything. */
   readonly problem: string | undefined;
+  /** How release 0.1.0 read a UNB with a line break in it. */
+  readonly former?: Header | undefined;
 }
 
 export interface EdiParty {
@@ -51,39 +56,43 @@ const unknownHeader: Header = {
  * that nothing is dropped silently.
  */
 export function* readInterchanges(file: Uint8Array): Generator<Interchange, void> {
-  let at = skipWhiteSpace(file, 0);
+  let at = skipFiller(file, 0);
   while (at < file.length) {
     const { interchange, end } = readInterchange(file, at);
     yield interchange;
-    at = skipWhiteSpace(file, end);
+    at = skipFiller(file, end);
   }
 }
 
 function readInterchange(file: Uint8Array, start: number): { interchange: Interchange; end: number } {
   let syntax = standard;
   let at = start;
-  if (startsWith(file, at, "UNA") && at + 9 <= file.length) {
-    const release = file[at + 6]!;
+  const una = startsWith(file, at, "UNA") ? fixedSegment(file, at, 9) : undefined;
+  if (una !== undefined) {
+    const release = una.bytes[6]!;
     syntax = {
-      component: file[at + 3]!,
-      element: file[at + 4]!,
+      component: una.bytes[3]!,
+      element: una.bytes[4]!,
       // A space means that there is no release character.
       release: release === 0x20 ? -1 : release,
-      terminator: file[at + 8]!,
+      terminator: una.bytes[8]!,
     };
-    at = skipWhiteSpace(file, at + 9);
+    at = skipWhiteSpace(file, una.end);
   }
   const broken = (problem: string, end: number): { interchange: Interchange; end: number } => ({
     interchange: { ...unknownHeader, bytes: file.subarray(start, end), messageType: undefined, problem },
     end,
   });
-  if (!startsWith(file, at, "UNB") || file[at + 3] !== syntax.element) {
-    return broken("it does not begin with UNB", file.length);
+  if (!startsWith(file, at, `UNB${String.fromCharCode(syntax.element)}`)) {
+    return broken(wrongBeginning(file, at, "UNB"), file.length);
   }
   const headerEnd = segmentEnd(file, at, syntax);
   if (headerEnd === -1) return broken("its UNB never ends", file.length);
   if (headerEnd - at > maxEnvelopeSegment) return broken("its UNB is too long", file.length);
   const header = readHeader(file, at, headerEnd, syntax);
+  const former = file.subarray(at, headerEnd).includes(0x0a)
+    ? readHeader(file, at, headerEnd, { ...syntax, keepsLineBreaks: true })
+    : undefined;
 
   let messages = 0;
   let groups = 0;
@@ -108,7 +117,13 @@ function readInterchange(file: Uint8Array, start: number): { interchange: Interc
   return { interchange: close("it has no UNZ", at), end: at };
 
   function close(problem: string | undefined, end: number): Interchange {
-    return { ...header, bytes: file.subarray(start, end), messageType, problem: header.problem ?? problem };
+    return {
+      ...header,
+      former,
+      bytes: file.subarray(start, end),
+      messageType,
+      problem: header.problem ?? problem,
+    };
   }
 
   function trailerProblem(trailer: readonly (readonly (string | undefined)[])[]): string | undefined {
@@ -122,7 +137,8 @@ function readInterchange(file: Uint8Array, start: number): { interchange: Interc
   }
 }
 
-type Header = Omit<Interchange, "bytes" | "messageType">;
+/** What the UNB of an interchange says. */
+export type Header = Omit<Interchange, "bytes" | "messageType" | "former">;
 
 function readHeader(file: Uint8Array, start: number, end: number, syntax: EdiSyntax): Header {
   const charset =

@@ -1,8 +1,11 @@
+import { oneOf, orWarn, warnOfNames } from "../../known-options.ts";
 import { collectItems, ignored, malformed, partsOf, readAs, refused } from "./format.ts";
 import type { Format, RawDelivery, ReadItem, Why } from "./format.ts";
-import { readInterchanges, type EdiParty, type Interchange } from "./edifact-interchange.ts";
+import { readInterchanges, type EdiParty, type Header, type Interchange } from "./edifact-interchange.ts";
 import { noId } from "./no-id.ts";
 import { joinName } from "./join-name.ts";
+import { inOneLine, isWrapped, layoutsOf } from "./edi-lines.ts";
+import { noted } from "./notes.ts";
 
 /** How long a partner's control references are unique: forever, or within the year, month or day of the UNB. */
 export type ReferencePeriod = "ever" | "year" | "month" | "day";
@@ -23,6 +26,8 @@ export interface EdifactOptions {
   readonly test?: "ignore" | "accept" | undefined;
 }
 
+const periods = ["ever", "year", "month", "day"] as const;
+
 const why: Why = {
   identity:
     "the interchange control reference as a text, in the name of sender and recipient with their qualifiers",
@@ -35,13 +40,18 @@ const why: Why = {
  * EDIFACT files. Each interchange is a message. It is `malformed` if its UNZ does not match its UNB. The payload is not
  * decoded: pass the header `edifact-charset` to `edifactDecoder` for that.
  */
-export const edifact = (options: EdifactOptions = {}): Format => ({
-  name: "edifact",
-  read(delivery, maxMessages) {
-    const items = collectItems(delivery, readAll(partsOf(delivery), options), maxMessages);
-    return items.length === 0 ? ignored("a file without interchanges") : items;
-  },
-});
+export function edifact(options: EdifactOptions = {}): Format {
+  warnOfNames("edifact: ", options, { period: true, test: true });
+  if (typeof options.period !== "function") oneOf("period", options.period, periods);
+  orWarn(() => oneOf("test", options.test, ["ignore", "accept"]), "ignore");
+  return {
+    name: "edifact",
+    read(delivery, maxMessages) {
+      const items = collectItems(delivery, readAll(partsOf(delivery), options), maxMessages);
+      return items.length === 0 ? ignored("a file without interchanges") : items;
+    },
+  };
+}
 
 function* readAll(
   delivery: RawDelivery & { readonly body: Uint8Array | null },
@@ -60,17 +70,17 @@ function readOne(
   const own: RawDelivery = { ...delivery, body: bytes };
   const parties = [sender.id, sender.qualifier, recipient.id, recipient.qualifier];
   const period = periodOf(interchange, options);
-  const producer = joinTrimmed([...parties, test ? "test" : "", period ?? ""]);
+  const producer = producerOf(interchange, period);
   if (interchange.problem !== undefined || period === undefined) {
     const problem = interchange.problem ?? "the period of its reference is unknown";
     return malformed(own, `The interchange cannot be read: ${problem}.`, { producer, id: reference });
   }
   if (test && options.test !== "accept") return ignored("an interchange with the test indicator");
   if (!reference) return refused(own, noId("the control reference of the UNB", reference), { producer });
-  return readAs(own, why, {
+  const items = readAs(own, why, {
     producer,
     id: reference,
-    payload: bytes,
+    payload: isWrapped(delivery.body as Uint8Array, bytes) ? inOneLine(bytes) : bytes,
     key: joinName(parties),
     type: interchange.messageType,
     headers: {
@@ -78,15 +88,19 @@ function readOne(
       "edifact-prepared": `${interchange.date}:${interchange.time}`,
     },
   });
+  return noted(items, { otherPayloads: () => layoutsOf(bytes) });
 }
+
+const producerOf = ({ sender, recipient, test }: Header, period = ""): string =>
+  joinTrimmed([sender.id, sender.qualifier, recipient.id, recipient.qualifier, test ? "test" : "", period]);
 
 /** Joins parts without the empty ones at the end. */
 const joinTrimmed = (parts: readonly string[]): string =>
   joinName(parts.slice(0, parts.findLastIndex((part) => part !== "") + 1));
 
-/** The period for the identity, `""` for `ever`. `undefined` if the date cannot be read, or the user's function throws. */
+/** The period for the identity, `""` for `ever`. `undefined` if the date cannot be read, or the user's function names none. */
 function periodOf(
-  { sender, recipient, date }: Interchange,
+  { sender, recipient, date }: Header,
   { period = "ever" }: EdifactOptions,
 ): string | undefined {
   let rule: ReferencePeriod;
@@ -95,6 +109,7 @@ function periodOf(
   } catch {
     return undefined;
   }
+  if (!periods.includes(rule)) return undefined;
   if (rule === "ever") return "";
   const day = /^\d{6}$/.test(date) ? `20${date}` : /^\d{8}$/.test(date) ? date : undefined;
   return day?.slice(0, { year: 4, month: 6, day: 8 }[rule]);

@@ -1,3 +1,4 @@
+import { warnOfNames } from "../../known-options.ts";
 import { readJson } from "../json-document.ts";
 import { isFault, malformed, refused, type Format, type Why } from "./format.ts";
 import { joinName } from "./join-name.ts";
@@ -16,29 +17,32 @@ const why: Why = {
 };
 
 /** Events from Amazon EventBridge, through a queue or HTTP. */
-export const eventbridge = (): Format => ({
-  name: "eventbridge",
-  read(delivery) {
-    const event = readJson(delivery.body);
-    if (typeof event === "string") return malformed(delivery, `The event cannot be read: ${event}.`);
-    const source = event.text(["source"]);
-    const type = event.text(["detail-type"]);
-    const account = event.text(["account"]);
-    if (source === undefined || type === undefined || account === undefined) {
-      const place = "one of the fields source, account and detail-type of an EventBridge event";
-      return refused(delivery, noId(place, undefined, fieldNames(event.value)));
-    }
-    const id = eventId(event);
-    if (isFault(id)) return refused(delivery, id);
-    const detail = event.raw(["detail"]);
-    const time = event.text(["time"]);
-    return readTimed(delivery, why, {
-      producer: joinName([account, source]),
-      id,
-      payload: detail === undefined || detail === "null" ? null : detail,
-      key: keyText(sqsGroup(delivery)),
-      type,
-      time,
-    });
-  },
-});
+export function eventbridge(options?: Readonly<Record<string, never>>): Format {
+  warnOfNames("eventbridge: ", options, {});
+  return {
+    name: "eventbridge",
+    read(delivery) {
+      const event = readJson(delivery.body);
+      if (typeof event === "string") return malformed(delivery, `The event cannot be read: ${event}.`);
+      const source = event.text(["source"]);
+      const type = event.text(["detail-type"]);
+      const account = event.text(["account"]);
+      if (source === undefined || type === undefined || account === undefined) {
+        const place = "one of the fields source, account and detail-type of an EventBridge event";
+        return refused(delivery, noId(place, undefined, fieldNames(event.value)));
+      }
+      const id = eventId(event);
+      if (isFault(id)) return refused(delivery, id);
+      const detail = event.raw(["detail"]);
+      const time = event.text(["time"]);
+      return readTimed(delivery, why, {
+        producer: joinName([account, source]),
+        id,
+        payload: detail === undefined || detail === "null" ? null : detail,
+        key: keyText(sqsGroup(delivery)),
+        type,
+        time,
+      });
+    },
+  };
+}

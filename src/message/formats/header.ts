@@ -5,6 +5,7 @@ import { headerTexts, headerValue, type IdRule } from "./header-value.ts";
 import { headerNames, noId } from "./no-id.ts";
 import { partitionKey } from "./partition-key.ts";
 import { producerReader, type NamedProducer } from "./producer.ts";
+import { oneOf, warnOfNames } from "../../known-options.ts";
 
 export interface HeaderOptions extends NamedProducer {
   /** The header that holds the id, in any case. */
@@ -21,7 +22,16 @@ export interface HeaderOptions extends NamedProducer {
 
 /** Messages with their id in a header of Kafka, HTTP, NATS or AMQP. Throws `invalid-option`. */
 export function header(options: HeaderOptions): Format {
-  const { idHeader, idRule = "text", keyHeader, typeHeader, tenantHeader } = options;
+  warnOfNames("header: ", options, {
+    producer: true,
+    idHeader: true,
+    idRule: true,
+    keyHeader: true,
+    typeHeader: true,
+    tenantHeader: true,
+  });
+  const idRule = oneOf("idRule", options.idRule ?? undefined, ["text", "uuid"]);
+  const { idHeader, keyHeader, typeHeader, tenantHeader } = options;
   if (typeof idHeader !== "string" || idHeader === "") {
     throw invalidOption(`idHeader must be the name of a header, not ${showValue(idHeader)}.`);
   }

@@ -1,6 +1,8 @@
+import { warnOfNames } from "../../known-options.ts";
 import { invalidOption } from "../../errors.ts";
 import { checkIdentity } from "../check-message.ts";
 import { printable, showValue } from "../show-value.ts";
+import { refuseInvisible } from "../check-name.ts";
 
 /** For formats whose messages do not name their producer. */
 export interface RequiredProducer {
@@ -26,6 +28,12 @@ export interface NamedProducer {
   readonly producer?: string | undefined;
 }
 
+/** Checks the options of a format for webhooks. Throws `invalid-option`. */
+export function checkProducerOption(format: string, options: ProducerOption): void {
+  warnOfNames(`${format}: `, options, { producer: true });
+  producerReader({ producer: options.producer ?? undefined });
+}
+
 // A wildcard may match any number of subjects.
 const maxWarnings = 10;
 
@@ -34,6 +42,7 @@ export function producerReader(
   options: NamedProducer | undefined,
 ): (channel: string | undefined) => string | undefined {
   const producer = options?.producer;
+  refuseInvisible("producer", producer);
   if (producer !== undefined) {
     if (checkIdentity({ id: "id", producer }) === undefined) return () => producer;
     throw invalidOption(

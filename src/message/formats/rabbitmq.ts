@@ -1,3 +1,4 @@
+import { warnOfNames } from "../../known-options.ts";
 import { isDate } from "node:util/types";
 import { valueText } from "./header-value.ts";
 import { fieldNames, noId } from "./no-id.ts";
@@ -5,6 +6,7 @@ import { isFault, readAs, refused, type Format, type Why } from "./format.ts";
 import { partitionKey } from "./partition-key.ts";
 import { producerReader, type NamedProducer } from "./producer.ts";
 import { property, propertyText } from "../property.ts";
+import { unixTime } from "../read-time.ts";
 
 const why: Why = {
   identity:
@@ -19,6 +21,7 @@ const why: Why = {
  * tag changes with each delivery, and two equal payments have the same hash.
  */
 export function rabbitmq(options: NamedProducer = {}): Format {
+  warnOfNames("rabbitmq: ", options, { producer: true });
   const producerOf = producerReader(options);
   return {
     name: "rabbitmq",
@@ -44,10 +47,11 @@ export function rabbitmq(options: NamedProducer = {}): Format {
   };
 }
 
-/** Reads a timestamp in seconds, or a Date from some clients. */
+/** Reads a timestamp in seconds, or a Date from some clients. Many publishers write milliseconds instead. */
 function amqpTime(timestamp: unknown): Date | undefined {
   if (isDate(timestamp)) return Number.isNaN(timestamp.getTime()) ? undefined : timestamp;
-  return typeof timestamp === "number" && timestamp > 0 && timestamp < 8.64e12
-    ? new Date(timestamp * 1000)
-    : undefined;
+  if (typeof timestamp !== "number") return undefined;
+  return (
+    unixTime(timestamp) ?? (timestamp > 0 && timestamp < 8.64e12 ? new Date(timestamp * 1000) : undefined)
+  );
 }

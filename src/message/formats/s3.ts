@@ -1,3 +1,4 @@
+import { warnOfNames } from "../../known-options.ts";
 import { readJson } from "../json-document.ts";
 import { maxIdBytes, maxMessagesPerDelivery } from "../limits.ts";
 import { ignored, malformed, partsOf, refused, tooManyMessages } from "./format.ts";
@@ -19,8 +20,9 @@ const why: Why = {
  * S3 event notifications, directly in a queue or through SNS. Each record is a message. Object keys are decoded. The test event
  * of a new configuration is ignored.
  */
-export const s3 = (): Format =>
-  carryingFingerprint({
+export function s3(options?: Readonly<Record<string, never>>): Format {
+  warnOfNames("s3: ", options, {});
+  return carryingFingerprint({
     name: "s3",
     // It is part of the id, and may be padded in another way.
     fingerprint: { by: "json", except: ["/s3/object/sequencer"] },
@@ -43,6 +45,7 @@ export const s3 = (): Format =>
       return records.flatMap((record) => readRecord(own, record));
     },
   });
+}
 
 const unreadable = (delivery: RawDelivery, reason: string): readonly ReadItem[] =>
   malformed(delivery, `The S3 notification cannot be read: ${reason}.`);

@@ -1,3 +1,4 @@
+import { warnOfNames } from "../../known-options.ts";
 import { parsePointer } from "../json-pointer.ts";
 import { readJson } from "../json-document.ts";
 import { parseRfc3339 } from "../rfc3339.ts";
@@ -34,6 +35,7 @@ const fromQueue = whyOf(
 
 /** Messages from an SQS queue, sent directly or through SNS. */
 export function sqs(options: SqsOptions = {}): Format {
+  warnOfNames("sqs: ", options, { producer: true, idPath: true });
   const producerOf = producerReader(options);
   const { idPath } = options;
   const tokens = idPath === undefined ? undefined : parsePointer(idPath, "idPath");

@@ -2,7 +2,7 @@ import { readJson, type JsonDocument } from "../json-document.ts";
 import { jsonParts } from "../json-parts.ts";
 import { isFault, malformed, refused, type Format, type Why } from "./format.ts";
 import { eventId } from "./json-field.ts";
-import type { ProducerOption } from "./producer.ts";
+import { checkProducerOption, type ProducerOption } from "./producer.ts";
 import { carryingFingerprint, noted } from "./notes.ts";
 import { readTimed } from "./timed.ts";
 
@@ -18,8 +18,9 @@ const why: Why = {
  * Stripe events. Check the signature first: a forged event would use up the id of a real one. Events may arrive in another
  * order than they happened.
  */
-export const stripe = (options: ProducerOption = {}): Format =>
-  carryingFingerprint({
+export function stripe(options: ProducerOption = {}): Format {
+  checkProducerOption("stripe", options);
+  return carryingFingerprint({
     name: "stripe",
     // It counts the deliveries of the event that are still open.
     fingerprint: { by: "json", except: ["/pending_webhooks"] },
@@ -43,6 +44,7 @@ export const stripe = (options: ProducerOption = {}): Format =>
       return noted(items, { otherPayloads: () => withOtherCounts(readJson(body) as JsonDocument) });
     },
   });
+}
 
 const mostPendingWebhooks = 20;
 

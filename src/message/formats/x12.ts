@@ -1,9 +1,21 @@
-import { segmentElements, segmentEnd, skipWhiteSpace, startsWith, type EdiSyntax } from "./edi-scanner.ts";
+import { oneOf, warnOfNames } from "../../known-options.ts";
+import {
+  fixedSegment,
+  segmentElements,
+  segmentEnd,
+  skipFiller,
+  skipWhiteSpace,
+  startsWith,
+  wrongBeginning,
+  type EdiSyntax,
+} from "./edi-scanner.ts";
 import { edifactDecoder } from "./edifact-charset.ts";
 import { collectItems, ignored, malformed, partsOf, readAs, refused } from "./format.ts";
 import type { Format, RawDelivery, ReadItem, Why } from "./format.ts";
 import { noId } from "./no-id.ts";
 import { joinName } from "./join-name.ts";
+import { inOneLine, isWrapped, layoutsOf } from "./edi-lines.ts";
+import { noted } from "./notes.ts";
 
 export interface X12Options {
   /** Whether each interchange is a message (the default), or each functional group. */
@@ -36,7 +48,10 @@ const whyOf = (unit: "interchange" | "group"): Why => ({
 });
 
 /** ANSI X12 files. An interchange is `malformed` if its trailers do not match its headers. */
-export function x12({ unit = "interchange", test = "ignore" }: X12Options = {}): Format {
+export function x12(options: X12Options = {}): Format {
+  warnOfNames("x12: ", options, { unit: true, test: true });
+  const unit = oneOf("unit", options.unit, ["interchange", "group"]);
+  const test = oneOf("test", options.test, ["ignore", "accept"]);
   const why = whyOf(unit);
   return {
     name: "x12",
@@ -48,12 +63,12 @@ export function x12({ unit = "interchange", test = "ignore" }: X12Options = {}):
 
   function* readAll(whole: RawDelivery & { readonly body: Uint8Array | null }): Generator<ReadItem, void> {
     const file = whole.body ?? new Uint8Array();
-    let at = skipWhiteSpace(file, 0);
+    let at = skipFiller(file, 0);
     while (at < file.length) {
       const read = readInterchange(file, at);
       const own: RawDelivery = { ...whole, body: file.subarray(at, read.end) };
       yield* toItems(own, read, unit, test, why);
-      at = skipWhiteSpace(file, read.end);
+      at = skipFiller(file, read.end);
     }
   }
 }
@@ -67,21 +82,23 @@ interface Read {
   readonly test: boolean;
   readonly groups: readonly Group[];
   readonly prepared: string;
+  readonly wrapped?: boolean;
 }
 
 function readInterchange(file: Uint8Array, start: number): Read {
   const none = { parties: [], test: false, groups: [], prepared: "" };
-  if (!startsWith(file, start, "ISA") || start + isaLength > file.length) {
-    return { ...none, end: file.length, problem: "it does not begin with a whole ISA" };
+  const fixed = startsWith(file, start, "ISA") ? fixedSegment(file, start, isaLength) : undefined;
+  if (fixed === undefined) {
+    return { ...none, end: file.length, problem: wrongBeginning(file, start, "a whole ISA") };
   }
   // ISA has a fixed length, with the separators at fixed places.
   const syntax: EdiSyntax = {
     component: -1,
-    element: file[start + 3]!,
+    element: fixed.bytes[3]!,
     release: -1,
-    terminator: file[start + 105]!,
+    terminator: fixed.bytes[105]!,
   };
-  const isa = segmentElements(file, start, start + isaLength - 1, syntax, latin1).map(([text = ""]) => text);
+  const isa = segmentElements(fixed.bytes, 0, isaLength - 1, syntax, latin1).map(([text = ""]) => text);
   if (isa.length !== 17)
     return { ...none, end: file.length, problem: "its ISA does not have sixteen elements" };
   // Values are padded to a fixed length.
@@ -95,12 +112,15 @@ function readInterchange(file: Uint8Array, start: number): Read {
   const groups: Group[] = [];
   let open: { start: number; type: string; reference: string } | undefined;
   let problem: string | undefined;
-  let at = skipWhiteSpace(file, start + isaLength);
+  let at = skipWhiteSpace(file, fixed.end);
   while (at < file.length && !startsWith(file, at, "ISA")) {
     const end = segmentEnd(file, at, syntax);
     if (end === -1)
       return { ...header, groups, end: file.length, problem: "it is cut short inside a segment" };
-    const tag = latin1(file.subarray(at, Math.min(end, at + 3)))!.replace(/[^A-Z0-9]/g, "");
+    const tag = latin1(file.subarray(at, Math.min(end, at + 7)))!
+      .replace(/[\r\n]/g, "")
+      .slice(0, 3)
+      .replace(/[^A-Z0-9]/g, "");
     if (tag === "GS" || tag === "GE" || tag === "IEA") {
       const elements = segmentElements(file, at, end, syntax, latin1).map(([text = ""]) => text);
       if (tag === "GS") {
@@ -118,7 +138,13 @@ function readInterchange(file: Uint8Array, start: number): Read {
         if (!/^\d{1,9}$/.test(count) || Number(count) !== groups.length) {
           problem ??= `its IEA does not count the ${groups.length} groups there are`;
         }
-        return { ...header, groups, end: end + 1, problem };
+        return {
+          ...header,
+          groups,
+          end: end + 1,
+          problem,
+          wrapped: isWrapped(file, file.subarray(start, end + 1)),
+        };
       }
     }
     at = skipWhiteSpace(file, end + 1);
@@ -145,9 +171,14 @@ function* toItems(
   if (!read.reference) return void (yield* refused(own, noId("ISA13", read.reference), { producer }));
   const headers = { "x12-prepared": read.prepared };
   const bytes = own.body as Uint8Array;
+  const message = (body: Uint8Array, id: string, type: string | undefined): readonly ReadItem[] => {
+    const payload = read.wrapped ? inOneLine(body) : body;
+    const items = readAs({ ...own, body }, why, { producer, id, payload, key: parties, type, headers });
+    return noted(items, { otherPayloads: () => layoutsOf(body) });
+  };
   if (unit === "interchange") {
     const type = read.groups[0]?.type;
-    yield* readAs(own, why, { producer, id: read.reference, payload: bytes, key: parties, type, headers });
+    yield* message(bytes, read.reference, type);
     return;
   }
   if (read.groups.length === 0) yield* ignored("an interchange without groups");
@@ -157,6 +188,6 @@ function* toItems(
     const group = { ...own, body: payload };
     const id = joinName([read.reference, reference]);
     if (reference === "") yield* refused(group, noId("GS06", reference), { producer });
-    else yield* readAs(group, why, { producer, id, payload, key: parties, type, headers });
+    else yield* message(payload, id, type);
   }
 }

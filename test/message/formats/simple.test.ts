@@ -95,7 +95,7 @@ test("JSON: fields by their pointers, whole numbers as they are written, never r
     ["820982911946154508", "17", "t", "eu", "2026-03-02T08:15:30.000Z"],
   );
   const ids = ["9007199254740993", "9007199254740992"].map(
-    (id) => readOne(format, { body: `{"meta":{"id":${id}}}` }).id,
+    (id) => readOne(format, { body: `{"meta":{"id":${id}},"tenant":"eu"}` }).id,
   );
   assert.notEqual(ids[0], ids[1]);
   assert.equal(readOne(json({ idPath: "/0/a~1b", producer: "p" }), { body: '[{"a/b":"x"}]' }).id, "x");
