@@ -5,6 +5,7 @@ import {
   type RawDelivery,
   type ReadItem,
 } from "../message/formats/format.ts";
+import { afterDecoding, isUndecoded } from "../message/formats/undecoded.ts";
 import { withOrigin } from "../message/create-message.ts";
 import { noteCopy } from "../message/copies.ts";
 import { identityDigest } from "../message/identity.ts";
@@ -39,11 +40,19 @@ export function createItemReader(format: Format, maxMessages = maxMessagesPerDel
   const messagesIn = (delivery: RawDelivery, items: readonly ReadItem[]): readonly Received[] => {
     // A custom format may ignore the limit.
     const all = collectItems(delivery, items, maxMessages).flatMap((item) => {
-      if (item.kind === "message") return [withOrigin(item.received, delivery.origin)];
-      count(item.reason);
-      return [];
+      if (item.kind === "ignored") {
+        count(item.reason);
+        return [];
+      }
+      const received = withOrigin(item.received, delivery.origin);
+      if (!isUndecoded(received)) return [received];
+      return [
+        afterDecoding(received, (decoded) =>
+          messagesIn(delivery, decoded).map((one) => ({ ...item, received: one })),
+        ),
+      ];
     });
-    return all.length > maxOwnEntries ? joinRefused(delivery, all) : all;
+    return all.length > maxOwnEntries && !all.some(isUndecoded) ? joinRefused(delivery, all) : all;
   };
   return {
     read: (delivery) => messagesIn(delivery, format.read(delivery, maxMessages)),

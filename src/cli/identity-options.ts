@@ -9,9 +9,11 @@ import {
   type FormatName,
   type FormatOptions,
 } from "../message/formats/formats.ts";
+import { decoded, type Decoder } from "../message/formats/decoded.ts";
 import type { Format } from "../message/formats/format.ts";
 import type { IdRule } from "../message/formats/header-value.ts";
 import { UsageError } from "./exit-codes.ts";
+import { importModule } from "./import-module.ts";
 
 /** A format that `--identity` takes. */
 export type IdentityName = FormatName | DocumentFormatName;
@@ -31,6 +33,8 @@ export interface IdentityOptions {
   readonly idRule?: IdRule;
   readonly keyPath?: string;
   readonly typePath?: string;
+  /** The function of the module that `--decoder` names. */
+  readonly decode?: Decoder;
 }
 
 /** The same options for all commands that read messages. */
@@ -47,7 +51,18 @@ export const addIdentityOptions = (command: Command): Command =>
     .addOption(new Option("--id-rule <rule>", "how the id header is read").choices(["text", "uuid"]))
     .option("--producer <name>", "who produced the messages, if they do not say so")
     .option("--key-path <path>", "the field with the key: messages with the same key keep their order")
-    .option("--type-path <path>", "the field with the type");
+    .option("--type-path <path>", "the field with the type")
+    .option("--decoder <file>", "a module that decodes each body first, such as Avro")
+    .hook("preAction", loadDecoder);
+
+async function loadDecoder(command: Command): Promise<void> {
+  const file = command.getOptionValue("decoder") as string | undefined;
+  if (file === undefined) return;
+  const { default: decode } = await importModule(file);
+  if (typeof decode !== "function")
+    throw new UsageError(`The default export of ${file} must be a function that decodes a body.`);
+  command.setOptionValue("decode", decode);
+}
 
 /** Whether `--producer` is missing for messages of a format. */
 export const lacksProducer = (name: IdentityName, { producer }: IdentityOptions): boolean =>
@@ -74,7 +89,10 @@ export function givenFormat(options: IdentityOptions): NamedFormat | undefined {
   if (identity === undefined && idHeader !== undefined && idPath !== undefined)
     throw new UsageError("Give either --id-header or --id-path.");
   const name = identity ?? (idHeader !== undefined ? "header" : idPath !== undefined ? "json" : undefined);
-  return name && { name, format: makeFormat(name, options) };
+  const { decode } = options;
+  if (decode === undefined) return name && { name, format: makeFormat(name, options) };
+  if (name === undefined) throw new UsageError("--decoder needs --identity, --id-path or --id-header.");
+  return { name, format: decoded(decode, makeFormat(name, options)) };
 }
 
 /** The format of a name with the options that were given; without a producer it is "?". Throws a usage error for paths that the format does not take. */

@@ -3,6 +3,7 @@ import { readFile } from "node:fs/promises";
 import { basename } from "node:path";
 import { createItemReader } from "../brokers/read-items.ts";
 import { receiveMessage } from "../message/create-message.ts";
+import { decodeAll } from "../message/formats/undecoded.ts";
 import { isRejected, type MessageInput, type Received } from "../message/message.ts";
 import { beginningOf, chooseIdentity, deliveriesIn, type FileIdentity } from "./file-identity.ts";
 import { rejectMessage } from "../message/reject-message.ts";
@@ -26,7 +27,10 @@ export async function readSamples(
   const bytes = await readFile(path);
   const channel = basename(path);
   const identity = chooseIdentity(channel, beginningOf(bytes), { producer: "sample", ...options }, say);
-  const received = typeof identity === "string" ? payloadsIn(bytes) : messagesIn(bytes, channel, identity);
+  const received =
+    typeof identity === "string"
+      ? payloadsIn(bytes)
+      : await Promise.all(messagesIn(bytes, channel, identity).map(decodeAll));
   const unit = typeof identity === "string" ? "line" : "message";
   const faults = received.flatMap((all, at) => faultsOf(all, `${channel}, ${unit} ${at + 1}`));
   if (faults.length > 0) throw new UsageError(faults.slice(0, mostErrors).join("\n"));

@@ -93,7 +93,7 @@ export async function planSource(
 
   function openLines(checkpoints: CheckpointStore, onNotice: (text: string) => void): RunSource {
     // By its name, which lets the source read structured events without looking for a capture.
-    const identity = name === "cloudevents" ? name : format;
+    const identity = name === "cloudevents" && options.decode === undefined ? name : format;
     const source = ndjson({ from: stdin ?? from, identity, tenant, maxLineBytes, checkpoints, onNotice });
     const size = from === "-" ? undefined : statSync(from, { throwIfNoEntry: false })?.size;
     const progress = (): RunProgress => {

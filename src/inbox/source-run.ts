@@ -6,6 +6,7 @@ import { leaveSource, reportProgress } from "../store/sources/progress.ts";
 import { endSource } from "../store/sources/retire-source.ts";
 import { within } from "../within.ts";
 import { Acknowledgements } from "./acknowledgements.ts";
+import { decodingSource } from "./decoding-source.ts";
 import { createEnding, type Ending } from "./ending.ts";
 import type { Handler } from "./handler.ts";
 import { healthOf } from "./health.ts";
@@ -52,7 +53,8 @@ export class SourceRun implements Run {
   /** How long the broker keeps messages. */
   #keptMs: number | undefined;
 
-  constructor(parts: RunParts) {
+  constructor(given: RunParts) {
+    const parts = { ...given, source: decodingSource(given.source) };
     const { context, source, handler, mode, options, wakers } = parts;
     const { settings, name } = context;
     this.#parts = parts;

@@ -1,6 +1,7 @@
 import type { Inbox } from "../../inbox/create-inbox.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import type { RawDelivery } from "../../message/formats/format.ts";
+import { decodeAll } from "../../message/formats/undecoded.ts";
 import { createItemReader } from "../read-items.ts";
 import { receiverSettings, type HttpReceiverOptions, type ReceiverSettings } from "./http-options.ts";
 import { keyedMessage, type Principal } from "./idempotency-key.ts";
@@ -54,7 +55,8 @@ export function createHttpReceiver<Data>(
       tenant: principal.tenant,
     };
     const verified = { request, signed, delivery, options, settings, now };
-    if (items !== undefined) return answerMessages(await items.readAsync(delivery), verified);
+    if (items !== undefined)
+      return answerMessages(await decodeAll(await items.readAsync(delivery)), verified);
     const key = request.headers.get("idempotency-key");
     return keyed.answer(keyedMessage(key, principal, delivery), verified);
   }

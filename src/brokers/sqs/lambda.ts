@@ -4,6 +4,9 @@ import type { Inbox } from "../../inbox/create-inbox.ts";
 import type { BatchHandler, Handler, MessageHandler } from "../../inbox/handler.ts";
 import type { Processed } from "../../inbox/outcome.ts";
 import { sourceFormat, type SourceIdentity } from "../../message/formats/formats.ts";
+import { errorToLog } from "../../message/error-text.ts";
+import { alsoInsideSns } from "../../message/formats/sns-envelope.ts";
+import { decodeAll } from "../../message/formats/undecoded.ts";
 import type { Received } from "../../message/message.ts";
 import { within } from "../../within.ts";
 import { groupBy } from "../group-by.ts";
@@ -40,7 +43,7 @@ export type SqsLambda = (event: SqsEvent, context?: LambdaContext) => Promise<Sq
 interface Entry {
   readonly record: SqsRecord;
   readonly group: string | undefined;
-  readonly messages: readonly Received[];
+  messages: readonly Received[];
   /** The outcomes of its messages, once they are known. */
   processed?: readonly Processed[];
 }
@@ -62,6 +65,7 @@ const storeErrors = new Set([
   "schema-outdated",
   "schema-newer",
   "rights-missing",
+  "source-failed",
 ]);
 
 /**
@@ -85,7 +89,7 @@ export function createSqsLambda<Data>(
   handler: MessageHandler<Data> | BatchHandler<Data>,
   options: SqsLambdaOptions & { readonly answerBeforeMs: number },
 ): SqsLambda {
-  const items = createItemReader(sourceFormat("sqs", options));
+  const items = createItemReader(alsoInsideSns(sourceFormat("sqs", options)));
   const { tenant, reportBatchItemFailures = true, answerBeforeMs } = options;
   return async (event, context) => {
     const entries = event.Records.map((record) => entryOf(record, { tenant, items }));
@@ -134,6 +138,14 @@ async function handleAll<Data>(
   const handleInOrder = async (batches: readonly (readonly Entry[])[]): Promise<void> => {
     for (const batch of batches) {
       if (mustStop()) return;
+      try {
+        for (const entry of batch) entry.messages = await decodeAll(entry.messages);
+      } catch (error) {
+        inbox.log.repeated("warn", "decoder", errorToLog(error));
+        for (const entry of batch)
+          entry.processed = [{ outcome: "failed", settle: "retry", error: error as Error }];
+      }
+      if (mustStop()) return;
       const messages = batch.flatMap((entry) => entry.messages);
       const processed = await inbox.processBatch(messages, handler);
       let next = 0;
@@ -156,7 +168,7 @@ async function handleAll<Data>(
 const isDone = ({ processed }: Entry): boolean =>
   processed !== undefined && processed.every(({ settle }) => settle === "ack");
 
-/** Finds out why the database could not be used. */
+/** Finds out why the database or a decoder could not be used. */
 const storeErrorIn = (entries: readonly Entry[]): Error | undefined =>
   entries.flatMap(({ processed = [] }) => processed).find(({ error }) => storeErrors.has(codeOf(error)))
     ?.error;

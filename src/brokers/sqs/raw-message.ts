@@ -1,5 +1,6 @@
-import { receiveMessage, withOrigin } from "../../message/create-message.ts";
+import { withKey } from "../../message/create-message.ts";
 import type { RawDelivery } from "../../message/formats/format.ts";
+import { afterDecoding, isUndecoded, mapReceived } from "../../message/formats/undecoded.ts";
 import { isRejected, type Received } from "../../message/message.ts";
 import type { ItemReader } from "../read-items.ts";
 
@@ -51,22 +52,23 @@ export function readRaw(
     origin: raw.MessageId === undefined ? undefined : { source: queueName, position: raw.MessageId },
   };
   const received = items.read(delivery);
-  return group === undefined ? received : received.map((one) => withKey(one, group));
+  return group === undefined ? received : received.map((one) => inGroup(one, group));
 }
 
 /** In a FIFO queue the group is always the key, because SQS delivers by group. */
-function withKey(received: Received, key: string): Received {
-  if (isRejected(received) || received.key === key) return received;
-  const { tenant, producer, id, bytes, type, time, headers } = received;
-  const keyed = receiveMessage({ tenant, producer, id, payload: bytes, key, type, time, headers });
-  return withOrigin(keyed, received.origin);
+function inGroup(received: Received, group: string): Received {
+  if (isUndecoded(received))
+    return afterDecoding(received, (items) =>
+      items.map((item) => mapReceived(item, (one) => inGroup(one, group))),
+    );
+  return isRejected(received) || received.key === group ? received : withKey(received, group);
 }
 
 /** Whether SQS delivered it before. That does not mean that a handler has started with it. */
 export const wasReceivedBefore = ({ Attributes }: RawMessage): boolean =>
   Number(Attributes?.["ApproximateReceiveCount"] ?? 1) > 1;
 
-/** When SQS first received it, in milliseconds since 1970. A redrive does not change it. */
+/** When SQS received it, in milliseconds since 1970. A redrive from a dead-letter queue gives it a new time. */
 export function sentTimestamp({ Attributes }: RawMessage): number | undefined {
   const ms = Number(Attributes?.["SentTimestamp"] ?? Number.NaN);
   return Number.isSafeInteger(ms) && ms > 0 ? ms : undefined;

@@ -1,5 +1,6 @@
 import { InboxError } from "../../errors.ts";
 import type { Source } from "../../inbox/source.ts";
+import { alsoInsideSns } from "../../message/formats/sns-envelope.ts";
 import { createItemReader } from "../read-items.ts";
 import { readQueueAttributes, type QueueAttributes } from "./queue-attributes.ts";
 import { errorAdvice, errorName, isDenied } from "./sdk-error.ts";
@@ -28,7 +29,7 @@ export const sqs = (options: SqsSourceOptions): SqsSource =>
 export function createSqsSource(options: SqsSourceOptions, now: () => number): SqsSource {
   const settings = sqsSettings(options);
   const name = `sqs:${settings.queueName}`;
-  const items = createItemReader(settings.format);
+  const items = createItemReader(alsoInsideSns(settings.format));
   let api: SqsApi | undefined;
   let session: SqsSession | undefined;
 

@@ -12,6 +12,7 @@ import {
 import { showValue } from "../../message/show-value.ts";
 import { command } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
+import { decodedAhead } from "../../message/formats/undecoded.ts";
 import { beginningOf, chooseIdentity, deliveriesIn } from "../file-identity.ts";
 import {
   addIdentityOptions,
@@ -75,7 +76,12 @@ export const identifyCommand = (io: Io): Command =>
         const { name, format, guessed } = identity;
         if (lacksProducer(name, options)) complain(producerMissing);
         const deliveries = deliveriesIn(bytes, channel, identity);
-        const all = identifyDeliveries(deliveries, { format, fingerprint, file, seen });
+        const all = identifyDeliveries(deliveries, {
+          format: await decodedAhead(format, deliveries),
+          fingerprint,
+          file,
+          seen,
+        });
         if (all.length === 0) io.say(`${channel} is empty.`);
         for (const { number, result } of all) {
           const title = `${showValue(file, 200).slice(1, -1)} #${number} (${name})`;

@@ -1,7 +1,8 @@
 import { invalidOption } from "../../errors.ts";
 import { isRejected } from "../message.ts";
-import type { Format, ReadItem } from "./format.ts";
+import type { Format, RawDelivery, ReadItem } from "./format.ts";
 import { carryingFingerprint } from "./notes.ts";
+import { onceDecoded } from "./undecoded.ts";
 
 /**
  * Tries several formats, and uses the first that finds an id. The next one is tried only if there is no id at all
@@ -16,15 +17,28 @@ export function firstOf(...given: readonly Format[]): Format {
     name: `first of ${formats.map((format) => format.name).join(", ")}`,
     identityHeaders: formats.flatMap((format) => format.identityHeaders ?? []),
     idTokens: first.idTokens,
-    read(delivery, maxMessages) {
-      let items: readonly ReadItem[] = [];
-      for (const format of formats) {
-        items = format.read(delivery, maxMessages);
-        if (!items.every(hasNoIdentity)) return items;
-      }
-      return items;
-    },
+    read: (delivery, maxMessages) => readFirst(formats, delivery, maxMessages),
   };
+}
+
+function readFirst(
+  formats: readonly Format[],
+  delivery: RawDelivery,
+  maxMessages?: number,
+): readonly ReadItem[] {
+  const items = formats[0]!.read(delivery, maxMessages);
+  return formats.length === 1
+    ? items
+    : orElse(items, () => readFirst(formats.slice(1), delivery, maxMessages));
+}
+
+/** Returns the items, or what `next` makes of them if they have no id at all. An async format tells that only later. */
+export function orElse(
+  items: readonly ReadItem[],
+  next: (items: readonly ReadItem[]) => readonly ReadItem[],
+): readonly ReadItem[] {
+  if (items.every(hasNoIdentity)) return next(items);
+  return onceDecoded(items, (decoded) => orElse(decoded, next));
 }
 
 /** Whether a format found no id at all. */

@@ -1,11 +1,12 @@
 import { addNotes, type FormatNotes } from "../create-message.ts";
 import { fingerprintMode } from "../fingerprint.ts";
 import type { Format, ReadItem } from "./format.ts";
+import { onceDecoded } from "./undecoded.ts";
 
 /** Adds notes to the messages among the items, and returns the items. */
 export function noted(items: readonly ReadItem[], notes: FormatNotes): readonly ReadItem[] {
   for (const item of items) if (item.kind === "message") addNotes(item.received, notes);
-  return items;
+  return onceDecoded(items, (decoded) => noted(decoded, notes));
 }
 
 /** Makes the messages of a format carry its `fingerprint`, so that it counts whichever way they reach an inbox. */

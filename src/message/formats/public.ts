@@ -3,6 +3,7 @@ export { cloudevents } from "./cloudevents-format.ts";
 export { custom, type Extracted } from "./custom.ts";
 export { debeziumChange } from "./debezium-change.ts";
 export { debeziumOutbox, type DebeziumOutboxOptions } from "./debezium-outbox.ts";
+export { decoded, type Decoder } from "./decoded.ts";
 export { eventbridge } from "./eventbridge.ts";
 export { firstOf } from "./first-of.ts";
 export type { Format, RawDelivery, ReadItem, Why } from "./format.ts";

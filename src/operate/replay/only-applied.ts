@@ -1,6 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { createIdentityDigest } from "../../message/identity.ts";
 import { isRejected, type Message } from "../../message/message.ts";
+import { decodingSource } from "../../inbox/decoding-source.ts";
 import type { Delivery, Intake, Source } from "../../inbox/source.ts";
 import type { StoreCore } from "../../store/connection.ts";
 import { findRecords, type LedgerRecord } from "../../store/replay/find-records.ts";
@@ -41,7 +42,8 @@ const retryMs = 1_000;
  * The source, but it only delivers what the original consumer has applied, and acknowledges the rest. It looks before the claim, which is
  * safe because an applied message stays applied.
  */
-export function onlyApplied(source: Source, { store, of, appliedBy, onSkipped }: OnlyAppliedOptions): Source {
+export function onlyApplied(given: Source, { store, of, appliedBy, onSkipped }: OnlyAppliedOptions): Source {
+  const source = decodingSource(given);
   const digestOf = createIdentityDigest(of);
   const stopping = new AbortController();
 

@@ -1,5 +1,6 @@
 import { isRejected, type Message } from "../../message/message.ts";
 import { InboxError } from "../../errors.ts";
+import { decodingSource } from "../../inbox/decoding-source.ts";
 import type { Delivery, Intake, Source } from "../../inbox/source.ts";
 
 /** Gets what a source delivers. */
@@ -16,7 +17,8 @@ const maxInHand = 2_000;
  * Reads a source to its end and acknowledges everything, without handling it. The source must not store how far it is. Rejects with
  * `source-failed`, or with what the visitor throws.
  */
-export async function survey(source: Source, consumer: string, visitor: SurveyVisitor): Promise<void> {
+export async function survey(given: Source, consumer: string, visitor: SurveyVisitor): Promise<void> {
+  const source = decodingSource(given);
   let finish: (error?: Error) => void = () => undefined;
   const finished = new Promise<Error | undefined>((resolve) => (finish = resolve));
   let looked: Promise<void> = Promise.resolve();

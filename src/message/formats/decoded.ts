@@ -1,0 +1,47 @@
+import { PermanentError } from "../../errors.ts";
+import { refuseOption } from "../refuse-option.ts";
+import { guardDecoder } from "./call-decoder.ts";
+import type { Format, RawDelivery } from "./format.ts";
+import { toFormat, type FormatChoice } from "./formats.ts";
+import { undecoded } from "./undecoded.ts";
+
+/** Decodes a body, and may be async. Text and bytes that it returns stay as they are; other values become JSON. */
+export type Decoder = (body: Buffer, delivery: RawDelivery) => unknown;
+
+/**
+ * Decodes each body, such as Avro or Protobuf, and then reads it with a format. Id, fingerprint, schema and handler see the decoded
+ * payload. While a registry is away, messages wait in order and use up no attempts. Throws `invalid-option`.
+ */
+export function decoded(decode: Decoder, choice: FormatChoice): Format {
+  if (typeof decode !== "function")
+    refuseOption("formats.decoded needs a function that decodes a body", decode);
+  const format = toFormat(choice);
+  const decodeBody = guardDecoder(async (delivery) => {
+    // A copy, because a decoder may change its input, which a second try needs.
+    const body = bodyOf(await decode(Buffer.from(delivery.body ?? ""), delivery));
+    return format.read({ ...delivery, body });
+  });
+  const read: Format["read"] = (delivery, maxMessages) =>
+    delivery.body === null
+      ? format.read(delivery, maxMessages)
+      : undecoded(delivery, () => decodeBody(delivery));
+  return { ...format, read, readAsync: async (delivery, maxMessages) => read(delivery, maxMessages) };
+}
+
+function bodyOf(value: unknown): RawDelivery["body"] {
+  if (value === null || typeof value === "string" || value instanceof Uint8Array) return value;
+  const json = JSON.stringify(value, withoutLoss) as string | undefined;
+  if (json === undefined) throw new PermanentError("the decoder returned nothing");
+  return json;
+}
+
+/** Writes values that JSON.stringify would refuse or lose, as the JSON form of Protobuf does. */
+function withoutLoss(this: Record<string, unknown>, key: string, value: unknown): unknown {
+  // `value` is the result of toJSON, which a Buffer has.
+  const original = this[key];
+  if (original instanceof Uint8Array) return Buffer.from(original).toString("base64");
+  if (typeof value === "bigint" || (typeof value === "number" && !Number.isFinite(value)))
+    return String(value);
+  if (value instanceof Map) return Object.fromEntries(value);
+  return value instanceof Set ? [...value] : value;
+}
