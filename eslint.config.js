@@ -36,4 +36,18 @@ export default tseslint.config(
       ],
     },
   },
+  {
+    // These call the code of earlier releases, which is built from history and has no types here.
+    files: ["test/releases/build-release.ts", "test/releases/1416288/*.ts"],
+    rules: Object.fromEntries(
+      [
+        "explicit-any",
+        "unsafe-argument",
+        "unsafe-assignment",
+        "unsafe-call",
+        "unsafe-member-access",
+        "unsafe-return",
+      ].map((rule) => [`@typescript-eslint/no-${rule}`, "off"]),
+    ),
+  },
 );

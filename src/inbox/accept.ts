@@ -7,6 +7,7 @@ import { storedMessage } from "./failure/put-off.ts";
 import { quarantineDoubtful } from "./failure/quarantine-doubtful.ts";
 import { partsOf } from "./failure/split.ts";
 import { withoutWithdrawn } from "./failure/withdrawn.ts";
+import { hasFormerIdentity, takeFormerIdentities } from "./former-identities.ts";
 import type { Batch, Item } from "./item.ts";
 import type { LaneContext } from "./lane-context.ts";
 import { createLanes, type Lanes } from "./lanes.ts";
@@ -40,6 +41,10 @@ async function acceptBatch(context: LaneContext, batch: Batch): Promise<void> {
 async function acceptById(context: LaneContext, batch: Batch): Promise<void> {
   const { store, name, settings } = context;
   const { claimLockTimeoutMs } = settings.transaction;
+  if (batch.some(hasFormerIdentity) && (await takeFormerIdentities(context, batch)).merged) {
+    for (const item of batch) await acceptById(context, [item]);
+    return;
+  }
   const notNew = await accept(store, name, claimLockTimeoutMs, batch.map(storedMessage));
   const { fresh, known, doubtful } = judge(batch, notNew);
   for (const item of fresh) settleStored(context, item);

@@ -1,8 +1,10 @@
 import { execFileSync } from "node:child_process";
+import { hash, randomUUID } from "node:crypto";
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import { bundle } from "../../scripts/bundle.ts";
+import { build } from "esbuild";
+import { forNode } from "../../scripts/bundle.ts";
 import type { Released } from "./restore-dump.ts";
 
 const root = resolve(import.meta.dirname, "../..");
@@ -25,13 +27,18 @@ export function releasedPackage(commit: Released): string {
   return folder;
 }
 
-/** Builds a program as a release had it, and returns its path. `program` is relative to the repository. */
-export const releasedProgram = (commit: Released, program: string): Promise<string> =>
-  bundle(join(releasedPackage(commit), program));
+/** Builds these files of a release into one module, and returns its path. They are relative to the repository. */
+export async function buildReleased(commit: Released, files: readonly string[]): Promise<string> {
+  const resolveDir = releasedPackage(commit);
+  const contents = files.map((file) => `export * from "./${file}";`).join("\n");
+  const path = join(resolveDir, `${hash("sha256", contents).slice(0, 16)}.mjs`);
+  if (existsSync(path)) return path;
+  const outfile = `${path}.${randomUUID()}`;
+  await build({ ...forNode, stdin: { contents, resolveDir }, outfile, logLevel: "silent" });
+  renameSync(outfile, path);
+  return path;
+}
 
 /** Loads the exports of these files of a release into this process. Their types are not those of today. */
-export async function importReleased(commit: Released, files: readonly string[]): Promise<any> {
-  const code = files.map((file) => `export * from "./${file}";`).join("\n");
-  const program = await bundle({ name: commit, directory: releasedPackage(commit), code });
-  return import(pathToFileURL(program).href);
-}
+export const importReleased = async (commit: Released, files: readonly string[]): Promise<any> =>
+  import(pathToFileURL(await buildReleased(commit, files)).href);
