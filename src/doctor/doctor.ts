@@ -5,11 +5,12 @@ import type { Check, Problem } from "./check.ts";
 import { databaseChecks } from "./database-checks.ts";
 import { readFacts } from "./facts.ts";
 import { idChecks } from "./id-checks.ts";
+import { nameChecks } from "./name-checks.ts";
 import { upkeepChecks } from "./upkeep-checks.ts";
 import { workChecks } from "./work-checks.ts";
 
 /** All checks by the codes of their findings, the most urgent first. */
-export const checks = { ...databaseChecks, ...workChecks, ...idChecks, ...upkeepChecks };
+export const checks = { ...databaseChecks, ...workChecks, ...idChecks, ...nameChecks, ...upkeepChecks };
 
 export type FindingCode = keyof typeof checks;
 

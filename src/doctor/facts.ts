@@ -1,5 +1,6 @@
 import { listIdFaults } from "../store/doctor/id-faults.ts";
 import { ledgerGrowth } from "../store/doctor/ledger-growth.ts";
+import { likelyRenames } from "../store/doctor/likely-renames.ts";
 import { oldTransaction } from "../store/doctor/old-transaction.ts";
 import { allowsTransactions, collationChanged, serverFacts } from "../store/doctor/server-facts.ts";
 import { tableFaults } from "../store/doctor/table-faults.ts";
@@ -39,6 +40,7 @@ export async function readFacts(store: Store, now: () => number, oldMs: number) 
     windows: await rowsOf(listRetention),
     cleanups: await rowsOf(listCleanups),
     growth: await rowsOf(ledgerGrowth),
+    renames: await rowsOf(likelyRenames),
     idFaults: await rowsOf((from) => listIdFaults(from, idFaults)),
   };
 }

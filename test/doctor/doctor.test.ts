@@ -115,6 +115,11 @@ const faults: Record<FindingCode, (given: Given) => Promise<Planted | "skipped" 
   "ids-from-offset": count("ids-from-offset"),
   "ids-from-time": count("ids-from-time"),
   "ids-missing": count("ids-missing"),
+  "likely-rename": async ({ pool }) => {
+    const rows =
+      "select now() - n * interval '1 minute', $1, case when n > 30 then 'shop' else 'store' end, 'applied', 5";
+    await pool.query(`insert into tally ${rows} from generate_series(1, 180) n`, [consumer]);
+  },
   "old-transaction": async ({ t, pool }) => {
     const client = await pool.connect();
     onTestEnd(t, () => client.release(true));
