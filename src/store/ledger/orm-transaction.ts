@@ -1,4 +1,4 @@
-import { causes, codeOf, ignore, InboxError } from "../../errors.ts";
+import { causes, codeOf, hasCode, ignore, InboxError } from "../../errors.ts";
 import { outsideHandlers } from "../../orm/handler-scope.ts";
 import type { Orm } from "../../orm/orm.ts";
 import { query, type StoreCore } from "../connection.ts";
@@ -120,6 +120,8 @@ function connectionIn(
       if (isFromServer(error)) throw error;
       doubtful ??= error;
       if (error instanceof TypeError || error instanceof RangeError) throw error;
+      // The ORM may only have failed to convert a value. That is the message's fault, and must use up an attempt.
+      if (await outsideHandlers(() => tx.query("select 1")).then(() => true, isAborted)) throw error;
       lost = connectionLost(error);
       for (const listener of listeners) listener(lost);
       throw lost;
@@ -150,6 +152,8 @@ function connectionIn(
     discard: ignore,
   };
 }
+
+const isAborted = (error: unknown): boolean => hasCode(error, "25P02");
 
 /** Whether an error has an SQLSTATE. Prisma's own codes begin with P1 to P6. */
 function isFromServer(error: unknown): boolean {
