@@ -148,24 +148,42 @@ export function hasCode(error: unknown, code: string): boolean {
   return false;
 }
 
-/** The error and its causes, outermost first. At most eight, because causes may form a circle. */
+/** The error and its causes, outermost first. At most eight, because causes may form a circle. Ends before one that cannot be read. */
 export function* causes(error: unknown): Generator {
   let link = error;
-  for (let depth = 0; depth < 8 && link !== undefined && link !== null; depth++) {
+  for (let depth = 0; depth < 8 && link !== undefined && link !== null && isReadable(link); depth++) {
     yield link;
     link = causeOf(link);
+  }
+}
+
+/** Returns a thrown value, or an error in its place if looking at it would throw. Use it on whatever a user's code throws. */
+export const readable = (thrown: unknown): unknown =>
+  isReadable(thrown) ? thrown : new Error("A value was thrown that cannot be read, such as a revoked Proxy.");
+
+/** A revoked Proxy throws at any touch, and so may a getter. */
+function isReadable(link: unknown): boolean {
+  try {
+    isPermanent(link);
+    return !(link instanceof Error) || typeof `${link.name}${link.message}` === "string";
+  } catch {
+    return false;
   }
 }
 
 /** Sequelize and Prisma keep the driver's error under names of their own. */
 function causeOf(link: unknown): unknown {
   if (typeof link !== "object" || link === null) return undefined;
-  const { cause, parent, meta } = link as {
-    cause?: unknown;
-    parent?: unknown;
-    meta?: { driverAdapterError?: unknown } | null;
-  };
-  return cause ?? parent ?? meta?.driverAdapterError;
+  try {
+    const { cause, parent, meta } = link as {
+      cause?: unknown;
+      parent?: unknown;
+      meta?: { driverAdapterError?: unknown } | null;
+    };
+    return cause ?? parent ?? meta?.driverAdapterError;
+  } catch {
+    return undefined;
+  }
 }
 
 /** The error's code, or "". Never throws, whatever the value is. */

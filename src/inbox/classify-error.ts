@@ -1,4 +1,4 @@
-import { causes, codeOf, InboxError, isPermanent } from "../errors.ts";
+import { causes, codeOf, InboxError, isPermanent, readable } from "../errors.ts";
 import { errorToStore } from "../message/error-text.ts";
 import { isOutage } from "../store/outage.ts";
 
@@ -39,7 +39,7 @@ const ownEnvironments = new Set(["interrupted", "lease-lost", "payload-key-missi
 
 /** Looks through the error's causes, because an ORM wraps the driver's error. The outermost known one decides. */
 export function classifyError(error: unknown, classifier?: ErrorClassifier): ErrorClass {
-  const own = classifier?.(error);
+  const own = classifier && ask(classifier, error);
   if (own !== undefined) return own;
   for (const link of causes(error)) {
     if (isPermanent(link)) return "permanent";
@@ -57,6 +57,15 @@ export function classifyError(error: unknown, classifier?: ErrorClassifier): Err
   return "failure";
 }
 
+/** A rule that throws, for example on an error of an unexpected shape, leaves the error to the built-in rules. */
+function ask(classifier: ErrorClassifier, error: unknown): ErrorClass | undefined {
+  try {
+    return classifier(error);
+  } catch {
+    return undefined;
+  }
+}
+
 /**
  * A table has changed under a prepared statement, and the driver prepares it again. The message is in the
  * server's language, so it is not compared.
@@ -65,5 +74,7 @@ const isStalePlan = (link: unknown, code: string): boolean =>
   code === "0A000" && (link as { routine?: unknown }).routine === "RevalidateCachedQuery";
 
 /** Makes an `Error` of a thrown value. Returns it unchanged if it is one. */
-export const asError = (thrown: unknown): Error =>
-  thrown instanceof Error ? thrown : new Error(errorToStore(thrown), { cause: thrown });
+export function asError(value: unknown): Error {
+  const thrown = readable(value);
+  return thrown instanceof Error ? thrown : new Error(errorToStore(thrown), { cause: thrown });
+}

@@ -19,6 +19,15 @@ export interface Watched {
 /** Called when a fault is certain enough, and then for each message that shows it again. */
 export type OnIdFault = (fault: IdFault, producer: string, messages: number) => void;
 
+/** What is usual for a producer, in a form that can be stored. The fields are those of `ProducerIds`. */
+export interface UsualIds {
+  readonly producer: string;
+  readonly copies: number;
+  readonly times: number;
+  readonly messages: number;
+  readonly repeats: { readonly count: number; readonly of: number; readonly ms: number };
+}
+
 const maxProducers = 100;
 const maxPayloads = 2_000;
 /** Producers send again within minutes. An event that comes every hour is not a copy. */
@@ -64,6 +73,16 @@ class Share {
     );
   }
 
+  sums(): UsualIds["repeats"] {
+    return { count: this.count, of: this.of, ms: this.#ms };
+  }
+
+  addSums({ count, of, ms }: UsualIds["repeats"]): void {
+    this.count += count;
+    this.of += of;
+    this.#ms += ms;
+  }
+
   untold(): number {
     const more = this.count - this.told;
     this.told = this.count;
@@ -89,6 +108,14 @@ class ProducerIds {
   constructor(now: number) {
     this.usualRepeats = new Share(now);
     this.repeats = new Share(now);
+  }
+
+  learn(usual: UsualIds | undefined): void {
+    if (usual === undefined) return;
+    this.copies += usual.copies;
+    this.times += usual.times;
+    this.messages += usual.messages;
+    this.usualRepeats.addSums(usual.repeats);
   }
 
   copied(now: number): void {
@@ -131,6 +158,8 @@ export class IdWatch {
   readonly #onFault: OnIdFault;
   readonly #now: () => number;
   readonly #producers = new Map<string, ProducerIds>();
+  /** From earlier processes. */
+  #learned: readonly UsualIds[] = [];
   /** The oldest first. */
   readonly #payloads = new Map<string, Payload>();
   /** Payloads are in the sample if their fingerprint, in hex, is below this. */
@@ -159,9 +188,27 @@ export class IdWatch {
     if (ids === undefined) {
       if (this.#producers.size >= maxProducers) return;
       this.#producers.set(producer, (ids = new ProducerIds(this.#now())));
+      ids.learn(this.#learned.find((usual) => usual.producer === producer));
     }
     if (!isCopy) this.#sawNew(one, ids);
     else if (!one.redelivered) ids.copied(this.#now());
+  }
+
+  /** Takes what `usual` returned in an earlier process. Call it once. */
+  learn(list: readonly UsualIds[]): void {
+    this.#learned = list;
+    for (const usual of list) this.#producers.get(usual.producer)?.learn(usual);
+  }
+
+  /** What is usual for the producers that send copies. */
+  usual(): readonly UsualIds[] {
+    const own = [...this.#producers].flatMap(([producer, { copies, times, messages, usualRepeats }]) =>
+      times === 0 ? [] : { producer, copies, times, messages, repeats: usualRepeats.sums() },
+    );
+    return [...own, ...this.#learned.filter(({ producer }) => !this.#producers.has(producer))].slice(
+      0,
+      maxProducers,
+    );
   }
 
   /** Takes a message without a valid id. */

@@ -53,6 +53,14 @@ export const processMetrics = {
     attributes: [consumer],
     buckets: [0.00025, 0.0005, ...seconds],
   },
+  lockWait: {
+    name: "inbox.lock.wait",
+    type: "counter",
+    unit: "s",
+    description:
+      "How long the inbox's transactions in all processes have waited for locks, in claims and handlers. Sampled.",
+    attributes: [],
+  },
   handlerDuration: {
     name: "inbox.handler.duration",
     type: "histogram",
@@ -130,6 +138,14 @@ export const storeMetrics = {
     description: "Messages and effects in quarantine that someone has decided about.",
     attributes: ["inbox.decision"],
   },
+  quarantineRecovered: {
+    name: "inbox.quarantine.recovered",
+    type: "gauge",
+    unit: "{message}",
+    description:
+      "Messages that were applied after quarantine, of the last 10,000 entries that someone has decided about.",
+    attributes: [consumer],
+  },
   outboxEffects: {
     name: "inbox.outbox.effects",
     type: "gauge",
@@ -143,6 +159,13 @@ export const storeMetrics = {
     unit: "s",
     description: "For how long the oldest effect has waited.",
     attributes: [destination],
+  },
+  ledgerAge: {
+    name: "inbox.ledger.age",
+    type: "gauge",
+    unit: "s",
+    description: "How long ago the oldest id that is kept was applied.",
+    attributes: [],
   },
   ledgerOverdue: {
     name: "inbox.ledger.overdue",

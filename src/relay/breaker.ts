@@ -1,3 +1,5 @@
+import { delayAfter } from "../back-off.ts";
+
 /** What a destination may get now: everything, one effect to try it with, or nothing for some time. */
 export type Allowance =
   { readonly kind: "all" } | { readonly kind: "one" } | { readonly kind: "none"; readonly forMs: number };
@@ -61,9 +63,9 @@ export class Breaker {
     }
     // Calls that were running when the pause began say nothing new.
     if (!triedInVain && (this.#until !== undefined || this.healthy())) return undefined;
-    const doubled = Math.min(this.#longestPauseMs, firstPauseMs * 2 ** this.#pauses);
-    const pause = doubled * (0.75 + Math.random() / 2);
-    this.#pauses++;
+    // From three quarters to five quarters of the doubled pause.
+    const delays = { delayMs: firstPauseMs, factor: 2, maxDelayMs: this.#longestPauseMs, jitter: 0.4 };
+    const pause = 1.25 * delayAfter(delays, ++this.#pauses, Math.random);
     this.#until = now + pause;
     return pause;
   }

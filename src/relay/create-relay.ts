@@ -10,7 +10,7 @@ import { isSchemaStores, type SchemaStores } from "../store/schemas/schema-store
 import type { Store } from "../store/store.ts";
 import { checkNames, type OptionNames } from "../known-options.ts";
 import { wholeNumber } from "../whole-number.ts";
-import { reportHealth, type DestinationHealth } from "./destination-health.ts";
+import { reportHealth, withProblem, type DestinationHealth } from "./destination-health.ts";
 import { destinationSettings } from "./destination-settings.ts";
 import { DestinationWorker } from "./destination-worker.ts";
 import type { DeliverFunction, Destination } from "./destination.ts";
@@ -84,7 +84,7 @@ function createOneRelay(limits: RelayLimits, options: RelayOptions, store: Store
   const leaseMs = wholeNumber("workerLeaseMs", options.workerLeaseMs, 10_000, 100, 86_400_000);
   const stopTimeoutMs = wholeNumber("stopTimeoutMs", options.stopTimeoutMs, 10_000, 0, 86_400_000);
   const log = createLog(options.logger);
-  const watch = new StoreWatch(store.schema, log);
+  const watch = new StoreWatch(store, log);
   const alarm = alarmFrom(store, options.onProblem, log);
   const guard = new CrashGuard({
     store,
@@ -109,6 +109,7 @@ function createOneRelay(limits: RelayLimits, options: RelayOptions, store: Store
     stopReporting = reportHealth(context, workers);
     for (const worker of workers) worker.start();
     stopPolling = pollForWork(context, workers);
+    watch.start();
     alarm?.start();
     log.info(`The relay sends to ${names.map((name) => showValue(name)).join(", ")}.`);
   }
@@ -121,6 +122,7 @@ function createOneRelay(limits: RelayLimits, options: RelayOptions, store: Store
     ) ?? false);
     if (!isUp) return;
     stopPolling();
+    watch.stop();
     await Promise.all(workers.map((worker) => worker.stop(stopTimeoutMs)));
     await alarm?.stop();
     await stopReporting();
@@ -144,7 +146,8 @@ function createOneRelay(limits: RelayLimits, options: RelayOptions, store: Store
     wake() {
       for (const worker of workers) worker.wake();
     },
-    health: () => Object.fromEntries(workers.map((worker) => [worker.name, worker.health()])),
+    health: () =>
+      Object.fromEntries(workers.map((worker) => [worker.name, withProblem(worker.health(), watch.problem)])),
     [Symbol.asyncDispose]() {
       return this.stop();
     },

@@ -3,7 +3,7 @@ import type { RelayContext } from "./relay-context.ts";
 
 /** How one destination is doing, as this relay sees it. */
 export interface DestinationHealth {
-  /** `paused`: it does not answer, and is tried again after a pause. `failing`: nearly all of its last 100 effects failed. */
+  /** `paused`: it or the database does not answer, and is tried again. `failing`: nearly all of its last 100 effects failed. */
   readonly state: "open" | "paused" | "failing";
   readonly inHand: number;
   /** Since the relay started. */
@@ -19,6 +19,10 @@ export interface DestinationHealth {
   /** How many of its recipients are paused, such as customers with their own URLs. */
   readonly pausedRecipients: number;
 }
+
+/** No destination gets anything while the relay's database is away or locked. */
+export const withProblem = (health: DestinationHealth, problem: string | undefined): DestinationHealth =>
+  problem === undefined ? health : { ...health, state: "paused", lastError: problem };
 
 interface Reporter {
   readonly name: string;

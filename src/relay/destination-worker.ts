@@ -1,3 +1,4 @@
+import { delayAfter, type Delays } from "../back-off.ts";
 import { setTimeout as sleep } from "node:timers/promises";
 import { publish } from "../observe/events.ts";
 import { SlotLeases } from "../queue/slot-leases.ts";
@@ -18,6 +19,7 @@ import { tuned } from "../tuning.ts";
 
 const maxBytesInHand = 64 * 1024 * 1024;
 const longestPauseMs = 60_000;
+const openDelays: Delays = { delayMs: firstPauseMs, factor: 2, maxDelayMs: longestPauseMs, jitter: 0 };
 
 /** Sends the effects of one destination. Destinations do not wait for each other, except while a suspect runs alone. */
 export class DestinationWorker {
@@ -138,7 +140,7 @@ export class DestinationWorker {
       try {
         return await this.#settings.destination.open?.();
       } catch (error) {
-        const forMs = Math.min(longestPauseMs, firstPauseMs * 2 ** tries);
+        const forMs = delayAfter(openDelays, tries + 1, Math.random);
         if (tries === 0) this.#record.paused(forMs, error);
         await this.#room.wait(forMs);
       }

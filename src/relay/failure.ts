@@ -1,4 +1,4 @@
-import { causes, codeOf, isPermanent } from "../errors.ts";
+import { causes, codeOf, isPermanent, readable } from "../errors.ts";
 import { again, isAnswer, refused, type Answer } from "./answer.ts";
 
 /** The effect certainly did not arrive: no connection was made. */
@@ -38,7 +38,8 @@ const unclear = new Set([
  * What an error of a destination means. A PermanentError refuses the effect. Errors of the network are the destination's fault, and
  * ambiguous if the effect may have arrived. Any other error is the fault of the effect.
  */
-export function answerOfError(thrown: unknown): Answer {
+export function answerOfError(error: unknown): Answer {
+  const thrown = readable(error);
   if (isAnswer(thrown)) return thrown;
   if (isPermanent(thrown)) return refused(thrown);
   for (const link of causes(thrown)) {

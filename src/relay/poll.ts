@@ -33,8 +33,12 @@ export function pollForWork(
   }
 
   async function repeat(): Promise<void> {
-    await look().catch(watch.failed);
-    if (!stopped) timer = setTimeout(() => void repeat(), watch.away ? awayPollMs : limits.pollMs);
+    let pauseMs = limits.pollMs;
+    await look().catch((error: unknown) => {
+      watch.failed(error);
+      pauseMs = awayPollMs;
+    });
+    if (!stopped) timer = setTimeout(() => void repeat(), watch.away ? awayPollMs : pauseMs);
   }
 
   void repeat();

@@ -1,33 +1,59 @@
+import { lockLookMs, LockWatch } from "../doctor/lock-watch.ts";
+import { codeOf } from "../errors.ts";
 import { errorToLog } from "../message/error-text.ts";
 import { publish } from "../observe/events.ts";
 import type { Log } from "../observe/log.ts";
+import type { StoreCore } from "../store/connection.ts";
+import { isStoreAway } from "../store/outage.ts";
 
 /** Logs once when the relay's database goes away, and once when it is back. */
 export class StoreWatch {
   readonly #schema: string;
   readonly #log: Log;
-  #away = false;
+  readonly #locks: LockWatch;
+  /** Why it is away. */
+  #outage: string | undefined;
+  #timer: NodeJS.Timeout | undefined;
 
-  constructor(schema: string, log: Log) {
-    this.#schema = schema;
+  constructor(store: StoreCore, log: Log) {
+    this.#schema = store.schema;
+    this.#locks = new LockWatch(store, log);
     this.#log = log;
   }
 
   get away(): boolean {
-    return this.#away;
+    return this.#outage !== undefined;
+  }
+
+  /** Describes an outage, or a table that stays locked. */
+  get problem(): string | undefined {
+    return this.#outage ?? this.#locks.problem;
+  }
+
+  /** Looks for locked tables until `stop` is called. */
+  start(): void {
+    this.#timer ??= setInterval(() => void this.#locks.look(), lockLookMs).unref();
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
   }
 
   /** Call it with the error of any statement. */
   readonly failed = (error: unknown): void => {
-    if (this.#away) return;
-    this.#away = true;
+    if (!isStoreAway(error)) {
+      const text = `A statement of the relay failed, and is tried again: ${errorToLog(error)}`;
+      return this.#log.repeated("error", `statement ${codeOf(error)}`, text);
+    }
+    if (this.away) return;
+    this.#outage = `The database does not answer: ${errorToLog(error)}`;
     publish("relay-store", { schema: this.#schema, state: "away", error });
     this.#log.warn(`The database does not answer. The relay waits for it: ${errorToLog(error)}`);
   };
 
   works(): void {
-    if (!this.#away) return;
-    this.#away = false;
+    if (!this.away) return;
+    this.#outage = undefined;
     publish("relay-store", { schema: this.#schema, state: "back", error: undefined });
     this.#log.warn("The database is back.");
   }

@@ -1,5 +1,6 @@
 import { storeMetrics as metrics } from "../observe/metrics.ts";
 import type { Tally } from "../observe/tally.ts";
+import { countRecovered, ledgerAge } from "../store/ledger-figures.ts";
 import { countDecided } from "../store/quarantine/decision.ts";
 import { queueStatus } from "../store/queue/queue-status.ts";
 import { listRetention } from "../store/retention/list-retention.ts";
@@ -9,11 +10,13 @@ import type { Store } from "../store/store.ts";
 /** Replaces what the tally knows about the database. After a failure it knows nothing. */
 export async function measureStore(store: Store, tally: Tally): Promise<void> {
   try {
-    const [queues, retention, decided, sizes] = [
+    const [queues, retention, decided, sizes, recovered, ledgerSeconds] = [
       await queueStatus(store),
       await listRetention(store),
       await countDecided(store),
       await storageSize(store),
+      await countRecovered(store),
+      await ledgerAge(store),
     ];
     clear(tally);
     for (const { consumer, destination, ...queue } of queues) {
@@ -32,6 +35,9 @@ export async function measureStore(store: Store, tally: Tally): Promise<void> {
       tally.record(metrics.ledgerOverdue, [consumer], overdueMs / 1_000);
     for (const { kind, entries } of decided) tally.record(metrics.quarantineDecided, [kind], entries);
     for (const { table, bytes } of sizes) tally.record(metrics.storageSize, [table], bytes);
+    for (const { consumer, messages } of recovered)
+      tally.record(metrics.quarantineRecovered, [consumer], messages);
+    tally.record(metrics.ledgerAge, [], ledgerSeconds);
   } catch (error) {
     clear(tally);
     throw error;

@@ -7,6 +7,7 @@ import { checkStore } from "../store/check-store.ts";
 import type { Store } from "../store/store.ts";
 import { within } from "../within.ts";
 import { measureStore } from "./measure-store.ts";
+import { sampleLockWaits } from "./sample-lock-waits.ts";
 
 export interface MeterOptions {
   /** Where the inbox keeps its tables. Without it, there are only the metrics that a process counts itself. */
@@ -30,6 +31,7 @@ export class Meter {
   readonly #store: Store | undefined;
   readonly #log: Log;
   readonly #stop: () => void;
+  readonly #stopSampling: (() => void) | undefined;
   #measuring: Promise<void> = Promise.resolve();
   #measuredAt: number | "now" = Number.NEGATIVE_INFINITY;
 
@@ -39,6 +41,7 @@ export class Meter {
     this.#log = createLog(logger);
     this.#tally = new Tally(onValue);
     this.#stop = countEvents(this.#tally);
+    this.#stopSampling = store && sampleLockWaits(store, this.#tally);
   }
 
   /** Never rejects. If the database does not answer in time, its latest values count, or none. */
@@ -50,6 +53,7 @@ export class Meter {
 
   stop(): void {
     this.#stop();
+    this.#stopSampling?.();
   }
 
   /** At most once in five seconds, however many ask. */

@@ -52,6 +52,7 @@ const contract: Readonly<Record<string, readonly string[]>> = {
     `inbox_claim_duration_seconds_sum{${c}} ?`,
     `inbox_claim_duration_seconds_count{${c}} 10`,
   ],
+  "inbox.lock.wait counter s": ["inbox_lock_wait_seconds_total"],
   "inbox.handler.duration histogram s": [
     `inbox_handler_duration_seconds_sum{${c}} ?`,
     `inbox_handler_duration_seconds_count{${c}} 4`,
@@ -86,6 +87,7 @@ const contract: Readonly<Record<string, readonly string[]>> = {
     `inbox_quarantine_open{${later}} 0`,
   ],
   "inbox.quarantine.decided counter {entry}": [`inbox_quarantine_decided_total{inbox_decision="discard"} 1`],
+  "inbox.quarantine.recovered gauge {message}": [`inbox_quarantine_recovered{${c}} 0`],
   "inbox.outbox.effects gauge {effect}": [
     `inbox_outbox_effects{${d},inbox_state="ready"} 0`,
     `inbox_outbox_effects{${d},inbox_state="scheduled"} 1`,
@@ -93,6 +95,7 @@ const contract: Readonly<Record<string, readonly string[]>> = {
     `inbox_outbox_effects{${d},inbox_state="quarantined"} 1`,
   ],
   "inbox.outbox.age gauge s": [`inbox_outbox_age_seconds{${d}} ?`],
+  "inbox.ledger.age gauge s": ["inbox_ledger_age_seconds ?"],
   "inbox.ledger.overdue gauge s": [
     `inbox_ledger_overdue_seconds{${c}} 0`,
     `inbox_ledger_overdue_seconds{${later}} 0`,
@@ -107,7 +110,9 @@ const samplesOf = (page: string): readonly string[] =>
   page
     .split("\n")
     .filter((line) => line !== "" && !line.startsWith("#") && !/_bucket\{/.test(line))
-    .map((line) => line.replace(/(_(?:seconds|seconds_sum|bytes)\{.*\}) (?!0$).*$/, "$1 ?"))
+    // A sample may meet a short wait or none. figures.test.ts has the value.
+    .map((line) => line.replace("{}", "").replace(/^(inbox_lock_wait\w+) .*/, "$1"))
+    .map((line) => line.replace(/(_(?:seconds|seconds_sum|bytes)(?:\{.*\})?) (?!0$).*$/, "$1 ?"))
     .sort();
 
 test("every metric keeps its name, type, unit, labels and meaning, for Prometheus and for OpenTelemetry", async (t) => {

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Admin, Consumer } from "kafkajs";
+import { delayAfter, type Delays } from "../../back-off.ts";
 import { nameOf, type Assignment, type ClientEvents, type TopicPartition } from "./kafka-client.ts";
 import type { KafkajsWatermarks } from "./kafkajs-watermarks.ts";
 
@@ -26,8 +27,7 @@ export interface KafkajsMembershipParts {
   readonly closing: () => boolean;
 }
 
-const firstPauseMs = 100;
-const longestPauseMs = 2_000;
+const delays: Delays = { delayMs: 100, factor: 2, maxDelayMs: 2_000, jitter: 0 };
 // kafkajs commits this, "the earliest", if the broker has deleted the records at the committed offset.
 const earliest = -2n;
 
@@ -127,14 +127,14 @@ export class KafkajsMembership {
     partitions: readonly TopicPartition[],
     isOver: () => boolean,
   ): Promise<readonly Assignment[]> {
-    for (let pauseMs = firstPauseMs; !isOver(); pauseMs = Math.min(pauseMs * 2, longestPauseMs)) {
+    for (let failures = 1; !isOver(); failures++) {
       try {
         return await this.#committed(partitions);
       } catch (error) {
         if (isOver()) break;
         if (isFinal(error)) throw error;
         this.#parts.events.warn(`Committed offsets could not be read: ${(error as Error).message}`);
-        await sleep(pauseMs);
+        await sleep(delayAfter(delays, failures, Math.random));
       }
     }
     return [];

@@ -1,3 +1,4 @@
+import { readable } from "../../errors.ts";
 import type { Item } from "../item.ts";
 
 /** Why a transaction could not commit, and which message was the reason if that is known. */
@@ -8,10 +9,10 @@ export class Blame extends Error {
 
   constructor(failure: unknown, item: Item | undefined) {
     super("The work cannot be committed.", { cause: failure });
-    this.failure = failure;
+    this.failure = readable(failure);
     this.item = item;
   }
 }
 
 export const blameOf = (error: unknown): Blame =>
-  error instanceof Blame ? error : new Blame(error, undefined);
+  readable(error) instanceof Blame ? (error as Blame) : new Blame(error, undefined);

@@ -7,7 +7,7 @@ export const shareLanes = (store: Store, lanes: Permits): Store => ({
   async begin(name, options) {
     const giveBack = await lanes.take();
     try {
-      const tx = await store.begin(name, options);
+      const tx = await store.begin.call(this, name, options);
       return {
         ...tx,
         commit: () => tx.commit().finally(giveBack),

@@ -1,90 +1,170 @@
-import { ignore } from "../../errors.ts";
+import type { HandlerFormat } from "../statement.ts";
 import type { Driver, DriverConnection } from "./driver.ts";
+import { askActivity, endSessions, type Activity, type Session } from "./server-activity.ts";
 
-const lookEveryMs = 5_000;
-// Most transactions are shorter, so mostly there is nothing to ask.
-const patienceMs = 10_000;
-const answerMs = 5_000;
+/** In milliseconds. Tests shorten them. */
+export interface SilenceLimits {
+  readonly lookEveryMs: number;
+  /** How long a statement may be without an answer before the server is asked about it. */
+  readonly patienceMs: number;
+  /** How long the server has for that question. */
+  readonly answerMs: number;
+  /** How long a statement may be without an answer if the question gets none either. */
+  readonly silenceMs: number;
+  /** How long the server may wait for the network within one statement. A large result on a slow line takes its time. */
+  readonly transferMs: number;
+}
+
+const usualLimits: SilenceLimits = {
+  lookEveryMs: 2_500,
+  patienceMs: 7_000,
+  answerMs: 4_000,
+  silenceMs: 17_000,
+  transferMs: 120_000,
+};
+
+/** A statement that had no answer when the watch came by. */
+interface Wait {
+  readonly since: number;
+  /** The last finding about it. One finding may be a matter of timing, so nothing is decided without a second one. */
+  before?: Activity;
+  transferSince?: number | undefined;
+}
+
+interface Held {
+  readonly connection: DriverConnection;
+  /** The answer to the last statement. */
+  last: Promise<unknown> | undefined;
+  /** Whether a handler has sent a statement on it. */
+  hasHandler: boolean;
+  wait: Wait | undefined;
+}
 
 /**
- * Closes connections to a server that has gone without a word, because its host lost its power or its network. The system would wait for an
- * answer for a quarter of an hour. So if a connection is in use for long, this asks which server answers now. Statements on a connection to
- * another one reject with `connection-lost`.
+ * Closes connections that have gone silent, because a host lost its power or a gateway forgot them. The system would wait for a quarter of an
+ * hour or forever. Their statements reject with `connection-lost`.
+ *
+ * Time alone cannot tell silence from a long statement, so this asks the server on another connection whether it is still working. One timer
+ * serves all connections, and a statement costs one assignment.
  */
-export function leaveGoneServers(driver: Driver): Driver {
-  /** When each connection was taken. */
-  const held = new Map<DriverConnection, number>();
-  const gone = new Set<string | undefined>();
-  let timer: NodeJS.Timeout | undefined;
+export function leaveGoneServers(driver: Driver, limits: SilenceLimits = usualLimits): Driver {
+  const watch = new SilenceWatch(driver, limits);
+  return { ...driver, connect: (timeoutMs) => watch.connect(timeoutMs) };
+}
 
-  const heldForLong = (): readonly DriverConnection[] => {
-    const latest = performance.now() - patienceMs;
-    return [...held].flatMap(([connection, takenAt]) =>
-      takenAt < latest && connection.server?.() !== undefined ? connection : [],
+class SilenceWatch {
+  readonly #driver: Driver;
+  readonly #limits: SilenceLimits;
+  readonly #held = new Set<Held>();
+  #timer: NodeJS.Timeout | undefined;
+  /** How many idle connections of the pool may be silent, too. */
+  #doubtful = 0;
+
+  constructor(driver: Driver, limits: SilenceLimits) {
+    this.#driver = driver;
+    this.#limits = limits;
+  }
+
+  async connect(timeoutMs: number): Promise<DriverConnection> {
+    // It is quicker to replace them all than to wait for each.
+    while (this.#doubtful > 0) {
+      this.#doubtful--;
+      (await this.#driver.connect(timeoutMs)).discard();
+    }
+    const connection = await this.#driver.connect(timeoutMs);
+    const held: Held = { connection, last: undefined, hasHandler: false, wait: undefined };
+    this.#held.add(held);
+    this.#lookLater();
+    return {
+      ...connection,
+      query<Row>(text: string, values?: readonly unknown[], format?: HandlerFormat) {
+        if (format !== undefined) held.hasHandler = true;
+        return (held.last = connection.query<Row>(text, values, format));
+      },
+      release: () => {
+        this.#held.delete(held);
+        connection.release();
+      },
+      discard: (reason) => {
+        this.#held.delete(held);
+        connection.discard(reason);
+      },
+    };
+  }
+
+  #lookLater(): void {
+    this.#timer ??= setTimeout(() => void this.#look(), this.#limits.lookEveryMs).unref();
+  }
+
+  async #look(): Promise<void> {
+    const now = performance.now();
+    const overdue = [...this.#held].filter(
+      ({ wait }) => wait !== undefined && now - wait.since >= this.#limits.patienceMs,
     );
-  };
-
-  async function look(): Promise<void> {
-    const now = heldForLong().length === 0 ? undefined : await serverNow(driver).catch(() => undefined);
-    for (const connection of now === undefined ? [] : heldForLong()) {
-      const server = connection.server?.();
-      if (server === now) continue;
-      if (server !== "") gone.add(server);
-      held.delete(connection);
-      connection.discard();
+    for (const held of this.#held) {
+      if (held.wait !== undefined || held.last === undefined) continue;
+      held.wait = { since: now };
+      const answered = (): void => (held.wait = undefined);
+      held.last.then(answered, answered);
     }
-    timer = undefined;
-    if (held.size > 0) lookLater();
+    if (overdue.length > 0) await this.#closeSilent(overdue);
+    this.#timer = undefined;
+    if (this.#held.size > 0) this.#lookLater();
   }
 
-  function lookLater(): void {
-    timer ??= setTimeout(() => void look(), lookEveryMs).unref();
-  }
-
-  /** The pool may still have idle connections to a server that is gone. */
-  async function connect(timeoutMs: number): Promise<DriverConnection> {
-    for (let left = driver.maxConnections ?? 0; ; left--) {
-      const connection = await driver.connect(timeoutMs);
-      if (left <= 0 || !gone.has(connection.server?.())) return connection;
-      connection.discard();
+  async #closeSilent(overdue: readonly Held[]): Promise<void> {
+    const activity = await askActivity(this.#driver, this.#limits.answerMs);
+    const orphans: Session[] = [];
+    for (const held of overdue) {
+      const { connection, wait } = held;
+      if (wait === undefined || !this.#held.has(held)) continue;
+      const isSilent = this.#isSilent(held, wait, activity);
+      wait.before = activity;
+      if (!isSilent) continue;
+      const waitedMs = performance.now() - wait.since;
+      const session = sessionOf(connection, activity);
+      // A younger one has only got the same process id.
+      if (session !== undefined && session.ageMs >= waitedMs - this.#limits.answerMs) orphans.push(session);
+      this.#held.delete(held);
+      this.#doubtful = Math.min(this.#driver.maxConnections ?? 10, 100);
+      connection.discard(new Error(`it has been silent for ${Math.round(waitedMs / 1_000)} s`));
     }
+    if (orphans.length > 0) await endSessions(this.#driver, this.#limits.answerMs, orphans);
   }
 
-  return {
-    ...driver,
-    async connect(timeoutMs) {
-      const connection = await connect(timeoutMs);
-      held.set(connection, performance.now());
-      lookLater();
-      return {
-        ...connection,
-        release() {
-          held.delete(connection);
-          connection.release();
-        },
-        discard() {
-          held.delete(connection);
-          connection.discard();
-        },
-      };
-    },
-  };
+  #isSilent({ connection, hasHandler }: Held, wait: Wait, activity: Activity): boolean {
+    const { before } = wait;
+    const now = performance.now();
+    const isDirect = connection.pid?.() !== undefined;
+    if (activity.answer === "none" && before?.answer === "none") {
+      // The question may only be waiting for a place in a pool that long statements have filled.
+      const isCertain = isDirect && this.#driver.beside !== undefined;
+      return (isCertain || !hasHandler) && now - wait.since >= this.#limits.silenceMs;
+    }
+    if (activity.answer !== "given" || before?.answer !== "given") return false;
+    // Behind a pooler, any transaction that is still at work may be this one.
+    if (!isDirect) return !activity.sessions.some((session) => continues(session, before.sessions));
+    const [session, earlier] = [sessionOf(connection, activity), sessionOf(connection, before)];
+    if (session === undefined) return earlier === undefined;
+    const isSame = session.statement === earlier?.statement;
+    wait.transferSince = isSame && session.doing === "transfer" ? (wait.transferSince ?? now) : undefined;
+    return (
+      (isSame && session.doing === "idle") || now - (wait.transferSince ?? now) >= this.#limits.transferMs
+    );
+  }
 }
 
-/** Asks beside the pool if possible, because all of its connections may lead to a server that is gone. */
-async function serverNow(driver: Driver): Promise<string | undefined> {
-  const { driver: own, close } = driver.beside?.() ?? { driver, close: ignore };
-  try {
-    const connection = await own.connect(answerMs);
-    const timer = setTimeout(() => connection.discard(), answerMs);
-    try {
-      await connection.query("select 1");
-      return connection.server?.();
-    } finally {
-      clearTimeout(timer);
-      connection.release();
-    }
-  } finally {
-    close();
-  }
-}
+/** The server's side of a connection. There is none on another server. */
+const sessionOf = (connection: DriverConnection, activity: Activity): Session | undefined =>
+  activity.answer === "given" && activity.server === connection.server?.()
+    ? activity.sessions.find(({ pid }) => pid === connection.pid?.())
+    : undefined;
+
+/** Whether a session is in the same transaction as before, and has not been idle since. */
+const continues = ({ pid, transaction, statement, doing }: Session, before: readonly Session[]): boolean =>
+  before.some(
+    (earlier) =>
+      earlier.pid === pid &&
+      earlier.transaction === transaction &&
+      (doing !== "idle" || (transaction !== "" && earlier.statement !== statement)),
+  );

@@ -1,4 +1,6 @@
+import { longestTimerMs } from "../../back-off.ts";
 import { ignore, InboxError, invalidOption } from "../../errors.ts";
+import { within } from "../../within.ts";
 import type { QueryResult, RowFormat } from "../statement.ts";
 import type { Driver, DriverConnection } from "./driver.ts";
 import { connectInTime } from "./connect-in-time.ts";
@@ -30,7 +32,7 @@ export function postgresJsDriver(sql: PostgresJsLike): Driver {
   checkOptions(sql.options);
   const open = openConnections();
   let carefulUntil = 0;
-  const seen = { dateStyle: "" };
+  const seen = { dateStyle: "", backends: new WeakMap<PostgresJsConnection, Backend>() };
   return {
     name: "postgres",
     pipelined: sql.options.prepare !== false,
@@ -59,7 +61,14 @@ export function postgresJsDriver(sql: PostgresJsLike): Driver {
       );
       // The probe is written a few microtasks later. There is no need to wait for its answer.
       for (let turn = 0; turn < 8 && !held.captured(); turn++) await Promise.resolve();
-      if (!held.captured()) await held.usable;
+      // A new connection may lead to another server, and callers must know that before they send anything.
+      if (
+        held.connection.server?.() === "" &&
+        !(await within(held.usable, Math.min(timeoutMs, longestTimerMs)))
+      ) {
+        held.connection.discard();
+        throw storeUnavailable(`the connection did not answer within ${timeoutMs} ms.`);
+      }
       // Counted for the back-off of its reconnects, and set back by queries that connect, but not by reserve().
       if (sql.options.shared) sql.options.shared.retries = 0;
       return held.connection;
@@ -102,6 +111,21 @@ async function openOne(sql: PostgresJsLike, open: OpenConnections): Promise<void
   }
 }
 
+/** What is at the other end of a connection, until `postgres` reconnects it. */
+interface Backend {
+  /** The process id and the cancel key that it announced. */
+  readonly key: string;
+  readonly server: string;
+  /** `undefined` behind a pooler, which announces one that it made up. */
+  readonly pid: number | undefined;
+}
+
+/** A query has these from the moment it is written. */
+function keyOf(query: object): string {
+  const { state } = query as { state?: { pid?: number; secret?: number } | null };
+  return `${state?.pid} ${state?.secret}`;
+}
+
 interface Held {
   readonly connection: DriverConnection;
   /** Rejects if the adapter cannot get hold of the connection in the installed version of `postgres`. */
@@ -112,7 +136,7 @@ interface Held {
 interface CaptureOptions {
   readonly open: OpenConnections;
   /** What the last connection said about itself. */
-  readonly seen: { dateStyle: string };
+  readonly seen: { dateStyle: string; readonly backends: WeakMap<PostgresJsConnection, Backend> };
   /** Whether each statement waits for the answer to the one before it. */
   readonly oneByOne: boolean;
   /** Called when `postgres` could not convert a value. */
@@ -126,22 +150,30 @@ function capture(handle: PostgresJsReserved, { open, seen, oneByOne, onUnconvert
   let lost: InboxError | null = null;
   let held = true;
   let pid: number | null = null;
-  let server = "";
+  let backend: Backend | undefined;
   let listeners: ((error: Error) => void)[] = [];
 
   // Only a statement leads to the connection. It travels with the next one.
-  const probe = handle.unsafe(`select ${greeting}`, [], {
+  const probe = handle.unsafe(`select pg_backend_pid()::text as pid, ${greeting}`, [], {
     onexecute(connection: PostgresJsConnection) {
       raw = connection;
       open.watch(connection);
       connection.onclose = onLost;
+      const known = seen.backends.get(connection);
+      if (known?.key === keyOf(probe)) backend = known;
       return true;
     },
   });
   const usable = Promise.resolve(probe).then(
     (answer) => {
       pid = answer.state?.pid ?? null;
-      server = (answer[0] as { server?: string } | undefined)?.server ?? "";
+      const said = answer[0] as { server?: string; pid?: string } | undefined;
+      backend = {
+        key: keyOf(probe),
+        server: said?.server ?? "",
+        pid: Number(said?.pid) === pid ? pid : undefined,
+      };
+      if (raw !== null) seen.backends.set(raw, backend);
       seen.dateStyle = (answer[0] as { style?: string } | undefined)?.style ?? "ISO";
       if (raw !== null && pid !== null) return;
       handle.release();
@@ -175,7 +207,8 @@ function capture(handle: PostgresJsReserved, { open, seen, oneByOne, onUnconvert
       answer.catch(ignore);
       return answer;
     },
-    server: () => server,
+    server: () => backend?.server ?? "",
+    pid: () => backend?.pid,
     dateStyle: () => (seen.dateStyle.startsWith("ISO") ? seen.dateStyle : usable.then(() => seen.dateStyle)),
     status: () => (lost ? "lost" : watch.status()),
     onLost(listener) {
@@ -263,8 +296,11 @@ function capture(handle: PostgresJsReserved, { open, seen, oneByOne, onUnconvert
   }
 
   function close(error: InboxError): void {
+    const onlyProbe = pid === null && unanswered.size === 0;
     rejectAll(error);
-    raw?.terminate();
+    // If the write of the probe is cancelled, `postgres` never writes to this connection again, not even to reconnect.
+    if (onlyProbe) setImmediate(() => raw?.terminate());
+    else raw?.terminate();
   }
 
   function rejectAll(error: InboxError): void {

@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { delayAfter, type Delays } from "../../back-off.ts";
 import { ignore } from "../../errors.ts";
 import { query, type StoreCore } from "../connection.ts";
 
@@ -20,7 +21,7 @@ export const listen = (store: StoreCore, queue: string, onHint: () => void): Hin
 
 const beatEveryMs = 30_000;
 const answerMs = 5_000;
-const longestPauseMs = 300_000;
+const delays: Delays = { delayMs: 1_000, factor: 2, maxDelayMs: 300_000, jitter: 0 };
 
 /**
  * Listens for hints until it is closed. To find broken connections, and poolers that do not pass notifications on, it sends
@@ -90,7 +91,7 @@ export class Hints {
 
   #again(): void {
     this.close();
-    const pauseMs = Math.min(longestPauseMs, 1_000 * 2 ** Math.min(this.#failures++, 10));
+    const pauseMs = delayAfter(delays, ++this.#failures, Math.random);
     this.#later(pauseMs, () => void this.#begin());
   }
 

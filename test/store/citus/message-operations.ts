@@ -13,6 +13,9 @@ import { acceptRecords } from "../../../src/store/logs/accept-records.ts";
 import { transaction } from "../../../src/store/connection.ts";
 import { raiseSequences } from "../../../src/store/raise-sequences.ts";
 import { reportUse } from "../../../src/store/retention/report-use.ts";
+import { countRecovered, ledgerAge } from "../../../src/store/ledger-figures.ts";
+import { lockWaits, tableLocks } from "../../../src/store/locks.ts";
+import { loadUsualIds, saveUsualIds } from "../../../src/store/sources/usual-ids.ts";
 import { LogNotes } from "../../../src/store/logs/settled-records.ts";
 import { markEnd, takeLog } from "../../../src/store/logs/take-log.ts";
 import { ping } from "../../../src/store/ping.ts";
@@ -281,6 +284,16 @@ export const messageOperations: Operations = {
       "delete from slot where queue = 'moved'; delete from source where consumer = 'moved'; delete from retention where consumer = 'moved'",
     );
     return copiedAt !== undefined;
+  },
+  "read locks and figures": async ({ store }) => {
+    await saveUsualIds(store, "nobody", "[]");
+    return [
+      await loadUsualIds(store, "nobody"),
+      await tableLocks(store),
+      await lockWaits(store),
+      await countRecovered(store),
+      typeof (await ledgerAge(store)),
+    ];
   },
   "look at a schema": async ({ store }) => {
     await ping(store);

@@ -26,6 +26,9 @@ comment on column inbox.log.settled_range is
   'From settled_offset to the first offset that is not settled. Ignored if it begins elsewhere: release 0.1.0 does not write it.';
 alter table inbox.source add column copy_name text collate "C";
 comment on column inbox.source.copy_name is 'For any use of the consumer: the copy of the tables when this was last reported.';
+alter table inbox.source add column usual_ids text;
+comment on column inbox.source.usual_ids is
+  'For any use of the consumer: how often each producer sends copies, as JSON. A new process starts from it.';
 
 do $existing$
 declare

@@ -1,0 +1,80 @@
+import { codeOf, causes, ignore } from "../../errors.ts";
+import { within } from "../../within.ts";
+import type { Driver, DriverConnection } from "./driver.ts";
+
+/** What one server process is doing. */
+export interface Session {
+  readonly pid: number;
+  /** `idle`: it waits for a statement. `transfer`: for the network, within a statement. `working`: also if it does not tell. */
+  readonly doing: "idle" | "transfer" | "working";
+  /** Changes with each statement. */
+  readonly statement: string;
+  /** Changes with each transaction. */
+  readonly transaction: string;
+  readonly ageMs: number;
+}
+
+/**
+ * What another connection finds. `refused`: the server is there, and takes no more connections or refuses the question. `none`: no answer
+ * came.
+ */
+export type Activity =
+  | { readonly answer: "given"; readonly server: string | undefined; readonly sessions: readonly Session[] }
+  | { readonly answer: "refused" | "none" };
+
+const sessionsSql = `
+select pid, case when state like 'idle%' then 'idle' when wait_event_type = 'Client' then 'transfer' else 'working' end as doing,
+       concat(extract(epoch from state_change)) as statement, concat(extract(epoch from xact_start)) as transaction,
+       coalesce(extract(epoch from clock_timestamp() - backend_start) * 1000, 0)::float8 as "ageMs"
+  from pg_catalog.pg_stat_activity
+ where datname = current_database() and usename = session_user and pid <> pg_backend_pid()`;
+
+/** Asks the server what the sessions of this user are doing. Never rejects. */
+export async function askActivity(driver: Driver, answerMs: number): Promise<Activity> {
+  try {
+    return await beside<Activity>(driver, answerMs, async (connection) => {
+      // After "set role", a user does not see the state of its own sessions.
+      void connection.query("begin");
+      void connection.query("set local role none");
+      const { rows } = await connection.query<Session>(sessionsSql);
+      await connection.query("commit");
+      return { answer: "given", server: connection.server?.(), sessions: rows };
+    });
+  } catch (error) {
+    return {
+      answer: [...causes(error)].some((link) => /^\d[0-9A-Z]{4}$/.test(codeOf(link))) ? "refused" : "none",
+    };
+  }
+}
+
+const endSql = `
+select pg_terminate_backend(pid) from pg_catalog.pg_stat_activity
+ where pid = $1::int and concat(extract(epoch from state_change)) = $2::text`;
+
+/** Ends the server's side of silent connections, which would keep its locks. A session that has done anything since stays. Never rejects. */
+export const endSessions = (driver: Driver, answerMs: number, sessions: readonly Session[]): Promise<void> =>
+  beside(driver, answerMs, async (connection) => {
+    void connection.query("begin");
+    void connection.query("set local role none");
+    for (const { pid, statement } of sessions) void connection.query(endSql, [pid, statement]);
+    await connection.query("commit");
+  }).catch(ignore);
+
+/** Beside the pool if possible, because all of its connections may be silent. */
+async function beside<T>(
+  driver: Driver,
+  answerMs: number,
+  use: (connection: DriverConnection) => Promise<T>,
+): Promise<T> {
+  const { driver: own, close } = driver.beside?.() ?? { driver, close: ignore };
+  let connection: DriverConnection | undefined;
+  try {
+    connection = await own.connect(answerMs);
+    const answer = use(connection);
+    if (!(await within(answer, answerMs))) connection.discard();
+    return await answer;
+  } finally {
+    connection?.release();
+    close();
+  }
+}
