@@ -1,10 +1,9 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { createIdentityDigest } from "../../message/identity.ts";
 import { isRejected, type Message } from "../../message/message.ts";
 import { decodingSource } from "../../inbox/decoding-source.ts";
 import type { Delivery, Intake, Source } from "../../inbox/source.ts";
 import type { StoreCore } from "../../store/connection.ts";
-import { findRecords, type LedgerRecord } from "../../store/replay/find-records.ts";
+import { findRecordsOf, type LedgerRecord } from "../../store/replay/find-records.ts";
 import { wrappedSource } from "./wrapped-source.ts";
 import { hasPayload } from "../../message/same-payload.ts";
 
@@ -44,7 +43,6 @@ const retryMs = 1_000;
  */
 export function onlyApplied(given: Source, { store, of, appliedBy, onSkipped }: OnlyAppliedOptions): Source {
   const source = decodingSource(given);
-  const digestOf = createIdentityDigest(of);
   const stopping = new AbortController();
 
   /** Waits while the database is away. Empty if the replay stops in the meantime. */
@@ -54,7 +52,7 @@ export function onlyApplied(given: Source, { store, of, appliedBy, onSkipped }: 
   ): Promise<readonly (LedgerRecord | undefined)[]> {
     while (!stopping.signal.aborted) {
       try {
-        return await findRecords(store, messages.map(digestOf));
+        return await findRecordsOf(store, { consumer: of }, messages);
       } catch (error) {
         intake.warn(`The ledger of ${of} cannot be read: ${(error as Error).message}`);
         await pause(retryMs, undefined, { signal: stopping.signal }).catch(() => undefined);

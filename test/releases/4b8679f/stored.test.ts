@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { inboxConsole } from "../../../src/console/console.ts";
 import { migrate, versions } from "../../../src/index.ts";
 import { thisRelease } from "../../../src/store/schema/release.ts";
 import { testDatabase } from "../../support/postgres.ts";
@@ -19,6 +20,23 @@ test("a database of 4b8679f migrates, and is whole", async (t) => {
     const protect = versions({ entity: () => "sku-1", version: ({ id }) => id });
     for (const [id, outcome] of Object.entries({ 4: "superseded", 5: "duplicate", 6: "applied" }))
       assert.equal(await shop.outcome("prices", payment(id), { protect }), outcome);
+  });
+  await t.test("the routes of the console", async () => {
+    const answer = inboxConsole({ store: shop.store, who: () => ({ name: "operator", may: "read" }) });
+    const pages = [
+      "",
+      "problems",
+      "entries",
+      "entry/6",
+      "search?q=open",
+      "waiting",
+      "retention",
+      "decisions",
+      "style.css",
+      "script.js",
+    ];
+    for (const page of [...pages, "message?consumer=desk&producer=shop&id=open"])
+      assert.equal((await answer(new Request(`http://shop.test/${page}`))).status, 200, page);
   });
   await t.test("kept results", async () => {
     const copy = await shop.inbox("results", { keepResults: true }).process(payment("result"), () => "again");

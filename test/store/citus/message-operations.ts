@@ -5,6 +5,8 @@ import { createInbox } from "../../../src/inbox/create-inbox.ts";
 import type { MessageHandler } from "../../../src/inbox/handler.ts";
 import { idempotent, versions } from "../../../src/inbox/protection.ts";
 import { json } from "../../../src/message/formats/json.ts";
+import { createMessage } from "../../../src/message/create-message.ts";
+import { withFormerIdentity } from "../../../src/message/former-identity.ts";
 import type { MessageInput } from "../../../src/message/message.ts";
 import { effectIdOf, effectResults } from "../../../src/operate/effect-results.ts";
 import { createOutbox } from "../../../src/outbox/outbox.ts";
@@ -75,6 +77,9 @@ export const messageOperations: Operations = {
     (await inbox.process(payment("1", { n: 2 }), pay)).outcome,
     (await inbox.process(payment("1", { n: 2 }), pay)).outcome,
   ],
+  "find a former identity": async ({ inbox }) =>
+    (await inbox.accept(withFormerIdentity(createMessage({ ...payment("1"), id: "one" }), { id: "1" })))
+      .outcome,
   "apply a batch": async ({ inbox }) =>
     outcomes(
       await inbox.processBatch(
