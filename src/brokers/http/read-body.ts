@@ -24,7 +24,7 @@ export async function readBody(request: Request, limits: BodyLimits): Promise<Ui
   if (Number(request.headers.get("content-length") ?? 0) > limits.maxBodyBytes) throw tooLarge(limits);
   if (request.bodyUsed) {
     throw new Error(
-      "Something read the body before the receiver. Mount the receiver before express.json() and other body parsers.",
+      "Something read the body before the receiver. Mount the receiver before express.json() and other body parsers, or keep the bytes in request.rawBody.",
     );
   }
   if (request.body === null) return new Uint8Array();

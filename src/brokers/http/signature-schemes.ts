@@ -1,4 +1,4 @@
-import { createHmac, timingSafeEqual } from "node:crypto";
+import { createHmac, createPublicKey, timingSafeEqual, verify, type KeyObject } from "node:crypto";
 
 /** The headers and the raw body of a request. */
 export interface SignedRequest {
@@ -8,6 +8,7 @@ export interface SignedRequest {
 
 export interface SchemeSettings {
   readonly keys: readonly Buffer[];
+  readonly publicKeys?: readonly KeyObject[];
   readonly toleranceMs: number;
   /** Milliseconds since 1970. */
   readonly now: () => number;
@@ -20,6 +21,8 @@ export interface Scheme {
   readonly headers: readonly string[];
   /** Reads the key from a secret as the vendor shows it. `undefined`: this is not such a secret. */
   readonly key: (secret: string) => Buffer | undefined;
+  /** Reads a public key, if the scheme has them. `undefined`: this is not one. */
+  readonly publicKey?: (text: string) => KeyObject | undefined;
   /** Never throws, whatever the headers contain. */
   readonly verify: (request: SignedRequest, settings: SchemeSettings) => boolean;
 }
@@ -27,9 +30,16 @@ export interface Scheme {
 // A header may list several signatures. Each costs a comparison for every secret.
 const maxSignatures = 20;
 
-const plainKey = (secret: string): Buffer => Buffer.from(secret, "utf8");
+/** Anyone may know a public key, so half of a key pair is never the secret of an HMAC. */
+const isOfKeyPair = (secret: string): boolean => /^\s*(?:wh[ps]k_|-----BEGIN PUBLIC)/.test(secret);
 
-/** Standard Webhooks 1.0 (standardwebhooks.com, also Svix): `v1,` and the base64 of an HMAC-SHA256 over `id.timestamp.body`. */
+const plainKey = (secret: string): Buffer | undefined =>
+  isOfKeyPair(secret) ? undefined : Buffer.from(secret, "utf8");
+
+/**
+ * Standard Webhooks 1.0 (standardwebhooks.com, also Svix): `v1,` and the base64 of an HMAC-SHA256 over `id.timestamp.body`, or `v1a,`
+ * and that of an Ed25519 signature.
+ */
 const standardWebhooks: Scheme = {
   headers: ["webhook", "svix"].flatMap((family) => [
     `${family}-id`,
@@ -38,8 +48,14 @@ const standardWebhooks: Scheme = {
   ]),
   key(secret) {
     const text = secret.startsWith("whsec_") ? secret.slice("whsec_".length) : secret;
+    if (isOfKeyPair(text)) return undefined;
     const key = Buffer.from(text, "base64");
     return /^[A-Za-z0-9+/_-]+={0,2}$/.test(text) && key.length > 0 ? key : undefined;
+  },
+  publicKey(text) {
+    if (!/^whpk_[\w+/-]{43}=?$/.test(text)) return undefined;
+    const x = Buffer.from(text.slice("whpk_".length), "base64").toString("base64url");
+    return createPublicKey({ format: "jwk", key: { kty: "OKP", crv: "Ed25519", x } });
   },
   verify({ headers, body }, settings) {
     // Do not mix the families: the signature must cover the id that the message gets.
@@ -48,11 +64,14 @@ const standardWebhooks: Scheme = {
     const timestamp = headers.get(`${family}-timestamp`) ?? "";
     // An attacker could split the signed text at another dot, so that an old time becomes part of the id.
     if (id === "" || /\.\d{10}$/.test(id) || !isFresh(timestamp, settings)) return false;
-    const signatures = (headers.get(`${family}-signature`) ?? "")
-      .split(" ")
-      .filter((part) => part.startsWith("v1,"))
-      .map((part) => fromBase64(part.slice("v1,".length)));
-    return anyMatches(signatures, settings.keys, [Buffer.from(`${id}.${timestamp}.`, "latin1"), body]);
+    const parts = (headers.get(`${family}-signature`) ?? "").split(" ");
+    const after = (prefix: string): string[] =>
+      parts.filter((part) => part.startsWith(prefix)).map((part) => part.slice(prefix.length));
+    const signed = [Buffer.from(`${id}.${timestamp}.`, "latin1"), body];
+    return (
+      anyMatches(after("v1,").map(fromBase64), settings.keys, signed) ||
+      anyVerifies(after("v1a,"), settings.publicKeys ?? [], signed)
+    );
   },
 };
 
@@ -124,3 +143,18 @@ function anyMatches(
   }
   return matches;
 }
+
+// Each of these reads the whole body again.
+const maxPublicSignatures = 4;
+
+const anyVerifies = (
+  signatures: readonly string[],
+  keys: readonly KeyObject[],
+  signed: readonly Uint8Array[],
+): boolean =>
+  signatures
+    .filter((text) => /^[A-Za-z0-9+/]{86}==$/.test(text))
+    .slice(0, maxPublicSignatures)
+    .some((text) =>
+      keys.some((key) => verify(null, Buffer.concat(signed), key, Buffer.from(text, "base64"))),
+    );

@@ -1,3 +1,4 @@
+import { KeyObject } from "node:crypto";
 import { InboxError } from "../../errors.ts";
 import { refuseOption } from "../../message/refuse-option.ts";
 import { schemes, type SchemeName, type SignedRequest } from "./signature-schemes.ts";
@@ -5,7 +6,7 @@ import { schemes, type SchemeName, type SignedRequest } from "./signature-scheme
 /** A built-in signature scheme. */
 export interface SchemeOptions {
   readonly scheme: SchemeName;
-  /** The secret as the vendor shows it. Give a list while you replace one. */
+  /** The secret as the vendor shows it, or a public key of Standard Webhooks. Give a list while you replace one. */
   readonly secret: string | readonly string[];
   /**
    * How far the signed time may be from this machine's, in milliseconds. Raise it if something forwards webhooks with a
@@ -54,14 +55,21 @@ export function createVerify(option: VerifyOption | undefined, now: () => number
   const scheme = schemes[name];
   const secrets = typeof secret === "string" ? [secret] : secret;
   const keys = Array.isArray(secrets)
-    ? secrets.map((one: unknown) => (typeof one === "string" && one !== "" ? scheme.key(one) : undefined))
+    ? secrets.map((one: unknown) =>
+        typeof one === "string" && one !== "" ? (scheme.key(one) ?? scheme.publicKey?.(one)) : undefined,
+      )
     : [];
   if (keys.length === 0 || keys.some((key) => key === undefined)) {
     throw new InboxError(
       "invalid-option",
-      `verify.secret must be a secret of ${name}${name === "standard-webhooks" ? " (whsec_ and base64)" : ""}, or a list of them.`,
+      `verify.secret must be a secret of ${name}${name === "standard-webhooks" ? " (whsec_ and base64), its public key (whpk_)" : ""}, or a list of them.`,
     );
   }
-  const settings = { keys: keys as Buffer[], toleranceMs, now };
+  const settings = {
+    keys: keys.filter((key) => Buffer.isBuffer(key)),
+    publicKeys: keys.filter((key) => key instanceof KeyObject),
+    toleranceMs,
+    now,
+  };
   return (request) => scheme.verify(request, settings);
 }
