@@ -316,6 +316,7 @@ const sharedState: Readonly<Record<string, string>> = {
   "message/json-meaning: openKeys": "scratch space of one synchronous call",
   "observe/events: listeners": "subscriptions are for the whole process",
   "observe/log: unflushed": "written when the process exits",
+  "observe/messaging-system: systems": "the broker of each queue, for spans",
   "store/in-schema: texts": "a cache of statement texts",
   "testing/databases: own": "one test server for each process",
 };

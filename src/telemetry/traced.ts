@@ -10,6 +10,7 @@ import {
 } from "@opentelemetry/api";
 import type { BatchHandler, Handler, HandlerContext, MessageHandler } from "../inbox/handler.ts";
 import type { Message } from "../message/message.ts";
+import { systemOf } from "../observe/messaging-system.ts";
 import { reasonOf } from "../observe/reason.ts";
 import type { Destination } from "../relay/destination.ts";
 
@@ -33,7 +34,7 @@ const tracedOne =
     const { id, headers, origin } = message;
     const name = origin === undefined ? "process" : `process ${origin.source}`;
     const attributes = {
-      "messaging.operation.type": "process",
+      ...operation("process", systemOf(origin)),
       "messaging.message.id": id,
       ...(origin && { "messaging.destination.name": origin.source }),
     };
@@ -57,7 +58,11 @@ export function tracedDestination(destination: Destination): Destination {
   return {
     ...destination,
     deliver(effect, given) {
-      const attributes = { "messaging.operation.type": "send", "messaging.message.id": effect.id };
+      const attributes = {
+        ...operation("send"),
+        "messaging.destination.name": effect.destination,
+        "messaging.message.id": effect.id,
+      };
       const span = { kind: SpanKind.PRODUCER, attributes };
       return inSpan(`send ${effect.destination}`, span, traceOf(effect.headers), () =>
         deliver({ ...effect, headers: { ...effect.headers, ...traceHeaders() } }, given),
@@ -72,6 +77,13 @@ export function traceHeaders(): Record<string, string> {
   propagation.inject(context.active(), headers);
   return headers;
 }
+
+/** The attributes that every messaging span must have. Without a known broker, the inbox itself is the system. */
+const operation = (name: "process" | "send", system = "transactional-inbox"): Record<string, string> => ({
+  "messaging.system": system,
+  "messaging.operation.name": name,
+  "messaging.operation.type": name,
+});
 
 const traceOf = (headers: Headers): Context =>
   propagation.extract<Headers>(ROOT_CONTEXT, headers, {
@@ -88,7 +100,7 @@ function batchSpan(messages: readonly Message[]): SpanOptions {
     return linked === undefined ? [] : [{ context: linked }];
   });
   const attributes = {
-    "messaging.operation.type": "process",
+    ...operation("process", systemOf(messages[0]?.origin)),
     "messaging.batch.message_count": messages.length,
   };
   return { kind: SpanKind.CONSUMER, attributes, links };

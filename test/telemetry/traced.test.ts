@@ -80,7 +80,7 @@ test("a span says why its handler failed, without the error's text", async (t) =
   const spans = tracing(t);
   const { inbox } = await testInbox(t);
   const traceparent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
-  const origin = { source: "payments", position: "7" };
+  const origin = { source: "payments", partition: 0, position: "7" };
   const failing = traced(async () => {
     throw new PermanentError("card 4111 is unknown");
   });
@@ -90,6 +90,8 @@ test("a span says why its handler failed, without the error's text", async (t) =
   assert.equal(span!.parentSpanContext?.spanId, "b7ad6b7169203331");
   assert.deepEqual([span!.status, span!.events], [{ code: SpanStatusCode.ERROR }, []]);
   assert.deepEqual(span!.attributes, {
+    "messaging.system": "kafka",
+    "messaging.operation.name": "process",
     "messaging.operation.type": "process",
     "messaging.message.id": "one",
     "messaging.destination.name": "payments",

@@ -120,6 +120,18 @@ export function checkTopics(topics: readonly string[], existing: readonly string
 
 /** The error for a client that cannot continue. */
 export const gaveUp = (cause: unknown): InboxError =>
-  new InboxError("source-failed", `The Kafka client gave up: ${(cause as Error).message}`, { cause });
+  new InboxError(
+    "source-failed",
+    `The Kafka client gave up: ${(cause as Error).message}${adviceFor((cause as Error).message)}`,
+    { cause },
+  );
+
+function adviceFor(text: string): string {
+  if (/compression not implemented/i.test(text))
+    return ". kafkajs reads only gzip by itself. Register a codec in its CompressionCodecs, or use confluent(...).";
+  if (/Fatal error/i.test(text))
+    return ". If group.instance.id is set, another member may still have it. With group.protocol=consumer, a killed one keeps it until its session is over.";
+  return "";
+}
 
 export const nameOf = ({ topic, partition }: TopicPartition): string => `${topic}/${partition}`;

@@ -60,6 +60,10 @@ export interface NatsConsumerInfo {
     /** In nanoseconds. */
     readonly backoff?: readonly number[];
     readonly max_deliver?: number;
+    /** The most messages in a pull. */
+    readonly max_batch?: number;
+    /** The longest pull, in nanoseconds. */
+    readonly max_expires?: number;
     readonly durable_name?: string;
     readonly deliver_subject?: string;
     readonly filter_subject?: string;

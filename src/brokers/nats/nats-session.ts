@@ -243,7 +243,10 @@ export class NatsSession {
 
   /** Hands over the messages of one pull as they arrive. Resolves when the inbox has room for another pull. */
   async #pull(consumer: NatsConsumer): Promise<void> {
-    const messages = await consumer.fetch({ max_messages: this.#pullSize(), expires: pullMs });
+    // From the client's cache. If the limit is lowered, a pull fails, and the consumer is looked up again.
+    const { max_batch: limit = 0 } = (await consumer.info(true)).config;
+    const size = Math.min(this.#pullSize(), limit > 0 ? limit : Infinity);
+    const messages = await consumer.fetch({ max_messages: size, expires: pullMs });
     // If the connection was lost, the server has forgotten the pull, and the client would wait for its end forever.
     const overdue = setTimeout(() => void messages.close().catch(() => undefined), pullMs + pullGraceMs);
     let room: Promise<void> = Promise.resolve();

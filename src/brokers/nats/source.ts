@@ -1,6 +1,7 @@
 import { InboxError } from "../../errors.ts";
 import type { Intake, Source } from "../../inbox/source.ts";
 import { errorToLog } from "../../message/error-text.ts";
+import { noteSystem } from "../../observe/messaging-system.ts";
 import { createItemReader } from "../read-items.ts";
 import type { NatsConsumer, NatsConsumerInfo } from "./jetstream.ts";
 import { ackWaitsMs, reportKept } from "./kept.ts";
@@ -33,6 +34,7 @@ export const nats = (options: NatsOptions): NatsSource =>
 export function createNatsSource(options: NatsOptions, missingConsumerMs: number): NatsSource {
   const settings = natsSettings(options);
   const items = createItemReader(settings.format);
+  noteSystem(settings.stream, "nats");
   let session: NatsSession | undefined;
 
   return {
@@ -75,13 +77,19 @@ async function findConsumer(
 /** Warns of settings of the consumer that do harm. Throws `source-failed` if the source cannot work with it. */
 function checkConsumer(info: NatsConsumerInfo, { facts, warn }: Intake): void {
   const { extendEveryMs } = facts;
-  const { ack_policy, deliver_subject, durable_name, max_deliver = -1 } = info.config;
+  const { ack_policy, deliver_subject, durable_name, max_deliver = -1, max_expires = 0 } = info.config;
   if (ack_policy !== "explicit") {
     const text = `The consumer's ack_policy is ${ack_policy ?? "unknown"}. It must be explicit, so that each message is acknowledged.`;
     throw new InboxError("source-failed", text);
   }
   if (deliver_subject) {
     throw new InboxError("source-failed", "This is a push consumer. The source needs a pull consumer.");
+  }
+  if (max_expires > 0 && max_expires < 1e9) {
+    throw new InboxError(
+      "source-failed",
+      "The consumer's max_expires is below 1 second, the client's shortest pull. Raise it.",
+    );
   }
   if (max_deliver > 0) {
     warn(

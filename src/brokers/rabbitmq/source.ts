@@ -1,4 +1,5 @@
 import type { Source } from "../../inbox/source.ts";
+import { noteSystem } from "../../observe/messaging-system.ts";
 import { createItemReader } from "../read-items.ts";
 import { findQueueFacts } from "./queue-facts.ts";
 import { RabbitmqSession, streamRefused } from "./rabbitmq-session.ts";
@@ -39,6 +40,7 @@ export function createRabbitmqSource(
   const settings = rabbitmqSettings(options, timing);
   const { queue } = settings;
   const items = createItemReader(settings.format);
+  noteSystem(settings.queue, "rabbitmq");
   let session: RabbitmqSession | undefined;
 
   return {

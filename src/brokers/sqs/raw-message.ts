@@ -2,6 +2,7 @@ import { withKey } from "../../message/create-message.ts";
 import type { RawDelivery } from "../../message/formats/format.ts";
 import { afterDecoding, isUndecoded, mapReceived } from "../../message/formats/undecoded.ts";
 import { isRejected, type Received } from "../../message/message.ts";
+import { noteSystem } from "../../observe/messaging-system.ts";
 import type { ItemReader } from "../read-items.ts";
 
 /** A message as the SDK receives it. */
@@ -51,6 +52,7 @@ export function readRaw(
     tenant,
     origin: raw.MessageId === undefined ? undefined : { source: queueName, position: raw.MessageId },
   };
+  noteSystem(queueName, "aws_sqs");
   const received = items.read(delivery);
   return group === undefined ? received : received.map((one) => inGroup(one, group));
 }
