@@ -22,6 +22,8 @@ export interface Again {
   readonly fault: "effect" | "destination";
   /** The destination asked for a pause of this many milliseconds, at most 7 days. It applies to everything that goes there. */
   readonly pauseMs?: number | undefined;
+  /** This effect waits at least this many milliseconds, at most 7 days. Other keys go on. */
+  readonly afterMs?: number | undefined;
   readonly status?: number | undefined;
 }
 
@@ -40,9 +42,10 @@ const highestStatus = 999_999;
 
 /** Throws `invalid-option` for a number that cannot be stored. Inside `deliver` this is a failed attempt. */
 function checkNumbers<Kind extends Answer>(answer: Kind): Kind {
-  const { status, pauseMs = 0 } = answer as Partial<Again>;
+  const { status, pauseMs = 0, afterMs = 0 } = answer as Partial<Again>;
   wholeNumber("status", status, 0, 0, highestStatus);
   wholeNumber("pauseMs", Math.round(pauseMs), 0, 0, longestPauseMs);
+  wholeNumber("afterMs", Math.round(afterMs), 0, 0, longestPauseMs);
   return answer;
 }
 

@@ -12,13 +12,22 @@ export interface BinaryEvent {
   readonly contentType: string | undefined;
 }
 
+/** For transports that do not encode attributes. */
+export interface SourceOption {
+  /**
+   * Percent-encodes a `source` that is not a URI reference, such as `tenant|producer`, for receivers that check it. The source is
+   * part of an event's identity, so change this only while no effect can be sent again. Default false.
+   */
+  readonly uriSource?: boolean | undefined;
+}
+
 const attributeName = /^(?:ce[-_]|cloudEvents[:_])([a-z0-9]+)$/i;
 
 /**
  * Makes the attributes and headers of an effect's event. Headers of the effect that look like attributes become extensions, unless
  * the effect itself sets the attribute: two different values would make the event unreadable.
  */
-export function binaryEvent(effect: Effect): BinaryEvent {
+export function binaryEvent(effect: Effect, { uriSource = false }: SourceOption = {}): BinaryEvent {
   const { id, type, time, key, payload } = effect;
   const attributes = new Map<string, string>();
   const headers = new Map<string, string>();
@@ -31,7 +40,7 @@ export function binaryEvent(effect: Effect): BinaryEvent {
   }
   attributes.set("specversion", "1.0");
   attributes.set("id", id);
-  attributes.set("source", eventSource(effect));
+  attributes.set("source", uriSource ? uriReference(eventSource(effect)) : eventSource(effect));
   attributes.set("type", type === undefined || type === "" ? "transactional-inbox.effect" : type);
   // A handler may pass on the headers of its message. Their time and key do not belong to this effect.
   setOrDelete(attributes, "time", time?.toISOString());
@@ -50,7 +59,19 @@ function setOrDelete(map: Map<string, string>, name: string, value: string | und
 }
 
 /** Writes a value as CloudEvents require for HTTP and NATS: everything but printable ASCII is percent-encoded, and so are space, quote and percent. */
-export const percentEncoded = (text: string): string =>
-  text.replace(/[^\x21\x23\x24\x26-\x7e]+/gu, (part) =>
-    Array.from(Buffer.from(part), (byte) => `%${byte.toString(16).toUpperCase().padStart(2, "0")}`).join(""),
-  );
+export const percentEncoded = (text: string): string => text.replace(/[^\x21\x23\x24\x26-\x7e]+/gu, escaped);
+
+/** `percentEncoded` for an attribute. It decodes to the same value, and `source` is also valid for SDKs that do not decode it. */
+export const encodedAttribute = (name: string, value: string): string =>
+  name === "source" ? uriReference(value) : percentEncoded(value);
+
+// RFC 3986: a scheme or no colon in the first segment, and at most one fragment.
+const uriForm = /^(?:[a-z][a-z\d+.-]*:|(?![^/?#]*:))[\w.~!$&'()*+,;=:@/?%-]*(?:#[\w.~!$&'()*+,;=:@/?%-]*)?$/i;
+
+function uriReference(text: string): string {
+  const encoded = percentEncoded(text);
+  return uriForm.test(encoded) ? encoded : text.replace(/[^\w.~-]+/gu, escaped);
+}
+
+const escaped = (part: string): string =>
+  Array.from(Buffer.from(part), (byte) => `%${byte.toString(16).toUpperCase().padStart(2, "0")}`).join("");

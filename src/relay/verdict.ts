@@ -42,7 +42,7 @@ export function verdictOf(
     action: "schedule",
     outcome,
     counts,
-    delayMs: Math.max(answer.pauseMs ?? 0, delayAfter(policy, failures, Math.random)),
+    delayMs: Math.max(answer.pauseMs ?? 0, answer.afterMs ?? 0, delayAfter(policy, failures, Math.random)),
     code: answer.ambiguous ? "destination-unclear" : "destination-failed",
   };
 }

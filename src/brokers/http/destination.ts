@@ -17,11 +17,16 @@ import { tuned } from "../../tuning.ts";
 
 export interface HttpDestinationOptions extends DeliveryOptions {
   /**
-   * Where to send requests. If a function chooses the URL of each effect, every host is paused on its own, gets a sixteenth
+   * Where to send requests. If a function chooses the URL of each effect, every recipient is paused on its own, gets a sixteenth
    * of the requests at a time (`concurrency`, then 64 by default), and must answer within 10 seconds (`timeoutMs`). See also
    * `allowPrivateAddresses`.
    */
   readonly url: string | URL | ((effect: Effect) => string | URL);
+  /**
+   * Names who gets an effect, for pauses and the log. Set it if customers share a host and are not tenants. Default: the host and
+   * the tenant if `url` is a function.
+   */
+  readonly recipientOf?: ((effect: Effect) => string) | undefined;
   /** Default POST. */
   readonly method?: string | undefined;
   /** Headers of every request. They replace headers of the effect. A function is called for each request. */
@@ -63,6 +68,8 @@ export function createHttpDestination(options: HttpDestinationOptions, now: () =
     allowPrivateAddresses = false,
   } = options;
   const { maxRedirects } = tuned(options, limits);
+  if (options.recipientOf !== undefined && typeof options.recipientOf !== "function")
+    throw invalidOption("recipientOf must be a function.");
   const keys = [secret].flat().map(signingKey);
   const fixedUrl = typeof url === "function" ? undefined : readUrl(url);
   const urlOf = (effect: Effect): URL => (typeof url === "function" ? readUrl(url(effect)) : fixedUrl!);
@@ -98,7 +105,9 @@ export function createHttpDestination(options: HttpDestinationOptions, now: () =
     ...options,
     concurrency: connections,
     timeoutMs: options.timeoutMs ?? (fixedUrl ? undefined : 10_000),
-    recipientOf: fixedUrl ? undefined : (effect) => urlOf(effect).origin,
+    recipientOf:
+      options.recipientOf ??
+      (fixedUrl ? undefined : (effect) => `${urlOf(effect).origin} ${effect.tenant}`.trimEnd()),
     async deliver(effect, { signal }) {
       try {
         const answer = await send(effect, signal);

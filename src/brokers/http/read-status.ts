@@ -11,17 +11,14 @@ const credentials = new Set([401, 403, 407]);
 export function readStatus({ status, headers, body }: HttpAnswer, nowMs: number): Answer {
   if (status >= 200 && status < 300) return sent(body === "" ? undefined : body, status);
   const error = new Error(`HTTP ${status}${body === "" ? "" : `: ${body.slice(0, 500)}`}`);
-  if (status === 429 || status === 503) {
-    return again(error, {
-      status,
-      fault: "destination",
-      pauseMs: retryAfterMs(headers["retry-after"], nowMs),
-    });
-  }
-  if (credentials.has(status)) return again(error, { status, fault: "destination" });
+  const afterMs = retryAfterMs(headers["retry-after"], nowMs);
+  if (status === 429 || status === 503)
+    return again(error, { status, fault: "destination", pauseMs: afterMs });
+  const how = afterMs === undefined ? { status } : { status, afterMs };
+  if (credentials.has(status)) return again(error, { ...how, fault: "destination" });
   if (status === 502 || status === 504)
-    return again(error, { status, fault: "destination", ambiguous: true });
-  if (status < 400 || status >= 500 || later.has(status)) return again(error, { status });
+    return again(error, { ...how, fault: "destination", ambiguous: true });
+  if (status < 400 || status >= 500 || later.has(status)) return again(error, how);
   return refused(error, status);
 }
 

@@ -1,7 +1,7 @@
 import { createHmac } from "node:crypto";
 import { InboxError } from "../../errors.ts";
 import type { Effect } from "../../relay/effect.ts";
-import { binaryEvent, percentEncoded } from "../../relay/cloud-event.ts";
+import { binaryEvent, encodedAttribute, percentEncoded } from "../../relay/cloud-event.ts";
 import { wireId } from "../../relay/wire-id.ts";
 import { schemes } from "./signature-schemes.ts";
 
@@ -29,7 +29,7 @@ export function requestHeaders(
   };
   const { attributes, headers: own, contentType } = binaryEvent(effect);
   for (const [name, value] of own) put(name, value);
-  for (const [name, value] of attributes) put(`ce-${name}`, percentEncoded(value));
+  for (const [name, value] of attributes) put(`ce-${name}`, encodedAttribute(name, value));
   if (contentType !== undefined) put("content-type", contentType);
   headers["content-length"] = String(effect.payload?.byteLength ?? 0);
   // A structured-field string (RFC 9651), see draft-ietf-httpapi-idempotency-key-header.

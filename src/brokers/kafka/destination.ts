@@ -2,7 +2,7 @@ import { ignore, InboxError, invalidOption } from "../../errors.ts";
 import { refuseOption } from "../../message/refuse-option.ts";
 import { showValue } from "../../message/show-value.ts";
 import { again, refused, sent, type Answer } from "../../relay/answer.ts";
-import { binaryEvent } from "../../relay/cloud-event.ts";
+import { binaryEvent, type SourceOption } from "../../relay/cloud-event.ts";
 import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { answerWithin, within } from "../../within.ts";
@@ -11,7 +11,7 @@ import type { KafkaProducer, OutgoingRecord, SendFailure } from "./kafka-produce
 import { sendInOrder, type Outgoing } from "./send-in-order.ts";
 import { tuned } from "../../tuning.ts";
 
-export interface KafkaDestinationOptions extends DeliveryOptions {
+export interface KafkaDestinationOptions extends SourceOption, DeliveryOptions {
   /** `confluentProducer(...)` or `kafkajsProducer(...)`. Use one for each destination. */
   readonly producer: KafkaProducer;
   /** The topic to send to. It must exist. */
@@ -48,7 +48,7 @@ export function kafkaDestination(options: KafkaDestinationOptions): Destination 
       for (const effect of effects) {
         if (effect.key !== undefined && failedKeys.has(effect.key)) continue;
         try {
-          outgoing.push({ effect, record: outgoingRecord(effect, topicOf(effect)) });
+          outgoing.push({ effect, record: outgoingRecord(effect, topicOf(effect), options) });
         } catch (error) {
           answers.set(effect, refused(error));
           failedKeys.add(effect.key);
@@ -71,11 +71,11 @@ export function kafkaDestination(options: KafkaDestinationOptions): Destination 
 }
 
 /** Turns an effect into a record: a CloudEvent, with the effect's key as the record's key. Throws `invalid-effect`. */
-function outgoingRecord(effect: Effect, topic: string): OutgoingRecord {
+function outgoingRecord(effect: Effect, topic: string, options: SourceOption): OutgoingRecord {
   if (!isTopic(topic)) {
     throw new InboxError("invalid-effect", `${showValue(topic)} is not a valid name for a topic.`);
   }
-  const event = binaryEvent(effect);
+  const event = binaryEvent(effect, options);
   const headers: [string, string][] = [...event.headers];
   for (const [name, value] of event.attributes) headers.push([`ce_${name}`, value]);
   if (event.contentType !== undefined) headers.push(["content-type", event.contentType]);

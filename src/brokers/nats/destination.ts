@@ -1,7 +1,7 @@
 import { causes, invalidOption } from "../../errors.ts";
 import { showValue } from "../../message/show-value.ts";
 import { again, refused, sent, type Answer } from "../../relay/answer.ts";
-import { binaryEvent, percentEncoded } from "../../relay/cloud-event.ts";
+import { binaryEvent, encodedAttribute, percentEncoded } from "../../relay/cloud-event.ts";
 import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { digestId } from "../../relay/wire-id.ts";
@@ -92,7 +92,7 @@ function addHeaders<Headers extends NatsHeaders>(headers: Headers, effect: Effec
     if (!headerName.test(name) || /^nats-/i.test(name)) continue;
     headers.set(name, headerValue.test(value) ? value : percentEncoded(value));
   }
-  for (const [name, value] of event.attributes) headers.set(`ce-${name}`, percentEncoded(value));
+  for (const [name, value] of event.attributes) headers.set(`ce-${name}`, encodedAttribute(name, value));
   if (event.contentType !== undefined) headers.set("content-type", percentEncoded(event.contentType));
   return headers;
 }

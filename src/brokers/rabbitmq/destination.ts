@@ -1,6 +1,7 @@
 import { invalidOption } from "../../errors.ts";
 import { refuseOption } from "../../message/refuse-option.ts";
 import { refused } from "../../relay/answer.ts";
+import type { SourceOption } from "../../relay/cloud-event.ts";
 import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { within } from "../../within.ts";
@@ -12,7 +13,7 @@ import { tuned } from "../../tuning.ts";
 
 type Target = string | ((effect: Effect) => string);
 
-export interface RabbitmqDestinationOptions extends DeliveryOptions {
+export interface RabbitmqDestinationOptions extends SourceOption, DeliveryOptions {
   /**
    * Connects with `amqplib`: `() => connect(url)`. Set credentials, TLS and heartbeat there. The relay closes the connection
    * when it ends.
@@ -54,8 +55,12 @@ export function createRabbitmqDestination(
   // The default exchange, "", routes to the queue that the routing key names.
   const messageOf = (effect: Effect): OutgoingMessage =>
     queue === undefined
-      ? outgoingMessage(effect, textOf(exchange!, effect), textOf(routingKey, effect))
-      : outgoingMessage(effect, "", textOf(queue, effect));
+      ? outgoingMessage(
+          effect,
+          { exchange: textOf(exchange!, effect), routingKey: textOf(routingKey, effect) },
+          options,
+        )
+      : outgoingMessage(effect, { exchange: "", routingKey: textOf(queue, effect) }, options);
 
   return {
     concurrency: 256,

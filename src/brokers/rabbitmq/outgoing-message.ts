@@ -1,7 +1,7 @@
 import { InboxError } from "../../errors.ts";
 import { showValue } from "../../message/show-value.ts";
 import { isLongerThan } from "../../message/text-rules.ts";
-import { binaryEvent } from "../../relay/cloud-event.ts";
+import { binaryEvent, type SourceOption } from "../../relay/cloud-event.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { wireId } from "../../relay/wire-id.ts";
 
@@ -31,11 +31,15 @@ const brokerHeader =
   /^(?:cc|bcc|x-(?:death|first-death|last-death|delivery-count|acquired-count|stream)\b.*)$/i;
 
 /** Turns an effect into a message for an exchange. Throws `invalid-effect` if AMQP cannot carry it. */
-export function outgoingMessage(effect: Effect, exchange: string, routingKey: string): OutgoingMessage {
+export function outgoingMessage(
+  effect: Effect,
+  { exchange, routingKey }: Pick<OutgoingMessage, "exchange" | "routingKey">,
+  options: SourceOption,
+): OutgoingMessage {
   checkShort("The exchange", exchange);
   checkShort("The routing key", routingKey);
   const { payload, type, time } = effect;
-  const { attributes, headers: own, contentType } = binaryEvent(effect);
+  const { attributes, headers: own, contentType } = binaryEvent(effect, options);
   const headers = [
     ...[...own].filter(([name]) => !brokerHeader.test(name)),
     ...[...attributes].map(([name, value]) => [`cloudEvents:${name}`, value] as const),

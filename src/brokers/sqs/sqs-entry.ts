@@ -2,7 +2,7 @@ import { hash } from "node:crypto";
 import { InboxError } from "../../errors.ts";
 import { showValue } from "../../message/show-value.ts";
 import { decodeUtf8 } from "../../message/utf8.ts";
-import { binaryEvent, percentEncoded } from "../../relay/cloud-event.ts";
+import { binaryEvent, encodedAttribute, percentEncoded } from "../../relay/cloud-event.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { digestId } from "../../relay/wire-id.ts";
 
@@ -69,7 +69,7 @@ function attributesOf(effect: Effect): ReadonlyMap<string, string> {
     if (text !== "") texts.set(name, notWritable.test(text) ? percentEncoded(text) : text);
   };
   for (const [name, value] of headers) if (attributeName.test(name)) add(name, value);
-  for (const [name, value] of attributes) add(`ce-${name}`, percentEncoded(value));
+  for (const [name, value] of attributes) add(`ce-${name}`, encodedAttribute(name, value));
   if (contentType !== undefined) add("content-type", contentType);
   if (texts.size <= mostAttributes) return texts;
   const names = showValue([...texts.keys()].join(", "));

@@ -6,6 +6,7 @@ import { Webhook } from "standardwebhooks";
 import fc from "fast-check";
 import { formatByName } from "../../../src/message/formats/formats.ts";
 import { isAgain, isRefused, isSent, kindOf, type Again, type Answer } from "../../../src/relay/answer.ts";
+import { binaryEvent, eventSource } from "../../../src/relay/cloud-event.ts";
 import type { Destination } from "../../../src/relay/destination.ts";
 import { effectOf } from "../../../src/relay/effect.ts";
 import {
@@ -409,3 +410,56 @@ test("options that break their rule are refused, and no secret is shown", () => 
     });
   }
 });
+
+test("ce-source is a URI reference, and a receiving inbox still reads the same producer", async (t) => {
+  const { url, seen } = await testServer(t, ok);
+  const send = client(t, { url });
+  for (const [tenant, producer, expected] of [
+    ["acme", "shop", "acme%7Cshop"],
+    ["acme", "urn:shop", "acme%7Curn%3Ashop"],
+    ["", "my shop:{1}", "my%20shop%3A%7B1%7D"],
+    ["", "https://shop.example/a?b#c", "https://shop.example/a?b#c"],
+  ] as const) {
+    await send({ tenant, producer });
+    const { headers, body } = seen.at(-1)!;
+    assert.equal(headers["ce-source"], expected);
+    const [item] = formatByName("cloudevents").read({ headers, body });
+    assert.ok(item?.kind === "message" && !isRejected(item.received));
+    assert.equal(item.received.producer, eventSource({ tenant, producer }));
+    const event = binaryEvent(effectOf("there", taken({ tenant, producer })), { uriSource: true });
+    assert.equal(event.attributes.get("source"), expected);
+  }
+});
+
+for (const [status, other] of [
+  [429, "florist"],
+  [500, "bakery"],
+  [409, "bakery"],
+] as const) {
+  test(`Retry-After with ${status} delays the effect of a bakery, but not the next one of the ${other}`, async (t) => {
+    const { url, seen } = await testServer(t, (response, _, n) =>
+      (n === 1 ? response.writeHead(status, { "retry-after": "290" }) : response).end(),
+    );
+    const there = httpDestination({ url: () => url, allowPrivateAddresses: true });
+    const { store, pool, outbox } = await testOutbox(t);
+    await startRelay(t, { store }, { there });
+    const request = async (id: string, tenant: string): Promise<void> => {
+      const tx = await pool.connect();
+      await tx.query("begin");
+      await outbox.send(tx, { destination: "there", id, tenant, payload: "{}" });
+      await tx.query("commit");
+      tx.release();
+    };
+    await request("first", "bakery");
+    await until(
+      async () =>
+        (await pool.query("select from waiting where due_at > now() + interval '200 s'")).rowCount === 1,
+    );
+    await request("second", other);
+    await until(() => seen.length === 2);
+    assert.deepEqual(
+      seen.map(({ headers }) => headers["ce-id"]),
+      ["first", "second"],
+    );
+  });
+}
