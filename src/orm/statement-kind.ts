@@ -17,7 +17,7 @@ export function onlyCounts(text: string): boolean {
 
 /** For a SELECT of nothing but one call of a function: the name of its column. */
 export function loneCall(text: string): string | undefined {
-  const match = /^\s*select\s+(?:\w+\.)?(\w+)\s*\(\)(?:\s+as\s+(\w+))?[\s;]*$/i.exec(topLevel(text));
+  const match = /^\s*select\s+(?:[\w?]+\.)?(\w+)\s*\(\)(?:\s+as\s+(\w+))?[\s;]*$/i.exec(topLevel(text));
   return (match?.[2] ?? match?.[1])?.toLowerCase();
 }
 

@@ -2,7 +2,7 @@ import { hasCode, InboxError } from "../errors.ts";
 import type { Connection } from "./connection.ts";
 
 /** The function is in schema/steps/restores.ts. */
-const raiseSql = "select inbox.raise_sequences()";
+const raiseSql = "select inbox.raise_sequences()::text";
 
 /**
  * Raises the sequences that logical replication has left behind. Call it before the first claim on a server. Rejects with
