@@ -67,7 +67,7 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
   ],
   "local-postgres": [],
   testing: ["known-options", "local-postgres", "inbox", "orm", "store", "message"],
-  nestjs: ["inbox", "outbox", "message", "observe"],
+  nestjs: ["inbox", "orm", "outbox", "message", "observe"],
   compat: ["*"],
   "entry point": ["*"],
   cli: ["*"],
