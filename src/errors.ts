@@ -21,6 +21,10 @@ const retryable = {
   "handler-failed": "The handler threw an error. Its changes were rolled back.",
   "handler-timeout": "The handler took longer than handlerTimeoutMs. Its changes were rolled back.",
   "handler-deferred": "The handler returned retryIn(…).",
+  "consumer-failing":
+    "The handler failed while nearly every message did. This does not use up an attempt. The message is tried again when the handler works.",
+  "consumer-paused":
+    "Someone has paused this consumer, so the handler did not run. Deliver the message again after inbox resume.",
   interrupted:
     "The process was stopping, so the handler's changes were rolled back. This does not use up an attempt.",
   "lease-lost":

@@ -42,6 +42,7 @@ export function announce(context: LaneContext, item: Item | undefined, announced
   }
   if (listened("outcome")) publish("outcome", { consumer, message, outcome, error });
   if (outcome === "applied") {
+    if (item !== undefined) context.breakers.of(item.source).applied(item.digest);
     if (context.recent.applied(message))
       context.settings.log.warn(
         `Consumer ${showValue(consumer)} is no longer failing: messages are applied again.`,

@@ -31,6 +31,8 @@ import { createWakers } from "./wakers.ts";
 import { workPending, type WorkOptions } from "./work.ts";
 import { createWorker as createOrdinaryWorker, type WorkerOptions } from "./worker.ts";
 import { tuned } from "../tuning.ts";
+import { KnownHandlers, namedSource, type CallOptions } from "./routing/known-handlers.ts";
+import { noSource, storedName } from "./routing/source-names.ts";
 
 export type { Given, Inbox } from "./inbox.ts";
 
@@ -58,19 +60,40 @@ function makeInbox(
   createWorker = createOrdinaryWorker,
 ): SchemaInbox {
   const context = createContext(options, limits);
-  const { store, settings, pace, upkeep } = context;
+  const { store, settings, pace, upkeep, pause } = context;
   const { consumer } = options;
+  const handlers = new KnownHandlers();
   const wakers = createWakers(() => hint(store, consumer));
   const lanes = createLanes(settings.lanes, pace, (batch) => workLane(context, batch));
   const acceptLanes = createAcceptLanes(context, wakers.wakeAll);
 
   /** Takes in one message of a caller, and resolves with its outcome. `begin` puts it into a lane. */
-  function enter(message: Received, handler: Handler, begin: (item: Item) => void): Promise<Processed> {
-    checkHandler(handler);
-    if (isRejected(message)) return quarantineReceived(context, message);
+  function enter(
+    message: Received,
+    { handler, source }: Call,
+    begin: (item: Item) => void,
+  ): Promise<Processed> {
+    if (isRejected(message)) return quarantineReceived({ ...context, source }, message);
     return new Promise((onSettled) => {
-      context.inFlight.enter(newItem(context, message, { handler, onSettled }), begin);
+      context.inFlight.enter(newItem(context, message, { handler, source, onSettled }), begin);
     });
+  }
+
+  /** Checks the handler and the options of a call. */
+  function callOf(handler: Handler, callOptions: CallOptions | undefined): Call {
+    checkHandler(handler);
+    return { handler, source: namedSource(callOptions) ?? handlers.called(handler) };
+  }
+
+  /** Handles the messages of a call, unless the consumer is paused. */
+  async function handle(
+    messages: readonly Received[],
+    call: Call,
+    begin: (item: Item) => void,
+  ): Promise<Processed[]> {
+    await pause.refresh();
+    if (pause.isOn) return messages.map(() => pause.answer);
+    return used(Promise.all(messages.map((message) => enter(message, call, begin))));
   }
 
   /** Checks a message that a caller passes to `caller`. */
@@ -87,7 +110,14 @@ function makeInbox(
       ownLimits === limits ? context : { ...context, settings: { ...settings, limits: ownLimits } };
     const own = withProtection(base, options.protect);
     if (source !== undefined) checkSource(own.settings.protect, source);
-    return { context: own, handler, options, wakers, createWorker };
+    return {
+      context: { ...own, source: storedName(source?.name ?? noSource) },
+      handler,
+      options,
+      wakers,
+      handlers,
+      createWorker,
+    };
   }
 
   /** Before the caller goes on, because then it may end the pool. */
@@ -97,28 +127,30 @@ function makeInbox(
     return answer;
   };
 
-  const accept = (message: Received): Promise<Processed> =>
-    enter(message, neverCalled, (item) => acceptLanes.submit(item));
+  const accept = (message: Received, callOptions: CallOptions | undefined): Promise<Processed> =>
+    enter(message, { handler: neverCalled, source: namedSource(callOptions) ?? noSource }, (item) =>
+      acceptLanes.submit(item),
+    );
 
   const inbox: Inbox = {
     consumer,
     log: settings.log,
     answers: createAnswers(context),
-    process: async (message, handler) =>
-      used(
-        enter(given(message, "process"), handler, (item) => void workLane(context, [item])),
-      ) as Promise<never>,
-    // All messages are checked before the first one begins.
-    processBatch: async (messages, handler) =>
-      used(
-        Promise.all(
-          messages
-            .map((message) => given(message, "processBatch"))
-            .map((message) => enter(message, handler as Handler, (item) => lanes.submit(item))),
-        ),
-      ) as Promise<never[]>,
-    async processInTransaction(tx, message, work) {
-      const result = await processInTransaction(context, tx, {
+    async process(message, handler, callOptions) {
+      const begin = (item: Item): void => void workLane(context, [item]);
+      const [processed] = await handle([given(message, "process")], callOf(handler, callOptions), begin);
+      return processed as never;
+    },
+    async processBatch(messages, handler, callOptions) {
+      // All messages are checked before the first one begins.
+      const received = messages.map((message) => given(message, "processBatch"));
+      return handle(received, callOf(handler as Handler, callOptions), (item) =>
+        lanes.submit(item),
+      ) as Promise<never[]>;
+    },
+    async processInTransaction(tx, message, work, callOptions) {
+      const source = namedSource(callOptions) ?? handlers.called(work);
+      const result = await processInTransaction({ ...context, source }, tx, {
         received: given(message, "processInTransaction"),
         work: work as (message: Message) => never,
       });
@@ -131,13 +163,21 @@ function makeInbox(
       const mode = oneOf("mode", runOptions.mode, ["inline", "store-first"]);
       return new SourceRun({ ...checked(handler, runOptions, source), source, mode });
     },
-    accept: (async (list: Given | readonly Given[]) =>
+    accept: (async (list: Given | readonly Given[], callOptions?: CallOptions) =>
       isList(list)
-        ? used(Promise.all(list.map((message) => given(message, "accept")).map(accept)))
-        : used(accept(given(list, "accept")))) as Inbox["accept"],
-    acceptInTransaction: (async (tx: unknown, list: Given | readonly Given[]) => {
+        ? used(
+            Promise.all(
+              list.map((message) => given(message, "accept")).map((one) => accept(one, callOptions)),
+            ),
+          )
+        : used(accept(given(list, "accept"), callOptions))) as Inbox["accept"],
+    acceptInTransaction: (async (tx: unknown, list: Given | readonly Given[], callOptions?: CallOptions) => {
       const messages = (isList(list) ? list : [list]).map((one) => given(one, "acceptInTransaction"));
-      const results = await acceptInTransaction(context, tx, messages);
+      const results = await acceptInTransaction(
+        { ...context, source: namedSource(callOptions) ?? noSource },
+        tx,
+        messages,
+      );
       void upkeep.called();
       return isList(list) ? results : results[0];
     }) as Inbox["acceptInTransaction"],
@@ -154,8 +194,10 @@ function makeInbox(
       return dryRun(context, { given: message, handler }, dryRunOptions);
     },
   };
-  return { inbox, context, wakers };
+  return { inbox, context, wakers, handlers };
 }
+
+type Call = Pick<Item, "handler" | "source">;
 
 const neverCalled: Handler = () => undefined;
 
@@ -177,4 +219,4 @@ const runNames: OptionNames<RunOptions> = {
   kept: true,
 };
 
-const workNames: OptionNames<WorkOptions> = { ...sharedNames, untilDrained: true };
+const workNames: OptionNames<WorkOptions> = { ...sharedNames, untilDrained: true, sources: true };

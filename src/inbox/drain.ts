@@ -1,16 +1,17 @@
 import type { StoreCore } from "../store/connection.ts";
-import { lastPosition, waits } from "../store/queue/waits.ts";
+import { lastPosition } from "../store/queue/waits.ts";
+import type { Router } from "./routing/router.ts";
 
-/** Tells when every message of a consumer that is stored by now is done or waits for a decision. */
+/** Tells when every message for a worker that is stored by now is done or waits for a decision. */
 export class Drain {
   readonly #store: StoreCore;
-  readonly #consumer: string;
+  readonly #router: Router;
   #waiting: (() => void)[] = [];
   #upTo: string | undefined;
 
-  constructor(store: StoreCore, consumer: string) {
+  constructor(store: StoreCore, router: Router) {
     this.#store = store;
-    this.#consumer = consumer;
+    this.#router = router;
   }
 
   wait(): Promise<void> {
@@ -22,7 +23,7 @@ export class Drain {
     if (this.#waiting.length === 0) return;
     // Others may go on storing messages. These are not waited for.
     this.#upTo ??= await lastPosition(this.#store);
-    if (!(await waits(this.#store, this.#consumer, this.#upTo))) this.end();
+    if (!(await this.#router.waits(this.#store, this.#upTo))) this.end();
   }
 
   /** Lets everyone go on. */

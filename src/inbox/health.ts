@@ -12,6 +12,8 @@ export interface Health {
    * settled for `stalledAfterMs`. `store-away`: the database does not answer. `ended`: the run is over.
    */
   readonly status: "ok" | "failing" | "stalled" | "store-away" | "ended";
+  /** Whether someone has paused the consumer. `status` stays `ok` then, so that nothing restarts the process. */
+  readonly paused: boolean;
   /** While `failing`, the last error. If the run `ended` with an error, that one. */
   readonly lastError: string | undefined;
   /** Milliseconds since a message had its outcome, or since the start. */
@@ -60,6 +62,7 @@ export function healthOf(context: LaneContext, facts: Facts): Health {
   const { idleMs, inHand, endedWith, trouble } = facts;
   const health = (status: Health["status"], lastError?: string): Health => ({
     status,
+    paused: context.pause.isOn,
     lastError,
     schemas: trouble.schemas,
     idleMs,
@@ -68,6 +71,7 @@ export function healthOf(context: LaneContext, facts: Facts): Health {
     cleanup: context.upkeep.health(),
   });
   if (facts.over) return health("ended", endedWith === undefined ? undefined : errorToLog(endedWith));
+  if (context.pause.isOn && trouble.status !== "store-away") return health("ok");
   if (trouble.status !== "ok") return health(trouble.status, trouble.lastError);
   const waits = facts.waits || context.recent.isHindered();
   return health(waits && idleMs >= (facts.stalledAfterMs ?? 60_000) ? "stalled" : "ok");

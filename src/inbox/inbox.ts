@@ -9,6 +9,7 @@ import type { Processed } from "./outcome.ts";
 import type { Run, RunOptions } from "./run.ts";
 import type { Source } from "./source.ts";
 import type { Work, WorkOptions } from "./work.ts";
+import type { CallOptions } from "./routing/known-handlers.ts";
 
 /** A message that you pass to the inbox: its parts, or what `createMessage` or a source made. */
 export type Given = MessageInput | Received;
@@ -28,6 +29,7 @@ export interface Inbox<Data = unknown, Db = unknown> {
   process<Result = undefined>(
     message: Given,
     handler: MessageHandler<Data, Result, Db>,
+    options?: CallOptions,
   ): Promise<Processed<Result>>;
   /**
    * Claims a message inside your own transaction, and runs `work` if the message is new. `tx` is a client of `pg` after
@@ -39,14 +41,16 @@ export interface Inbox<Data = unknown, Db = unknown> {
     tx: unknown,
     message: Given,
     work: (message: Message<Data>) => Promise<Result> | Result,
+    options?: CallOptions,
   ): Promise<JoinedResult<Result>>;
   /** `process` for many messages, several transactions at a time. The outcomes are in the order of the messages. */
   processBatch<Result = undefined>(
     messages: readonly Given[],
     handler: Handler<Data, Result, Db>,
+    options?: CallOptions,
   ): Promise<Processed<Result>[]>;
   /**
-   * Handles the messages of a source, and the consumer's waiting queue, until the source ends or the run is
+   * Handles the messages of a source, and their retries, until the source ends or the run is
    * stopped. Throws `invalid-option` for wrong options.
    */
   run(source: Source, handler: Handler<Data, unknown, Db>, options?: RunOptions): Run;
@@ -55,14 +59,20 @@ export interface Inbox<Data = unknown, Db = unknown> {
    * redelivery, and `duplicate` once the message is handled. Messages of one key are handled in the order you
    * pass them. Acknowledge only if `settle` is `"ack"`.
    */
+  accept(message: Given, options: CallOptions): Promise<Processed<never>>;
+  accept(messages: readonly Given[], options: CallOptions): Promise<Processed<never>[]>;
   accept(message: Given): Promise<Processed<never>>;
   accept(messages: readonly Given[]): Promise<Processed<never>[]>;
   /**
    * `accept` inside your own transaction: workers see the messages once you commit. Rejects as
    * `processInTransaction` does.
    */
-  acceptInTransaction(tx: unknown, message: Given): Promise<JoinedResult<never>>;
-  acceptInTransaction(tx: unknown, messages: readonly Given[]): Promise<JoinedResult<never>[]>;
+  acceptInTransaction(tx: unknown, message: Given, options?: CallOptions): Promise<JoinedResult<never>>;
+  acceptInTransaction(
+    tx: unknown,
+    messages: readonly Given[],
+    options?: CallOptions,
+  ): Promise<JoinedResult<never>[]>;
   /**
    * `accept` for a source: stores and acknowledges its messages. Another process handles them, with `work` or
    * `run`.

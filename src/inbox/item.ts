@@ -6,6 +6,7 @@ import type { Handler } from "./handler.ts";
 import type { Processed } from "./outcome.ts";
 import type { Delivery } from "./source.ts";
 import { anyRecord } from "../store/logs/own-log.ts";
+import { noSource } from "./routing/source-names.ts";
 
 /** What the waiting queue knows about a message. */
 export interface FromPending {
@@ -13,12 +14,16 @@ export interface FromPending {
   readonly position: string;
   readonly attempts: number;
   readonly deferrals: number;
+  /** Whether its last attempt failed while nearly everything did. */
+  readonly wasSpared: boolean;
 }
 
 /** One message on its way through the inbox, until it has its outcome. */
 export interface Item extends Claim {
   readonly message: Message;
   readonly handler: Handler;
+  /** Decides which handler takes the message if it has to wait. */
+  readonly source: string;
   /** The delivery that brought the message. `undefined` for messages from a caller or from the waiting queue. */
   readonly delivery: Delivery | undefined;
   /** Set for messages from the waiting queue. */
@@ -49,6 +54,7 @@ export type Batch = readonly Item[];
 
 /** Where a message comes from, and who waits for its outcome. */
 export interface ItemOrigin extends Pick<Item, "handler" | "onSettled"> {
+  readonly source?: string | undefined;
   readonly delivery?: Delivery;
   readonly pending?: FromPending;
   /** Whether the worker that had the message before died. */
@@ -66,6 +72,7 @@ export const createItem = (message: Message, claim: Claim, origin: ItemOrigin): 
   sentAt: claim.sentAt,
   origin: claim.origin,
   handler: origin.handler,
+  source: origin.source ?? noSource,
   delivery: origin.delivery,
   pending: origin.pending,
   position: offsetOf(origin),

@@ -25,12 +25,20 @@ import { OutcomeTally } from "./outcome-tally.ts";
 import { createPace, type Pace } from "./pace.ts";
 import type { Protection } from "./protection.ts";
 import { watchIds } from "./watch-ids.ts";
+import { HandlerBreakers } from "./failure/handler-breaker.ts";
+import { Pause } from "./pause.ts";
+import { noSource } from "./routing/source-names.ts";
 
 /** What every step of the inbox shares. */
 export interface LaneContext {
   readonly store: Store;
   readonly name: ConsumerName;
+  /** The source of the messages that arrive. */
+  readonly source: string;
   readonly settings: InboxSettings;
+  readonly pause: Pause;
+  /** Tell a broken handler from bad messages. */
+  readonly breakers: HandlerBreakers;
   readonly payloadSchema: StandardSchemaV1 | undefined;
   readonly identify: Identify;
   readonly pace: Pace;
@@ -101,6 +109,9 @@ export function createContext(
     store,
     name: { consumer, handlerVersion: options.handlerVersion ?? "1" },
     settings,
+    source: noSource,
+    pause: new Pause(store, consumer, log),
+    breakers: new HandlerBreakers(settings.retry.maxOutageMs),
     payloadSchema: options.payloadSchema,
     identify: createIdentify(
       consumer,

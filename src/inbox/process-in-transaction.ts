@@ -29,6 +29,8 @@ export async function processInTransaction<Result>(
   { received, work }: JoinedWork<Result>,
 ): Promise<JoinedResult<Result>> {
   const joined = await join(context, tx, "processInTransaction");
+  await context.pause.refreshWith(() => joined.isPaused());
+  if (context.pause.isOn) throw context.pause.answer.error;
   if (isRejected(received)) return quarantinedResult(await quarantineReceived(context, received));
 
   const item = itemFor(context, received);
@@ -68,4 +70,4 @@ export async function processInTransaction<Result>(
 
 /** An item without a handler: the caller has the work. */
 export const itemFor = (context: LaneContext, message: Message): Item =>
-  newItem(context, message, { handler: () => undefined, onSettled: () => undefined });
+  newItem(context, message, { source: context.source, handler: () => undefined, onSettled: () => undefined });

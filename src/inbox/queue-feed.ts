@@ -18,11 +18,20 @@ import { createItem, type Item } from "./item.ts";
 import type { LaneContext } from "./lane-context.ts";
 import type { Lanes } from "./lanes.ts";
 import type { Processed } from "./outcome.ts";
+import { Prober } from "./failure/prober.ts";
+import { RouteReport } from "./routing/route-report.ts";
+import type { Router } from "./routing/router.ts";
+import { sourceOfTaken } from "./routing/source-names.ts";
 
 export interface QueueFeedParts {
   readonly context: LaneContext;
   readonly handler: Handler;
   readonly lanes: Lanes;
+  readonly router: Router;
+  /** Whether the worker ends when its messages are done. */
+  readonly isEnding: () => boolean;
+  /** Tells the other workers of the consumer to look. */
+  readonly wakeOthers: () => void;
   readonly workerId: string;
   readonly leaseMs: number;
   readonly onSettled: (processed: Processed) => void;
@@ -41,6 +50,8 @@ export class QueueFeed {
   readonly #parts: QueueFeedParts;
   readonly #slots: SlotLeases;
   readonly #drain: Drain;
+  readonly #report: RouteReport;
+  readonly #prober: Prober;
   readonly #wake = new Wake();
   readonly #timers = new Set<NodeJS.Timeout>();
   readonly #longestIdleMs: number;
@@ -54,7 +65,9 @@ export class QueueFeed {
     const { store, name, settings } = context;
     this.#parts = parts;
     this.#longestIdleMs = settings.limits.lookEveryMs;
-    this.#drain = new Drain(store, name.consumer);
+    this.#drain = new Drain(store, parts.router);
+    this.#report = new RouteReport(context, workerId);
+    this.#prober = new Prober(context);
     this.#slots = new SlotLeases({
       store,
       queue: name.consumer,
@@ -72,7 +85,8 @@ export class QueueFeed {
     return this.#inHand;
   }
 
-  start(): void {
+  async start(): Promise<void> {
+    await this.#report.update(this.#parts.router.taker);
     this.#feeding = this.#feed();
   }
 
@@ -130,6 +144,7 @@ export class QueueFeed {
   async #feed(): Promise<void> {
     let idleMs = shortestIdleMs;
     while (!this.#stopped) {
+      await this.#parts.context.pause.refresh();
       const most = this.#mostInHand();
       if (this.#inHand > most / 2 || this.#bytesInHand > maxBytesInHand / 2) {
         await this.#wake.wait(this.#longestIdleMs);
@@ -148,14 +163,22 @@ export class QueueFeed {
 
   /** Resolves with true if there may be more to take. */
   async #take(maxMessages: number): Promise<boolean> {
-    const { context } = this.#parts;
+    const { context, router, isEnding, wakeOthers } = this.#parts;
     try {
+      await router.refresh();
+      await this.#report.update(router.taker);
+      const sources = await router.sourcesIn(context.store, context.name.consumer);
+      const isPaused = context.pause.isOn;
+      if (!isPaused) await this.#prober.probe(sources, isEnding());
+      const done = this.#slots.finished();
       const maxBytes = maxBytesInHand - this.#bytesInHand;
       const { messages, more } = await this.#slots.take({
-        maxMessages,
+        maxMessages: isPaused ? 0 : maxMessages,
         maxBytes,
-        done: this.#slots.finished(),
+        done,
+        sources,
       });
+      if (done.length > 0 && router.hasNeighbours) wakeOthers();
       if (messages.length > 0) publish("taken", { consumer: context.name.consumer, size: messages.length });
       for (const message of messages) this.#submit(message);
       await this.#drain.check();
@@ -188,9 +211,16 @@ export class QueueFeed {
       grant.hindered = true;
       return undefined;
     }
-    const { position, attempts, deferrals, suspect } = taken;
-    const pending = { grant, position, attempts, deferrals };
-    return createItem(message, taken, { handler, onSettled, pending, suspect });
+    const { position, attempts, deferrals, suspect, source } = taken;
+    if (source !== undefined) sourceOfTaken.set(message, source);
+    const pending = {
+      grant,
+      position,
+      attempts,
+      deferrals,
+      wasSpared: taken.lastCode === "consumer-failing",
+    };
+    return createItem(message, taken, { handler, onSettled, pending, suspect, source });
   }
 
   /** For a message whose body cannot be decrypted: if its key is missing, it waits for the key. */

@@ -74,7 +74,10 @@ export class RunIntake {
     inHand.add(delivery);
     if (isRejected(received)) return this.#quarantine(delivery, received);
     const onSettled = this.#onSettled;
-    context.inFlight.enter(newItem(context, received, { handler, delivery, onSettled }), begin);
+    context.inFlight.enter(
+      newItem(context, received, { handler, source: context.source, delivery, onSettled }),
+      begin,
+    );
   }
 
   /** One after another, so that a flood of unreadable deliveries does not take every connection. */

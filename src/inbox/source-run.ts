@@ -20,6 +20,9 @@ import type { Run, RunHealth, RunOptions, RunStats } from "./run.ts";
 import type { Kept, Source } from "./source.ts";
 import type { Wakers } from "./wakers.ts";
 import type { CreateWorker, Worker, WorkerMode } from "./worker.ts";
+import { changeRoutes, forgetRoute } from "../store/queue/routes.ts";
+import type { KnownHandlers } from "./routing/known-handlers.ts";
+import { Router } from "./routing/router.ts";
 
 const firstLookMs = 1_000;
 
@@ -30,6 +33,7 @@ export interface RunParts {
   readonly mode: WorkerMode;
   readonly options: RunOptions;
   readonly wakers: Wakers;
+  readonly handlers: KnownHandlers;
   readonly createWorker: CreateWorker;
 }
 
@@ -50,6 +54,7 @@ export class SourceRun implements Run {
   readonly #ending: Ending<RunStats>;
   #endSource: (error?: Error) => void = () => undefined;
   #over = false;
+  #isExhausted = false;
   /** How long the broker keeps messages. */
   #keptMs: number | undefined;
 
@@ -64,12 +69,16 @@ export class SourceRun implements Run {
       deliveries: options.maxInHand ?? settings.lanes * settings.maxBatch * 2,
       bytes: options.maxInHandBytes ?? 64 * 1024 * 1024,
     };
+    const sources =
+      mode === "store-only" ? [context.source] : parts.handlers.begins(context.source, handler, settings.log);
     this.#worker = parts.createWorker({
       context: { ...context, afterOutage: () => this.#look().catch(() => undefined) },
       handler,
       options: { ...options, listen: options.listen ?? mode !== "inline" },
       mode,
       wakers,
+      router: new Router(context.store, name.consumer, { kind: mode, sources }),
+      isEnding: () => source.temporary === true || this.#isExhausted,
       maxInHand: most.deliveries,
       onPendingSettled: ({ outcome }) => this.#pending.add(outcome),
       onRetired: () => this.#endSource(),
@@ -161,6 +170,7 @@ export class SourceRun implements Run {
       return this.stats();
     } finally {
       this.#over = true;
+      this.#parts.handlers.ended(context.source, this.#parts.handler);
       await this.#progress.stop(false);
       clearInterval(extending);
       clearTimeout(firstLook);
@@ -216,6 +226,7 @@ export class SourceRun implements Run {
     // A source that has read everything may wait for room first.
     await (error === undefined && !stopping.aborted ? source.stop() : this.#inTime("stop", source.stop()));
     const atItsEnd = error === undefined && !stopping.aborted;
+    this.#isExhausted = atItsEnd;
     await this.#inHand.empty();
     if (error === undefined && mode !== "store-only" && !stopping.aborted) await this.#worker.drained();
     this.#worker.stop();
@@ -225,8 +236,16 @@ export class SourceRun implements Run {
     if (error !== undefined)
       throw new InboxError("source-failed", `${source.name} ended: ${error.message}`, { cause: error });
     await this.#progress.stop(atItsEnd);
+    if (atItsEnd && source.temporary === true) await this.#unbind();
     const retired = this.#worker.retired();
     if (retired !== undefined) throw retired;
+  }
+
+  /** Leaves what is left of a temporary source to other handlers. If this fails, `inbox doctor` names such messages. */
+  async #unbind(): Promise<void> {
+    const { store, name, source } = this.#parts.context;
+    await changeRoutes(store, name.consumer, { change: "unbind", sources: [source] }).catch(ignore);
+    if (this.#worker.hasOneStore) await forgetRoute(store, name.consumer, source).catch(ignore);
   }
 
   /** A client that waits for its broker forever must not hold up the end of the run. */

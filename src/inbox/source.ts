@@ -117,8 +117,10 @@ export interface Intake {
  * `settle` for what was in hand, `close` once.
  */
 export interface Source {
-  /** The source's name in logs, metrics and `inbox explain`, such as `kafka:payments`. */
+  /** The source's name in logs, metrics and `inbox explain`, such as `kafka:payments`. Retries go to the run with this name, so keep it stable. */
   readonly name: string;
+  /** Whether it is read once, like a file. After its end, another handler of the consumer may take what it left in quarantine. */
+  readonly temporary?: boolean | undefined;
   /** Whether its messages have no ids, and each delivery has a `position`. This needs `protect: offsets()`. */
   readonly byOffset?: boolean | undefined;
   /** Starts delivering. Rejects if the broker cannot be reached at all. */

@@ -6,9 +6,16 @@ import type { LaneContext } from "./lane-context.ts";
 import { OutcomeCounter, type OutcomeCounts } from "./outcome-counts.ts";
 import type { Wakers } from "./wakers.ts";
 import type { CreateWorker, WorkerOptions } from "./worker.ts";
+import { Router, type Role } from "./routing/router.ts";
+import { checkedSources } from "./routing/source-names.ts";
 
 /** How `inbox.work` handles messages from the waiting queue. */
 export interface WorkOptions extends WorkerOptions {
+  /**
+   * Takes only the messages of these sources, such as `kafka:payments`. Set it if the consumer has several handlers. Default: all
+   * messages, except those whose own handler is running.
+   */
+  readonly sources?: readonly string[] | undefined;
   /** Whether to end when every message is done or waits for a decision. Default: work until `stop` is called. */
   readonly untilDrained?: boolean | undefined;
   /**
@@ -61,12 +68,18 @@ export function workPending({ context, handler, options, wakers, createWorker }:
   const outcomes = new OutcomeCounter();
   const startedAt = performance.now();
   let over = false;
+  const role: Role =
+    options.sources === undefined
+      ? { kind: "rest", sources: [] }
+      : { kind: "named", sources: checkedSources(options.sources) };
   const worker = createWorker({
     context,
     handler,
     options: { ...options, listen: options.listen ?? true },
     mode: "inline",
     wakers,
+    router: new Router(context.store, name.consumer, role),
+    isEnding: () => options.untilDrained === true,
     onPendingSettled: ({ outcome }) => outcomes.add(outcome),
   });
 

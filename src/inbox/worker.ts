@@ -23,12 +23,14 @@ import { createSourceAcceptor, type SourceAcceptor } from "./source-acceptor.ts"
 import { createStash } from "./stash.ts";
 import type { Wakers } from "./wakers.ts";
 import { workGuarded } from "./work-guarded.ts";
+import type { Router } from "./routing/router.ts";
+import { isPaused } from "../store/queue/pauses.ts";
 
 /** How `run` and `work` handle messages from the waiting queue. */
 export interface WorkerOptions {
   /**
-   * How to tell new messages from old ones, if not as `createInbox` says. All runs of a consumer share its waiting messages, so
-   * give each of them the same.
+   * How to tell new messages from old ones, if not as `createInbox` says. Give the same to all workers that take the messages of one
+   * source.
    */
   readonly protect?: Protection | undefined;
   /** How long `stop` waits for handlers before it interrupts them, in milliseconds. Default 10,000. */
@@ -49,6 +51,8 @@ export interface WorkerOptions {
 /** The part that `run` and `work` share: lanes that are fed from the waiting queue, and survive crashes and outages. */
 export interface Worker {
   readonly context: LaneContext;
+  /** Whether all of its messages are in the store of `context`. */
+  readonly hasOneStore: boolean;
   /** Aborted when the worker begins to stop. */
   readonly stopping: AbortSignal;
   /** Rejects if the database is away or its schema does not fit. */
@@ -89,6 +93,10 @@ export interface WorkerParts {
   readonly options: WorkerOptions;
   readonly mode: WorkerMode;
   readonly wakers: Wakers;
+  /** Decides which waiting messages are for this handler. */
+  readonly router: Router;
+  /** Whether the worker ends when its messages are done. */
+  readonly isEnding: () => boolean;
   /** The most messages of the source in hand. */
   readonly maxInHand?: number | undefined;
   /** Called with the outcome of each message from the queue. */
@@ -99,7 +107,16 @@ export interface WorkerParts {
 
 export type CreateWorker = (parts: WorkerParts) => Worker;
 
-export function createWorker({ context, handler, options, mode, wakers, ...told }: WorkerParts): Worker {
+export function createWorker({
+  context,
+  handler,
+  options,
+  mode,
+  wakers,
+  router,
+  isEnding,
+  ...told
+}: WorkerParts): Worker {
   const { settings, store, name } = context;
   const leaseMs = wholeNumber("workerLeaseMs", options.workerLeaseMs, 10_000, 100, 86_400_000);
   const stopTimeoutMs = wholeNumber("stopTimeoutMs", options.stopTimeoutMs, 10_000, 0, 86_400_000);
@@ -113,7 +130,12 @@ export function createWorker({ context, handler, options, mode, wakers, ...told 
     ...context,
     signal: interrupting.signal,
     waitForStore: (error) => watch.wait(error),
-    failures: keepMessages({ stopping: stopping.signal, stash, soon: (delayMs) => feed.soon(delayMs) }),
+    failures: keepMessages({
+      stopping: stopping.signal,
+      stash,
+      isEnding,
+      soon: (delayMs) => feed.soon(delayMs),
+    }),
   };
   let hints: Hints | undefined;
   let forget: () => void = ignore;
@@ -136,14 +158,21 @@ export function createWorker({ context, handler, options, mode, wakers, ...told 
     aside: gate.aside,
     alone: (work) => gate.aside(() => gate.alone(work)),
   };
+  /** Messages of the source that lanes had taken when the worker stopped during a pause. */
+  const paused: Item[] = [];
   const lanes: Lanes = createLanes(settings.lanes, context.pace, async (items) => {
-    await workGuarded(guard, inLane, items);
+    if (!context.pause.isOn || (await context.pause.over(stopping.signal)))
+      await workGuarded(guard, inLane, items);
+    else paused.push(...items.filter(({ pending }) => pending === undefined));
     for (const item of items) feed.done(item);
   });
   const feed = new QueueFeed({
     context: running,
     handler,
     lanes,
+    router,
+    isEnding,
+    wakeOthers: wakers.wakeAll,
     workerId: guard.workerId,
     leaseMs,
     onSettled: told.onPendingSettled,
@@ -164,14 +193,17 @@ export function createWorker({ context, handler, options, mode, wakers, ...told 
 
   return {
     context: running,
+    hasOneStore: true,
     stopping: stopping.signal,
     async start() {
       forget = wakers.add(() => feed.wake());
       context.upkeep.begin();
+      await router.start();
       if (mode === "store-only") return ping(store);
       await guard.start();
       await openSlots(store, [name.consumer]);
-      feed.start();
+      await context.pause.refreshWith(() => isPaused(store, name.consumer));
+      await feed.start();
       if (options.listen === true) hints = listen(store, name.consumer, () => feed.wake());
     },
     submit: (item) => (acceptor ?? lanes).submit(item),
@@ -192,7 +224,7 @@ export function createWorker({ context, handler, options, mode, wakers, ...told 
       if ((await Promise.race([done, deadline])) === "late") interrupting.abort();
       await Promise.all([done, stored]);
       // Not earlier: what is in hand may still fail, and nobody may get a later message with its key before that.
-      giveBack([...stash.takeAll(), ...unstarted.filter(({ pending }) => pending === undefined)]);
+      giveBack([...stash.takeAll(), ...paused, ...unstarted.filter(({ pending }) => pending === undefined)]);
     },
     async close() {
       stop();

@@ -17,6 +17,11 @@ export interface RetryOptions {
    * failure sends it to quarantine. Default: no limit.
    */
   readonly maxElapsedMs?: number | undefined;
+  /**
+   * While nearly every message fails, as after a bad deployment, no attempts are counted for so many milliseconds. 0 always counts
+   * them. Default: one day, or 0 if `maxAttempts` is 1.
+   */
+  readonly maxOutageMs?: number | undefined;
 }
 
 /** How long to wait between attempts, and when to give up. */
@@ -32,6 +37,7 @@ export interface RetryPolicy extends Delays {
 export interface RetryPolicies {
   readonly counted: RetryPolicy;
   readonly uncounted: RetryPolicy;
+  readonly maxOutageMs: number;
 }
 
 /** The part of the rules that is not up to the user. */
@@ -57,6 +63,7 @@ const names: OptionNames<RetryOptions> = {
   maxDelayMs: true,
   maxAttempts: true,
   maxElapsedMs: true,
+  maxOutageMs: true,
 };
 
 /** Checks every option. Throws `invalid-option` with the field, its rule and the value. */
@@ -66,6 +73,13 @@ export function retryPolicies(options: RetryOptions, limits: RetryLimits): Retry
   const delayMs = wholeNumber("retry.delayMs", options.delayMs, 1_000, 0, dayMs);
   const growth = tuned(options, { factor: 2, jitter: limits.jitter });
   return {
+    maxOutageMs: wholeNumber(
+      "retry.maxOutageMs",
+      options.maxOutageMs,
+      options.maxAttempts === 1 ? 0 : dayMs,
+      0,
+      3_650 * dayMs,
+    ),
     counted: {
       ...growth,
       delayMs,

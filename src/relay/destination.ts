@@ -19,7 +19,7 @@ export interface DeliveryOptions {
    * When a failed effect is sent again, and when it goes to quarantine: after 20 attempts by default. Attempts do not count while
    * the destination fails whatever it gets. The longest wait is then a minute.
    */
-  readonly retry?: Omit<RetryOptions, "maxElapsedMs"> | undefined;
+  readonly retry?: Omit<RetryOptions, "maxElapsedMs" | "maxOutageMs"> | undefined;
   /**
    * What happens to later effects with the key of one that went to quarantine: they `wait` for the decision about it, or `go-on`.
    * Default `wait`.

@@ -61,6 +61,7 @@ export function documents(options: DocumentsOptions): DocumentsSource {
 
   return {
     name: `documents:${basename(from)}`,
+    temporary: true,
     async start(intake) {
       const paths = await documentPaths(from);
       const parts = { paths, format, items, intake, tenant, maxFileBytes, checkpoints, onNotice };

@@ -3,13 +3,15 @@ import { settle } from "../settle.ts";
 import { countFailure } from "./count-failure.ts";
 import type { FailurePolicy } from "./failure-policy.ts";
 import { quarantineItem } from "./quarantine-item.ts";
+import { spareIfAllFail } from "./spare.ts";
 
 /** For `process` and the like: tells the caller when to deliver a failed message again, and keeps nothing. */
 export const answerCaller: FailurePolicy = {
   keepsMessages: false,
   ready: (batch) => batch,
   postpone: settle,
-  async failed(context, item, failure) {
+  async failed(context, item, thrown) {
+    const failure = spareIfAllFail(context, item, thrown);
     const { retry } = context.settings;
     const { error } = failure;
     if (!failure.counts) {

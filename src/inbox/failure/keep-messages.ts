@@ -9,6 +9,7 @@ import { putOff } from "./put-off.ts";
 import { quarantineDoubtful } from "./quarantine-doubtful.ts";
 import { quarantineItem } from "./quarantine-item.ts";
 import { waitInLane } from "./wait-in-lane.ts";
+import { spareIfAllFail } from "./spare.ts";
 
 /** What a worker keeps messages with. */
 export interface Keeper {
@@ -18,6 +19,8 @@ export interface Keeper {
   readonly stash: Stash;
   /** Called when a message in the waiting queue will be due in so many milliseconds. */
   readonly soon: (delayMs: number) => void;
+  /** Whether the worker ends when its messages are done. It then does not wait for a broken handler to be mended. */
+  readonly isEnding?: () => boolean;
 }
 
 /**
@@ -34,7 +37,8 @@ export const keepMessages = (keeper: Keeper): FailurePolicy => ({
       keeper.stash.add(item, key, answer.retryAfterMs);
     else settle(context, item, answer);
   },
-  async failed(context, item, failure) {
+  async failed(context, item, thrown) {
+    const failure = keeper.isEnding?.() === true ? thrown : spareIfAllFail(context, item, thrown);
     if (context.settings.order === "block" && item.message.key !== undefined)
       return waitInLane(keeper, context, { item, failure });
     const answer = await putOff(context, item, failure);

@@ -8,6 +8,7 @@ import type { LaneContext } from "../lane-context.ts";
 import { settle } from "../settle.ts";
 import { leave, leaveFollowers } from "./blocked-keys.ts";
 import type { Failure } from "./failure-policy.ts";
+import { sparedDelayMs } from "./spare.ts";
 
 /** An item with its body, as the store keeps it. */
 export const storedMessage = ({ message, ...item }: Item): StoredMessage => ({
@@ -17,6 +18,7 @@ export const storedMessage = ({ message, ...item }: Item): StoredMessage => ({
   id: item.id,
   fingerprint: item.fingerprint,
   sentAt: item.sentAt,
+  source: item.source,
   key: message.key,
   type: message.type,
   time: message.time,
@@ -35,7 +37,8 @@ export async function putOff(context: LaneContext, item: Item, failure: Failure)
   const { error, code, counts, afterMs } = failure;
   const { pending } = item;
   const park = order === "park-key" && item.message.key !== undefined;
-  const deferrals = counts || code === "handler-deferred" ? 0 : (pending?.deferrals ?? 0) + 1;
+  const deferrals =
+    counts || code === "handler-deferred" || code === "consumer-failing" ? 0 : (pending?.deferrals ?? 0) + 1;
   const answer = await putOffMessage(context.store, context.name, {
     message: storedMessage(item),
     position: item.position,
@@ -47,6 +50,7 @@ export async function putOff(context: LaneContext, item: Item, failure: Failure)
     park,
     delayAfter(attempts, elapsedMs) {
       if (afterMs !== undefined) return afterMs;
+      if (code === "consumer-failing") return sparedDelayMs();
       return counts
         ? nextDelay(retry.counted, { attempts, elapsedMs })
         : nextDelay(retry.uncounted, { attempts: deferrals, elapsedMs: 0 });

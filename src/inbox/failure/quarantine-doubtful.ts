@@ -43,7 +43,8 @@ export function quarantineDoubtful(context: LaneContext, { item, doubt }: Doubtf
 async function keepWhole(context: LaneContext, item: Item, whole: RejectedMessage): Promise<void> {
   const { wholes } = context;
   let keeping = wholes.get(whole);
-  if (keeping === undefined) wholes.set(whole, (keeping = keepReceived(context, whole)));
+  if (keeping === undefined)
+    wholes.set(whole, (keeping = keepReceived({ ...context, source: item.source }, whole)));
   const kept = await keeping;
   if (kept.settle === "retry") wholes.delete(whole);
   settle(context, item, kept.settle === "ack" ? { ...kept, outcome: "conflict" } : kept);

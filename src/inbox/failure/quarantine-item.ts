@@ -34,6 +34,7 @@ export async function quarantineItem(
     const outcome = await quarantineMessage(context.store, context.name, {
       identity: item,
       rawIdentity: undefined,
+      source: item.source,
       key: message.key,
       type: message.type,
       time: message.time,

@@ -24,7 +24,7 @@ export async function quarantineReceived(
 
 /** `quarantineReceived` without a log line. */
 export async function keepReceived(
-  { store, name, settings }: LaneContext,
+  { store, name, settings, source }: LaneContext,
   received: RejectedMessage,
 ): Promise<Processed<never>> {
   const { code, text } = received.rejected;
@@ -32,6 +32,7 @@ export async function keepReceived(
     await quarantineMessage(store, name, {
       identity: undefined,
       rawIdentity: received.identity,
+      source,
       key: received.key,
       type: received.type,
       headers: received.headers,

@@ -22,6 +22,8 @@ import { createWorker, type Worker, type WorkerParts } from "../worker.ts";
 import { OneSchema } from "./one-schema.ts";
 import { detourName, soon, type SchemaInboxes, type SchemasRun } from "./schemas-run.ts";
 import { strayHandler } from "./stray.ts";
+import { sourceOfTaken } from "../routing/source-names.ts";
+import { Detour } from "./detour.ts";
 
 const roundMs = 5_000;
 const answerMs = 2_000;
@@ -40,6 +42,7 @@ const mostNamed = 100;
  */
 export class AllSchemas implements Worker {
   readonly context: LaneContext;
+  readonly hasOneStore = false;
   readonly stopping: AbortSignal;
   readonly #shared: SchemasRun;
   readonly #home: Worker;
@@ -60,7 +63,8 @@ export class AllSchemas implements Worker {
       lanes: 1,
     };
     const context = { ...run.context, settings, payloadSchema: undefined };
-    this.#home = createWorker({ ...run, context, handler: this.#stray });
+    // Only messages without a schema come here, so their failures say nothing about the deployment, and always count.
+    this.#home = createWorker({ ...run, context, handler: this.#stray, isEnding: () => true });
     this.stopping = this.#home.stopping;
     // All schemas listen, so more than ten listeners are not a leak.
     setMaxListeners(0, this.stopping);
@@ -188,8 +192,9 @@ export class AllSchemas implements Worker {
   /** Resolves with whether the schema took the message. */
   async #handOver(schema: string, message: Message): Promise<boolean> {
     const { handler } = this.#shared.run;
+    const source = sourceOfTaken.get(message) ?? this.context.source;
     const { settle } = await new Promise<Processed>((onSettled) =>
-      this.context.inFlight.enter(newItem(this.context, message, { handler, onSettled }), (item) =>
+      this.context.inFlight.enter(newItem(this.context, message, { handler, source, onSettled }), (item) =>
         this.#of(schema).submit(item),
       ),
     );
@@ -198,10 +203,10 @@ export class AllSchemas implements Worker {
 
   /** Resolves with whether messages wait for a schema. One that does not answer may have some. */
   async #lookIfWaiting(schema: string, upTo: string | undefined): Promise<boolean> {
-    const { home, storeOf } = this.#shared.stores;
-    const isKept = await waits(inTime(home), detourName(this.#consumer, schema)).catch(() => true);
+    const { storeOf } = this.#shared.stores;
+    const isKept = await new Detour(this.#shared, schema).waits().catch(() => true);
     const isWaiting =
-      isKept || (await waits(inTime(storeOf(schema)), this.#consumer, upTo).catch(() => true));
+      isKept || (await this.#shared.run.router.waits(inTime(storeOf(schema)), upTo).catch(() => true));
     if (isWaiting) this.#of(schema).look(isKept);
     return isWaiting;
   }

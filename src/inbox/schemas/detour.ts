@@ -1,11 +1,13 @@
 import { InboxError } from "../../errors.ts";
 import type { Message } from "../../message/message.ts";
-import { waits } from "../../store/queue/waits.ts";
+import { waits, waitsOf } from "../../store/queue/waits.ts";
 import { inTime } from "../../store/schemas/in-time.ts";
 import { batch } from "../handler.ts";
 import type { Inbox } from "../inbox.ts";
 import type { Processed } from "../outcome.ts";
 import { detourName, soon, type SchemasRun } from "./schemas-run.ts";
+import type { Sources } from "../../store/queue/routes.ts";
+import type { Item } from "../item.ts";
 
 /**
  * Keeps the messages of one schema in `home` while the schema is away. So the broker may forget them, and they do not take the room of
@@ -26,14 +28,22 @@ export class Detour {
     return (this.#made ??= this.#shared.detourOf(this.#name));
   }
 
-  /** Whether messages wait here, stored by any process. */
-  waits(): Promise<boolean> {
-    return waits(inTime(this.#shared.stores.home), this.#name);
+  /** Whether messages for this handler wait here, stored by any process. */
+  async waits(): Promise<boolean> {
+    const home = inTime(this.#shared.stores.home);
+    const sources = await this.#sources();
+    return sources === "all"
+      ? waits(home, this.#name)
+      : waitsOf(home, this.#name, { sources, attended: "all" });
+  }
+
+  #sources(): Promise<Sources> {
+    return this.#shared.run.router.sourcesIn(inTime(this.#shared.stores.home), this.#name);
   }
 
   /** Stores messages behind those that are here. Never rejects. */
-  keep(messages: readonly Message[]): Promise<readonly Processed[]> {
-    return this.#inbox.accept(messages);
+  keep(items: readonly Item[]): Promise<readonly Processed[]> {
+    return Promise.all(items.map(({ message, source }) => this.#inbox.accept(message, { source })));
   }
 
   /**
@@ -49,8 +59,10 @@ export class Detour {
       return [];
     });
     await this.#shared.returns.with(async () => {
-      if (signal.aborted) return;
-      const work = this.#inbox.work(handler, { untilDrained: true, listen: false, workerLeaseMs });
+      const taken = await this.#sources();
+      if (signal.aborted || taken.length === 0) return;
+      const sources = taken === "all" ? undefined : taken;
+      const work = this.#inbox.work(handler, { untilDrained: true, listen: false, workerLeaseMs, sources });
       signal.addEventListener("abort", () => void work.stop(), { once: true });
       await work.finished;
     });

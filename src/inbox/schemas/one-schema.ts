@@ -169,7 +169,7 @@ export class OneSchema {
   async #keep(): Promise<void> {
     const items = this.#next.splice(0);
     if (items.length === 0) return;
-    const kept = await this.#detour.keep(items.map(({ message }) => message));
+    const kept = await this.#detour.keep(items);
     for (const [i, item] of items.entries()) answer(this.#shared.run.context, item, kept[i]!);
   }
 

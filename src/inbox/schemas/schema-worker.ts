@@ -14,6 +14,7 @@ import { createWorker, type Worker } from "../worker.ts";
 import type { Detour } from "./detour.ts";
 import { isAway, type SchemasRun } from "./schemas-run.ts";
 import { shareLanes } from "./share-lanes.ts";
+import { sourceOfTaken } from "../routing/source-names.ts";
 
 /** After so long without an outcome, the schema may be away. */
 const patienceMs = 2_000;
@@ -173,7 +174,10 @@ export class SchemaWorker {
     const submit = (item: Item): void => this.submit(item);
     const take = (message: Message): Promise<Processed> =>
       new Promise((onSettled) =>
-        context.inFlight.enter(newItem(context, message, { handler, onSettled }), submit),
+        context.inFlight.enter(
+          newItem(context, message, { handler, source: sourceOfTaken.get(message), onSettled }),
+          submit,
+        ),
       );
     const all = await Promise.all(messages.map(take));
     if (all.some((one) => one.settle !== "ack")) return false;

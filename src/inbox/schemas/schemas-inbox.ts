@@ -16,6 +16,7 @@ import type { CreateWorker } from "../worker.ts";
 import { AllSchemas } from "./all-schemas.ts";
 import type { SchemaInbox } from "./schemas-run.ts";
 import { missingSchema, strayHandler } from "./stray.ts";
+import { namedSource, type CallOptions } from "../routing/known-handlers.ts";
 
 type AnyOptions = InboxOptions<StandardSchemaV1 | undefined>;
 type Make = (limits: Limits, options: AnyOptions, createWorker?: CreateWorker) => SchemaInbox;
@@ -50,6 +51,7 @@ export function schemasInbox(
       connectTimeoutMs: options.connectTimeoutMs ?? patientMs,
       logger: namedLogger(createLog(logger), schema),
     });
+    made.context.pause.follow(home.context.pause);
     inboxes.set(schema, made);
     return made;
   }
@@ -105,30 +107,37 @@ export function schemasInbox(
     return answers;
   }
 
+  /** Only the inbox of `home` knows the runs. */
+  const sourced = (handler: object, call: CallOptions | undefined): CallOptions => ({
+    source: namedSource(call) ?? home.handlers.called(handler),
+  });
+
   const stray = strayHandler(stores, () => Promise.resolve(false));
   return {
     ...home.inbox,
     answers: answersOf(home.inbox.answers, find),
-    async process(message, handler) {
+    async process(message, handler, call) {
       const [answer] = await divide([message], handler, async (own, [one], its) => [
-        await own.process(one!, its as typeof handler),
+        await own.process(one!, its as typeof handler, sourced(handler, call)),
       ]);
       return answer!;
     },
-    processBatch: (messages, handler) =>
-      divide(messages, handler, (own, share, its) => own.processBatch(share, its as typeof handler)),
-    async processInTransaction(tx, given, work) {
+    processBatch: (messages, handler, call) =>
+      divide(messages, handler, (own, share, its) =>
+        own.processBatch(share, its as typeof handler, sourced(handler, call)),
+      ),
+    async processInTransaction(tx, given, work, call) {
       const message = receive(given);
-      return (await find(message)).processInTransaction(tx, message, work);
+      return (await find(message)).processInTransaction(tx, message, work, sourced(work, call));
     },
-    accept: (async (given: Given | readonly Given[]) => {
-      const answers = await divide(listOf(given), stray, (own, share) => own.accept(share));
+    accept: (async (given: Given | readonly Given[], call: CallOptions = {}) => {
+      const answers = await divide(listOf(given), stray, (own, share) => own.accept(share, call));
       return isList(given) ? answers : answers[0];
     }) as Inbox["accept"],
-    acceptInTransaction: (async (tx: unknown, given: Given | readonly Given[]) => {
+    acceptInTransaction: (async (tx: unknown, given: Given | readonly Given[], call?: CallOptions) => {
       const answers: JoinedResult<never>[] = [];
       for (const message of listOf(given).map(receive))
-        answers.push(await (await find(message)).acceptInTransaction(tx, message));
+        answers.push(await (await find(message)).acceptInTransaction(tx, message, call));
       return isList(given) ? answers : answers[0];
     }) as Inbox["acceptInTransaction"],
     async dryRun(given, handler, dryRunOptions) {

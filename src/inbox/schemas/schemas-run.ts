@@ -11,12 +11,14 @@ import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Wakers } from "../wakers.ts";
 import type { WorkerParts } from "../worker.ts";
+import type { KnownHandlers } from "../routing/known-handlers.ts";
 
 /** The ordinary inbox of one schema. */
 export interface SchemaInbox {
   readonly inbox: Inbox;
   readonly context: LaneContext;
   readonly wakers: Wakers;
+  readonly handlers: KnownHandlers;
 }
 
 export interface SchemaInboxes {

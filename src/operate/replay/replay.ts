@@ -18,6 +18,7 @@ import { onlyApplied, type SkipReason } from "./only-applied.ts";
 import { paced } from "./paced.ts";
 import { replayTarget, type ReplayPolicy, type ReplayTarget } from "./policy.ts";
 import type { ReplaySource } from "./replay-source.ts";
+import { wrappedSource } from "./wrapped-source.ts";
 
 export interface ReplayOptions extends Decider {
   /** `postgres(pool)`. */
@@ -119,7 +120,10 @@ export function replay(options: ReplayOptions): Replay {
       checkpoints: checkpointsOf(store, target.consumer, resumes),
       planning: false,
     });
-    const chosen = chosenBy(target, store, opened, (reason) => void skipped[reason]++);
+    const chosen = wrappedSource(
+      chosenBy(target, store, opened, (reason) => void skipped[reason]++),
+      { temporary: true },
+    );
     const inbox = inboxFor(options, target, handlerVersion);
     if (messagesPerSecond === undefined) run = inbox.run(chosen, handler);
     else {

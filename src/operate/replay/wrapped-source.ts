@@ -3,6 +3,7 @@ import type { Source } from "../../inbox/source.ts";
 /** The source with some of its functions replaced. */
 export const wrappedSource = (source: Source, otherwise: Partial<Source>): Source => ({
   name: source.name,
+  temporary: source.temporary,
   byOffset: source.byOffset,
   start: (intake) => source.start(intake),
   settle: (settlements) => source.settle(settlements),

@@ -18,6 +18,7 @@ import { lockEntities, moveEntities } from "./entities.ts";
 import type { ClaimTransaction } from "./lane-transaction.ts";
 import { aborted, notATransaction, openTransaction } from "./open-transaction.ts";
 import { findResults, keepResults } from "./results.ts";
+import { isPausedIn } from "../queue/pauses.ts";
 
 /** What is needed to join a transaction. */
 export interface JoinRequest {
@@ -32,6 +33,8 @@ export interface JoinRequest {
 export interface JoinedTransaction extends ClaimTransaction {
   /** Throws `not-a-transaction` unless a transaction is open and healthy. */
   prove(): Promise<void>;
+  /** Whether someone has paused the consumer. */
+  isPaused(): Promise<boolean>;
   /** Stores messages, no two with the same digest. Resolves with those that were not new. */
   accept(messages: readonly StoredMessage[]): Promise<readonly NotNew[]>;
 }
@@ -67,6 +70,10 @@ export function joinedTransaction(
         throw notATransaction(caller, "Two statements ran in two transactions.");
       }
     },
+    isPaused: () =>
+      isPausedIn(own, name.consumer).catch((error: unknown) => {
+        throw hasCode(error, "25P02") ? aborted(caller) : error;
+      }),
     claim: (claims) => first(claimStatement(store.schema, name, claimLockTimeoutMs, claims)),
     accept: async (messages) =>
       (await first(await acceptStatement(store, name, claimLockTimeoutMs, messages))).notNew,

@@ -14,7 +14,7 @@ import type { ConsumerName } from "../store.ts";
 /** A message on its way to quarantine. Everything in it is hostile: any length, any character. */
 export interface QuarantineInsert extends Pick<
   StoredMessage,
-  "key" | "type" | "headers" | "payload" | "fingerprint" | "origin"
+  "key" | "type" | "headers" | "payload" | "fingerprint" | "origin" | "source"
 > {
   /** The checked identity, with its digest; `undefined` where none could be read. */
   readonly identity: Omit<Claim, "fingerprint"> | undefined;
@@ -139,7 +139,7 @@ export async function quarantineMessage(
     if (place !== position) {
       void connection.rows(mergeSql, [position, place, identity?.digest, holdsKey]);
     } else if (body !== undefined) {
-      const message = { ...identity, fingerprint, key, type, time: entry.time };
+      const message = { ...identity, fingerprint, key, type, time: entry.time, source: entry.source };
       const failure = { delayMs: undefined, holdsKey, attempts, deferrals: 0, code, error };
       void insertWaiting(connection, { position, consumer, message, body, failure });
     } else {

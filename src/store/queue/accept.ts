@@ -13,10 +13,10 @@ const acceptSql = stated(
   "new",
   4,
   `
-       inbox.accept($1::text, $2::text, $3::int, $4::text::uuid[], $5::text::text[], $6::text::text[],
+       inbox.accept_from($1::text, $2::text, $3::int, $4::text::uuid[], $5::text::text[], $6::text::text[],
                     $7::text::text[], $8::text::bytea[], $9::text::text[], $10::text::text[], $11::text::text[],
                     $12::text::text[], $13::text::text[], $14::text::bytea[], $15::text::text[],
-                    $16::text::text[], $17::text::bigint[])`,
+                    $16::text::text[], $17::text::text[], $18::text::bigint[])`,
 ).sql;
 
 /** Stores messages, no two with the same digest, in the order they are given. */

@@ -20,6 +20,8 @@ export interface WaitingRow {
   readonly consumer: string | undefined;
   /** Where the effect goes; `undefined` for a message. */
   readonly destination: string | undefined;
+  /** The source whose handler takes the message; `undefined` if it has none. */
+  readonly source: string | undefined;
   readonly tenant: string;
   readonly producer: string;
   readonly messageId: string;
@@ -63,7 +65,7 @@ export interface WaitingListOptions extends WaitingFilter {
 
 /** The columns of a `WaitingRow`, from `waiting w`. */
 export const waitingColumns = `
-       w.position::text as "position", w.state, ${queueColumns("w.queue")}, w.tenant, w.producer,
+       w.position::text as "position", w.state, ${queueColumns("w.queue")}, nullif(w.source, '') as source, w.tenant, w.producer,
        w.message_id as "messageId", w.message_key as key, w.message_type as type, w.stored_at as "storedAt",
        greatest(extract(epoch from clock_timestamp() - w.stored_at) * 1000, 0)::float8 as "waitedMs", w.due_at as "dueAt",
        w.expires_at as "expiresAt", w.attempts, w.deferrals, w.last_code as code, w.last_error as error,

@@ -13,10 +13,10 @@ select replace(m.digest::text, '-', '') as digest
 
 /** Messages by `message_pkey`, in the order they are given. `::text` because Prisma cannot read void. */
 const storeBehindSql = `
-select inbox.store_behind($1::text, $2::text, $3::boolean, $4::text::uuid[], $5::text::text[], $6::text::text[],
+select inbox.store_behind_from($1::text, $2::text, $3::boolean, $4::text::uuid[], $5::text::text[], $6::text::text[],
                           $7::text::text[], $8::text::bytea[], $9::text::text[], $10::text::text[], $11::text::text[],
                           $12::text::text[], $13::text::text[], $14::text::bytea[], $15::text::text[],
-                          $16::text::text[])::text`;
+                          $16::text::text[], $17::text::text[])::text`;
 
 /** The digests of those messages whose key is parked. It stays parked until the transaction ends. */
 export async function findParked(

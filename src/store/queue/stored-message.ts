@@ -2,6 +2,8 @@ import type { Claim } from "../ledger/claim.ts";
 
 /** A message with its body, on its way into the queue. Everything but the identity is hostile. */
 export interface StoredMessage extends Claim {
+  /** Decides which handler takes it. Default: no source. */
+  readonly source?: string | undefined;
   readonly key: string | undefined;
   readonly type: string | undefined;
   readonly time: Date | undefined;

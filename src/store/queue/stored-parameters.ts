@@ -4,7 +4,7 @@ import type { StoredMessage } from "./stored-message.ts";
 
 /**
  * The parameters that carry messages with their bodies: digests, tenants, producers, ids, fingerprints, modes, keys, types,
- * times, headers, payloads, names of payload keys, and origins. Bodies are encrypted if the store has keys. Rejects with
+ * times, headers, payloads, names of payload keys, origins and sources. Bodies are encrypted if the store has keys. Rejects with
  * `payload-key-missing` if no key is available: then nothing may be stored.
  */
 export async function storedParameters(
@@ -29,6 +29,7 @@ export async function storedParameters(
     bodyArray(bodies.map(({ payload }) => payload)),
     nullableTextArray(bodies.map(({ keyId }) => keyId)),
     nullableTextArray(messages.map(({ origin }) => origin)),
+    nullableTextArray(messages.map(({ source }) => source)),
   ];
 }
 

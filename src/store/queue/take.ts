@@ -3,6 +3,7 @@ import { numberArray } from "../array.ts";
 import { queryCommitted, type StoreCore } from "../connection.ts";
 import { storedBody, type Body, type BodyRow, type Sealer } from "../sealer.ts";
 import type { InHand, Lease, StoredMessage } from "./stored-message.ts";
+import { sourcesParameter, type Sources } from "./routes.ts";
 
 /** A waiting message or effect in the hands of a worker. */
 export interface TakenMessage extends StoredMessage, InHand {
@@ -12,6 +13,8 @@ export interface TakenMessage extends StoredMessage, InHand {
   readonly deferrals: number;
   /** Whether a worker that had it in hand lost its lease. It may have ended that worker. */
   readonly suspect: boolean;
+  /** The code of its last failure. */
+  readonly lastCode?: string | undefined;
   /** Whether it is too late to send it. Only effects expire. */
   readonly expired: boolean;
   /** Since it was stored or requested, in milliseconds. */
@@ -27,6 +30,8 @@ export interface TakeRequest {
   /** 0: only gives back. */
   readonly maxMessages: number;
   readonly maxBytes: number;
+  /** Whose messages to take. Default: all. */
+  readonly sources?: Sources | undefined;
   /** Leases to give back first. */
   readonly done: readonly Lease[];
 }
@@ -46,16 +51,17 @@ export interface Taken {
 const takeSql = `
 select slot, token, suspect, expired, waited_ms as "waitedMs", t."position", digest, attempts, deferrals, tenant,
        producer, message_id as id, message_key as key, message_type as type, message_time as time, headers,
-       payload_hex as "payloadHex", payload_key_id as "keyId", fingerprint, fingerprint_mode as "fingerprintMode"
-  from inbox.take($1::text, $2::text::uuid, $3::int, $4::int, $5::int, $6::text::bigint, $7::text::smallint[],
-                  $8::text::bigint[]) t`;
+       payload_hex as "payloadHex", payload_key_id as "keyId", fingerprint, fingerprint_mode as "fingerprintMode",
+       source, last_code as "lastCode"
+  from inbox.take_from($1::text, $2::text::uuid, $3::int, $4::int, $5::int, $6::text::bigint, $7::text::smallint[],
+                       $8::text::bigint[], $9::text::text[]) t`;
 
 /** A waiting message or effect, as it is stored. */
 interface TakenRow
   extends
     BodyRow,
     Pick<TakenMessage, "suspect" | "expired" | "waitedMs" | "position" | "digest" | "attempts" | "deferrals">,
-    Pick<TakenMessage, "tenant" | "producer" | "id" | "key" | "type"> {
+    Pick<TakenMessage, "tenant" | "producer" | "id" | "key" | "type" | "source" | "lastCode"> {
   readonly slot: number;
   readonly token: string;
   readonly time: string | undefined;
@@ -67,7 +73,7 @@ interface TakenRow
 export async function take(
   store: StoreCore,
   queue: string,
-  { workerId, leaseMs, maxSlots, maxMessages, maxBytes, done }: TakeRequest,
+  { workerId, leaseMs, maxSlots, maxMessages, maxBytes, done, sources = "all" }: TakeRequest,
 ): Promise<Taken> {
   const rows = await queryCommitted<TakenRow>(store, takeSql, [
     queue,
@@ -78,6 +84,7 @@ export async function take(
     String(maxBytes),
     numberArray(done.map(({ slot }) => slot)),
     numberArray(done.map(({ token }) => token)),
+    sourcesParameter(sources),
   ]);
   // An empty row only says that there is more to look through.
   const taken = rows.filter(({ position }) => position !== undefined);
@@ -100,6 +107,8 @@ async function toMessage(sealer: Sealer, queue: string, row: TakenRow): Promise<
     producer: row.producer,
     id: row.id,
     fingerprint: { mode: row.fingerprintMode ?? "b", digest: row.fingerprint ?? "" },
+    source: row.source,
+    lastCode: row.lastCode,
     key: row.key,
     type: row.type,
     time: row.time === undefined ? undefined : new Date(row.time),

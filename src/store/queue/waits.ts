@@ -1,4 +1,5 @@
 import { onlyValue, query, type StoreCore } from "../connection.ts";
+import { sourcesParameter, type Sources } from "./routes.ts";
 
 /** The last block of positions: what is stored from now on is in a later one. */
 const lastPositionSql = `
@@ -30,3 +31,39 @@ export const lastPosition = (store: StoreCore): Promise<string> => onlyValue(que
 /** Whether any message of the consumer will be handled without a decision. `upTo`: of those up to this position. */
 export const waits = (store: StoreCore, consumer: string, upTo?: string): Promise<boolean> =>
   onlyValue(query(store, waitsSql, [consumer, upTo]));
+
+/**
+ * By `waiting_source`, and by `waiting_line` for each parked key: the line is read up to the first message that is of these
+ * sources, or that nothing will move.
+ */
+const waitsOfSql = `
+select exists (select from inbox.waiting w
+                where w.queue = $1::text and w.source = any ($3::text::text[])
+                  and w.state in ('ready', 'scheduled') and not starts_with(w.queue, '>')
+                  and w.position <= coalesce($2::text::bigint, 9223372036854775807))
+    or exists (select from inbox.parked_key k
+                where k.queue = $1::text and k.due_at < 'infinity'
+                  and (select w.state = 'behind' and w.source = any ($3::text::text[])
+                              and w.position <= coalesce($2::text::bigint, 9223372036854775807)
+                         from inbox.waiting w
+                        where w.queue = k.queue and w.message_key = k.message_key and w.tenant = k.tenant and w.holds_key
+                          and (w.source = any ($3::text::text[]) or w.state = 'quarantined' or w.source <> all ($4::text::text[]))
+                        order by w.position limit 1)) as waits`;
+
+/** Which waiting messages to look for. */
+export interface WaitsFilter {
+  readonly sources: readonly string[];
+  /** The sources that some handler takes. A message behind one of another source does not count. */
+  readonly attended: Sources;
+  readonly upTo?: string | undefined;
+}
+
+/** `waits` for the messages of some sources. */
+export const waitsOf = (
+  store: StoreCore,
+  consumer: string,
+  { sources, attended, upTo }: WaitsFilter,
+): Promise<boolean> =>
+  onlyValue(
+    query(store, waitsOfSql, [consumer, upTo, sourcesParameter(sources), sourcesParameter(attended)]),
+  );

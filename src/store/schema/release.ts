@@ -4,6 +4,8 @@ import { managedServers } from "./steps/managed-servers.ts";
 import { restores } from "./steps/restores.ts";
 import { deliveryCount } from "./steps/delivery-count.ts";
 import { repairedBodies } from "./steps/repaired-bodies.ts";
+import { incidents } from "./steps/incidents.ts";
+import { routes } from "./steps/routes.ts";
 
 /** One step of the schema. Never edited once released: a change is a new step. */
 export interface Step {
@@ -59,6 +61,8 @@ export const thisRelease: Release = {
       alters: ["quarantine"],
       sql: (schema) => nameSchema(repairedBodies, schema),
     },
+    { name: "routes", oldestRelease: "0.1.0", alters: ["waiting"], sql: routes },
+    { name: "incidents", oldestRelease: "0.1.0", alters: ["waiting", "decision", "tally"], sql: incidents },
   ],
 };
 

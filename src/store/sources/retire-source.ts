@@ -3,6 +3,7 @@ import { showValue } from "../../message/show-value.ts";
 import { query, transaction, undone, type StoreCore } from "../connection.ts";
 import { insertDecision, type Decider } from "../quarantine/decision.ts";
 import { sourceKey } from "./progress.ts";
+import { routeStatement } from "../queue/routes.ts";
 
 /** By primary keys. */
 const deleteSql = `
@@ -19,11 +20,20 @@ export const endSource = async (store: StoreCore, consumer: string, source: stri
 const forgetEntitiesSql = `
 delete from inbox.entity where consumer = $1::text`;
 
+/** A source may have stored messages before its first report, or never report. */
+const routedSql = `
+select 1 from inbox.route where consumer = $1::text and source = $2::text and bound
+ union all
+select 1 from inbox.waiting w
+ where w.queue = $1::text and w.source = $2::text and w.state in ('ready', 'scheduled') and not starts_with(w.queue, '>')
+ limit 1`;
+
 /** By `worker_open`. */
 const readersSql = `
 select count(distinct id)::int as readers
   from inbox.worker
- where queue = $1::text and ($2::text = '' or source = $2::text) and closed_at is null and lease_until > clock_timestamp()`;
+ where queue = $1::text and ($2::text = '' or source = $2::text or report -> 'owns' ? $2::text)
+   and closed_at is null and lease_until > clock_timestamp()`;
 
 /**
  * Deletes what is known about a source, and records who decided it. Without a source, no process uses the consumer any more, so the
@@ -47,8 +57,11 @@ export const retireSource = (
       throw new InboxError("source-in-use", text);
     }
     const deleted = await connection.rows(deleteSql, [consumer, sourceKey(source)]);
-    if (deleted.length === 0) return undone(false);
+    const routed = source === "" ? [] : await connection.rows(routedSql, [consumer, sourceKey(source)]);
+    if (deleted.length + routed.length === 0) return undone(false);
     if (source === "") void connection.rows(forgetEntitiesSql, [consumer]);
+    else
+      void connection.rows(...routeStatement(consumer, { change: "unbind", sources: [sourceKey(source)] }));
     await insertDecision(connection, decider, {
       kind: "retire-source",
       queue: consumer,

@@ -1,0 +1,33 @@
+import { unroutedProblem } from "../../doctor/unrouted-problem.ts";
+import { reportTaker, type Taker } from "../../store/queue/routes.ts";
+import { listUnrouted } from "../../store/queue/unrouted.ts";
+import type { LaneContext } from "../lane-context.ts";
+
+/** Long enough for the other runs of a service to start. */
+const everyMs = 15_000;
+
+/** Tells other processes which sources a worker takes, and logs it if messages wait that no running handler takes. */
+export class RouteReport {
+  readonly #context: LaneContext;
+  readonly #workerId: string;
+  #told: string | undefined;
+  #lookedAt = performance.now();
+
+  constructor(context: LaneContext, workerId: string) {
+    this.#context = context;
+    this.#workerId = workerId;
+  }
+
+  /** Writes if something has changed, and now and then, because a failover may lose the worker's row. */
+  async update(taker: Taker): Promise<void> {
+    const { store, name, settings } = this.#context;
+    const isDue = performance.now() - this.#lookedAt >= everyMs;
+    const text = JSON.stringify(taker);
+    if (isDue || text !== this.#told) await reportTaker(store, this.#workerId, taker);
+    this.#told = text;
+    if (!isDue) return;
+    this.#lookedAt = performance.now();
+    const found = unroutedProblem(await listUnrouted(store, name.consumer));
+    if (found !== undefined) settings.log.repeated("warn", "unrouted", `${found.problem} ${found.fix}`);
+  }
+}

@@ -1,0 +1,92 @@
+import { textArray } from "../array.ts";
+import { onlyValue, query, transaction, type StoreCore } from "../connection.ts";
+
+/** Names of sources, or all of them. */
+export type Sources = readonly string[] | "all";
+
+/** The parameter of a statement, in which null stands for all sources. */
+export const sourcesParameter = (sources: Sources): string | null =>
+  sources === "all" ? null : textArray(sources);
+
+/** What a running worker tells the others. */
+export interface Taker {
+  /** Sources that a worker for all sources must leave to it. */
+  readonly owns: readonly string[];
+  readonly takes: Sources;
+}
+
+/** Who handles the sources of a consumer. */
+export interface Routes {
+  /** Sources that have a handler of their own, running or not. */
+  readonly bound: readonly string[];
+  /** Sources that have none: they are retired, have been read to their end, or are only stored. */
+  readonly unbound: readonly string[];
+  readonly running: readonly Taker[];
+}
+
+/** By `route_pkey` and `worker_open`. */
+const readSql = `
+select json_build_object(
+  'bound', array(select r.source from inbox.route r where r.consumer = $1::text and r.bound order by 1),
+  'unbound', array(select r.source from inbox.route r where r.consumer = $1::text and not r.bound order by 1),
+  'running', array(select distinct w.report from inbox.worker w
+                    where w.queue = $1::text and w.source = '' and w.closed_at is null
+                      and w.lease_until > statement_timestamp() and w.report -> 'takes' is not null))::text as routes`;
+
+/** Reads who handles the sources of a consumer. */
+export const readRoutes = async (store: StoreCore, consumer: string): Promise<Routes> =>
+  JSON.parse(await onlyValue<string>(query(store, readSql, [consumer]))) as Routes;
+
+/** By primary key, in one order for all. */
+const writeSql = `
+insert into inbox.route as r (consumer, source, bound)
+select $1::text, s.name, $3::text = 'bind' from unnest($2::text::text[]) as s (name) order by s.name
+on conflict (consumer, source) do update set bound = excluded.bound where $3::text <> 'mention'`;
+
+/** `bind`: the sources have a handler. `unbind`: they no longer do. `mention`: they exist, and keep a handler that they have. */
+export interface RouteChange {
+  readonly change: "bind" | "unbind" | "mention";
+  readonly sources: readonly string[];
+}
+
+/** The statement that records a change, with its values. */
+export const routeStatement = (
+  consumer: string,
+  { change, sources }: RouteChange,
+): [string, readonly string[]] => [writeSql, [consumer, textArray(sources), change]];
+
+/** Records whether sources have a handler of their own. */
+export async function changeRoutes(store: StoreCore, consumer: string, change: RouteChange): Promise<void> {
+  await transaction(store, (connection) => connection.rows(...routeStatement(consumer, change)));
+}
+
+/** The messages of a file that has been read are few: those in quarantine, and those behind them. By their indexes. */
+const forgetSql = `
+delete from inbox.route r
+ where r.consumer = $1::text and r.source = $2::text
+   and not exists (select from inbox.quarantine q join inbox.waiting w on w.position = q.position
+                    where q.queue = $1::text and q.status = 'open' and w.source = $2::text)
+   and not exists (select from inbox.waiting w where w.queue = $1::text and w.state = 'behind' and w.source = $2::text)
+   and not exists (select from inbox.waiting w
+                    where w.queue = $1::text and w.source = $2::text
+                      and w.state in ('ready', 'scheduled') and not starts_with(w.queue, '>'))`;
+
+/** Deletes the route of a source that has ended, unless it has left messages. */
+export async function forgetRoute(store: StoreCore, consumer: string, source: string): Promise<void> {
+  await query(store, forgetSql, [consumer, source]);
+}
+
+/** By primary key. */
+const tellSql = `
+update inbox.worker set report = $2::text::jsonb where id = $1::text::uuid and source = ''`;
+
+/** Records which sources a registered worker takes. */
+export async function reportTaker(store: StoreCore, workerId: string, taker: Taker): Promise<void> {
+  await transaction(store, (connection) => connection.rows(tellSql, [workerId, JSON.stringify(taker)]));
+}
+
+const waitingSql = "select name from inbox.waiting_sources($1::text) as s (name)";
+
+/** The sources that have ready or scheduled messages in a queue. */
+export const waitingSources = async (store: StoreCore, queue: string): Promise<readonly string[]> =>
+  (await query<{ readonly name: string }>(store, waitingSql, [queue])).map(({ name }) => name);

@@ -1,0 +1,43 @@
+import { query, queryByIndex, type StoreCore } from "../connection.ts";
+import { waitingSources } from "./routes.ts";
+
+/** Messages of a source that wait, although the consumer is running: none of its handlers takes them. */
+export interface Unrouted {
+  readonly consumer: string;
+  /** Empty: they were stored without one. */
+  readonly source: string;
+  /** Ready and scheduled ones, counted up to 1,001. */
+  readonly messages: number;
+}
+
+/** By `worker_open`. A worker without a list takes all sources. */
+const takenSql = `
+select w.queue as consumer, jsonb_agg(w.report -> 'takes')::text as lists
+  from inbox.worker w
+ where w.source = '' and w.closed_at is null and w.lease_until > statement_timestamp()
+   and ($1::text is null or w.queue = $1::text)
+ group by w.queue
+having bool_and(coalesce(jsonb_typeof(w.report -> 'takes') = 'array', false))
+ order by w.queue`;
+
+/** By `waiting_source`. */
+const countSql = `
+select $1::text as consumer, $2::text as source, count(*)::int as messages
+  from (select from inbox.waiting w
+         where w.queue = $1::text and w.source = $2::text and w.state in ('ready', 'scheduled') and not starts_with(w.queue, '>')
+         limit 1001) w
+having count(*) > 0`;
+
+/** Lists the sources whose waiting messages no running handler takes, for all consumers or one. */
+export async function listUnrouted(store: StoreCore, only?: string): Promise<readonly Unrouted[]> {
+  const found: Unrouted[] = [];
+  for (const { consumer, lists } of await query<{ consumer: string; lists: string }>(store, takenSql, [
+    only,
+  ])) {
+    const taken = new Set((JSON.parse(lists) as string[][]).flat());
+    for (const source of await waitingSources(store, consumer))
+      if (!taken.has(source))
+        found.push(...(await queryByIndex<Unrouted>(store, countSql, [consumer, source])));
+  }
+  return found;
+}
