@@ -157,8 +157,8 @@ test("the same id of two tenants is two keys, and an effect's own headers never 
     seen.map(({ headers }) => [headers["idempotency-key"], headers["ce-id"], headers["ce-source"]]),
     [
       ['"m1"', "m1", "orders"],
-      [`"sha256-${"1".repeat(32)}"`, "m1", "blue|orders"],
-      [`"sha256-${"2".repeat(32)}"`, "m1", "red|orders"],
+      [`"sha256-${"1".repeat(32)}"`, "m1", "blue%7Corders"],
+      [`"sha256-${"2".repeat(32)}"`, "m1", "red%7Corders"],
     ],
   );
   const [{ headers }] = seen as [Seen];
