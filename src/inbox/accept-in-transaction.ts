@@ -6,6 +6,7 @@ import { judge } from "./attempt/known.ts";
 import { storedMessage } from "./failure/put-off.ts";
 import { quarantineDoubtful } from "./failure/quarantine-doubtful.ts";
 import { quarantineReceived } from "./failure/quarantine-received.ts";
+import { hasFormerIdentity, takeFormerIdentities } from "./former-identities.ts";
 import type { Item } from "./item.ts";
 import { join, knownResult, orBusy, quarantinedResult, type JoinedResult } from "./joined-result.ts";
 import type { LaneContext } from "./lane-context.ts";
@@ -22,8 +23,10 @@ export async function acceptInTransaction(
 ): Promise<JoinedResult<never>[]> {
   const joined = await join(context, tx, "acceptInTransaction");
   const items = list.map((received) => (isRejected(received) ? received : itemFor(context, received)));
+  const readable = items.filter((item) => "digest" in item);
+  if (readable.some(hasFormerIdentity)) await takeFormerIdentities(context, readable, joined);
   const first = new Map<string, Item>();
-  for (const item of items) if ("digest" in item && !first.has(item.digest)) first.set(item.digest, item);
+  for (const item of readable) if (!first.has(item.digest)) first.set(item.digest, item);
   const stored = [...first.values()].map(storedMessage);
   const notNew = stored.length === 0 ? [] : await orBusy(joined.accept(stored));
   const seen = new Map(notNew.map((one) => [one.digest, one]));

@@ -6,6 +6,7 @@ import { joinedClaiming } from "./attempt/claiming.ts";
 import { quarantineDoubtful } from "./failure/quarantine-doubtful.ts";
 import { quarantineItem } from "./failure/quarantine-item.ts";
 import { quarantineReceived } from "./failure/quarantine-received.ts";
+import { hasFormerIdentity, takeFormerIdentities } from "./former-identities.ts";
 import type { Item } from "./item.ts";
 import { join, knownResult, orBusy, quarantinedResult, type JoinedResult } from "./joined-result.ts";
 import { resultJson } from "./kept-results.ts";
@@ -34,6 +35,7 @@ export async function processInTransaction<Result>(
   if (isRejected(received)) return quarantinedResult(await quarantineReceived(context, received));
 
   const item = itemFor(context, received);
+  if (hasFormerIdentity(item)) await takeFormerIdentities(context, [item], joined);
   let message = received;
   if (context.payloadSchema !== undefined) {
     const validation = await validateData(context.payloadSchema, received);

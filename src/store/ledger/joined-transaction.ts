@@ -15,6 +15,7 @@ import {
   type Claimed,
 } from "./claim.ts";
 import { lockEntities, moveEntities } from "./entities.ts";
+import { findKnown } from "./find-known.ts";
 import type { ClaimTransaction } from "./lane-transaction.ts";
 import { aborted, notATransaction, openTransaction } from "./open-transaction.ts";
 import { findResults, keepResults } from "./results.ts";
@@ -33,6 +34,8 @@ export interface JoinRequest {
 export interface JoinedTransaction extends ClaimTransaction {
   /** Throws `not-a-transaction` unless a transaction is open and healthy. */
   prove(): Promise<void>;
+  /** Resolves with those of the digests that are in the ledger. */
+  findKnown(digests: readonly string[]): Promise<ReadonlySet<string>>;
   /** Whether someone has paused the consumer. */
   isPaused(): Promise<boolean>;
   /** Stores messages, no two with the same digest. Resolves with those that were not new. */
@@ -83,6 +86,7 @@ export function joinedTransaction(
       const { text, values } = unclaimStatement(store.schema, claims);
       await tx.query(text, values);
     },
+    findKnown: (digests) => findKnown(own, digests),
     forgetApplied: (messages) => forgetApplied(own, messages),
     lockEntities: (entities) => lockEntities(own, name.consumer, claimLockTimeoutMs, entities),
     async moveEntities(moves) {

@@ -130,7 +130,7 @@ async function openBody(
   row: TakenRow,
 ): Promise<Body & { readonly sealed: Error | undefined }> {
   try {
-    const body = await sealer.open({ consumer: queue, digest: row.digest }, storedBody(row));
+    const body = await sealer.open({ consumer: queue, digest: row.digest, identity: row }, storedBody(row));
     return { ...body, sealed: undefined };
   } catch (error) {
     return { payload: null, headers: {}, sealed: error as Error };
