@@ -13,6 +13,7 @@ export async function kafkajsClient(_: TestContext, settings: ClientSettings): P
       retry: { initialRetryTime: 50, maxRetryTime: 500 },
     },
     {
+      ...(settings.startsAt === "latest" && { fromBeginning: false }),
       consumer: {
         sessionTimeout: sessionTimeoutMs,
         heartbeatInterval: Math.floor(sessionTimeoutMs / 4),

@@ -102,6 +102,7 @@ export async function topicAt(
 }
 
 export interface ClientSettings {
+  readonly startsAt?: KafkaClient["startsAt"];
   readonly brokers: readonly string[];
   /** Default 6,000. */
   readonly sessionTimeoutMs?: number;
@@ -124,6 +125,7 @@ export const clients: Readonly<
       "heartbeat.interval.ms": Math.floor(sessionTimeoutMs / 4),
       "max.poll.interval.ms": pollIntervalMs,
       "partition.assignment.strategy": eager ? "range,roundrobin" : "cooperative-sticky",
+      ...(settings.startsAt && { "auto.offset.reset": settings.startsAt }),
       "reconnect.backoff.ms": 50,
       "reconnect.backoff.max.ms": 500,
     });
