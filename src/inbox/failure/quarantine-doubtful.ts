@@ -1,6 +1,8 @@
 import { InboxError } from "../../errors.ts";
 import { wholeDeliveryOf } from "../../message/copies.ts";
 import type { RejectedMessage } from "../../message/message.ts";
+import { hasPayload } from "../../message/same-payload.ts";
+import { findRecords } from "../../store/replay/find-records.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { settle } from "../settle.ts";
@@ -27,7 +29,7 @@ const doubts = {
 } as const;
 
 /** Stores a message in quarantine without running it, and settles it. */
-export function quarantineDoubtful(context: LaneContext, { item, doubt }: Doubtful): Promise<void> {
+export async function quarantineDoubtful(context: LaneContext, { item, doubt }: Doubtful): Promise<void> {
   if (typeof doubt === "object")
     return quarantineItem(context, item, { code: doubt.code, error: doubt, attempts: 0 });
   const { code, text } = doubts[doubt];
@@ -36,7 +38,24 @@ export function quarantineDoubtful(context: LaneContext, { item, doubt }: Doubtf
   // moves the offset.
   if (whole !== undefined && item.pending === undefined && item.position === undefined)
     return keepWhole(context, item, whole);
+  const outcome = doubt === "conflict" ? await copyOfRepair(context, item) : undefined;
+  if (outcome !== undefined) return settle(context, item, { outcome, settle: "ack" });
   return quarantineItem(context, item, { code, error: new InboxError(code, text), attempts: 0 });
+}
+
+/**
+ * A claim knows the body of a repair only in the fingerprint mode of that time, which an upgrade may have changed. Resolves with the
+ * outcome if the message has this body. If the ledger cannot be read, it stays a conflict.
+ */
+async function copyOfRepair(
+  { store, settings }: LaneContext,
+  item: Item,
+): Promise<"duplicate" | "stored" | undefined> {
+  if (settings.protect.kind !== "ids" || item.pending !== undefined || item.position !== undefined)
+    return undefined;
+  const [record] = await findRecords(store, [item.digest]).catch(() => []);
+  if (!record?.payloads.slice(1).some((repaired) => hasPayload(item.message, repaired))) return undefined;
+  return record.applied ? "duplicate" : "stored";
 }
 
 /** Stores a delivery with many copies in conflict once, and answers one of the copies. */

@@ -1,4 +1,5 @@
 import { warnOfNames } from "../../known-options.ts";
+import { withFormerIdentity } from "../former-identity.ts";
 import { readJson } from "../json-document.ts";
 import { maxIdBytes, maxMessagesPerDelivery } from "../limits.ts";
 import { ignored, malformed, partsOf, refused, tooManyMessages } from "./format.ts";
@@ -67,14 +68,19 @@ function readRecord(delivery: RawDelivery, text: string): readonly ReadItem[] {
   const objectKey = decodeKey(encodedKey);
   const version = record.text(["s3", "object", "versionId"]) ?? "";
   const time = record.text(["eventTime"]);
+  const idWith = (sequencer: string): string =>
+    joinNameWithin([eventName, sequencer, version, objectKey], maxIdBytes);
   const items = readTimed(delivery, why, {
     producer: bucket,
-    id: joinNameWithin([eventName, order, version, objectKey], maxIdBytes),
+    id: idWith(order),
     payload: text,
     key: joinName([bucket, objectKey]),
     type: eventName,
     time,
   });
+  // Commit 1416288 kept the zeros in the id.
+  if (items[0]?.kind === "message" && written?.endsWith("0"))
+    withFormerIdentity(items[0].received, { id: idWith(written) });
   // Release 0.1.0 also removed the zeros from the payload.
   return noted(items, { otherPayloads: () => [text.replace(`"${written}"`, () => `"${order}"`)] });
 }
