@@ -13,8 +13,8 @@ export type {
 export type { FingerprintOptions } from "./message/fingerprint.ts";
 export type { Origin } from "./message/origin.ts";
 export type { IdTime } from "./message/id-time.ts";
-export * as formats from "./message/formats/public.ts";
-export { createInbox, type Given, type Inbox } from "./inbox/create-inbox.ts";
+export * as formats from "./compat/formats.ts";
+export type { Given } from "./inbox/create-inbox.ts";
 export type { Answer, Answers, RequestMark } from "./inbox/answers.ts";
 export type { Around, AroundContext } from "./inbox/around.ts";
 export { byType, type ByTypeOptions, type TypeHandler } from "./inbox/by-type.ts";
@@ -22,7 +22,7 @@ export { batch, quarantine, retryIn } from "./inbox/handler.ts";
 export type { BatchHandler, Handler, HandlerContext, HandlerTx, MessageHandler } from "./inbox/handler.ts";
 export type { ErrorClass, ErrorClassifier } from "./inbox/classify-error.ts";
 export type { DryRun, DryRunAnswer, DryRunEffect, DryRunOptions, DryRunStatement } from "./inbox/dry-run.ts";
-export type { InboxOptions, Order } from "./inbox/options.ts";
+export type { Order } from "./inbox/options.ts";
 export { idempotent, ids, offsets, versions } from "./inbox/protection.ts";
 export type {
   IdempotentProtection,
@@ -34,11 +34,10 @@ export type {
   VersionsProtection,
 } from "./inbox/protection.ts";
 export type { CallOptions } from "./inbox/routing/known-handlers.ts";
-export type { RetryOptions } from "./queue/retry.ts";
 export type { Outcome, Processed } from "./inbox/outcome.ts";
 export type { JoinedResult } from "./inbox/joined-result.ts";
 export type { Health } from "./inbox/health.ts";
-export type { PendingStats, Run, RunHealth, RunOptions, RunStats } from "./inbox/run.ts";
+export type { PendingStats, Run, RunHealth, RunStats } from "./inbox/run.ts";
 export type { OutcomeCounts } from "./inbox/outcome-counts.ts";
 export type { Work, WorkHealth, WorkOptions, WorkStats } from "./inbox/work.ts";
 export type { WorkerOptions } from "./inbox/worker.ts";
@@ -59,7 +58,7 @@ export type { OnProblem } from "./doctor/alarm.ts";
 export { doctor, type Finding, type FindingCode } from "./doctor/doctor.ts";
 export type { Explanation, ExplainRequest, MessageState, WaitsFor } from "./operate/explain.ts";
 export type { RedactionOptions } from "./operate/redact.ts";
-export { repairedMessage, type RepairInput } from "./operate/repair-message.ts";
+export type { RepairInput } from "./operate/repair-message.ts";
 export type { RepairPreview, ShownBody, ShownEntry } from "./operate/show-entry.ts";
 export type { ShownPayload } from "./operate/shown-body.ts";
 export type { Decider, Decision } from "./store/quarantine/decision.ts";
@@ -92,17 +91,94 @@ export type { IsolationLevel } from "./store/ledger/lane-transaction.ts";
 export type { PayloadKey, PayloadKeys } from "./store/sealer.ts";
 export { postgres, type ManySchemasOptions, type PostgresOptions } from "./store/postgres.ts";
 export type { SchemaOf, SchemaStores, SchemaSubject } from "./store/schemas/schema-stores.ts";
-export { migrate, printMigrations, type MigrateOptions, type MigrateResult } from "./store/schema/install.ts";
+export { migrate, type MigrateOptions, type MigrateResult } from "./store/schema/install.ts";
 export type { Delivery, Intake, RunFacts, Settlement, Source } from "./inbox/source.ts";
-export { ndjson } from "./brokers/files/ndjson.ts";
-export type { NdjsonOptions, NdjsonProgress, NdjsonSource } from "./brokers/files/ndjson.ts";
-export { documents } from "./brokers/files/documents.ts";
-export type { DocumentsOptions, DocumentsProgress, DocumentsSource } from "./brokers/files/documents.ts";
+export type { NdjsonProgress, NdjsonSource } from "./brokers/files/ndjson.ts";
+export type { DocumentsProgress, DocumentsSource } from "./brokers/files/documents.ts";
 export type { CheckpointStore } from "./brokers/files/checkpoint.ts";
-export { reconcile, type ReconcileOptions, type ReconcileReport } from "./operate/reconcile/reconcile.ts";
+export type { ReconcileOptions, ReconcileReport } from "./operate/reconcile/reconcile.ts";
 export type { Difference, DifferenceKind } from "./operate/reconcile/difference.ts";
 export { sentFile, type SentFileOptions } from "./operate/reconcile/sent-file.ts";
-export { sentInbox, sentQuery } from "./operate/reconcile/sent-query.ts";
-export type { SentInboxOptions, SentQueryOptions } from "./operate/reconcile/sent-query.ts";
 export type { SentMessage, SentReading, SentSource, TimeRange } from "./operate/reconcile/sent.ts";
 export { projection } from "./operate/replay/policy.ts";
+
+// These also take what the first release took, or are deprecated.
+export {
+  createInbox,
+  type BackOff,
+  type Inbox,
+  type InboxOptions,
+  type RetryOptions,
+  type RunOptions,
+} from "./compat/inbox.ts";
+export {
+  documents,
+  ndjson,
+  type DocumentsOptions,
+  type LineIdentity,
+  type NdjsonOptions,
+  type PlainLines,
+} from "./compat/files.ts";
+export { printMigrations } from "./compat/print-migrations.ts";
+export {
+  reconcile,
+  sentInbox,
+  sentQuery,
+  type SentInboxOptions,
+  type SentQueryOptions,
+} from "./compat/reconcile.ts";
+export type { Chunks } from "./compat/operate/chunk-lines.ts";
+export type {
+  OutboxConsoleOptions,
+  RefusedFilter,
+  OpenRefusedFilter,
+  RefusedListOptions,
+  EffectRepairInput,
+  EffectRepairPreview,
+  EffectState,
+  EffectOutcome,
+  RefusedEffect,
+  ShownRefusedEffect,
+  RefusedGroup,
+  WaitingEffect,
+  DestinationStatus,
+  EffectAttempt,
+  EffectFacts,
+  EffectHistory,
+  OutboxConsole,
+} from "./compat/operate/effect-types.ts";
+export {
+  repairedMessage,
+  type EntryDecision,
+  type RepairedAs,
+  type ShownRepair,
+} from "./compat/operate/entries.ts";
+export {
+  explain,
+  type LaneLease,
+  type MessageFacts,
+  type ParkedKey,
+  type StartedMark,
+} from "./compat/operate/explain.ts";
+export type { ExportedBodies } from "./compat/operate/export-entries.ts";
+export {
+  forgetEffects,
+  type ForgetEffectsOptions,
+  type ForgottenEffects,
+} from "./compat/operate/forget-effects.ts";
+export type { ImportOptions, ImportSummary } from "./compat/operate/import-entries.ts";
+export { createOutboxConsole } from "./compat/operate/outbox-console.ts";
+export {
+  createPending,
+  type ConsumersMessage,
+  type Pending,
+  type PendingEntry,
+  type PendingFilter,
+  type PendingListOptions,
+  type PendingOptions,
+  type PendingRow,
+  type PendingState,
+  type ShownPending,
+} from "./compat/operate/pending.ts";
+export { createQuarantine, type QuarantineOptions, type Quarantine } from "./compat/operate/quarantine.ts";
+export type { BulkDecision, CarryOnOptions } from "./compat/operate/side.ts";

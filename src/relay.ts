@@ -1,20 +1,46 @@
 // The public face of transactional-inbox/relay.
-export { createRelay, type Relay, type RelayOptions } from "./relay/create-relay.ts";
+export type { Relay } from "./relay/create-relay.ts";
 export type { DestinationHealth } from "./relay/destination-health.ts";
-export type { DeliverFunction, DeliveryContext, DeliveryOptions, Destination } from "./relay/destination.ts";
+export type { DeliverFunction, DeliveryContext } from "./relay/destination.ts";
 export type { Effect } from "./relay/effect.ts";
 export { again, refused, sent, type Again, type Answer, type Refused, type Sent } from "./relay/answer.ts";
-export { httpDestination, type HttpDestinationOptions } from "./brokers/http/destination.ts";
 export type { HttpAnswer } from "./brokers/http/send-request.ts";
-export { inboxDestination, type InboxDestinationOptions } from "./relay/inbox-destination.ts";
-export { rabbitmqDestination, type RabbitmqDestinationOptions } from "./brokers/rabbitmq/destination.ts";
 export type { AmqplibConnection, RabbitmqClient } from "./brokers/rabbitmq/amqplib.ts";
-export { natsDestination, type NatsDestinationOptions } from "./brokers/nats/destination.ts";
 export type { NatsHeaders, NatsPublishClient, NatsPublished } from "./brokers/nats/jetstream.ts";
-export { kafkaDestination, type KafkaDestinationOptions } from "./brokers/kafka/destination.ts";
 export { confluentProducer } from "./brokers/kafka/confluent-producer.ts";
 export type { ConfluentConfig, ConfluentModule } from "./brokers/kafka/confluent-shapes.ts";
 export { kafkajsProducer } from "./brokers/kafka/kafkajs-producer.ts";
 export type { KafkajsKafka } from "./brokers/kafka/kafkajs-shapes.ts";
 export type { KafkaProducer, OutgoingRecord, SendFailure } from "./brokers/kafka/kafka-producer.ts";
-export { sqsDestination, type SqsDestinationOptions } from "./brokers/sqs/destination.ts";
+
+// These also take what the first release took, or are deprecated.
+export {
+  createRelay,
+  httpDestination,
+  inboxDestination,
+  kafkaDestination,
+  natsDestination,
+  rabbitmqDestination,
+  sqsDestination,
+  type DeliveryOptions,
+  type Destination,
+  type RelayOptions,
+  type HttpDestinationOptions,
+  type InboxDestinationOptions,
+  type KafkaDestinationOptions,
+  type NatsDestinationOptions,
+  type RabbitmqDestinationOptions,
+  type SqsDestinationOptions,
+  type RabbitmqPublishClient,
+  type AmqplibPublishConnection,
+  type ConfluentProducerModule,
+  type KafkajsProducerKafka,
+  type KafkaRecord,
+} from "./compat/relay.ts";
+export { platformaticProducer, type PlatformaticProducerClass } from "./compat/clients/platformatic.ts";
+export type {
+  RabbitmqClientConfirmChannel,
+  RabbitmqClientPublishConnection,
+  RabbitmqClientReturn,
+} from "./compat/clients/rabbitmq-client-shapes.ts";
+export type { AmqplibConfirmChannel, AmqplibReturn } from "./brokers/rabbitmq/amqplib.ts";

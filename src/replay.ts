@@ -4,10 +4,8 @@ export type {
   ReplayHandler,
   ReplayMessageHandler,
 } from "./operate/replay/handler-effects.ts";
-export { replayKafka } from "./operate/replay/kafka-range.ts";
-export type { KafkaOffsetsAdmin, ReplayKafkaOptions } from "./operate/replay/kafka-range.ts";
+export type { KafkaOffsetsAdmin } from "./operate/replay/kafka-range.ts";
 export type { SkipReason } from "./operate/replay/only-applied.ts";
-export { planReplay } from "./operate/replay/plan-replay.ts";
 export type { ByVersion, OriginalSide, ReplayPlan, ReplayPlanOptions } from "./operate/replay/plan-replay.ts";
 export { projection } from "./operate/replay/policy.ts";
 export type {
@@ -17,11 +15,28 @@ export type {
   ReplayEffects,
   ReplayPolicy,
 } from "./operate/replay/policy.ts";
-export { replay } from "./operate/replay/replay.ts";
 export type { Replay, ReplayCounts, ReplayOptions, ReplayReport } from "./operate/replay/replay.ts";
-export { replayFile, replayStored } from "./operate/replay/replay-source.ts";
 export type { ReplayPlace, ReplaySource } from "./operate/replay/replay-source.ts";
-export { compareSuccessor, retire, type RetireOptions } from "./operate/replay/retire.ts";
-export type { StoredBodiesOptions } from "./operate/replay/stored-bodies.ts";
+export { compareSuccessor } from "./operate/replay/retire.ts";
 export type { Succession } from "./store/replay/retire-consumer.ts";
-export { listReplays, type ReplayRow } from "./store/replay/runs.ts";
+export type { ReplayRow } from "./store/replay/runs.ts";
+
+// These also take what the first release took, or are deprecated.
+export {
+  planReplay,
+  replay,
+  listReplays,
+  retire,
+  caughtUp,
+  retiredConsumers,
+  migrationConsumer,
+  operationId,
+  replayFile,
+  replayKafka,
+  type CaughtUp,
+  type RetireOptions,
+  type RetiredConsumer,
+  type ReplayKafkaOptions,
+} from "./compat/replay.ts";
+export { replayStored, type StoredBodiesOptions, type StoredPart } from "./compat/replay-stored.ts";
+export type { PoolOptions as ReplayTablesOptions } from "./compat/old-options.ts";

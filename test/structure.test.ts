@@ -117,9 +117,7 @@ const nameOf = (file: string): string => relative(src, file).replaceAll("\\", "/
 const entryPoints = ["edi", "index", "relay", "retention", "replay"];
 
 /** Entry points in other layers. Besides the others and the command line, only they import `src/compat`. */
-const takeOldCalls = ["http", "kafka", "nats", "rabbitmq", "sqs"]
-  .map((name) => `brokers/${name}/${name}`)
-  .concat("nestjs/inboxes");
+const takeOldCalls = ["http", "kafka", "nats", "rabbitmq", "sqs"].map((name) => `brokers/${name}/${name}`);
 
 function layerOf(file: string): string {
   const name = nameOf(file);

@@ -3,6 +3,7 @@ import type { InboxOptions } from "../inbox/options.ts";
 import type { Tx } from "../store/statement.ts";
 import { importModule } from "./import-module.ts";
 import { UsageError } from "./exit-codes.ts";
+import { inboxOptions } from "../compat/inbox.ts";
 
 /** What a handler's module exports. */
 export interface LoadedHandler {
@@ -32,5 +33,5 @@ export async function loadHandler(path: string): Promise<LoadedHandler> {
   if (prepare !== undefined && typeof prepare !== "function") {
     throw new UsageError(`${path}: "prepare" must be a function that takes the database.`);
   }
-  return { handler, options: options ?? {}, prepare: prepare as LoadedHandler["prepare"] };
+  return { handler, options: inboxOptions(options ?? {}), prepare: prepare as LoadedHandler["prepare"] };
 }

@@ -30,6 +30,7 @@ import { runForEachSchema } from "./each-schema.ts";
 import { UsageError, type ExitCode } from "./exit-codes.ts";
 import type { Io } from "./io.ts";
 import { reportError } from "./report-error.ts";
+import { addOldCommands } from "../compat/commands/add-old-commands.ts";
 
 const commands: readonly ((io: Io) => Command)[] = [
   runCommand,
@@ -103,6 +104,7 @@ export function createProgram(io: Io): Command {
       if (io.manySchemas && parent?.name() === "quarantine" && args.length > 0)
         throw new UsageError("Each schema has another entry with this id. Name the schema that you mean.");
     });
+  addOldCommands(program, io);
   quietly(program, io);
   return program;
 }

@@ -4,7 +4,7 @@ import { kafkajs } from "../brokers/kafka/kafkajs.ts";
 import type { FormatChoice } from "../message/formats/formats.ts";
 import { replayKafka } from "../operate/replay/kafka-range.ts";
 import type { ReplayEffects, ReplayPolicy } from "../operate/replay/policy.ts";
-import { replayStored, type ReplaySource } from "../operate/replay/replay-source.ts";
+import type { ReplaySource } from "../operate/replay/replay-source.ts";
 import { postgres } from "../store/postgres.ts";
 import type { Opened, StoreOptions } from "./command.ts";
 import { UsageError } from "./exit-codes.ts";
@@ -13,6 +13,7 @@ import type { Io } from "./io.ts";
 import { time } from "./options.ts";
 import { connectKafka } from "./packages.ts";
 import { addSourceOptions, planSource, type RunSourceOptions } from "./run-source.ts";
+import { replayStored, type StoredPart } from "../compat/replay-stored.ts";
 
 /** The policy, and where the messages come from. */
 export interface ReplayFlags extends Omit<RunSourceOptions, "source">, StoreOptions {
@@ -26,6 +27,7 @@ export interface ReplayFlags extends Omit<RunSourceOptions, "source">, StoreOpti
   readonly stored?: string;
   readonly storedSchema?: string;
   readonly quarantined?: true;
+  readonly include?: readonly StoredPart[];
   readonly kafka?: readonly string[];
   readonly kafkaGroup?: string;
   readonly from?: Date;
@@ -86,14 +88,14 @@ export async function openReplaySource(
   const { source, stored, storedSchema, quarantined, kafka: topics, kafkaGroup: groupId, from } = flags;
   if ([source, stored, topics].filter((value) => value !== undefined).length !== 1)
     throw new UsageError("Say where the messages come from: --source, --stored or --kafka.");
-  if ((storedSchema ?? quarantined) !== undefined && stored === undefined)
+  if ((storedSchema ?? quarantined ?? flags.include) !== undefined && stored === undefined)
     throw new UsageError("--stored-schema and --quarantined need --stored.");
   if ((groupId ?? from) !== undefined && topics === undefined)
     throw new UsageError("--kafka-group and --from need --kafka.");
   const close = async (): Promise<void> => undefined;
   if (stored !== undefined) {
     const store = postgres(pool, { schema: storedSchema ?? flags.schema, payloadKeys: config.payloadKeys });
-    return { source: replayStored({ store, consumer: stored, quarantined }), close };
+    return { source: replayStored({ store, consumer: stored, quarantined, include: flags.include }), close };
   }
   if (topics === undefined) return { source: await fileSource(io, flags, source!), close };
   if (groupId === undefined)

@@ -1,7 +1,5 @@
 // The public face of `transactional-inbox/nats`.
-export { nats } from "./source.ts";
 export type { NatsProgress, NatsSource } from "./source.ts";
-export type { NatsOptions } from "./nats-options.ts";
 export { isPublished } from "./jetstream.ts";
 export type {
   NatsConsumer,
@@ -11,3 +9,6 @@ export type {
   NatsPublished,
   NatsPull,
 } from "./jetstream.ts";
+
+// These also take what the first release took, or are deprecated.
+export { nats, type NatsOptions, type NatsPublishAnswer } from "../../compat/nats.ts";

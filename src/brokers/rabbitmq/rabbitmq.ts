@@ -1,8 +1,14 @@
 // The public face of `transactional-inbox/rabbitmq`.
-export { rabbitmq } from "./source.ts";
 export type { RabbitmqProgress, RabbitmqSource } from "./source.ts";
-export type { RabbitmqOptions } from "./rabbitmq-options.ts";
 export type { AmqplibConnection, RabbitmqClient } from "./amqplib.ts";
 export type { AmqpMessage } from "./incoming-message.ts";
-export type { Management } from "./management.ts";
-export type { QueueFacts } from "./queue-facts.ts";
+
+// These also take what the first release took, or are deprecated.
+export { rabbitmq, type QueueFacts, type RabbitmqOptions } from "../../compat/rabbitmq.ts";
+export type { Management } from "../../compat/clients/rabbitmq-access.ts";
+export type {
+  RabbitmqClientChannel,
+  RabbitmqClientConnection,
+  RabbitmqClientMessage,
+} from "../../compat/clients/rabbitmq-client-shapes.ts";
+export type { AmqplibChannel, AmqplibMessage } from "./amqplib.ts";

@@ -1,10 +1,7 @@
 // The public face of `transactional-inbox/sqs`.
-export { sqs } from "./source.ts";
 export type { SqsSource } from "./source.ts";
-export type { SqsSourceOptions } from "./sqs-options.ts";
 export type { SqsClient } from "./sqs-api.ts";
-export { sqsLambda } from "./lambda.ts";
-export type { SqsLambda, SqsLambdaOptions } from "./lambda.ts";
+export type { SqsLambda } from "./lambda.ts";
 export type {
   LambdaContext,
   SqsBatchResponse,
@@ -12,3 +9,6 @@ export type {
   SqsRecord,
   SqsRecordAttribute,
 } from "./lambda-event.ts";
+
+// These also take what the first release took, or are deprecated.
+export { sqs, sqsLambda, type SqsSourceOptions, type SqsLambdaOptions } from "../../compat/sqs.ts";

@@ -3,6 +3,7 @@ import type { ErasedEffect } from "../../store/retention/erase.ts";
 import { deciderOf, decisionCommand, withStore, type DecisionOptions } from "../command.ts";
 import type { Io } from "../io.ts";
 import { cell, counted } from "../table.ts";
+import { oldErased } from "../../compat/retention.ts";
 
 interface Options extends DecisionOptions {
   readonly consumer: string;
@@ -39,7 +40,7 @@ export const eraseCommand = (io: Io): Command =>
         const decider = dryRun ? { by: "-", why: "dry run" } : await deciderOf(io, options);
         const choice = { effects: effect, discard, dryRun };
         const erased = await admin.erase(consumer, { tenant, producer, id }, decider, choice);
-        if (json) io.print(JSON.stringify(erased));
+        if (json) io.print(JSON.stringify(oldErased(erased)));
         const places = Object.entries<number>({ ...erased }).filter(([, rows]) => rows > 0);
         const what = places.map(([place, rows]) => `${place} (${counted(rows, "row", "rows")})`).join(", ");
         if (places.length === 0) io.say(`Nothing of ${cell(id)} is kept but its id.`);

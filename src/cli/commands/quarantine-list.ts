@@ -54,7 +54,8 @@ export const quarantineListCommand = (io: Io): Command =>
           return;
         }
         const rows = await admin.listQuarantine({ ...filter, limit, after });
-        printRows(io, rows, { ...output, cells: entryCells });
+        const withOldName = rows.map((row) => ({ ...row, againOf: row.previousId }));
+        printRows(io, withOldName, { ...output, cells: entryCells });
         if (rows.length === limit) io.say(`There may be more: --after ${rows.at(-1)?.id}`);
       }),
     );

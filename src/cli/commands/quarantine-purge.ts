@@ -35,7 +35,7 @@ export const quarantinePurgeCommand = (io: Io): Command =>
         const decider = await deciderOf(io, options);
         const { signal, cancel } = onStopSignals();
         const deleted = await admin.purge(chosen, decider, signal).finally(cancel);
-        if (json) io.print(JSON.stringify({ deleted }));
+        if (json) io.print(JSON.stringify({ deleted, removed: deleted }));
         io.say(`${counted(deleted, "entry", "entries")} deleted.`);
       }),
     );

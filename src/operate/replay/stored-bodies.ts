@@ -3,6 +3,7 @@ import type { Intake, Source } from "../../inbox/source.ts";
 import { ping } from "../../store/ping.ts";
 import { readBodies } from "../../store/queue/read-bodies.ts";
 import type { Store } from "../../store/store.ts";
+import { tuned } from "../../tuning.ts";
 
 export interface StoredBodiesOptions {
   /** The inbox that stores the messages: this one, or another one's. */
@@ -32,14 +33,12 @@ export function storedBodies(options: StoredBodiesOptions): Source {
   };
 }
 
-async function readAll(
-  { store, consumer, quarantined = false }: StoredBodiesOptions,
-  intake: Intake,
-  handedOver: HandedOver,
-): Promise<void> {
+async function readAll(options: StoredBodiesOptions, intake: Intake, handedOver: HandedOver): Promise<void> {
+  const { store, consumer, quarantined = false } = options;
+  const { condition } = tuned(options, { condition: "true" });
   let place = 0;
   for (let after: string | undefined; !handedOver.stopped;) {
-    const { messages, last } = await readBodies(store, consumer, quarantined, after);
+    const { messages, last } = await readBodies(store, consumer, quarantined, after, condition);
     if (last === undefined) break;
     after = last;
     await intake.deliver(

@@ -5,7 +5,7 @@ import { query, type StoreCore } from "../connection.ts";
 import { storedBody, type BodyRow } from "../sealer.ts";
 
 /** By primary key, in its order. The second payload of a conflict is not what its id means, so it is left out. */
-const readSql = `
+const readSql = (condition: string): string => `
 select w.position::text as "position", replace(w.digest::text, '-', '') as digest, w.tenant, w.producer, w.message_id as id,
        w.message_key as key, w.message_type as type, w.message_time as time, w.headers,
        encode(w.payload, 'hex') as "payloadHex", w.payload_key_id as "keyId"
@@ -14,6 +14,7 @@ select w.position::text as "position", replace(w.digest::text, '-', '') as diges
    and (w.state in ('ready', 'scheduled', 'behind')
         or $2::boolean and w.state = 'quarantined' and w.last_code is distinct from 'payload-conflict')
    and ($3::text is null or w.position > $3::text::bigint)
+   and (${condition})
  order by w.position
  limit 32`;
 
@@ -34,8 +35,9 @@ export async function readBodies(
   consumer: string,
   quarantined: boolean,
   after: string | undefined,
+  condition = "true",
 ): Promise<{ readonly messages: readonly Received[]; readonly last: string | undefined }> {
-  const rows = await query<MessageRow>(store, readSql, [consumer, quarantined, after]);
+  const rows = await query<MessageRow>(store, readSql(condition), [consumer, quarantined, after]);
   const messages = await Promise.all(
     rows.map(async ({ digest, payloadHex, keyId, time, headers, ...row }) => {
       const stored = storedBody({ payloadHex, keyId, headers });

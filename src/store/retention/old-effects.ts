@@ -27,8 +27,8 @@ with cut as materialized (
 select count(*)::int as deleted from gone`;
 
 /** Effects that are older than their window, with their attempts. There are none if the window has no end. */
-export async function oldEffects(store: StoreCore): Promise<CleanupJob> {
-  const windowMs = await effectsWindow(store);
+export async function oldEffects(store: StoreCore, givenMs?: number): Promise<CleanupJob> {
+  const windowMs = givenMs ?? (await effectsWindow(store));
   const pages = await onlyValue<number | undefined>(query(store, endSql));
   return {
     ranges: windowMs === undefined || pages === undefined ? [] : [{ from: 0, to: pages }],

@@ -1,7 +1,8 @@
 import { createHmac } from "node:crypto";
 import { createServer, request, type IncomingHttpHeaders, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
-import type { HttpReceiver, HttpReceiverOptions } from "../../../src/brokers/http/http.ts";
+import type { HttpReceiverOptions } from "../../../src/brokers/http/http-options.ts";
+import type { HttpReceiver } from "../../../src/brokers/http/http.ts";
 import { toNodeListener } from "../../../src/brokers/http/http.ts";
 import { createHttpReceiver } from "../../../src/brokers/http/receiver.ts";
 import { testInbox, type TestInbox } from "../../inbox/support.ts";

@@ -4,12 +4,8 @@ import type { TestContext } from "node:test";
 import type { FormatChoice } from "../../../src/message/formats/formats.ts";
 import { isRejected } from "../../../src/message/message.ts";
 import type { Delivery, Intake, RunFacts, Settlement } from "../../../src/inbox/source.ts";
-import type {
-  RabbitmqClient,
-  RabbitmqOptions,
-  RabbitmqSource,
-} from "../../../src/brokers/rabbitmq/rabbitmq.ts";
-import type { RabbitmqTiming } from "../../../src/brokers/rabbitmq/rabbitmq-options.ts";
+import type { RabbitmqClient, RabbitmqSource } from "../../../src/brokers/rabbitmq/rabbitmq.ts";
+import type { RabbitmqOptions, RabbitmqTiming } from "../../../src/brokers/rabbitmq/rabbitmq-options.ts";
 import { createRabbitmqSource } from "../../../src/brokers/rabbitmq/source.ts";
 import { service } from "../../services/service.ts";
 import { onTestEnd, type Scope } from "../../support/cleanup.ts";
