@@ -16,7 +16,11 @@ import { settle } from "./settle.ts";
 /** Lanes that store messages in the waiting queue instead of handling them. `onStored` is called after each batch. */
 export const createAcceptLanes = (context: LaneContext, onStored: () => void): Lanes => {
   const { lanes, maxBatch } = context.settings;
-  return createLanes(lanes, { limit: () => maxBatch }, (batch) => acceptBatch(context, batch).then(onStored));
+  const plan = { lanes, batches: lanes, size: maxBatch, distinctKeys: false };
+  return createLanes(
+    () => plan,
+    (batch) => acceptBatch(context, batch).then(onStored),
+  );
 };
 
 /**

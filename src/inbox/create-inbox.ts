@@ -19,6 +19,7 @@ import { limits as usualLimits, type Limits } from "./limits.ts";
 import { newItem } from "./new-item.ts";
 import type { InboxOptions } from "./options.ts";
 import type { Processed } from "./outcome.ts";
+import { PoolShare } from "./pool-share.ts";
 import { processInTransaction } from "./process-in-transaction.ts";
 import { checkCaller, checkSource } from "./protection.ts";
 import { receive } from "./receive.ts";
@@ -60,11 +61,16 @@ function makeInbox(
   createWorker = createOrdinaryWorker,
 ): SchemaInbox {
   const context = createContext(options, limits);
-  const { store, settings, pace, upkeep, pause } = context;
+  const { store, settings, sharing, upkeep, pause } = context;
   const { consumer } = options;
   const handlers = new KnownHandlers();
   const wakers = createWakers(() => hint(store, consumer));
-  const lanes = createLanes(settings.lanes, pace, (batch) => workLane(context, batch));
+  const share = new PoolShare(store.driver, settings);
+  const lanes = createLanes(
+    (first) => sharing.planFor(first, share.lanes()),
+    (batch, lane) => workLane(context, batch, lane).finally(share.reserve()),
+    share,
+  );
   const acceptLanes = createAcceptLanes(context, wakers.wakeAll);
 
   /** Takes in one message of a caller, and resolves with its outcome. `begin` puts it into a lane. */

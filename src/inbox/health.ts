@@ -3,6 +3,7 @@ import type { LostTime } from "../store/retention/report-use.ts";
 import { failureText } from "./announce.ts";
 import type { CleanupHealth } from "./cleanup/cleanup.ts";
 import type { LaneContext } from "./lane-context.ts";
+import type { TransactionsHealth } from "./sharing/sharing.ts";
 
 /** What `run` and `work` tell a health check. */
 export interface Health {
@@ -32,10 +33,12 @@ export interface Health {
   readonly lost: LostTime | undefined;
   /** Whether old ids are deleted in time, and how many this process has deleted. */
   readonly cleanup: CleanupHealth;
+  /** Whether each message has a transaction of its own, and why. Missing if no handler runs. With many schemas, it speaks of one of them. */
+  readonly transactions?: TransactionsHealth | undefined;
 }
 
 /** What keeps messages from being applied. */
-export interface Trouble {
+export interface Trouble extends Pick<Health, "transactions"> {
   readonly status: "ok" | "failing" | "store-away";
   readonly lastError?: string | undefined;
   readonly schemas?: Readonly<Record<string, "failing" | "store-away">> | undefined;
@@ -65,6 +68,7 @@ export function healthOf(context: LaneContext, facts: Facts): Health {
     paused: context.pause.isOn,
     lastError,
     schemas: trouble.schemas,
+    transactions: trouble.transactions,
     idleMs,
     inHand,
     lost: context.upkeep.lost(),

@@ -49,7 +49,7 @@ export interface Item extends Claim {
   readonly onSettled: (processed: Processed, item: Item) => void;
 }
 
-/** Messages that are tried in one transaction. All have a key or none has, and all come the same way. */
+/** Messages that are tried in one transaction. All come the same way. */
 export type Batch = readonly Item[];
 
 /** Where a message comes from, and who waits for its outcome. */
@@ -94,5 +94,5 @@ function orderOf({ tenant, key }: Message, position: RecordPosition | undefined)
   return key === undefined ? undefined : `${tenant}\0${key}`;
 }
 
-/** Whether the messages of a batch have keys. */
-export const hasKeys = (batch: Batch): boolean => batch[0]?.message.key !== undefined;
+/** Names the key of a message within its tenant, also if it is a record of a log. */
+export const keyOf = ({ message }: Item): string | undefined => orderOf(message, undefined);

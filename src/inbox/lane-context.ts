@@ -10,7 +10,6 @@ import { checkStore } from "../store/check-store.ts";
 import { storeWith } from "../store/ledger/orm-transaction.ts";
 import type { ConsumerName, Store } from "../store/store.ts";
 import type { Witness } from "../store/witness.ts";
-import { Overlap } from "./attempt/overlap.ts";
 import { Upkeep } from "./cleanup/upkeep.ts";
 import { answerCaller } from "./failure/answer-caller.ts";
 import type { FailurePolicy } from "./failure/failure-policy.ts";
@@ -22,8 +21,9 @@ import type { Limits } from "./limits.ts";
 import { protectionFrom, settingsFrom, type InboxOptions, type InboxSettings } from "./options.ts";
 import type { Processed } from "./outcome.ts";
 import { OutcomeTally } from "./outcome-tally.ts";
-import { createPace, type Pace } from "./pace.ts";
+import { Pace } from "./pace.ts";
 import type { Protection } from "./protection.ts";
+import { Sharing } from "./sharing/sharing.ts";
 import { watchIds } from "./watch-ids.ts";
 import { HandlerBreakers } from "./failure/handler-breaker.ts";
 import { Pause } from "./pause.ts";
@@ -45,8 +45,8 @@ export interface LaneContext {
   readonly inFlight: InFlight;
   /** Warns if handlers seem to write outside their transaction. */
   readonly usage: HandlerUsage;
-  /** Decides which handlers run at the same time in one transaction. */
-  readonly overlap: Overlap;
+  /** Decides which messages share a transaction. */
+  readonly sharing: Sharing;
   /** Tells whether nearly all messages fail, for `health`. */
   readonly recent: RecentOutcomes;
   /** Decides what happens to messages that cannot be handled now. */
@@ -94,6 +94,7 @@ export function createContext(
   const store = storeWith(options.store, settings.orm);
   const mode = fingerprintMode(options.fingerprint);
   const { log } = settings;
+  const pace = new Pace(settings);
   const tally = new OutcomeTally({ store, consumer, everyMs: limits.tallyEveryMs, log });
   const upkeep = new Upkeep({
     store,
@@ -119,10 +120,10 @@ export function createContext(
       settings.idTimeOf,
       trueOrFalse("keepOrigin", options.keepOrigin, false),
     ),
-    pace: createPace(settings),
+    pace,
     inFlight: new InFlight(),
     usage: createHandlerUsage(consumer, settings.log),
-    overlap: new Overlap(),
+    sharing: new Sharing(settings, pace),
     recent: new RecentOutcomes(),
     failures: answerCaller,
     upkeep,

@@ -1,12 +1,14 @@
-import type { Item } from "./item.ts";
-import type { Pace } from "./pace.ts";
+import { Chain } from "../store/ledger/chain.ts";
+import type { Batch, Item } from "./item.ts";
+import { KeyLines } from "./key-lines.ts";
+import { takeBatch, type LanePlan } from "./take-batch.ts";
 
-/** Queues of messages. Each is worked through by one transaction at a time. */
+/** Works through messages, in several transactions at a time. The messages of a key run one after another. */
 export interface Lanes {
-  /** Puts a message into the lane of its key. A message without a key goes into the shortest lane. */
+  /** Queues a message behind those with its key. */
   submit(item: Item): void;
   /**
-   * Puts messages of a key in front of all others in their lane. `take` is called between two batches, so no
+   * Puts messages of a key in front of all others with that key. `take` is called while none of them runs, so no
    * message of the key can get in between.
    */
   again(key: string, take: () => readonly Item[]): void;
@@ -16,132 +18,104 @@ export interface Lanes {
   idle(): Promise<void>;
 }
 
-interface Lane {
-  queue: Item[];
-  /** The position of the next item in `queue`. The queue is shortened only now and then. */
-  head: number;
-  /** Called between two batches, for messages that go first. */
-  again: (() => readonly Item[])[];
-  working: boolean;
+/** The lane in which a batch runs. */
+export interface Lane {
+  /** Gives its transactions their connections. */
+  chain: Chain;
+  /** Called when the batch only waits for its COMMIT. Lets the next one begin on the same connection, if there is one. */
+  passOn(): void;
+  /** Called when there is more to do after all. */
+  resume(): void;
 }
 
+/** Works through a batch. Resolves with messages that it has not begun: they are queued again, in their old places. Never rejects. */
+export type LaneWork = (batch: Batch, lane: Lane) => Promise<Batch | void>;
+
 /**
- * Spreads messages over `count` lanes. A free lane takes what has arrived, at most as much as the pace
- * allows. It never waits for more, so at a low rate a transaction has one message.
+ * A free lane takes the oldest message whose key is free, so a slow key holds up no other. It takes more if `planFor` allows it. It never
+ * waits for more, so at a low rate a transaction has one message. `count`: where the lanes count their connections.
  */
 export function createLanes(
-  count: number,
-  pace: Pick<Pace, "limit">,
-  work: (items: readonly Item[]) => Promise<void>,
+  planFor: (first: Item) => LanePlan,
+  work: LaneWork,
+  count: { connections: number } = { connections: 0 },
 ): Lanes {
-  const lanes = Array.from({ length: count }, (): Lane => ({
-    queue: [],
-    head: 0,
-    again: [],
-    working: false,
-  }));
+  const lines = new KeyLines();
   const waiting: (() => void)[] = [];
-  let busyLanes = 0;
+  let busy = 0;
+  let batches = 0;
+  let scheduled = false;
 
-  const length = (lane: Lane): number => lane.queue.length - lane.head;
+  /** Starts a lane if there is a message and room for it. */
+  function start(chain?: Chain): boolean {
+    const first = lines.next?.item;
+    if (first === undefined) return false;
+    const plan = planFor(first);
+    if (busy >= plan.lanes || (plan.size > 1 && batches >= plan.batches)) return false;
+    void run(plan, chain ?? new Chain(count));
+    return true;
+  }
 
-  const keyLane = (key: string): Lane => lanes[hashKey(key) % count] as Lane;
+  function startAll(): void {
+    scheduled = false;
+    while (start());
+    if (lines.size === 0) for (const resolve of waiting.splice(0)) resolve();
+  }
 
-  function laneFor(item: Item): Lane {
-    const key = item.order;
-    if (key !== undefined) return keyLane(key);
-    return lanes.reduce((best, lane) =>
-      length(lane) + Number(lane.working) < length(best) + Number(best.working) ? lane : best,
+  /** Messages that arrive in the same turn can share a transaction. */
+  function startSoon(): void {
+    if (!scheduled) queueMicrotask(startAll);
+    scheduled = true;
+  }
+
+  async function run(plan: LanePlan, chain: Chain): Promise<void> {
+    const taken = takeBatch(lines, plan);
+    const several = taken.length > 1;
+    let passedOn = false;
+    const lane: Lane = {
+      chain,
+      passOn() {
+        // A single lane keeps the order of all messages, also if this COMMIT fails.
+        if (several || passedOn || plan.lanes === 1 || !lane.chain.open) return;
+        busy--;
+        passedOn = start(lane.chain);
+        if (passedOn) lane.chain = new Chain(count);
+        else busy++;
+      },
+      resume() {
+        if (passedOn) busy++;
+        passedOn = false;
+      },
+    };
+    busy++;
+    if (several) batches++;
+    const left = await work(
+      taken.map(({ item }) => item),
+      lane,
     );
-  }
-
-  function take(lane: Lane): readonly Item[] {
-    const { queue, head } = lane;
-    const first = queue[head] as Item;
-    // Records of different logs can have the same key, and then want the same rows.
-    const keyed = first.message.key !== undefined;
-    const byRecord = first.position !== undefined;
-    const most = pace.limit(keyed);
-    let end = head + 1;
-    for (; end < queue.length && end - head < most; end++) {
-      const item = queue[end] as Item;
-      if (
-        (item.message.key !== undefined) !== keyed ||
-        (item.position !== undefined) !== byRecord ||
-        // A message that was delivered before may have ended a process, so it is not mixed with new ones.
-        item.redelivered !== first.redelivered ||
-        (item.pending === undefined) !== (first.pending === undefined) ||
-        item.handler !== first.handler
-      )
-        break;
+    if (!passedOn) busy--;
+    if (several) batches--;
+    if (left !== undefined && left.length > 0) {
+      const back = new Set(left);
+      for (const queued of taken.toReversed()) if (back.has(queued.item)) queued.line.queue.unshift(queued);
     }
-    const items = queue.slice(head, end);
-    if (end === queue.length) {
-      lane.queue = [];
-      lane.head = 0;
-    } else if (end > 4_096) {
-      lane.queue = queue.slice(end);
-      lane.head = 0;
-    } else lane.head = end;
-    return items;
-  }
-
-  function begin(lane: Lane): void {
-    if (lane.working) return;
-    lane.working = true;
-    busyLanes++;
-    void drain(lane);
-  }
-
-  async function drain(lane: Lane): Promise<void> {
-    // Messages that arrive in the same turn share a transaction.
-    await Promise.resolve();
-    for (;;) {
-      if (lane.again.length > 0) {
-        const first = lane.again.splice(0).flatMap((takeThem) => takeThem());
-        lane.queue = [...first, ...lane.queue.slice(lane.head)];
-        lane.head = 0;
-      }
-      if (length(lane) === 0) break;
-      await work(take(lane));
-    }
-    lane.working = false;
-    busyLanes--;
-    if (busyLanes === 0) for (const resolve of waiting.splice(0)) resolve();
+    for (const { line } of taken) if (line.state === "taken") lines.free(line);
+    startAll();
   }
 
   return {
     submit(item) {
-      const lane = laneFor(item);
-      lane.queue.push(item);
-      begin(lane);
+      lines.add(item);
+      startSoon();
     },
-    again(key, takeThem) {
-      const lane = keyLane(key);
-      lane.again.push(takeThem);
-      begin(lane);
+    again(key, take) {
+      lines.again(key, take);
+      startSoon();
     },
     takeUnstarted() {
-      const items: Item[] = [];
-      for (const lane of lanes) {
-        items.push(...lane.queue.slice(lane.head));
-        lane.queue = [];
-        lane.head = 0;
-      }
-      return items;
+      startSoon();
+      return lines.clear();
     },
-    idle: () =>
-      busyLanes === 0
-        ? Promise.resolve()
-        : new Promise((resolve) => {
-            waiting.push(resolve);
-          }),
+    idle: () => (lines.size === 0 ? Promise.resolve() : new Promise((resolve) => void waiting.push(resolve))),
   };
-}
-
-/** FNV-1a over the key's UTF-16 units. It spreads keys that differ only in their last character. */
-function hashKey(key: string): number {
-  let hash = 0x811c9dc5;
-  for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key.charCodeAt(i), 0x01000193);
-  return (hash ^ (hash >>> 15)) >>> 0;
 }

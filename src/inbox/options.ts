@@ -74,10 +74,16 @@ export interface InboxOptions<
   readonly keepOrigin?: boolean | undefined;
   /**
    * Transactions at the same time in `processBatch` and `run`. Must be fewer than the pool's connections.
-   * Default 4, or what the pool allows.
+   * Default 4 if the pool allows it, and up to 16 while it has connections to spare.
    */
   readonly lanes?: number | undefined;
-  /** Most messages in one transaction. Default 500. */
+  /**
+   * Whether messages may share a transaction. `own`: never. `shared`: whenever several wait, so settings, locks and `now()` of one handler
+   * hold for the next. `auto`: only for `batch` handlers, and for statements that cannot tell the difference. See docs/transactions.md.
+   * Default `auto`.
+   */
+  readonly transactions?: "auto" | "own" | "shared" | undefined;
+  /** Most messages in a shared transaction. Default 500. */
   readonly maxBatch?: number | undefined;
   /** How long a transaction of many messages may last, in milliseconds. Default 250. */
   readonly maxTransactionMs?: number | undefined;
@@ -136,6 +142,9 @@ export interface InboxSettings {
   readonly protect: Protection;
   readonly keepResults: boolean;
   readonly lanes: number;
+  /** How many lanes work while the pool has connections to spare. */
+  readonly mostLanes: number;
+  readonly transactions: (typeof transactionModes)[number];
   readonly maxBatch: number;
   readonly maxTransactionMs: number;
   readonly handlerTimeoutMs: number;
@@ -158,6 +167,7 @@ export interface InboxSettings {
 export type Order = "park-key" | "block" | "skip";
 
 const orders = ["park-key", "block", "skip"] as const;
+const transactionModes = ["auto", "own", "shared"] as const;
 const isolationLevels = ["read committed", "repeatable read", "serializable"] as const;
 
 const names: OptionNames<InboxOptions> = {
@@ -172,6 +182,7 @@ const names: OptionNames<InboxOptions> = {
   fingerprint: true,
   keepOrigin: true,
   lanes: true,
+  transactions: true,
   maxBatch: true,
   maxTransactionMs: true,
   handlerTimeoutMs: true,
@@ -226,11 +237,16 @@ export function settingsFrom(
       `lanes: ${lanes} needs a pool of at least ${lanes + 1} connections; this one has max: ${maxConnections}. Raise the pool's max or lower lanes.`,
     );
   }
+  const orm = options.orm === undefined ? undefined : ormFrom(options.orm, options.store.driver.name);
+  // An ORM that opens the transactions takes them from a pool of unknown size.
+  const fixed = options.lanes !== undefined || (orm !== undefined && orm.on === undefined);
   return {
     ...protectionFrom(options),
-    orm: options.orm === undefined ? undefined : ormFrom(options.orm, options.store.driver.name),
+    orm,
     around: aroundFrom(options.around),
     lanes,
+    mostLanes: fixed ? lanes : Math.min(16, spare ?? lanes),
+    transactions: oneOf("transactions", options.transactions, transactionModes),
     maxBatch: wholeNumber("maxBatch", options.maxBatch, 500, 1, 10_000),
     maxTransactionMs: wholeNumber("maxTransactionMs", options.maxTransactionMs, 250, 1, 60_000),
     handlerTimeoutMs: wholeNumber("handlerTimeoutMs", options.handlerTimeoutMs, 30_000, 1, 86_400_000),

@@ -1,97 +1,101 @@
-/**
- * Decides how many messages the next transaction may take: as many as fit into `maxTransactionMs`, judged by
- * recent ones, and as lock conflicts allow. Messages with a key touch no other lane's rows, so they start at
- * the full batch. Without a key, two lanes may want the same rows in a different order, so such lanes start
- * at one message and grow while there are no conflicts. Measured on 1,000 random accounts with 8 lanes: fixed
- * batches of 20 without a key fell to 185 messages/s because of deadlocks.
- */
-export interface Pace {
-  limit(keyed: boolean): number;
-  /** Called when a transaction with `size` messages ended well. */
-  ended(size: number, work: PacedWork): void;
-  /**
-   * How long a transaction of this size, without keys, may wait for a lock, in milliseconds: about twice as
-   * long as the other transaction should need. Measured with 8 lanes over 1,000 random accounts: 100 ms 4,200
-   * messages/s, 50 ms 6,400, 25 ms 9,000, 12 ms 10,500, 6 ms 8,700.
-   */
-  lockWaitMs(size: number): number;
-  /** Called when a transaction met another one's locks: a deadlock, a lock timeout or a serialization failure. */
-  conflicted(size: number, keyed: boolean): void;
-}
-
 /** What a transaction did. */
 export interface PacedWork {
   /** How many of its messages were new, and were handled. */
   readonly ran: number;
-  /** How long their handlers took, in milliseconds. */
+  /** How long their handlers and statements took, in milliseconds. */
   readonly workMs: number;
-  readonly keyed: boolean;
 }
 
 export interface PaceOptions {
+  readonly lanes: number;
   readonly maxBatch: number;
   readonly maxTransactionMs: number;
 }
 
-export function createPace({ maxBatch, maxTransactionMs }: PaceOptions): Pace {
-  // No times are known yet. The first transactions are small, and each may be four times as large as the one before.
-  let timed = 4;
-  // The time a message needs: it rises at once, and falls slowly.
-  let messageMs = 0;
-  // The time a message needs without waiting for locks: it falls at once, and rises slowly.
-  let freeMs = 0;
-  const keyedBound = conflictBound(maxBatch, maxBatch);
-  const unkeyedBound = conflictBound(1, maxBatch);
-  const bound = (keyed: boolean): ConflictBound => (keyed ? keyedBound : unkeyedBound);
-
-  return {
-    limit: (keyed) => Math.max(1, Math.min(maxBatch, Math.floor(timed), bound(keyed).limit())),
-    ended(size, { ran, workMs, keyed }) {
-      // Duplicates say nothing about the handler.
-      if (ran > 0) {
-        const sample = workMs / ran;
-        messageMs = Math.max(sample, messageMs * 0.8 + sample * 0.2);
-        freeMs = Math.min(sample, freeMs * 0.95 + sample * 0.05);
-      }
-      const fits = messageMs > 0 ? maxTransactionMs / messageMs : maxBatch;
-      timed = Math.max(1, Math.min(fits, Math.max(timed, size * 4), maxBatch));
-      bound(keyed).ended(size);
-    },
-    lockWaitMs: (size) => Math.min(1_000, Math.max(12, Math.ceil(2 * freeMs * size))),
-    conflicted(size, keyed) {
-      bound(keyed).conflicted(size);
-    },
-  };
-}
-
-interface ConflictBound {
-  limit(): number;
-  ended(size: number): void;
-  conflicted(size: number): void;
-}
+/** Below this size, one shared transaction at a time is slower than a transaction for each message in all lanes. */
+const leastUseful = 8;
+const firstCalmMs = 500;
+const longestCalmMs = 30_000;
 
 /**
- * Doubles after every four full transactions until the first conflict. From then on, a conflict halves it,
- * and eight full transactions without one add a quarter.
+ * Decides how large shared transactions are, and how many run at a time. They take as many messages as fit into `maxTransactionMs`, judged
+ * by recent ones. A key does not say which rows a handler locks. So after a conflict only one runs at a time, which cannot conflict with
+ * other lanes. If that one meets locks too, it gets smaller, and at last messages stop sharing. After a calm time, more is tried again.
  */
-function conflictBound(start: number, most: number): ConflictBound {
-  let limit = start;
-  let streak = 0;
-  let met = false;
-  return {
-    limit: () => limit,
-    ended(size) {
-      if (limit >= most || size < limit) return;
-      streak++;
-      if (streak < (met ? 8 : 4)) return;
-      streak = 0;
-      limit = Math.min(most, limit + Math.max(1, met ? Math.floor(limit / 4) : limit));
-    },
-    conflicted(size) {
-      streak = 0;
-      met = true;
-      // Several lanes may report the same conflict, so only the size that met it counts.
-      limit = Math.max(1, Math.min(limit, Math.floor(size / 2)));
-    },
-  };
+export class Pace {
+  readonly #options: PaceOptions;
+  /** No times are known yet. The first transactions are small, and each may be four times as large as the one before. */
+  #timed = 4;
+  /** The time a message needs: it rises at once, and falls slowly. */
+  #messageMs = 0;
+  /** The size that conflicts allow, and how many transactions of that size have ended well since it changed. */
+  #bound: number;
+  #streak = 0;
+  #batches: number;
+  #conflicts = 0;
+  #calmMs = firstCalmMs;
+  #changedAt = -Infinity;
+
+  constructor(options: PaceOptions) {
+    this.#options = options;
+    this.#bound = options.maxBatch;
+    this.#batches = options.lanes;
+  }
+
+  /** How many messages fit into the time of a transaction. */
+  get fitting(): number {
+    return Math.min(this.#options.maxBatch, Math.floor(this.#timed));
+  }
+
+  /** The most messages in the next shared transaction. */
+  get size(): number {
+    return Math.min(this.fitting, this.#bound);
+  }
+
+  /** How many shared transactions may run at a time. */
+  get batches(): number {
+    return this.#batches;
+  }
+
+  /** How many conflicts it has acted on. */
+  get conflicts(): number {
+    return this.#conflicts;
+  }
+
+  /** Whether conflicts have ended sharing for now. */
+  get contended(): boolean {
+    return this.#bound === 1 && this.#options.maxBatch > 1;
+  }
+
+  /** Called when a transaction with `size` messages ended well. */
+  ended(size: number, { ran, workMs }: PacedWork): void {
+    const { lanes, maxBatch, maxTransactionMs } = this.#options;
+    // Duplicates say nothing about the handler.
+    if (ran > 0) this.#messageMs = Math.max(workMs / ran, this.#messageMs * 0.8 + (workMs / ran) * 0.2);
+    const fits = this.#messageMs > 0 ? maxTransactionMs / this.#messageMs : maxBatch;
+    this.#timed = Math.max(1, Math.min(fits, Math.max(this.#timed + 1, size * 4), maxBatch));
+    if (this.#bound === maxBatch && this.#batches === lanes) return;
+    if (size > 1 && size >= this.#bound && ++this.#streak % 4 === 0)
+      this.#bound = Math.min(maxBatch, Math.ceil(this.#bound * 1.25));
+    if (performance.now() - this.#changedAt < this.#calmMs) return;
+    this.#changedAt = performance.now();
+    if (this.#bound < maxBatch) this.#bound = Math.min(maxBatch, 2 * Math.max(this.#bound, leastUseful));
+    else this.#batches = Math.min(lanes, this.#batches * 2);
+  }
+
+  /**
+   * Called when a shared transaction met another one's locks. `conflictsBefore`: `conflicts` when it began. Several lanes may report the
+   * same conflict, so only the first counts.
+   */
+  conflicted(size: number, conflictsBefore: number): void {
+    if (conflictsBefore !== this.#conflicts) return;
+    const now = performance.now();
+    this.#conflicts++;
+    this.#streak = 0;
+    this.#calmMs =
+      now - this.#changedAt > this.#calmMs ? firstCalmMs : Math.min(longestCalmMs, this.#calmMs * 2);
+    this.#changedAt = now;
+    if (this.#batches > 1) this.#batches = 1;
+    else this.#bound = size >> 1 < leastUseful ? 1 : size >> 1;
+  }
 }

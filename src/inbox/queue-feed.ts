@@ -158,7 +158,10 @@ export class QueueFeed {
 
   #mostInHand(): number {
     const { settings, pace } = this.#parts.context;
-    return settings.lanes * pace.limit(true);
+    return Math.max(
+      settings.lanes * pace.fitting,
+      settings.mostLanes > settings.lanes ? 2 * settings.mostLanes : 0,
+    );
   }
 
   /** Resolves with true if there may be more to take. */

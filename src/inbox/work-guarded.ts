@@ -5,21 +5,32 @@ import { busy, failUncounted } from "./failure/not-at-fault.ts";
 import { quarantineItem } from "./failure/quarantine-item.ts";
 import type { Batch, Item } from "./item.ts";
 import type { LaneContext } from "./lane-context.ts";
+import type { Lane } from "./lanes.ts";
+
+/** A slot that was not given back shows that its worker died. A broker can have other reasons to deliver again. */
+const needsCare = (guard: CrashGuard, item: Item): boolean =>
+  item.redelivered && (item.pending !== undefined || guard.othersDied);
+
+/** Whether the guard runs this message in a group. Its lane then takes many, even if each has a transaction of its own. */
+export const runsInGroup = (guard: CrashGuard, item: Item): boolean =>
+  guard.suspectsKill && needsCare(guard, item);
 
 /**
  * Works through messages that a lane took. If two workers died while they had them in hand, they run in groups while nothing else
  * runs, so that a message that ends its process is found.
  */
-export async function workGuarded(guard: CrashGuard, context: LaneContext, batch: Batch): Promise<void> {
+export async function workGuarded(
+  guard: CrashGuard,
+  context: LaneContext,
+  { batch, lane }: { readonly batch: Batch; readonly lane: Lane },
+): Promise<Batch | void> {
   const { gate } = guard;
   const [first] = batch;
   const fromQueue = first?.pending !== undefined;
-  // A slot that was not given back shows that its worker died. A broker can have other reasons to deliver again.
-  const careful = first?.redelivered === true && (fromQueue || guard.othersDied);
-  if (!careful) return gate.together(() => workLane(context, batch));
+  if (!needsCare(guard, first!)) return gate.together(() => workLane(context, batch, lane));
   while (!guard.suspectsKill) {
     try {
-      return await guard.runTogether(() => workLane(context, batch));
+      return await guard.runTogether(() => workLane(context, batch, lane));
     } catch (error) {
       if (!(await context.waitForStore(error))) return failUncounted(context, batch, error);
     }

@@ -13,16 +13,18 @@ import { keepMessages } from "./failure/keep-messages.ts";
 import { createStoreWatch } from "./failure/store-watch.ts";
 import type { Handler } from "./handler.ts";
 import { troubleIn, type Trouble } from "./health.ts";
-import type { Item } from "./item.ts";
+import type { Batch, Item } from "./item.ts";
 import type { LaneContext } from "./lane-context.ts";
-import { createLanes, type Lanes } from "./lanes.ts";
+import { createLanes, type Lane, type Lanes } from "./lanes.ts";
 import type { Processed } from "./outcome.ts";
+import { PoolShare } from "./pool-share.ts";
 import type { Protection } from "./protection.ts";
 import { QueueFeed } from "./queue-feed.ts";
 import { createSourceAcceptor, type SourceAcceptor } from "./source-acceptor.ts";
 import { createStash } from "./stash.ts";
+import type { LanePlan } from "./take-batch.ts";
 import type { Wakers } from "./wakers.ts";
-import { workGuarded } from "./work-guarded.ts";
+import { runsInGroup, workGuarded } from "./work-guarded.ts";
 import type { Router } from "./routing/router.ts";
 import { isPaused } from "../store/queue/pauses.ts";
 
@@ -160,12 +162,9 @@ export function createWorker({
   };
   /** Messages of the source that lanes had taken when the worker stopped during a pause. */
   const paused: Item[] = [];
-  const lanes: Lanes = createLanes(settings.lanes, context.pace, async (items) => {
-    if (!context.pause.isOn || (await context.pause.over(stopping.signal)))
-      await workGuarded(guard, inLane, items);
-    else paused.push(...items.filter(({ pending }) => pending === undefined));
-    for (const item of items) feed.done(item);
-  });
+  const share = new PoolShare(store.driver, settings);
+  let leavePool: () => void = ignore;
+  const lanes: Lanes = createLanes(planFor, work, share);
   const feed = new QueueFeed({
     context: running,
     handler,
@@ -179,6 +178,20 @@ export function createWorker({
   });
   const acceptor: SourceAcceptor | undefined =
     mode === "inline" ? undefined : createSourceAcceptor(running, stopping.signal, wakers.wakeAll);
+
+  function planFor(first: Item): LanePlan {
+    const plan = context.sharing.planFor(first, share.lanes());
+    return runsInGroup(guard, first) ? { ...plan, size: context.pace.fitting } : plan;
+  }
+
+  async function work(batch: Batch, lane: Lane): Promise<Batch> {
+    let left: Batch = [];
+    if (!context.pause.isOn || (await context.pause.over(stopping.signal)))
+      left = (await workGuarded(guard, inLane, { batch, lane })) ?? [];
+    else paused.push(...batch.filter(({ pending }) => pending === undefined));
+    for (const item of batch) if (!left.includes(item)) feed.done(item);
+    return left;
+  }
 
   function retire(error: InboxError): void {
     retired = error;
@@ -197,6 +210,7 @@ export function createWorker({
     stopping: stopping.signal,
     async start() {
       forget = wakers.add(() => feed.wake());
+      leavePool = share.reserve();
       context.upkeep.begin();
       await router.start();
       if (mode === "store-only") return ping(store);
@@ -209,7 +223,10 @@ export function createWorker({
     submit: (item) => (acceptor ?? lanes).submit(item),
     wake: () => feed.wake(),
     pendingInHand: () => feed.inHand,
-    trouble: () => troubleIn(context, watch.away()),
+    trouble: () => ({
+      ...troubleIn(context, watch.away()),
+      transactions: mode === "store-only" ? undefined : context.sharing.health(handler),
+    }),
     listening: () => hints?.heard() === true,
     drained: () => feed.drained(),
     tellStores: async (tell) => void (await tell(store)),
@@ -229,6 +246,7 @@ export function createWorker({
     async close() {
       stop();
       forget();
+      leavePool();
       hints?.close();
       await context.upkeep.end();
       await feed.close();

@@ -107,7 +107,8 @@ function storeIn(
     ...core,
     async begin(name, begin) {
       // Not that of `core`: someone may have given this store another one.
-      const connection = await this.connect(begin.connectTimeoutMs);
+      const connect = (): Promise<DriverConnection> => this.connect(begin.connectTimeoutMs);
+      const connection = await (begin.chain?.next(connect) ?? connect());
       const tx = beginTransaction(core, connection, name, begin);
       if (leads) void connection.query(`set local search_path = ${path}`);
       return tx;

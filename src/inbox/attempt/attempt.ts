@@ -5,45 +5,77 @@ import { leaveQueue } from "../failure/leave-queue.ts";
 import { quarantineDoubtful } from "../failure/quarantine-doubtful.ts";
 import { quarantineItem } from "../failure/quarantine-item.ts";
 import { storeAway } from "../failure/store-away.ts";
-import { hasKeys, type Batch } from "../item.ts";
+import { hasFormerIdentity, takeFormerIdentities } from "../former-identities.ts";
+import type { Batch } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
+import type { Lane } from "../lanes.ts";
 import { settle } from "../settle.ts";
+import type { Way } from "../sharing/sharing.ts";
 import { runAfterCommit } from "./after-commit.ts";
 import { claimingFor, type Claimed } from "./claiming.ts";
-import { commit } from "./commit.ts";
+import { checkShared, commit } from "./commit.ts";
 import { handle } from "./handle.ts";
 import { answerKnown } from "./known.ts";
 import type { Work } from "./work.ts";
+
+/** How and where a batch is tried. `lane`: `undefined` if nothing follows on the same connection. */
+export interface Trial {
+  readonly way: Way;
+  readonly lane: Lane | undefined;
+}
+
+/**
+ * How long a shared transaction waits for a lock. It holds the rows of many messages in no order, so it can deadlock where each handler
+ * alone could not. It must give way long before PostgreSQL looks for a victim (deadlock_timeout), which may be the application.
+ */
+const sharedLockWaitMs = 15;
 
 /**
  * Tries a batch in one transaction: begin, claim, handle, finish, commit. Gives each message its outcome once
  * that is certain, and returns what to try next.
  */
-export async function attempt(context: LaneContext, batch: Batch): Promise<readonly Batch[]> {
+export async function attempt(context: LaneContext, batch: Batch, trial: Trial): Promise<readonly Batch[]> {
+  const { way, lane } = trial;
+  const { conflicts } = context.pace;
   const claiming = claimingFor(context, batch);
   const { consumer } = context.name;
   let tx: LaneTransaction | undefined;
   let claimed: Claimed | undefined;
   try {
-    tx = await begin(context, batch);
+    if (batch.some(hasFormerIdentity) && (await takeFormerIdentities(context, batch)).merged)
+      return batch.map((item) => [item]);
+    tx = await begin(context, batch, trial);
     const begunAt = performance.now();
     claimed = await claiming.claim(context, tx, batch);
+    await tx.begun();
     const { open, behind, known } = claimed;
     const ms = performance.now() - begunAt;
     publish("claimed", { consumer, size: batch.length, fresh: open.length - behind.size, ms });
     answerKnown(context, known);
-    if (open.length === 0) return await endEmpty(context, tx, batch);
-    const work = await handle(context, tx, claimed);
+    context.sharing.claimed(batch.length, open.length);
+    if (open.length === 0 || (open.length > 1 && !way.shared)) {
+      await tx.rollback();
+      context.pace.ended(batch.length, { ran: 0, workMs: 0 });
+      return [open];
+    }
+    const work = await handle(context, { tx, way }, claimed);
+    if (way.shared) await checkShared(context, { tx, way }, work);
     await claiming.release(tx, work);
-    await commit(tx, work.statements, claiming.finish(tx, work));
+    // Callbacks may need the connection, and whatever else is left needs the lane.
+    const isLast = work.callbacks.length === 0 && work.ran.length === batch.length;
+    await commit(tx, work.statements, {
+      finished: claiming.finish(tx, work),
+      onSent: isLast ? lane?.passOn : undefined,
+    });
     claiming.committed?.(context, work);
     return await answer(context, batch, work);
   } catch (error) {
+    lane?.resume();
     await tx?.rollback(error);
     // What is missing shows which step failed.
     if (tx === undefined) return await storeAway(context, batch, error);
     if (claimed === undefined) return await afterFailedClaim(context, batch, error);
-    return await afterRollback(context, claimed.open, error);
+    return await afterRollback(context, claimed.open, { error, conflictsBefore: conflicts });
   } finally {
     // These take another connection, so this one is given back first.
     for (const one of claimed?.doubtful ?? []) await quarantineDoubtful(context, one);
@@ -51,20 +83,21 @@ export async function attempt(context: LaneContext, batch: Batch): Promise<reado
   }
 }
 
-function begin({ store, name, settings, pace }: LaneContext, batch: Batch): Promise<LaneTransaction> {
-  const size = batch.length;
-  publish("begun", { consumer: name.consumer, size });
-  // Without keys, two lanes may wait for each other's rows. PostgreSQL needs a second to notice that
-  // (deadlock_timeout).
-  const workLockTimeoutMs = size > 1 && !hasKeys(batch) ? pace.lockWaitMs(size) : undefined;
-  return store.begin(name, { ...settings.transaction, workLockTimeoutMs });
-}
-
-/** Ends a transaction that has nothing to handle. */
-async function endEmpty({ pace }: LaneContext, tx: LaneTransaction, batch: Batch): Promise<readonly Batch[]> {
-  await tx.rollback();
-  pace.ended(batch.length, { ran: 0, workMs: 0, keyed: hasKeys(batch) });
-  return [];
+function begin(
+  { store, name, settings }: LaneContext,
+  batch: Batch,
+  { way, lane }: Trial,
+): Promise<LaneTransaction> {
+  publish("begun", { consumer: name.consumer, size: batch.length });
+  const { isolation, claimLockTimeoutMs, connectTimeoutMs } = settings.transaction;
+  const workLockTimeoutMs = way.shared ? sharedLockWaitMs : undefined;
+  return store.begin(name, {
+    isolation,
+    claimLockTimeoutMs,
+    connectTimeoutMs,
+    workLockTimeoutMs,
+    chain: lane?.chain,
+  });
 }
 
 /**
@@ -72,15 +105,12 @@ async function endEmpty({ pace }: LaneContext, tx: LaneTransaction, batch: Batch
  * again, and their claims show that they are done.
  */
 async function answer(context: LaneContext, batch: Batch, work: Work): Promise<readonly Batch[]> {
-  const { ran, results, left, startedAt, workMs } = work;
-  publish("committed", {
-    consumer: context.name.consumer,
-    size: ran.length,
-    ms: performance.now() - startedAt,
-  });
+  const { ran, results, left, startedAt } = work;
+  const ms = performance.now() - startedAt;
+  publish("committed", { consumer: context.name.consumer, size: ran.length, ms });
   // If time ran out, no more messages would have fitted than ran.
   const size = left.length > 0 ? ran.length : batch.length;
-  context.pace.ended(size, { ran: ran.length, workMs, keyed: hasKeys(batch) });
+  context.pace.ended(size, { ran: ran.length, workMs: ms });
   context.suspects.clear(ran);
   if (work.callbacks.length > 0) await runAfterCommit(context, work.callbacks);
   for (const [i, item] of ran.entries())

@@ -31,7 +31,7 @@ export interface HandlerCall<Subject> {
  */
 export async function callHandler<Subject>(
   context: LaneContext,
-  { tx, interrupt, statements, turns, callbacks }: Stage,
+  { tx, interrupt, statements, turns, callbacks, way, habit }: Stage,
   { handler, subject, item, outbox, turn }: HandlerCall<Subject>,
 ): Promise<unknown> {
   const sealed = new SealedTx({ transaction: tx, log: context.settings.log, turns, turn });
@@ -58,11 +58,12 @@ export async function callHandler<Subject>(
     }
     if (orm?.flush !== undefined) await interrupt.race(orm.call(sealed, db!, orm.flush));
   } catch (thrown) {
-    throw new Blame(thrown ?? new Error("The handler threw nothing at all."), item);
+    throw new Blame(sealed.outOfDate ?? thrown ?? new Error("The handler threw nothing at all."), item);
   } finally {
     running = sealed.seal();
     outbox.seal();
   }
+  if (sealed.outOfDate !== undefined) throw new Blame(sealed.outOfDate, item);
   if (isRetryIn(value) || isQuarantine(value)) throw new Blame(value, item);
   if (running > 0) throw new Blame(floatingQuery(running), item);
   if (sealed.fault !== undefined) throw new Blame(sealed.fault, item);
@@ -70,13 +71,15 @@ export async function callHandler<Subject>(
   const byOrm = tx.db !== undefined;
   context.usage.settled(sealed.used || outbox.used || returned !== undefined, sealed.touched);
   // What a handler does through such an ORM is not seen here, so it never runs beside others.
-  if (item !== undefined && !byOrm) context.overlap.noted(item.handler, sealed);
+  if (item !== undefined && !byOrm) habit.noted(sealed.atOnce);
   if ((byOrm || sealed.used) && !(await tx.healthy(byOrm || sealed.failed !== undefined)))
     throw new Blame(swallowedError(sealed.failed), item);
   if (returned === undefined) return value;
-  if (!turns.take(turn)) throw new Blame(new OutOfTurn(), item);
-  for (const statement of returned)
-    statements.push({ statement, answer: tx.query(statement), atFault: item });
+  for (const statement of returned) {
+    if (!turns.take(turn, statement)) throw new Blame(new OutOfTurn(), item);
+    // Only a shared transaction waits for these answers before it commits.
+    statements.push({ statement, answer: tx.query(statement, way.shared), atFault: item });
+  }
   return undefined;
 }
 

@@ -1,27 +1,53 @@
 import { hasCode, ignore } from "../../errors.ts";
 import type { LaneTransaction } from "../../store/ledger/lane-transaction.ts";
 import { unexpectedRows } from "../../store/statement.ts";
+import type { LaneContext } from "../lane-context.ts";
 import { Blame } from "./blame.ts";
-import type { SentStatement } from "./run-handlers.ts";
+import type { Ran, SentStatement, Stage } from "./run-handlers.ts";
+import { OutOfTurn } from "./turns.ts";
+
+export interface Committing {
+  /** The statement that marks the messages as done. */
+  readonly finished: Promise<void> | undefined;
+  /** Called when COMMIT is sent, unless a handler's statement before it may still take long. */
+  readonly onSent: (() => void) | undefined;
+}
+
+/** Waits for the statements of a shared transaction. Throws if one has failed, or if a migration has come since their review. */
+export async function checkShared(
+  { sharing }: LaneContext,
+  { tx, way: { plain } }: Pick<Stage, "tx" | "way">,
+  { ran, statements }: Ran,
+): Promise<void> {
+  const holds = plain === undefined || ran.length < 2 ? undefined : tx.stillPlain(plain);
+  holds?.catch(ignore);
+  const blame = await firstFailed(statements);
+  if (blame !== undefined) throw blame;
+  if ((await holds) !== false) return;
+  sharing.habitOf(ran[0]!.handler).outdated(plain);
+  throw new OutOfTurn();
+}
 
 /**
  * Sends COMMIT right behind the statements, without waiting for their answers: if one of them failed, the
  * server rolls back and says so. Only a statement that expects a number of rows is waited for. Throws a
- * `Blame` if nothing was committed, or if that is unknown. `finished`: the statement that marks the messages
- * as done.
+ * `Blame` if nothing was committed, or if that is unknown.
  */
 export async function commit(
   tx: LaneTransaction,
   statements: readonly SentStatement[],
-  finished: Promise<void> | undefined,
+  { finished, onSent }: Committing,
 ): Promise<void> {
   finished?.catch(ignore);
-  if (statements.some(({ statement }) => statement.expectRows !== undefined)) {
+  const counts = statements.some(({ statement }) => statement.expectRows !== undefined);
+  if (counts) {
     const blame = await firstFailed(statements);
     if (blame !== undefined) throw blame;
   }
   try {
-    await tx.commit();
+    const committed = tx.commit();
+    if (counts || statements.every(({ statement }) => statement.text === "outbox")) onSent?.();
+    await committed;
   } catch (error) {
     const blame = await firstFailed(statements);
     // The statement that ran when the connection ended is the first one without an answer.

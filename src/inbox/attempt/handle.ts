@@ -1,25 +1,28 @@
 import { publish } from "../../observe/events.ts";
-import type { LaneTransaction } from "../../store/ledger/lane-transaction.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { Blame, blameOf } from "./blame.ts";
 import type { Claimed } from "./claiming.ts";
 import { createInterrupt } from "./interrupt.ts";
 import { readPayloads } from "./read-payloads.ts";
-import { runHandlers } from "./run-handlers.ts";
+import { runHandlers, type Stage } from "./run-handlers.ts";
 import { workOf, type Work } from "./work.ts";
 
 /**
  * Reads the payloads of the new messages and runs their handlers. Throws a `Blame` if the work cannot be
  * committed.
  */
-export async function handle(context: LaneContext, tx: LaneTransaction, claimed: Claimed): Promise<Work> {
+export async function handle(
+  context: LaneContext,
+  { tx, way }: Pick<Stage, "tx" | "way">,
+  claimed: Claimed,
+): Promise<Work> {
   const { open, behind, later } = claimed;
   const interrupt = createInterrupt(context, tx, open);
   try {
     const aside = behind.size > 0 || (later !== undefined && later.size > 0);
     const fresh = aside ? open.filter((item) => !behind.has(item) && later?.has(item) !== true) : open;
     const readable = await readPayloads(context, fresh);
-    const work = workOf(claimed, readable, await runHandlers(context, { tx, interrupt }, readable));
+    const work = workOf(claimed, readable, await runHandlers(context, { tx, interrupt, way }, readable));
     publish("handled", { consumer: context.name.consumer, size: work.ran.length, ms: work.workMs });
     return work;
   } catch (error) {

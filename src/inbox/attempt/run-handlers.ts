@@ -5,6 +5,9 @@ import { collectEffects, type CollectedEffects } from "../handler-outbox.ts";
 import type { BatchHandler, MessageHandler } from "../handler.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
+import type { Habit } from "../sharing/habit.ts";
+import { overlappingParts } from "../sharing/overlap.ts";
+import { ownWay, type Way } from "../sharing/sharing.ts";
 import type { CommitCallback } from "./after-commit.ts";
 import { callHandler } from "./call-handler.ts";
 import { firstFailed } from "./commit.ts";
@@ -46,34 +49,53 @@ export interface Stage {
   readonly statements: SentStatement[];
   readonly callbacks: CommitCallback[];
   readonly turns: Turns;
+  readonly way: Way;
+  readonly habit: Habit;
 }
 
 /** Runs the handlers of a batch. Throws a `Blame` for the first that fails. */
 export async function runHandlers(
   context: LaneContext,
-  { tx, interrupt }: Pick<Stage, "tx" | "interrupt">,
+  { tx, interrupt, way = ownWay }: Pick<Stage, "tx" | "interrupt"> & { readonly way?: Way },
   readable: Readable,
 ): Promise<Ran> {
   const statements: SentStatement[] = [];
   const callbacks: CommitCallback[] = [];
   const effects = collectEffects(context.settings.outbox);
-  const stage: Stage = { tx, interrupt, effects, statements, callbacks, turns: new Turns() };
-  const handler = readable.items[0]?.handler;
+  const { items, messages } = readable;
+  const handler = items[0]?.handler;
   const startedAt = performance.now();
+  if (handler === undefined) return { ran: [], results: [], statements, callbacks, startedAt, workMs: 0 };
+  const habit = context.sharing.habitOf(handler);
+  const stage: Stage = {
+    tx,
+    interrupt,
+    effects,
+    statements,
+    callbacks,
+    turns: new Turns(habit, way.plain),
+    way,
+    habit,
+  };
   try {
-    let done: Done = { ran: [], results: [] };
-    if (typeof handler === "function") done = await runEach(context, stage, { ...readable, handler });
-    else if (handler !== undefined) done = await runBatch(context, stage, { ...readable, handler });
+    const done =
+      typeof handler === "function"
+        ? await runEach(context, stage, { items, messages, handler })
+        : await runBatch(context, stage, { items, messages, handler });
     // The handler may have caught the error of the statement that was refused.
     if (stage.turns.broken) throw new OutOfTurn();
     if (effects.any()) await sendEffects(stage, done.ran);
     if (context.settings.keepResults) await sendResults(stage, done);
-    return { ...done, statements, callbacks, startedAt, workMs: performance.now() - startedAt };
+    return {
+      ran: done.ran,
+      results: done.results,
+      statements,
+      callbacks,
+      startedAt,
+      workMs: performance.now() - startedAt,
+    };
   } catch (failure) {
-    if (stage.turns.broken) {
-      context.overlap.failed(handler!);
-      throw new OutOfTurn();
-    }
+    if (stage.turns.broken) throw new OutOfTurn();
     // A statement that was sent before may be the real reason. After the first failure, all others fail too.
     const earlier = await firstFailed(statements);
     throw earlier === undefined || hasCode(earlier.failure, "25P02") ? failure : earlier;
@@ -90,9 +112,9 @@ type Done = Pick<Ran, "ran" | "results">;
 async function runEach(
   context: LaneContext,
   stage: Stage,
-  { items, messages, handler }: Readable & { readonly handler: MessageHandler },
+  { items, messages, handler }: Omit<Readable, "unreadable"> & { readonly handler: MessageHandler },
 ): Promise<Done> {
-  const { maxTransactionMs } = context.settings;
+  const { maxTransactionMs, lanes } = context.settings;
   const startedAt = performance.now();
   const ran: Item[] = [];
   const results: unknown[] = [];
@@ -102,7 +124,10 @@ async function runEach(
     const outbox = stage.effects.open(turn, item.digest);
     return callHandler(context, stage, { handler, subject: messages[at]!, item, outbox, turn });
   };
-  for (const [index, part] of context.overlap.partsOf(items).entries()) {
+  // Otherwise a lane would make many HTTP calls at a time where its user expects one.
+  const overlap = items.length > 1 && stage.habit.atOnce;
+  const parts = overlap ? overlappingParts(items, lanes === 1) : items.map((_, at) => [at]);
+  for (const [index, part] of parts.entries()) {
     // Handlers may become slower from one message to the next. The rest then runs in another transaction.
     const look = index > 0 && (part.length > 1 || index % 8 === 0);
     if (look && performance.now() - startedAt > maxTransactionMs) break;
@@ -135,7 +160,7 @@ async function together(
 async function runBatch(
   context: LaneContext,
   stage: Stage,
-  { items, messages, handler }: Readable & { readonly handler: BatchHandler },
+  { items, messages, handler }: Omit<Readable, "unreadable"> & { readonly handler: BatchHandler },
 ): Promise<Done> {
   await callHandler(context, stage, {
     handler: (list: typeof messages, given) => handler.handleBatch(list, given),

@@ -1,6 +1,7 @@
 import { hasCode, ignore, InboxError } from "../../errors.ts";
 import type { HandlerWatch } from "../../orm/handler-scope.ts";
 import type { Log } from "../../observe/log.ts";
+import { isOutOfDate } from "../../store/drivers/pg-kept-statements.ts";
 import type { LaneTransaction } from "../../store/ledger/lane-transaction.ts";
 import { unexpectedRows, type QueryResult, type Statement } from "../../store/statement.ts";
 import type { HandlerTx } from "../handler.ts";
@@ -10,7 +11,6 @@ import {
   savepointUse,
   type SavepointUse,
 } from "../transaction-control.ts";
-import type { HandlerStyle } from "./overlap.ts";
 import { OutOfTurn, type Turns } from "./turns.ts";
 import { toChannel } from "../../observe/to-channel.ts";
 
@@ -23,11 +23,12 @@ export interface SealedTxParts {
 }
 
 /** A handler's `tx`, which notes how it is used. */
-export class SealedTx implements HandlerTx, HandlerStyle, HandlerWatch {
+export class SealedTx implements HandlerTx, HandlerWatch {
   readonly #parts: SealedTxParts;
   #sealed = false;
   #running = 0;
   #failed: unknown;
+  #outOfDate: unknown;
   #fault: InboxError | undefined;
   #used = false;
   #touched = false;
@@ -51,11 +52,11 @@ export class SealedTx implements HandlerTx, HandlerStyle, HandlerWatch {
     } catch (error) {
       return rejected(error as InboxError);
     }
-    if (!turns.take(turn)) return rejected(new OutOfTurn());
+    if (!turns.take(turn, statement)) return rejected(new OutOfTurn());
     if (this.#used && this.#running === 0) this.#atOnce = false;
     this.#used = true;
     this.#running++;
-    const answer = transaction.query<Row>(statement);
+    const answer = transaction.query<Row>(statement, true);
     if (use !== undefined) this.#countSavepoints(use, answer);
     // This comes first, so that a handler cannot settle between the answer and the count.
     const result = statement.expectRows === undefined ? answer : this.#counted(statement, answer);
@@ -68,6 +69,7 @@ export class SealedTx implements HandlerTx, HandlerStyle, HandlerWatch {
       (error: unknown) => {
         this.#running--;
         this.#failed ??= error;
+        if (isOutOfDate(error)) this.#outOfDate ??= error;
         turns.failed(turn);
       },
     );
@@ -141,7 +143,8 @@ export class SealedTx implements HandlerTx, HandlerStyle, HandlerWatch {
    * one before the event loop turns.
    */
   watch(): void {
-    setImmediate(() => {
+    if (!this.#atOnce || this.#running > 0) return;
+    process.nextTick(() => {
       if (!this.#sealed && this.#running === 0) this.#atOnce = false;
     });
   }
@@ -166,6 +169,12 @@ export class SealedTx implements HandlerTx, HandlerStyle, HandlerWatch {
     return this.#used;
   }
 
+  /** The error of a prepared statement that was out of date. Whatever the handler made of it does not count. */
+  get outOfDate(): unknown {
+    return this.#outOfDate;
+  }
+
+  /** Whether it sent all of its statements at once, and then waited for nothing but their answers. */
   get atOnce(): boolean {
     return this.#atOnce;
   }

@@ -1,20 +1,31 @@
 import { InboxError } from "../../errors.ts";
+import type { Plain } from "../../store/sharing/review.ts";
+import type { Statement } from "../../store/statement.ts";
+import type { Habit } from "../sharing/habit.ts";
 
 /**
  * Keeps the statements of handlers that run at the same time in order, as if one handler ran after another.
  * The server runs statements in the order they are sent. So the order holds until a handler sends a statement
- * after a later handler has sent one.
+ * after a later handler has sent one. If the transaction relies on a review, only the reviewed statements have a turn.
  */
 export class Turns {
+  readonly #habit: Habit;
+  readonly #plain: Plain | undefined;
   #latest = 0;
   #failed: number | undefined;
   #broken = false;
 
-  /** Called before a handler sends a statement. Returns false if the order does not allow it any more. */
-  take(turn: number): boolean {
-    if (turn < this.#latest) this.#broken = true;
+  constructor(habit: Habit, plain: Plain | undefined) {
+    this.#habit = habit;
+    this.#plain = plain;
+  }
+
+  /** Called before a handler sends a statement. Returns false if it must not. */
+  take(turn: number, statement: Statement): boolean {
+    if (turn < this.#latest) this.#habit.noted(false);
+    if (!this.#habit.admits(statement, this.#plain) || turn < this.#latest) this.#broken = true;
     else this.#latest = turn;
-    return turn === this.#latest;
+    return !this.#broken;
   }
 
   /** Called when a statement of a handler failed. The first failure makes all later statements fail. */
@@ -33,12 +44,12 @@ export class Turns {
   }
 }
 
-/** Nothing is wrong with the messages. Their handlers must run one after another. */
+/** Nothing is wrong with the messages. Their handlers must run one after another, or in transactions of their own. */
 export class OutOfTurn extends InboxError {
   constructor() {
     super(
       "interrupted",
-      "This handler runs again: it sent another statement after the handler of a later message had sent one.",
+      "This handler runs again: it cannot share its transaction with the handlers beside it.",
     );
   }
 }

@@ -2,23 +2,36 @@ import { besideWitness } from "../failure/lost-connection.ts";
 import { withoutWithdrawn } from "../failure/withdrawn.ts";
 import type { Batch } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
+import type { Lane } from "../lanes.ts";
 import { attempt } from "./attempt.ts";
 
 /**
- * Works through the messages of one lane until each has its outcome. It tries all of them in one transaction.
- * If that fails, it tries smaller batches, in order, so that the messages of a key stay in order. No two
- * messages may have the same id. Never rejects.
+ * Works through messages until each has its outcome. It tries them in one transaction if they may share one. If that fails, it tries
+ * smaller batches, in order, so that the messages of a key stay in order. No two messages may have the same id. Never rejects.
+ *
+ * In a `lane`, it resolves early with the messages that the lanes should spread again. Without one, it resolves with none.
  */
-export async function workLane(context: LaneContext, batch: Batch): Promise<void> {
+export async function workLane(context: LaneContext, batch: Batch, lane?: Lane): Promise<Batch> {
+  const { sharing, pace } = context;
+  const reviewing = lane && sharing.review(context, batch[0]!.handler);
+  if (reviewing !== undefined) await reviewing;
+  const { conflicts } = pace;
   const next: Batch[] = [batch];
   for (let part = next.shift(); part !== undefined; part = next.shift()) {
     const ready = context.failures.ready(withoutWithdrawn(context, part));
     if (ready.length === 0) continue;
+    const way = sharing.wayFor(ready);
+    if (lane !== undefined && (way === undefined || pace.conflicts !== conflicts))
+      return [ready, ...next].flat();
     // A message that was running when its connection ended may be the reason, so it runs alone.
     const at = ready.findIndex((item) => context.suspects.has(item));
-    if (at < 0) next.unshift(...(await attempt(context, ready)));
+    if (way === undefined) next.unshift(...ready.map((item) => [item]));
+    else if (at < 0) next.unshift(...(await attempt(context, ready, { way, lane })));
     else if (ready.length === 1)
-      next.unshift(...(await besideWitness(context, (watched) => attempt(watched, ready))));
+      next.unshift(
+        ...(await besideWitness(context, (watched) => attempt(watched, ready, { way, lane: undefined }))),
+      );
     else next.unshift(ready.slice(0, at), ready.slice(at, at + 1), ready.slice(at + 1));
   }
+  return [];
 }

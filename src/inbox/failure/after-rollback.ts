@@ -1,9 +1,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { hasCode } from "../../errors.ts";
+import { isOutOfDate } from "../../store/drivers/pg-kept-statements.ts";
 import { blameOf } from "../attempt/blame.ts";
 import { OutOfTurn } from "../attempt/turns.ts";
 import { classifyError, isStoreAway } from "../classify-error.ts";
-import { hasKeys, type Batch, type Item } from "../item.ts";
+import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { failedAlone } from "./failed-alone.ts";
 import { connectionLost } from "./lost-connection.ts";
@@ -18,12 +19,12 @@ const lockNotAvailable = "55P03";
 /**
  * Decides what to try after handlers or the commit failed and the transaction was rolled back. The batches
  * are tried in order, so the messages of a key keep theirs. Splitting finds the message at fault without
- * savepoints, which would slow down every batch.
+ * savepoints, which would slow down every batch. `conflictsBefore`: see `Pace.conflicted`.
  */
 export async function afterRollback(
   context: LaneContext,
   batch: Batch,
-  error: unknown,
+  { error, conflictsBefore }: { readonly error: unknown; readonly conflictsBefore: number },
 ): Promise<readonly Batch[]> {
   const { settings, suspects } = context;
   const blame = blameOf(error);
@@ -37,6 +38,11 @@ export async function afterRollback(
     return [];
   }
   const kind = classifyError(failure, settings.classifyError);
+  if (kind === "conflict" && batch.length > 1 && !isOutOfDate(failure)) {
+    context.pace.conflicted(batch.length, conflictsBefore);
+    if (blame.item !== undefined) blame.item.conflicts++;
+    return split(context, batch, blame);
+  }
   if (kind === "conflict") return afterConflict(context, batch, failure);
   if (batch.length > 1) return split(context, batch, blame);
   suspects.clear(batch);
@@ -53,7 +59,6 @@ export async function afterFailedClaim(
   const kind = classifyError(error);
   if (batch.length === 1 && hasCode(error, lockNotAvailable)) {
     // The claim has waited for the other transaction already.
-    context.pace.conflicted(1, hasKeys(batch));
     busy(context, batch[0] as Item, error);
     return [];
   }
@@ -64,7 +69,6 @@ export async function afterFailedClaim(
 
 /** Other transactions were in the way: tries smaller batches, then the single message a few times more. */
 async function afterConflict(context: LaneContext, batch: Batch, error: unknown): Promise<readonly Batch[]> {
-  context.pace.conflicted(batch.length, hasKeys(batch));
   if (batch.length > 1) return split(context, batch, { failure: error });
   const item = batch[0] as Item;
   item.conflicts++;

@@ -126,7 +126,8 @@ export class AllSchemas implements Worker {
     const most = bad.length > all.length / 2 ? bad[0] : undefined;
     const { status, lastError } = home.status === "store-away" ? home : (most ?? { status: "ok" });
     const named = bad.slice(0, mostNamed).map((one) => [one.schema, one.status]);
-    return { status, lastError, schemas: Object.fromEntries(named) as Trouble["schemas"] };
+    const transactions = all[0]?.transactions ?? home.transactions;
+    return { status, lastError, transactions, schemas: Object.fromEntries(named) as Trouble["schemas"] };
   }
 
   listening(): boolean {

@@ -5,6 +5,7 @@ import { inSchema } from "../in-schema.ts";
 import { exceptionList, stated, unclearAnswer } from "../stated-answer.ts";
 import type { Statement } from "../statement.ts";
 import type { ConsumerName } from "../store.ts";
+import { roleColumn } from "./own-role.ts";
 
 /** One message as the claim sees it. */
 export interface Claim {
@@ -75,6 +76,9 @@ const claimOne = stated(
                        $10::text::bigint, $11::text)`,
 );
 
+const claimSql = `${claimMany.sql}, ${roleColumn}`;
+const claimOneSql = `${claimOne.sql}, ${roleColumn}`;
+
 /** Takes back claims of the transaction that made them, by `message_pkey`. */
 const unclaimSql = `
 delete from inbox.message where digest = any ($1::text::uuid[])`;
@@ -104,10 +108,10 @@ export function claimStatement(
       sentAt?.toString(),
       origin,
     ];
-    return { text: inSchema(claimOne.sql, schema), values: [...common, ...own] };
+    return { text: inSchema(claimOneSql, schema), values: [...common, ...own] };
   }
   return {
-    text: inSchema(claimMany.sql, schema),
+    text: inSchema(claimSql, schema),
     values: [
       ...common,
       hexArray(claims.map((claim) => claim.digest)),

@@ -1,4 +1,4 @@
-import { hasCode, InboxError } from "../../errors.ts";
+import { hasCode, ignore, InboxError } from "../../errors.ts";
 import { connectionOver, type StoreFacts } from "../connection.ts";
 import type { DriverConnection } from "../drivers/driver.ts";
 import { bundleStatement } from "../effects/bundle.ts";
@@ -16,8 +16,10 @@ import type { LogPosition } from "../logs/log-position.ts";
 import { finishStatement, goneFrom, holdStatement } from "../queue/hold.ts";
 import { findParked, storeBehind } from "../queue/parked.ts";
 import type { InHand, StoredMessage } from "../queue/stored-message.ts";
+import { reviewStatements, stillPlain, type Plain, type Review } from "../sharing/review.ts";
 import type { QueryResult, Statement } from "../statement.ts";
 import type { ConsumerName } from "../store.ts";
+import type { Chain } from "./chain.ts";
 import {
   claimedFrom,
   claimStatement,
@@ -27,6 +29,7 @@ import {
   type Claimed,
 } from "./claim.ts";
 import { lockEntities, moveEntities, type Entity } from "./entities.ts";
+import { InboxStatement, returnRoleSql, roleColumn, roleIn, takeRoleSql } from "./own-role.ts";
 import { findResults, keepResults, type KeptResult } from "./results.ts";
 
 export type IsolationLevel = "read committed" | "repeatable read" | "serializable";
@@ -38,6 +41,8 @@ export interface BeginOptions {
   /** How long a handler's statement may wait for a lock, in milliseconds. `undefined`: as long as the session allows. */
   readonly workLockTimeoutMs: number | undefined;
   readonly connectTimeoutMs: number;
+  /** Where the transactions of a lane get their connections. Default: from the pool. */
+  readonly chain?: Chain | undefined;
 }
 
 /**
@@ -49,6 +54,12 @@ export interface LaneTransaction {
   claim(claims: readonly Claim[]): Promise<Claimed>;
   /** Begins the work without a claim. */
   claimNothing(): void;
+  /** Must be awaited before a handler runs: it resolves when the server has begun the transaction. */
+  begun(): Promise<unknown> | undefined;
+  /** Finds out whether statements of a handler may share a transaction. */
+  review(texts: ReadonlySet<string>): Promise<Review>;
+  /** Whether that still holds. */
+  stillPlain(plain: Plain): Promise<boolean>;
   /** Takes back claims of this transaction. */
   unclaim(claims: readonly Claim[]): Promise<void>;
   /** Forgets that messages were applied, for consumers that do not go by ids. */
@@ -151,6 +162,25 @@ export function laneTransaction(
   /** Positions of held messages, by their digests. */
   const held = new Map<string, string>();
   let over = false;
+  /** The role in which the transaction began. */
+  let role: string | undefined;
+  let asked: Promise<unknown> | undefined;
+  const behind = connectionOver(store, (text, values) => sendBehind({ text, values }));
+
+  function askRole(): void {
+    asked ??= connection.query(`select ${roleColumn}`).then(({ rows }) => (role = roleIn(rows)));
+    asked.catch(ignore);
+  }
+
+  /** Sends a statement of the inbox after handlers have run. */
+  function sendBehind<Row>(statement: Statement): Promise<QueryResult<Row>> {
+    if (role === undefined) return send(statement);
+    const taken = connection.query(takeRoleSql, [role]);
+    const sent = send<Row>(statement);
+    const answer = Promise.all([taken, sent, connection.query(returnRoleSql)]).then(([, result]) => result);
+    answer.catch(ignore);
+    return answer;
+  }
 
   /** Says how long the work may wait for locks. */
   function limitLockWaits(): void {
@@ -210,14 +240,23 @@ export function laneTransaction(
   return {
     async claim(claims) {
       const statement = claimStatement(schema, name, options.claimLockTimeoutMs, claims);
-      return claimedFrom(statement, (await first(statement)).rows);
+      const { rows } = await first(statement);
+      role = roleIn(rows);
+      return claimedFrom(statement, rows);
     },
-    claimNothing: limitLockWaits,
+    claimNothing() {
+      askRole();
+      limitLockWaits();
+    },
+    begun: () => asked,
+    review: (texts) => reviewStatements(own, texts),
+    stillPlain: (plain) => stillPlain(own, plain),
     async unclaim(claims) {
-      await send(unclaimStatement(schema, claims));
+      await sendBehind(unclaimStatement(schema, claims));
     },
     forgetApplied: (messages) => forgetApplied(own, messages),
     async hold(messages) {
+      askRole();
       const statement = holdStatement(schema, consumer, options.claimLockTimeoutMs, messages);
       const gone = goneFrom(statement, (await first(statement)).rows);
       for (const { digest, position } of messages) held.set(digest, position);
@@ -226,11 +265,12 @@ export function laneTransaction(
     async finish(messages, as = "applied") {
       // No message is at position 0.
       const positions = messages.map(({ digest }) => held.get(digest) ?? "0");
-      await send(finishStatement(schema, as === "applied" ? handlerVersion : "", positions));
+      await sendBehind(finishStatement(schema, as === "applied" ? handlerVersion : "", positions));
     },
     parked: (messages) => findParked(own, consumer, messages),
-    storeBehind: (messages) => storeBehind(own, name, "claims", messages),
+    storeBehind: (messages) => storeBehind(behind, name, "claims", messages),
     async followLogs(positions) {
+      askRole();
       // As for a claim: what is left of a transaction whose connection is gone may hold the row until the server sees that.
       void connection.query(`set local lock_timeout = ${options.claimLockTimeoutMs}`);
       const following = send<FollowRow>(followStatement(schema, consumer, positions));
@@ -239,18 +279,18 @@ export function laneTransaction(
       return { logs: followedFrom(rows), keysParked: rows[0]?.parked === true };
     },
     async moveLogs(moves) {
-      await send(moveStatement(schema, consumer, moves));
+      await sendBehind(moveStatement(schema, consumer, moves));
     },
-    storeRecordsBehind: (messages) => storeBehind(own, name, "records of a log", messages),
-    keepResults: (results) => keepResults(own, consumer, results),
+    storeRecordsBehind: (messages) => storeBehind(behind, name, "records of a log", messages),
+    keepResults: (results) => keepResults(behind, consumer, results),
     findResults: (digests) => findResults(own, consumer, digests),
     lockEntities: (entities) => lockEntities(own, consumer, options.claimLockTimeoutMs, entities),
     async moveEntities(moves) {
-      await moveEntities(own, consumer, moves);
+      await moveEntities(behind, consumer, moves);
     },
     async sendEffects(effects) {
       const statement = await sendStatement(store, undefined, effects, true);
-      const conflict = send(statement).then(
+      const conflict = sendBehind(statement).then(
         () => undefined,
         (error: unknown) => {
           const digest = conflictIn(error);
@@ -261,9 +301,12 @@ export function laneTransaction(
       conflict.catch(() => undefined);
       return { conflict };
     },
-    bundleEffects: sealer.seals ? undefined : (effects) => send(bundleStatement(schema, effects)),
-    query: ({ text, values, rowMode, types }, prepare) =>
-      connection.query(text, values, { rowMode, types, prepare }),
+    bundleEffects: sealer.seals ? undefined : (effects) => sendBehind(bundleStatement(schema, effects)),
+    query(statement, prepare) {
+      if (statement instanceof InboxStatement) return sendBehind(statement);
+      const { text, values, rowMode, types } = statement;
+      return connection.query(text, values, { rowMode, types, prepare });
+    },
     healthy(suspect) {
       const status = connection.status();
       if (status !== "unknown") return status === "open";

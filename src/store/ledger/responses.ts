@@ -2,6 +2,7 @@ import { query, withDriverConnection, type StoreCore, type StoreFacts } from "..
 import { inSchema } from "../in-schema.ts";
 import { storedBody, type BodyRow } from "../sealer.ts";
 import { statement, type BuiltStatement } from "../statement.ts";
+import { InboxStatement } from "./own-role.ts";
 
 /** A response to an HTTP request. */
 export interface Answer {
@@ -72,7 +73,7 @@ export const keepResponse = async (
   digest: string,
   response: Answer,
 ): Promise<BuiltStatement> =>
-  statement(inSchema(keepSql, store.schema), await valuesOf(store, consumer, digest, response));
+  new InboxStatement(inSchema(keepSql, store.schema), await valuesOf(store, consumer, digest, response));
 
 /** Keeps a response in a transaction of its own, unless there is one, and resolves with the one that is kept. */
 export async function keepResponseNow(

@@ -1,0 +1,132 @@
+import { errorToLog } from "../../message/error-text.ts";
+import type { LaneTransaction } from "../../store/ledger/lane-transaction.ts";
+import type { Plain } from "../../store/sharing/review.ts";
+import type { Handler } from "../handler.ts";
+import { keyOf, type Batch, type Item } from "../item.ts";
+import type { LaneContext } from "../lane-context.ts";
+import type { InboxSettings } from "../options.ts";
+import type { Pace } from "../pace.ts";
+import type { LanePlan } from "../take-batch.ts";
+import { Habit } from "./habit.ts";
+
+/** Whether the messages of a run have transactions of their own, and why. */
+export interface TransactionsHealth {
+  /** `shared`: messages that wait at the same time may share a transaction. */
+  readonly mode: "own" | "shared";
+  /** For people. The wording may change. */
+  readonly reason: string;
+}
+
+/** How one transaction treats its messages. */
+export interface Way {
+  /** Whether more than one handler may run in it. If not, a claim of several messages only finds the duplicates. */
+  readonly shared: boolean;
+  /** The review on which sharing relies. `undefined` if the user has asked for it. */
+  readonly plain: Plain | undefined;
+}
+
+/** A transaction in which one handler runs. */
+export const ownWay: Way = { shared: false, plain: undefined };
+const asked: Way = { shared: true, plain: undefined };
+
+/** After so many duplicates in a row, more are likely, and one claim looks at many messages. */
+const manyDuplicates = 8;
+
+/**
+ * Decides which messages share a transaction. A handler must give the result that it would give in a transaction of its own. So messages
+ * share one only if the user asks for it, or if their statements are known to be plain.
+ */
+export class Sharing {
+  readonly #settings: InboxSettings;
+  readonly #pace: Pace;
+  readonly #habits = new WeakMap<Handler, Habit>();
+  #duplicates = 0;
+
+  constructor(settings: InboxSettings, pace: Pace) {
+    this.#settings = settings;
+    this.#pace = pace;
+  }
+
+  habitOf(handler: Handler): Habit {
+    let habit = this.#habits.get(handler);
+    if (habit === undefined) this.#habits.set(handler, (habit = new Habit()));
+    return habit;
+  }
+
+  /** How lanes take messages like this one. `lanes`: how many the pool has room for. */
+  planFor({ handler }: Item, lanes: number): LanePlan {
+    const { shared, plain } = this.#wayOf(handler);
+    if (shared)
+      return {
+        lanes,
+        batches: this.#pace.batches,
+        size: this.#pace.size,
+        distinctKeys: plain?.timed === true,
+      };
+    const size = this.#duplicates < manyDuplicates ? 1 : Math.min(this.#duplicates, this.#settings.maxBatch);
+    return { lanes, batches: this.#settings.lanes, size, distinctKeys: false };
+  }
+
+  /** How to try a batch. `undefined`: its messages must not be tried together. */
+  wayFor(batch: Batch): Way | undefined {
+    if (batch.length === 1) return ownWay;
+    const way = this.#wayOf(batch[0]!.handler);
+    if (!way.shared) return this.#duplicates < manyDuplicates ? undefined : ownWay;
+    if (way.plain?.timed !== true) return way;
+    const keys = batch.flatMap((item) => keyOf(item) ?? []);
+    return new Set(keys).size === keys.length ? way : undefined;
+  }
+
+  /** Called after each claim of `size` messages, of which `fresh` need their handler. */
+  claimed(size: number, fresh: number): void {
+    this.#duplicates = fresh > 0 ? 0 : this.#duplicates + size;
+  }
+
+  /** Has the handler's statements reviewed if that is due, and returns a promise only then. Never rejects. */
+  review({ store, name, settings }: LaneContext, handler: Handler): Promise<void> | undefined {
+    const habit = this.habitOf(handler);
+    if (!habit.needsReview || this.#decided(handler) !== undefined) return undefined;
+    return habit.reviewBy(async (texts) => {
+      let tx: LaneTransaction | undefined;
+      try {
+        // In a transaction like the handler's, so that names mean the same.
+        tx = await store.begin(name, settings.transaction);
+        return await tx.review(texts);
+      } catch (error) {
+        return { reason: `the catalog could not be read: ${errorToLog(error)}` };
+      } finally {
+        await tx?.rollback();
+      }
+    });
+  }
+
+  health(handler: Handler): TransactionsHealth {
+    const { plain, reason } = this.habitOf(handler);
+    return (
+      this.#decided(handler) ??
+      (plain === undefined
+        ? { mode: "own", reason }
+        : { mode: "shared", reason: "the handler sends plain statements at once" })
+    );
+  }
+
+  #wayOf(handler: Handler): Way {
+    const decided = this.#decided(handler);
+    if (decided !== undefined) return decided.mode === "own" ? ownWay : asked;
+    const { plain } = this.habitOf(handler);
+    return plain === undefined ? ownWay : { shared: true, plain };
+  }
+
+  /** The choice, if it does not depend on the handler's statements. */
+  #decided(handler: Handler): TransactionsHealth | undefined {
+    const { transactions, maxBatch, orm } = this.#settings;
+    if (transactions === "own") return { mode: "own", reason: "the option transactions says so" };
+    if (maxBatch === 1) return { mode: "own", reason: "maxBatch is 1" };
+    if (this.#pace.contended) return { mode: "own", reason: "shared transactions met the locks of others" };
+    if (transactions === "shared") return { mode: "shared", reason: "the option transactions says so" };
+    if (typeof handler !== "function") return { mode: "shared", reason: "it is a batch handler" };
+    if (orm !== undefined && orm.on === undefined)
+      return { mode: "own", reason: "the ORM opens the transactions" };
+    return undefined;
+  }
+}

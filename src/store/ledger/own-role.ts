@@ -1,0 +1,18 @@
+import { BuiltStatement } from "../statement.ts";
+
+/** A column for the first statement of a transaction, before a handler can change the role. */
+export const roleColumn = "current_setting('role') as role";
+
+/** Reads the answer to a statement with `roleColumn`. */
+export const roleIn = (rows: readonly unknown[]): string | undefined =>
+  (rows[0] as { readonly role?: string } | undefined)?.role;
+
+/** Changes to the role `$1`: a handler may have taken one that has no privileges on the inbox's tables. */
+export const takeRoleSql =
+  "select set_config('transactional_inbox.role', current_setting('role'), true), set_config('role', $1::text, true) as role";
+
+/** Changes back, because deferred triggers must run as the handler. */
+export const returnRoleSql = "select set_config('role', current_setting('transactional_inbox.role'), true)";
+
+/** A statement on the inbox's tables that a handler passes on. It runs with the inbox's role. */
+export class InboxStatement extends BuiltStatement {}
