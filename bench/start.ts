@@ -9,6 +9,9 @@ if (first === "sources") {
   // Here only its consumers are measured, each a process of its own.
   const { benchSources } = await import("./sources/main.ts");
   process.exitCode = await benchSources(others);
+} else if (first === "workloads") {
+  const { benchWorkloads } = await import("./workloads/main.ts");
+  await benchWorkloads(others);
 } else if (first === "after-crash") {
   const { benchAfterCrash } = await import("./sources/after-crash.ts");
   await benchAfterCrash();

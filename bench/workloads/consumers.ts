@@ -1,0 +1,77 @@
+import { randomUUID } from "node:crypto";
+import { once } from "node:events";
+import { drizzle } from "drizzle-orm/node-postgres";
+import type pg from "pg";
+import { createInbox, postgres, receiveMessage, type Delivery, type Source } from "../../src/index.ts";
+import type { Body, Workload } from "./workloads.ts";
+
+/** A backlog without end. */
+export interface Backlog {
+  readonly next: () => Body;
+  /** Aborted when the consumer should stop. */
+  readonly over: AbortSignal;
+  /** How many messages the consumer has acknowledged. */
+  done: number;
+}
+
+/** Works on a backlog until it is over. */
+export type Consumer = (pool: pg.Pool, workload: Workload, backlog: Backlog) => Promise<void>;
+
+/** The table of ids that `byHand` uses. */
+export const seenTable =
+  "create table seen (consumer text, id text, at timestamptz default now(), primary key (consumer, id));";
+const claim = "insert into seen values ('books', $1) on conflict do nothing";
+
+/** A transaction for each message, on every connection of the pool. It parses no payload, and keeps no key in order. */
+export const byHand: Consumer = async (pool, { handle, orm }, backlog) => {
+  const throughOrm = (await orm?.(pool))?.byHand;
+  async function loop(): Promise<void> {
+    if (throughOrm !== undefined) {
+      for (; !backlog.over.aborted; backlog.done++)
+        await throughOrm(claim, randomUUID(), (tx, db) => handle(backlog.next(), tx, db));
+      return;
+    }
+    const client = await pool.connect();
+    const db = drizzle(client);
+    for (; !backlog.over.aborted; backlog.done++) {
+      await client.query("begin");
+      await client.query(claim, [randomUUID()]);
+      await handle(backlog.next(), client, db as never);
+      await client.query("commit");
+    }
+    client.release();
+  }
+  await Promise.all(Array.from({ length: pool.options.max }, loop));
+};
+
+/** `inbox.run` with default options. */
+export const withInbox: Consumer = async (pool, { handle, orm }, backlog) => {
+  function delivery(): Delivery {
+    const body = backlog.next();
+    const message = {
+      producer: "shop",
+      id: randomUUID(),
+      key: String(body.key),
+      payload: JSON.stringify(body),
+    };
+    return { received: receiveMessage(message), redelivered: false };
+  }
+  const source: Source = {
+    name: "backlog",
+    async start(intake) {
+      void (async () => {
+        while (!backlog.over.aborted) await intake.deliver(Array.from({ length: 100 }, delivery));
+      })();
+    },
+    async settle(settled) {
+      for (const [, { kind }] of settled) if (kind === "ack") backlog.done++;
+    },
+    async stop() {},
+    async close() {},
+  };
+  const over = once(backlog.over, "abort");
+  const inbox = createInbox({ store: postgres(pool), consumer: "books", orm: (await orm?.(pool))?.orm });
+  const run = inbox.run(source, (message, { tx, db }) => handle(message.json() as Body, tx, db as never));
+  await over;
+  await run.stop();
+};

@@ -1,0 +1,92 @@
+import { execFile } from "node:child_process";
+import { join } from "node:path";
+import { parseArgs, promisify } from "node:util";
+import { bundle } from "../../scripts/bundle.ts";
+import { admin, benchServer, median } from "../setup.ts";
+import type { Figures, Job } from "./measure.ts";
+import { workloads } from "./workloads.ts";
+
+/** One round: the two consumers, one right after the other. */
+interface Pair {
+  readonly hand: Figures;
+  readonly inbox: Figures;
+}
+
+/** `npm run bench -- workloads [--only WORD] [--delay MS] [--rounds N] [--quick] [--json]`: the inbox against transactions by hand. */
+export async function benchWorkloads(args: readonly string[]): Promise<void> {
+  const { values } = parseArgs({
+    args: [...args],
+    options: {
+      only: { type: "string", multiple: true, default: [""] },
+      delay: { type: "string", multiple: true, default: ["0", "1"] },
+      rounds: { type: "string" },
+      quick: { type: "boolean", default: false },
+      json: { type: "boolean", default: false },
+    },
+  });
+  const names = Object.keys(workloads).filter((name) => values.only.some((word) => name.includes(word)));
+  if (names.length === 0) throw new Error(`--only takes a part of: ${Object.keys(workloads).join("; ")}`);
+  const rounds = Number(values.rounds ?? (values.quick ? 1 : 3));
+  const times = values.quick ? { warmUpMs: 0, ms: 500 } : { warmUpMs: 2_000, ms: 4_000 };
+  const program = await bundle(join(import.meta.dirname, "job.ts"));
+  const server = await benchServer();
+
+  async function run(job: Omit<Job, "url">): Promise<Figures> {
+    const database = `bench_workloads_${process.pid}`;
+    await admin(server.url, [`create database ${database}`]);
+    try {
+      const url = Object.assign(new URL(server.url), { pathname: `/${database}` }).href;
+      const { stdout, stderr } = await promisify(execFile)(process.execPath, [
+        program,
+        JSON.stringify({ ...job, url }),
+      ]);
+      process.stderr.write(stderr);
+      return JSON.parse(stdout) as Figures;
+    } finally {
+      await admin(server.url, [`drop database ${database} with (force)`]);
+    }
+  }
+
+  try {
+    for (const delayMs of values.delay.map(Number)) {
+      for (const workload of names) {
+        const pairs: Pair[] = [];
+        for (let seed = 1; seed <= rounds; seed++) {
+          const job = { workload, delayMs, seed, ...times };
+          pairs.push({
+            hand: await run({ ...job, consumer: "by hand" }),
+            inbox: await run({ ...job, consumer: "inbox" }),
+          });
+        }
+        console.log(
+          values.json
+            ? JSON.stringify({ workload, delayMs, pairs })
+            : `${workload}, ${delayMs} ms: ${summary(pairs)}`,
+        );
+      }
+    }
+  } finally {
+    await server.stop();
+  }
+}
+
+function summary(pairs: readonly Pair[]): string {
+  const ratios = pairs.map(({ hand, inbox }) => inbox.rate / hand.rate);
+  const both = (figure: (one: Figures) => number): string =>
+    (["inbox", "hand"] as const)
+      .map((side) => Math.round(median(pairs.map((pair) => figure(pair[side])))))
+      .join(" against ");
+  const sum = (name: "failed" | "count"): number =>
+    pairs.reduce((total, { inbox }) => total + (inbox.application?.[name] ?? 0), 0);
+  const parts = [
+    `${median(ratios).toFixed(2)} times by hand (${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)})`,
+    `${both(({ rate }) => rate)} a second`,
+    `${both(({ cpuUs }) => cpuUs)} µs in Node`,
+    `at most ${Math.round(Math.max(...pairs.map(({ inbox }) => inbox.peakMb)))} MB`,
+  ];
+  if (sum("count") > 0)
+    parts.push(
+      `application: p99 ${both(({ application }) => application!.p99Ms)} ms, ${sum("failed")} of ${sum("count")} failed`,
+    );
+  return parts.join("; ");
+}
