@@ -37,6 +37,8 @@ const retryable = {
   "count-changed":
     "The filter does not match the expected number of entries. Nothing was decided. Check the list and try again.",
   "not-caught-up": "The consumer cannot be retired yet: its successor has not applied all of its messages.",
+  "decoder-unavailable":
+    "A decoder could not reach its schema registry. The message waits, and uses up no attempt.",
   "source-failed": "The source ended with an error. The cause says which.",
 };
 

@@ -24,6 +24,8 @@ const stripe = httpReceiver({
     return sql`update invoice set paid_cents = paid_cents + ${amount_paid} where id = ${id}`.expecting(1);
   },
 });
+// Applies webhooks that an operator retries from quarantine.
+const work = stripe.work();
 
 const app = new Hono();
 app.post("/webhooks/stripe", (c) => stripe(c.req.raw));
@@ -34,4 +36,4 @@ app.get("/health", async (c) => {
 
 const server = createServer(toNodeListener(async (request) => app.fetch(request)));
 server.listen(Number(process.env.PORT ?? 8080));
-process.once("SIGTERM", () => server.close(() => void pool.end()));
+process.once("SIGTERM", () => server.close(() => void work.stop().then(() => pool.end())));

@@ -27,7 +27,7 @@ export const workChecks = {
     ifAny(counts(queues, "unhandled"), (list) => ({
       problem: `No process is running for ${list}.`,
       why: "These messages are stored, and wait until a process handles them.",
-      fix: "Start the consumer. Its log says why it ended.",
+      fix: "Start the consumer. Its log says why it ended. An HTTP receiver needs receiver.work(); process and sqsLambda need inbox.work(handler).",
     })),
 
   "source-stalled": ({ sources }) => {

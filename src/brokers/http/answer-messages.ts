@@ -1,3 +1,4 @@
+import type { Processed } from "../../inbox/outcome.ts";
 import { isRejected, type Message, type Received } from "../../message/message.ts";
 import type { ReceiverSettings, VerifiedRequest } from "./http-options.ts";
 import { processKeeping } from "./keep-answer.ts";
@@ -15,7 +16,8 @@ export async function answerMessages<Data>(
   if (first === undefined) return new Response(null, { status: 204 });
   refuseUnreadable(messages, settings);
   if (messages.length > 1) return answerBatch(messages, verified);
-  if (isRejected(first)) return outcomeResponse(await options.inbox.process(first, () => undefined));
+  if (isRejected(first))
+    return outcomeResponse(await options.inbox.process(first, () => undefined, { source: settings.source }));
   if (settings.format?.name !== "as4") return answerOne(first, verified);
   // Imported here, so that a receiver of webhooks does not load a parser for XML.
   const { answerAs4 } = await import("./answer-as4.ts");
@@ -41,15 +43,20 @@ async function answerOne<Data>(message: Message, verified: VerifiedRequest<Data>
   const { processed, answer } = await processKeeping(message, verified);
   const { answers } = verified.options.inbox;
   const stored = answer ?? (processed.outcome === "duplicate" ? await answers.find(message) : undefined);
-  return stored === undefined ? outcomeResponse(processed) : responseOf(stored);
+  return stored === undefined
+    ? outcomeResponse(await verified.after(message, processed))
+    : responseOf(stored);
 }
 
 async function answerBatch<Data>(
   messages: readonly Received[],
-  { request, options: { inbox, handler } }: VerifiedRequest<Data>,
+  { request, settings, after, options: { inbox, handler } }: VerifiedRequest<Data>,
 ): Promise<Response> {
-  const processed = await inbox.processBatch(messages, (message, context) =>
-    withoutResponse(handler(message, { ...context, request })),
+  const processed: Processed[] = await inbox.processBatch(
+    messages,
+    (message, context) => withoutResponse(handler(message, { ...context, request })),
+    { source: settings.source },
   );
+  for (const [i, message] of messages.entries()) processed[i] = await after(message, processed[i]!);
   return combinedResponse(processed);
 }

@@ -1,16 +1,17 @@
 import { invalidOption } from "../../errors.ts";
 import type { Inbox } from "../../inbox/create-inbox.ts";
 import type { HandlerContext, HandlerReturn } from "../../inbox/handler.ts";
+import type { Processed } from "../../inbox/outcome.ts";
 import type { Format, RawDelivery } from "../../message/formats/format.ts";
 import { toFormat, type FormatChoice } from "../../message/formats/formats.ts";
-import type { Message } from "../../message/message.ts";
+import type { Message, Received } from "../../message/message.ts";
 import { wholeNumber } from "../../whole-number.ts";
 import type { Principal } from "./idempotency-key.ts";
 import { schemes, type SignedRequest } from "./signature-schemes.ts";
 import { createVerify, type Verify, type VerifyOption } from "./verify.ts";
 
 export interface RequestContext<Db = unknown> extends HandlerContext<Db> {
-  /** The request, for its method, URL and headers. Its body has been read; it is the payload of the message. */
+  /** The request, for its method, URL and headers. Its body has been read; it is the payload of the message. In `receiver.work()`, it has only the message's headers. */
   readonly request: Request;
 }
 
@@ -39,6 +40,13 @@ export interface HttpReceiverOptions<Data = unknown, Db = unknown> {
         request: SignedRequest & { readonly request: Request },
       ) => Principal | undefined | Promise<Principal | undefined>)
     | undefined;
+  /**
+   * The name under which this receiver's messages wait. Set it if a consumer has two receivers of one format. Default: `http:` and
+   * the format, such as `http:stripe`.
+   */
+  readonly source?: string | undefined;
+  /** Stores a message that fails, for `receiver.work()` to retry. For senders that do not send again. Default: true for GitHub. */
+  readonly keepFailed?: boolean | undefined;
   /** The largest body, in bytes. Raise it for large documents. Default 1 MiB. */
   readonly maxBodyBytes?: number | undefined;
   /** How long a body may take to arrive, in milliseconds. Raise it for large documents over slow lines. Default 30,000. */
@@ -73,6 +81,8 @@ export interface ReceiverSettings {
   /** `undefined` for `"idempotency-key"`. */
   readonly format: Format | undefined;
   readonly verify: Verify | undefined;
+  readonly source: string;
+  readonly keepFailed: boolean;
   /** Whether requests come only from authenticated senders. */
   readonly knowsSenders: boolean;
   readonly methods: readonly string[];
@@ -91,6 +101,8 @@ export interface VerifiedRequest<Data> {
   readonly delivery: RawDelivery;
   readonly options: HttpReceiverOptions<Data>;
   readonly settings: ReceiverSettings;
+  /** Stores a failed message if its sender does not send again. Resolves with the outcome to answer with. */
+  readonly after: (message: Received, processed: Processed) => Promise<Processed>;
   /** The time in milliseconds since 1970. */
   readonly now: () => number;
 }
@@ -119,9 +131,19 @@ export function receiverSettings<Data>(
       `identity: "${format.name}" needs the option verify. Otherwise anyone could use up the id of a genuine message. Set verify: false if a proxy in front of the receiver verifies requests.`,
     );
   }
+  const {
+    source = `http:${format?.name ?? "idempotency-key"}`,
+    keepFailed = /\bgithub\b/.test(format?.name ?? ""),
+  } = options;
+  if (typeof source !== "string" || source === "") throw invalidOption("source must be a name.");
+  if (typeof keepFailed !== "boolean") throw invalidOption("keepFailed must be true or false.");
+  if (keepFailed && (format === undefined || format.name === "as4"))
+    throw invalidOption("keepFailed is for webhooks. Senders of AS4 or of an Idempotency-Key send again.");
   inbox.answers.check(format === undefined || format.name === "as4");
   return {
     format,
+    source,
+    keepFailed,
     maxBodyBytes,
     verify: createVerify(verify, now),
     knowsSenders: verify !== undefined || principal !== undefined,

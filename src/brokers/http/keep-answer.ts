@@ -54,6 +54,6 @@ export async function processKeeping<Data>(
     await tx.query(keep);
     return undefined;
   };
-  const processed = await inbox.process(message, keeping);
+  const processed = await inbox.process(message, keeping, { source: settings.source });
   return { processed, answer: processed.outcome === "applied" ? answer : undefined };
 }

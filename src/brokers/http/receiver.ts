@@ -1,15 +1,22 @@
 import type { Inbox } from "../../inbox/create-inbox.ts";
+import type { Work, WorkOptions } from "../../inbox/work.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import type { RawDelivery } from "../../message/formats/format.ts";
 import { decodeAll } from "../../message/formats/undecoded.ts";
 import { createItemReader } from "../read-items.ts";
-import { receiverSettings, type HttpReceiverOptions, type ReceiverSettings } from "./http-options.ts";
+import {
+  receiverSettings,
+  type HttpReceiverOptions,
+  type ReceiverSettings,
+  type VerifiedRequest,
+} from "./http-options.ts";
 import { keyedMessage, type Principal } from "./idempotency-key.ts";
 import { KeyedRequests } from "./keyed-requests.ts";
 import { answerMessages } from "./answer-messages.ts";
 import { problemResponse, Refusal } from "./problem.ts";
 import { readBody } from "./read-body.ts";
 import type { SignedRequest } from "./signature-schemes.ts";
+import { WaitingRequests } from "./waiting-requests.ts";
 import { tuned } from "../../tuning.ts";
 
 // The sender waits until all of them are settled.
@@ -18,6 +25,11 @@ const maxMessagesPerRequest = 1_000;
 /** Answers a request. Never rejects. */
 export interface HttpReceiver {
   (request: Request): Promise<Response>;
+  /**
+   * Starts a worker that gives this receiver's waiting messages to its handler: those that an operator has retried, and those of
+   * `keepFailed`. `sources` adds other sources. Stop it before you end the pool. Throws `invalid-option`.
+   */
+  work(options?: WorkOptions): Work;
   /** Counts parts of requests that are not messages, by reason. */
   ignored(): Readonly<Record<string, number>>;
 }
@@ -38,6 +50,7 @@ export function createHttpReceiver<Data>(
   const { format } = settings;
   const items = format && createItemReader(format, maxMessagesPerRequest);
   const keyed = new KeyedRequests();
+  const waiting = new WaitingRequests(options, settings);
 
   async function receive(request: Request): Promise<Response> {
     checkHead(request, settings);
@@ -54,7 +67,15 @@ export function createHttpReceiver<Data>(
       channel: new URL(request.url).pathname,
       tenant: principal.tenant,
     };
-    const verified = { request, signed, delivery, options, settings, now };
+    const verified: VerifiedRequest<Data> = {
+      request,
+      signed,
+      delivery,
+      options,
+      settings,
+      now,
+      after: (message, processed) => waiting.after(message, processed, request),
+    };
     if (items !== undefined)
       return answerMessages(await decodeAll(await items.readAsync(delivery)), verified);
     const key = request.headers.get("idempotency-key");
@@ -63,7 +84,10 @@ export function createHttpReceiver<Data>(
 
   const answer = (request: Request): Promise<Response> =>
     receive(request).catch((error: unknown) => errorResponse(error, options.inbox, format !== undefined));
-  return Object.assign(answer, { ignored: () => items?.ignored() ?? {} });
+  return Object.assign(answer, {
+    work: (given?: WorkOptions) => waiting.work(given),
+    ignored: () => items?.ignored() ?? {},
+  });
 }
 
 function checkHead({ method, headers }: Request, { methods, singleHeaders }: ReceiverSettings): void {

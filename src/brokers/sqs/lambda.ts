@@ -65,7 +65,7 @@ const storeErrors = new Set([
   "schema-outdated",
   "schema-newer",
   "rights-missing",
-  "source-failed",
+  "decoder-unavailable",
 ]);
 
 /**

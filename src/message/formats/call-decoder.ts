@@ -22,7 +22,7 @@ export function guardDecoder(read: ReadLater): ReadLater {
   async function inTime(delivery: RawDelivery): Promise<readonly ReadItem[]> {
     const reading = read(delivery);
     if (await within(reading, timeoutMs)) return reading;
-    throw new InboxError("source-failed", `no answer within ${timeoutMs} ms`);
+    throw new InboxError("decoder-unavailable", `no answer within ${timeoutMs} ms`);
   }
 
   /** An unknown error is not the delivery's fault if one that was read before now fails in the same way. */
@@ -41,7 +41,7 @@ export function guardDecoder(read: ReadLater): ReadLater {
     } catch (error) {
       const text = failureText(error);
       if (!(isOutage(error) ?? (await failsAnyway(text)))) return unreadable(delivery, error);
-      throw new InboxError("source-failed", `The decoder cannot work now: ${text}`, { cause: error });
+      throw new InboxError("decoder-unavailable", `The decoder cannot work now: ${text}`, { cause: error });
     }
   };
 }

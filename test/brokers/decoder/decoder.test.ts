@@ -25,7 +25,7 @@ const read = async (format: Format, body: string | Buffer): Promise<readonly unk
     isRejected(one) ? one.rejected.code : one.text(),
   );
 
-const unavailable = { code: "source-failed" };
+const unavailable = { code: "decoder-unavailable" };
 
 test("a registry that is away or refuses us is waited for; unknown schemas and broken bytes are malformed", async (t) => {
   const registry = await testRegistry(t);

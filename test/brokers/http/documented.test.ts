@@ -26,33 +26,34 @@ test("docs/http.md names every scheme, and every code that a caller may be told"
   }
 });
 
-const [stripe = "", ownCheck = "", keyed = ""] = examplesOf("docs/http.md");
+const [stripe = "", ownCheck = "", keyed = "", nextRoute = ""] = examplesOf("docs/http.md");
 
-test("the first program of docs/http.md marks an invoice as paid once", async (t) => {
+test("the first program of docs/http.md marks an invoice as paid once, and not if its payment failed", async (t) => {
   const database = await exampleDatabase(t);
   await database.pool.query(
     "create table invoice (id text primary key, paid boolean not null default false)",
   );
-  await database.pool.query("insert into invoice (id) values ('in_1')");
+  await database.pool.query("insert into invoice (id) values ('in_1'), ('in_2')");
   const rest = `
     import { once } from "node:events";
     import { createHmac } from "node:crypto";
     await once(server, "listening");
-    const body = JSON.stringify({ id: "evt_1", data: { object: { id: "in_1" } } });
     const time = Math.floor(Date.now() / 1000);
-    const v1 = createHmac("sha256", "s").update(time + "." + body).digest("hex");
-    for (const signature of [v1, v1, "00"]) {
+    for (const [n, type, secret] of [[1, "paid", "s"], [1, "paid", "s"], [2, "paid", "wrong"], [2, "payment_failed", "s"]] as const) {
+      const body = JSON.stringify({ id: "evt_" + n, type: "invoice." + type, data: { object: { id: "in_" + n } } });
+      const signature = createHmac("sha256", secret).update(time + "." + body).digest("hex");
       const headers = { "stripe-signature": "t=" + time + ",v1=" + signature };
       const { port } = server.address() as { port: number };
       console.log((await fetch("http://127.0.0.1:" + port, { method: "POST", headers, body })).status);
     }
     server.close();
     server.closeAllConnections();
+    await work.stop();
     await pool.end();`;
   const env = { STRIPE_SECRET: "s", PORT: "0" };
-  assert.equal(await runExample(t, database, "http", stripe + rest, env), "204\n204\n401\n");
-  const { rows } = await database.pool.query("select paid from invoice");
-  assert.deepEqual(rows, [{ paid: true }]);
+  assert.equal(await runExample(t, database, "http", stripe + rest, env), "204\n204\n401\n204\n");
+  const { rows } = await database.pool.query("select paid from invoice order by id");
+  assert.deepEqual(rows, [{ paid: true }, { paid: false }]);
 });
 
 test("the receiver of docs/http.md with a vendor's own check takes what that check lets in", async (t) => {
@@ -62,7 +63,7 @@ test("the receiver of docs/http.md with a vendor's own check takes what that che
   );
   await database.pool.query("insert into invoice (id) values ('in_1')");
   const rest = `
-    const body = JSON.stringify({ invoice: "in_1" });
+    const body = JSON.stringify({ type: "invoice.paid", invoice: "in_1" });
     const now = new Date();
     for (const signature of [webhook.sign("w1", now, body), "v1,AAAA"]) {
       const time = String(Math.floor(now.getTime() / 1000));
@@ -88,4 +89,14 @@ test("the API of docs/http.md makes one payment for one key, and asks who is cal
     await pool.end();`;
   const output = await runExample(t, database, "http", keyed + rest, {});
   assert.equal(output, '201 {"id":1,"amount":5}\n201 {"id":1,"amount":5}\n401 \n');
+});
+
+test("the Next.js route of docs/http.md needs its secret only at the first request", async (t) => {
+  const rest = `
+    process.env.STRIPE_SECRET = "s";
+    console.log((await POST(new Request("http://x/", { method: "POST", body: "{}" }))).status);`;
+  assert.equal(
+    await runExample(t, await exampleDatabase(t), "http", nextRoute + rest, { STRIPE_SECRET: "" }),
+    "401\n",
+  );
 });
