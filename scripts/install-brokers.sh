@@ -32,6 +32,13 @@ if ! (cd "$confluent" 2>/dev/null && node -e 'require("@confluentinc/kafka-javas
   mv "$work/confluent" "$confluent"
 fi
 
-rm -rf .cache/kafka .cache/confluent
+platformatic=$kept/platformatic
+if [ ! -d "$platformatic" ]; then
+  npm install --prefix "$work/platformatic" --no-audit --no-fund --engine-strict=false @platformatic/kafka@2.12
+  mv "$work/platformatic" "$platformatic"
+fi
+
+rm -rf .cache/kafka .cache/confluent .cache/platformatic
+ln -s "$platformatic" .cache/platformatic
 ln -s "$kafka" .cache/kafka
 ln -s "$confluent" .cache/confluent

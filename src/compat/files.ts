@@ -1,7 +1,8 @@
 import * as ofDocuments from "../brokers/files/documents.ts";
 import * as current from "../brokers/files/ndjson.ts";
-import type { Format } from "../message/formats/format.ts";
-import { json } from "../message/formats/json.ts";
+import { malformed, readAs, type Format } from "../message/formats/format.ts";
+import { readJson } from "../message/json-document.ts";
+import { parsePointer } from "../message/json-pointer.ts";
 import { refuseOption } from "../message/refuse-option.ts";
 import { withFormat, type FormatChoice, type WithNames } from "./named-formats.ts";
 import { adapt, callback, whole, type OptionsOf } from "./old-options.ts";
@@ -52,17 +53,39 @@ export const documents = (options: DocumentsOptions): ofDocuments.DocumentsSourc
 const isPlain = (identity: LineIdentity): identity is PlainLines =>
   "idPath" in Object(identity) && !("read" in Object(identity));
 
-const plainFormat = ({ idPath, producer, keyPath, typePath }: PlainLines): Format =>
-  json({
-    producer,
-    idPath: pointerOf(idPath),
-    keyPath: keyPath && pointerOf(keyPath),
-    typePath: typePath && pointerOf(typePath),
-  });
+/** Unlike `formats.json`, it takes any number as it is written, and paths with dots. */
+function plainFormat({ idPath, producer, keyPath, typePath }: PlainLines): Format {
+  const idTokens = tokensOf(idPath);
+  const paths = [
+    idTokens,
+    ...[keyPath, typePath].map((path) => (path === undefined ? undefined : tokensOf(path))),
+  ];
+  const why = {
+    identity: `the field ${idPath}`,
+    payload: "the whole line",
+    key: keyPath ?? "none",
+    time: "none",
+  };
+  return {
+    name: "json",
+    idTokens,
+    read(delivery) {
+      const document = readJson(delivery.body);
+      if (typeof document === "string")
+        return malformed(delivery, `The line cannot be read: ${document}.`, { producer });
+      if (paths.some((path) => path && document.ambiguous(path)))
+        return malformed(delivery, "The line has a key twice.", { producer });
+      const [id, key, type] = paths.map((path): unknown => {
+        const raw = (path && document.raw(path)) ?? "null";
+        return /^[-\d]/.test(raw) ? raw : (JSON.parse(raw) ?? undefined);
+      });
+      return readAs(delivery, why, { producer, id, key, type, payload: delivery.body });
+    },
+  };
+}
 
-function pointerOf(path: string): string {
-  if (typeof path === "string" && path.startsWith("/")) return path;
-  if (typeof path !== "string" || path.split(".").includes(""))
-    refuseOption("A path must look like /order/id or order.id", path);
-  return `/${path.replaceAll("~", "~0").replaceAll("/", "~1").replaceAll(".", "/")}`;
+function tokensOf(path: string): readonly string[] {
+  if (typeof path === "string" && path.startsWith("/")) return parsePointer(path, "identity");
+  if (typeof path === "string" && !path.split(".").includes("")) return path.split(".");
+  return refuseOption("A path must look like /order/id or order.id", path);
 }

@@ -34,6 +34,7 @@ import { createWorker as createOrdinaryWorker, type WorkerOptions } from "./work
 import { tuned } from "../tuning.ts";
 import { KnownHandlers, namedSource, type CallOptions } from "./routing/known-handlers.ts";
 import { noSource, storedName } from "./routing/source-names.ts";
+import { loopProgress } from "./loop-progress.ts";
 
 export type { Given, Inbox } from "./inbox.ts";
 
@@ -141,6 +142,7 @@ function makeInbox(
   const inbox: Inbox = {
     consumer,
     log: settings.log,
+    caughtUp: loopProgress(store, consumer),
     answers: createAnswers(context),
     async process(message, handler, callOptions) {
       const begin = (item: Item): void => void workLane(context, [item]);

@@ -89,4 +89,6 @@ export interface Inbox<Data = unknown, Db = unknown> {
   readonly answers: Answers;
   /** The inbox's log. `httpReceiver` uses it. */
   readonly log: Log;
+  /** @deprecated Calls of `process` count as progress. When you stop calling this, run `inbox retention retire SOURCE`. */
+  caughtUp(source: string): Promise<void>;
 }

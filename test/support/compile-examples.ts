@@ -20,7 +20,10 @@ const options: ts.CompilerOptions = {
 const known = new Map<string, ts.SourceFile | undefined>();
 
 /** What the compiler says of a document's examples, each a program of its own, under `strict`. */
-export function compileErrors(texts: readonly string[]): readonly string[] {
+export const compileErrors = (texts: readonly string[]): readonly string[] => errorsOfEach(texts).flat();
+
+/** The same, for each example. */
+export function errorsOfEach(texts: readonly string[]): readonly (readonly string[])[] {
   const examples = new Map(texts.map((text, i) => [join(root, "test", `example-${i}.ts`), text]));
   const host = ts.createCompilerHost(options);
   const { fileExists, readFile, getSourceFile } = host;
@@ -33,7 +36,9 @@ export function compileErrors(texts: readonly string[]): readonly string[] {
     return known.get(path);
   };
   const program = ts.createProgram([...examples.keys()], options, host);
-  return [...examples.keys()]
-    .flatMap((path) => ts.getPreEmitDiagnostics(program, program.getSourceFile(path)))
-    .map(({ messageText }) => ts.flattenDiagnosticMessageText(messageText, " "));
+  return [...examples.keys()].map((path) =>
+    ts
+      .getPreEmitDiagnostics(program, program.getSourceFile(path))
+      .map(({ messageText }) => ts.flattenDiagnosticMessageText(messageText, " ")),
+  );
 }
