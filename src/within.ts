@@ -1,8 +1,12 @@
-/** Resolves with true if the promise settles within `ms` milliseconds, else with false. Rejects as the promise does. */
-export const within = (promise: Promise<unknown>, ms: number): Promise<boolean> =>
+/** Resolves with true if the promise settles within `ms` milliseconds, else with false. Rejects as the promise does. `ref`: as for timers. */
+export const within = (
+  promise: Promise<unknown>,
+  ms: number,
+  { ref = true }: { readonly ref?: boolean } = {},
+): Promise<boolean> =>
   race(
     promise.then(() => true),
-    ms,
+    { ms, ref },
     () => false,
   );
 
@@ -16,14 +20,19 @@ export const answerWithin = <T>(
   what: string,
   late?: (answer: T) => unknown,
 ): Promise<T> =>
-  race(answer, ms, () => {
+  race(answer, { ms, ref: true }, () => {
     if (late !== undefined) answer.then(late).catch(() => undefined);
     return Promise.reject(new Error(`The broker did not answer within ${ms} ms: ${what}.`));
   });
 
-async function race<T>(promise: Promise<T>, ms: number, otherwise: () => T | Promise<T>): Promise<T> {
+async function race<T>(
+  promise: Promise<T>,
+  { ms, ref }: { readonly ms: number; readonly ref: boolean },
+  otherwise: () => T | Promise<T>,
+): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const over = new Promise<T>((resolve) => (timer = setTimeout(() => resolve(otherwise()), ms)));
+  if (!ref) timer?.unref();
   try {
     return await Promise.race([promise, over]);
   } finally {

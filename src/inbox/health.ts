@@ -10,7 +10,7 @@ export interface Health {
   /**
    * `ok`: messages are processed, or there are none. `failing`: at most one in ten of the consumer's last 100
    * messages was applied; the others failed or went to quarantine. `stalled`: messages wait, and none was
-   * settled for `stalledAfterMs`. `store-away`: the database does not answer. `ended`: the run is over.
+   * settled for `stalledAfterMs`. `store-away`: the database does not answer, or a table stays locked. `ended`: the run is over.
    */
   readonly status: "ok" | "failing" | "stalled" | "store-away" | "ended";
   /** Whether someone has paused the consumer. `status` stays `ok` then, so that nothing restarts the process. */
@@ -46,6 +46,8 @@ export interface Trouble extends Pick<Health, "transactions"> {
 
 export function troubleIn(context: LaneContext, isStoreAway: boolean): Trouble {
   if (isStoreAway) return { status: "store-away" };
+  const locked = context.upkeep.locked();
+  if (locked !== undefined) return { status: "store-away", lastError: locked };
   const error = context.recent.failing();
   return error === undefined
     ? { status: "ok" }

@@ -60,8 +60,8 @@ export interface LaneContext {
    * tried again, and with false if they should be answered `failed`.
    */
   readonly waitForStore: (error: unknown) => Promise<boolean>;
-  /** Called when the database answers again. Another server may have taken over. Never rejects. */
-  readonly afterOutage: () => Promise<void>;
+  /** Called when the database answers again. Another server may have taken over. Resolves with false if it is away again. */
+  readonly afterOutage: () => Promise<boolean>;
   /** Aborted when handlers must stop now. */
   readonly signal: AbortSignal | undefined;
   readonly suspects: Suspects;
@@ -96,7 +96,9 @@ export function createContext(
   const { log } = settings;
   const pace = new Pace(settings);
   const tally = new OutcomeTally({ store, consumer, everyMs: limits.tallyEveryMs, log });
+  const ids = watchIds({ consumer, tally, log });
   const upkeep = new Upkeep({
+    ids,
     store,
     consumer,
     tally,
@@ -128,12 +130,15 @@ export function createContext(
     failures: answerCaller,
     upkeep,
     tally,
-    ids: watchIds({ consumer, tally, log }),
+    ids,
     async waitForStore() {
       upkeep.storeWasAway();
       return false;
     },
-    afterOutage: async () => upkeep.storeWasAway(),
+    async afterOutage() {
+      upkeep.storeWasAway();
+      return true;
+    },
     signal: undefined,
     suspects: new Suspects(),
     alone: createGate().alone,

@@ -2,6 +2,7 @@ import { randomUUID } from "node:crypto";
 import { ignore, InboxError } from "../errors.ts";
 import { showValue } from "../message/show-value.ts";
 import { LogNotes } from "../store/logs/settled-records.ts";
+import { isStoreAway } from "../store/outage.ts";
 import { leaveSource, reportProgress } from "../store/sources/progress.ts";
 import { endSource } from "../store/sources/retire-source.ts";
 import { within } from "../within.ts";
@@ -72,7 +73,14 @@ export class SourceRun implements Run {
     const sources =
       mode === "store-only" ? [context.source] : parts.handlers.begins(context.source, handler, settings.log);
     this.#worker = parts.createWorker({
-      context: { ...context, afterOutage: () => this.#look().catch(() => undefined) },
+      context: {
+        ...context,
+        afterOutage: () =>
+          this.#look().then(
+            () => true,
+            (error: unknown) => !isStoreAway(error),
+          ),
+      },
       handler,
       options: { ...options, listen: options.listen ?? mode !== "inline" },
       mode,

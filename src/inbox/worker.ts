@@ -1,5 +1,4 @@
 import { setMaxListeners } from "node:events";
-import { setTimeout as sleep } from "node:timers/promises";
 import { hasCode, ignore, type InboxError } from "../errors.ts";
 import { errorToLog } from "../message/error-text.ts";
 import { CrashGuard } from "../queue/crash-guard.ts";
@@ -8,8 +7,10 @@ import { listen, type Hints } from "../store/queue/hints.ts";
 import { openSlots } from "../store/queue/slots.ts";
 import type { Store } from "../store/store.ts";
 import { wholeNumber } from "../whole-number.ts";
+import { within } from "../within.ts";
 import { isStoreAway } from "./classify-error.ts";
 import { keepMessages } from "./failure/keep-messages.ts";
+import { ServerGate } from "./failure/server-gate.ts";
 import { createStoreWatch } from "./failure/store-watch.ts";
 import type { Handler } from "./handler.ts";
 import { troubleIn, type Trouble } from "./health.ts";
@@ -126,7 +127,8 @@ export function createWorker({
   const interrupting = new AbortController();
   // Every lane listens while it works, so more than ten listeners are not a leak.
   setMaxListeners(0, stopping.signal, interrupting.signal);
-  const watch = createStoreWatch(context, stopping.signal);
+  const servers = new ServerGate(store);
+  const watch = createStoreWatch({ ...context, store: servers.learning() }, stopping.signal);
   const stash = createStash((key, take) => lanes.again(key, take), stopping.signal);
   const running: LaneContext = {
     ...context,
@@ -157,6 +159,7 @@ export function createWorker({
   const { gate } = guard;
   const inLane: LaneContext = {
     ...running,
+    store: servers.forHandling(watch),
     aside: gate.aside,
     alone: (work) => gate.aside(() => gate.alone(work)),
   };
@@ -177,7 +180,13 @@ export function createWorker({
     onSettled: told.onPendingSettled,
   });
   const acceptor: SourceAcceptor | undefined =
-    mode === "inline" ? undefined : createSourceAcceptor(running, stopping.signal, wakers.wakeAll);
+    mode === "inline"
+      ? undefined
+      : createSourceAcceptor(
+          { ...running, store: servers.forStoring(watch) },
+          stopping.signal,
+          wakers.wakeAll,
+        );
 
   function planFor(first: Item): LanePlan {
     const plan = context.sharing.planFor(first, share.lanes());
@@ -213,9 +222,9 @@ export function createWorker({
       leavePool = share.reserve();
       context.upkeep.begin();
       await router.start();
-      if (mode === "store-only") return ping(store);
+      if (mode === "store-only") return ping(servers.learning());
       await guard.start();
-      await openSlots(store, [name.consumer]);
+      await openSlots(servers.learning(), [name.consumer]);
       await context.pause.refreshWith(() => isPaused(store, name.consumer));
       await feed.start();
       if (options.listen === true) hints = listen(store, name.consumer, () => feed.wake());
@@ -237,8 +246,7 @@ export function createWorker({
       const done = lanes.idle();
       const unstarted = lanes.takeUnstarted();
       for (const item of unstarted) feed.done(item);
-      const deadline = sleep(stopTimeoutMs, "late", { ref: false });
-      if ((await Promise.race([done, deadline])) === "late") interrupting.abort();
+      if (!(await within(done, stopTimeoutMs))) interrupting.abort();
       await Promise.all([done, stored]);
       // Not earlier: what is in hand may still fail, and nobody may get a later message with its key before that.
       giveBack([...stash.takeAll(), ...paused, ...unstarted.filter(({ pending }) => pending === undefined)]);

@@ -26,8 +26,8 @@ export class FailoverWatch {
     return this.#last?.lost;
   }
 
-  /** Never rejects. Until a report succeeds, ids are kept longer. */
-  async report(retentionMs: number): Promise<void> {
+  /** Resolves with whether it succeeded. Until a report succeeds, ids are kept longer. */
+  async report(retentionMs: number): Promise<boolean> {
     try {
       const use = { retentionMs, fromQueue: this.fromQueue, last: this.#last };
       const answer = await reportUse(this.#store, this.#consumer, use);
@@ -36,11 +36,13 @@ export class FailoverWatch {
       this.#last = answer;
       if (lost !== undefined && isNew) this.#tellLost(lost);
       this.#tellCopied(answer);
+      return true;
     } catch (error) {
       // The run or the caller tells of an outage.
-      if (isStoreAway(error)) return;
+      if (isStoreAway(error)) return false;
       const text = `The use of consumer ${JSON.stringify(this.#consumer)} was not recorded: ${errorToLog(error)}`;
       this.#log.repeated("warn", "use", text);
+      return false;
     }
   }
 

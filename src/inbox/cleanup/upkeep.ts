@@ -1,4 +1,6 @@
 import type { Alarm } from "../../doctor/alarm.ts";
+import { lockLookMs, LockWatch } from "../../doctor/lock-watch.ts";
+import type { IdWatch } from "../../observe/id-watch.ts";
 import type { Log } from "../../observe/log.ts";
 import type { StoreCore } from "../../store/connection.ts";
 import type { LostTime } from "../../store/retention/report-use.ts";
@@ -9,6 +11,7 @@ import { BackgroundCleanup } from "./background-cleanup.ts";
 import type { CleanupHealth } from "./cleanup.ts";
 import type { Pace } from "./effort.ts";
 import { FailoverWatch } from "./failover-watch.ts";
+import { IdMemory } from "./id-memory.ts";
 import { RetentionWindow } from "./retention-window.ts";
 
 export interface UpkeepParts {
@@ -21,12 +24,13 @@ export interface UpkeepParts {
   readonly lookEveryMs: number;
   readonly log: Log;
   readonly tally: OutcomeTally;
+  readonly ids: IdWatch;
   /** Tells someone about problems. */
   readonly alarm: Alarm | undefined;
 }
 
 /**
- * Schedules the background jobs of a consumer: the look for a failover, the cleanup, the counts and the alerts. Calls such as `process` leave
+ * Schedules the background jobs of a consumer: the looks for failovers and locks, the cleanup, the counts and the alerts. Calls such as `process` leave
  * no timer behind, so a process that is frozen between requests loses nothing.
  */
 export class Upkeep {
@@ -34,10 +38,15 @@ export class Upkeep {
   readonly #window: RetentionWindow;
   readonly #failover: FailoverWatch;
   readonly #cleanup: BackgroundCleanup;
+  readonly #locks: LockWatch;
+  readonly #idMemory: IdMemory;
   #recordedAt = -Infinity;
+  #busyAt: number | undefined;
   #cleanedAt: number | undefined;
+  /** Whether the last report reached the database. */
+  #answers = false;
   #runs = 0;
-  #timer: NodeJS.Timeout | undefined;
+  #timers: readonly NodeJS.Timeout[] = [];
 
   constructor(parts: UpkeepParts) {
     const { store, consumer, log, retentionMs } = parts;
@@ -45,6 +54,8 @@ export class Upkeep {
     this.#window = new RetentionWindow(consumer, retentionMs, log);
     this.#failover = new FailoverWatch(store, consumer, log);
     this.#cleanup = new BackgroundCleanup(parts);
+    this.#locks = new LockWatch(store, log);
+    this.#idMemory = new IdMemory(parts);
   }
 
   /** Keeps ids at least as long as brokers keep their messages. */
@@ -76,7 +87,7 @@ export class Upkeep {
     if (this.#runs > 0) return recorded;
     alarm?.called();
     const written = tally.isDue() ? tally.write() : undefined;
-    return written === undefined ? recorded : written.then(() => recorded);
+    return written === undefined ? recorded : written.then(() => recorded).then(() => this.#syncIds());
   }
 
   /** The consumer reads a queue. */
@@ -99,33 +110,59 @@ export class Upkeep {
     return this.#failover.lost;
   }
 
+  /** A claim has met a lock. If that goes on, a process without a run looks whether a table is locked. */
+  metLock(): void {
+    const now = performance.now();
+    if (this.#runs > 0 || now - (this.#busyAt ??= now) < lockLookMs) return;
+    this.#busyAt = now;
+    void this.#locks.look();
+  }
+
+  /** Describes a table that stays locked, if there is one. */
+  locked(): string | undefined {
+    return this.#locks.problem;
+  }
+
   /** A run begins. Until `end` is called as often, this goes on by itself. */
   begin(): void {
     this.#runs++;
     this.#parts.tally.start();
     this.#parts.alarm?.start();
-    this.#timer ??= setInterval(() => void this.#tick(), this.#parts.pace.everyMs).unref();
+    if (this.#runs > 1) return;
+    this.#timers = [
+      setInterval(() => void this.#tick(), this.#parts.pace.everyMs).unref(),
+      setInterval(() => void this.#locks.look(), lockLookMs).unref(),
+      setInterval(() => void this.#idMemory.sync(), this.#parts.lookEveryMs).unref(),
+    ];
   }
 
   async end(): Promise<void> {
-    const written = within(this.#parts.tally.write(), 1_000);
+    const written = within(
+      this.#parts.tally.write().then(() => this.#syncIds()),
+      1_000,
+    );
     if (--this.#runs > 0) return void (await written);
     this.#parts.tally.stop();
-    clearInterval(this.#timer);
-    this.#timer = undefined;
+    for (const timer of this.#timers) clearInterval(timer);
     await this.#cleanup.stop();
     await written;
     await this.#parts.alarm?.stop();
   }
 
   /** Records that the consumer is in use, and how long its ids are kept. Never rejects. */
-  record(): Promise<void> {
+  async record(): Promise<void> {
     this.#recordedAt = performance.now();
-    return this.#failover.report(this.#window.ms);
+    this.#answers = await this.#failover.report(this.#window.ms);
+    await this.#syncIds();
   }
 
   health(): CleanupHealth {
     return this.#cleanup.health();
+  }
+
+  /** Not during an outage: a caller would wait for one more connection. */
+  async #syncIds(): Promise<void> {
+    if (this.#answers) await this.#idMemory.sync();
   }
 
   async #tick(): Promise<void> {

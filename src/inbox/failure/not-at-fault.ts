@@ -16,6 +16,7 @@ export function failUncounted(context: LaneContext, batch: Batch, thrown: unknow
 
 /** For a message that another transaction has claimed. */
 export function busy(context: LaneContext, item: Item, cause?: unknown): void {
+  context.upkeep.metLock();
   const text = "Another transaction holds the claim of this message.";
   tryLater(context, item, new InboxError("busy", text, { cause }));
 }

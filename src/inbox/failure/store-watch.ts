@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { delayAfter, type Delays } from "../../back-off.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import { publish } from "../../observe/events.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -12,9 +13,7 @@ export interface StoreWatch {
   away(): boolean;
 }
 
-const firstProbeMs = 50;
-const longestProbeMs = 5_000;
-const longer = (pauseMs: number): number => Math.min(longestProbeMs, pauseMs * 2);
+const delays: Delays = { delayMs: 50, factor: 2, maxDelayMs: 5_000, jitter: 0.5 };
 
 /**
  * Asks the database for all lanes, with growing pauses, until it answers or `stop` is aborted. Lanes that
@@ -26,20 +25,21 @@ export function createStoreWatch(
 ): StoreWatch {
   const { consumer } = name;
   let probing: Promise<boolean> | undefined;
-  let pauseMs = firstProbeMs;
+  let failures = 0;
   let backAt = -Infinity;
 
   async function probe(error: unknown): Promise<boolean> {
     publish("store", { consumer, state: "away", error });
     settings.log.warn(`The database does not answer. Waiting for it: ${errorToLog(error)}`);
     // It may answer us and still refuse an ORM, which has connections of its own. Then the pauses go on growing.
-    const isNew = performance.now() - backAt > 1_000;
-    for (pauseMs = isNew ? firstProbeMs : longer(pauseMs); !stop.aborted; pauseMs = longer(pauseMs)) {
-      await sleep(pauseMs * (0.5 + Math.random() / 2), undefined, { signal: stop }).catch(() => undefined);
-      if (!stop.aborted && (await storeAnswers(store))) {
+    if (performance.now() - backAt > 1_000) failures = 0;
+    while (!stop.aborted) {
+      await sleep(delayAfter(delays, ++failures, Math.random), undefined, { signal: stop }).catch(
+        () => undefined,
+      );
+      // Before the lanes go on: it may be another server, which lacks the last commits.
+      if (!stop.aborted && (await storeAnswers(store)) && (await afterOutage())) {
         backAt = performance.now();
-        // Before the lanes go on: it may be another server, which lacks the last commits.
-        await afterOutage();
         publish("store", { consumer, state: "back", error: undefined });
         settings.log.warn("The database is back.");
         return true;

@@ -37,8 +37,8 @@ const tellMs = 5_000;
 const mostNamed = 100;
 
 /**
- * The worker of a run over many schemas. It gives each message to the worker of its schema. Messages without a schema go to the worker of
- * `home`, which looks for their schema again and again, and then gives up.
+ * The worker of a run over many schemas. It gives each message to the worker of its schema. The worker of `home` gets those that name no
+ * schema, and those that callers have stored before their schema existed.
  */
 export class AllSchemas implements Worker {
   readonly context: LaneContext;
@@ -49,6 +49,8 @@ export class AllSchemas implements Worker {
   readonly #stray: MessageHandler;
   /** Those that had something to do. */
   readonly #schemas = new Map<string, OneSchema>();
+  /** Those that messages have named, and that do not exist. */
+  readonly #missing = new Set<string>();
   #retired: InboxError | undefined;
 
   constructor(inboxes: SchemaInboxes, run: WorkerParts) {
@@ -74,9 +76,9 @@ export class AllSchemas implements Worker {
       stopping: this.stopping,
       lanes: new Permits(run.context.settings.lanes, longTransactionMs),
       returns: new Permits(mostReturns, longReturnMs),
-      onMissing: (schema, items) => {
+      onMissing: (schema) => {
         this.#schemas.delete(schema);
-        this.#submitHome(items);
+        if (this.#missing.size < mostNamed) this.#missing.add(schema);
       },
       onRetired: (error) => {
         this.#retired ??= error;
@@ -92,6 +94,7 @@ export class AllSchemas implements Worker {
     const nameOf = (schema: string): string => detourName(this.#consumer, schema);
     let kept: ReadonlySet<string> = new Set();
     const begin = async (schemas: readonly string[]): Promise<void> => {
+      for (const schema of schemas) this.#missing.delete(schema);
       if (schemas.length > 0) kept = new Set(await withWork(stores.home, schemas.map(nameOf), false));
     };
     const visit = (schema: string): Promise<void> => this.#visit(schema, kept.has(nameOf(schema)));
@@ -125,7 +128,8 @@ export class AllSchemas implements Worker {
     const bad = all.filter(({ status }) => status !== "ok");
     const most = bad.length > all.length / 2 ? bad[0] : undefined;
     const { status, lastError } = home.status === "store-away" ? home : (most ?? { status: "ok" });
-    const named = bad.slice(0, mostNamed).map((one) => [one.schema, one.status]);
+    const missing = [...this.#missing].map((schema) => ({ schema, status: "store-away" }));
+    const named = [...bad, ...missing].slice(0, mostNamed).map((one) => [one.schema, one.status]);
     const transactions = all[0]?.transactions ?? home.transactions;
     return { status, lastError, transactions, schemas: Object.fromEntries(named) as Trouble["schemas"] };
   }

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { delayAfter, type Delays } from "../../back-off.ts";
 import { hasCode, ignore, type InboxError } from "../../errors.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import { Wake } from "../../queue/wake.ts";
@@ -10,12 +11,12 @@ import { answer } from "../settle.ts";
 import { Detour } from "./detour.ts";
 import { answers, isAway, type SchemasRun } from "./schemas-run.ts";
 import { SchemaWorker } from "./schema-worker.ts";
+import { missingSchema } from "./stray.ts";
 
 const lookMs = 2_000;
 const firstPauseMs = 500;
-const longestPauseMs = 10_000;
-const firstHoldMs = 100;
-const longestHoldMs = 2_000;
+const pauses: Delays = { delayMs: firstPauseMs, factor: 2, maxDelayMs: 10_000, jitter: 0 };
+const holds: Delays = { delayMs: 100, factor: 4, maxDelayMs: 2_000, jitter: 0 };
 
 /** `direct`: the worker gets new messages at once. `behind`: older ones come first. */
 type SchemaState = "idle" | "direct" | "behind" | "away";
@@ -83,7 +84,14 @@ export class OneSchema {
     while (!stopping.aborted) {
       this.#state = "behind";
       const exists = await stores.has(this.#schema).catch(ignore);
-      if (exists === false) return onMissing(this.#schema, this.#next.splice(0));
+      if (exists === false) {
+        const text = `Messages are kept in "inbox" until their schema exists. ${missingSchema(this.#schema)}`;
+        run.context.settings.log.repeated("warn", "missing schema", text);
+        await this.#keep();
+        // Messages can name any schema, so nothing stays to wait for it. The visits find it once it exists.
+        if (this.#next.length === 0) return onMissing(this.#schema);
+        continue;
+      }
       if (exists === undefined) {
         await this.#pause(firstPauseMs);
         continue;
@@ -117,9 +125,9 @@ export class OneSchema {
   /** Hands over what was kept in `home`, because it is older. New messages wait behind it: there, and towards the end here. */
   async #bringBack(worker: SchemaWorker): Promise<void> {
     const { stopping } = this.#shared;
-    for (let holdMs = firstHoldMs; await this.#detour.waits(); holdMs = Math.min(longestHoldMs, holdMs * 4)) {
+    for (let round = 1; await this.#detour.waits(); round++) {
       const emptied = worker.empty(this.#detour);
-      while (!(await within(emptied, holdMs))) {
+      while (!(await within(emptied, delayAfter(holds, round, Math.random)))) {
         worker.check();
         if (stopping.aborted) return;
         await this.#keep();
@@ -154,8 +162,8 @@ export class OneSchema {
       `Messages of schema "${this.#schema}" are kept in "inbox" until it is back: ${why}`,
     );
     this.#state = "away";
-    for (let pauseMs = firstPauseMs; !stopping.aborted; pauseMs = Math.min(longestPauseMs, pauseMs * 2)) {
-      const askAt = performance.now() + pauseMs;
+    for (let failures = 1; !stopping.aborted; failures++) {
+      const askAt = performance.now() + delayAfter(pauses, failures, Math.random);
       while (!stopping.aborted && performance.now() < askAt) {
         await this.#keep();
         await this.#moved.wait(askAt - performance.now());

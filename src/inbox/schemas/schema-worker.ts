@@ -55,8 +55,9 @@ export class SchemaWorker {
         store: shareLanes(store, lanes),
         inFlight,
         async afterOutage() {
-          await afterOutage();
+          const isBack = await afterOutage();
           await context.upkeep.lookForLost();
+          return isBack;
         },
       },
       // It would take a connection for each schema.

@@ -1,13 +1,12 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import type { InboxError } from "../../errors.ts";
 import type { Permits } from "../../permits.ts";
+import { tableLocks } from "../../store/locks.ts";
 import { ping } from "../../store/ping.ts";
 import { inTime } from "../../store/schemas/in-time.ts";
 import type { SchemaStores } from "../../store/schemas/schema-stores.ts";
 import type { Store } from "../../store/store.ts";
 import { within } from "../../within.ts";
 import type { Inbox } from "../inbox.ts";
-import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Wakers } from "../wakers.ts";
 import type { WorkerParts } from "../worker.ts";
@@ -36,8 +35,8 @@ export interface SchemasRun extends SchemaInboxes {
   readonly lanes: Permits;
   /** For schemas that get back what was kept for them. */
   readonly returns: Permits;
-  /** Gets the messages of a schema that does not exist. */
-  readonly onMissing: (schema: string, items: readonly Item[]) => void;
+  /** Called when all messages of a schema that does not exist are kept in `home`. */
+  readonly onMissing: (schema: string) => void;
   /** Called if another consumer took over from this one. */
   readonly onRetired: (error: InboxError) => void;
 }
@@ -49,15 +48,17 @@ const handOverMs = 10_000;
 export const answers = (store: Store): Promise<boolean> =>
   within(ping(inTime(store)), answerMs).catch(() => false);
 
-/** Whether a schema does not answer, although `home` does. Otherwise the whole database is away, or the pool is full. */
+/** Whether a schema is locked or does not answer, although `home` does. Otherwise the whole database is away, or the pool is full. */
 export async function isAway({ stores }: SchemaInboxes, schema: string): Promise<boolean> {
   const [own, home] = await Promise.all([answers(stores.storeOf(schema)), answers(stores.home)]);
-  return !own && home;
+  if (!own || !home) return home;
+  const locks = await tableLocks(stores.storeOf(schema)).catch(() => []);
+  return locks.length > 0;
 }
 
 /** The consumer under which the messages of a schema wait in `home` while the schema is away. */
 export const detourName = (consumer: string, schema: string): string => `${consumer}@${schema}`;
 
 /** Whether a schema has taken messages by now. Whoever waits for that has a connection in hand, which the schema may need. */
-export const soon = (taken: Promise<boolean>): Promise<boolean> =>
-  Promise.race([taken, sleep(handOverMs, false, { ref: false })]);
+export const soon = async (taken: Promise<boolean>): Promise<boolean> =>
+  (await within(taken, handOverMs, { ref: false })) && taken;

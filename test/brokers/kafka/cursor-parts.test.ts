@@ -53,7 +53,7 @@ function scene(options: Parameters<typeof offsets>[0] = {}) {
   const at: Scene = {
     topicId: "t1",
     watermarks: { low: 0n, high: 100n },
-    taken: { kind: "taken", position: { log: "kafka:t/0", epoch: "1" }, incarnation: "t1", applied: 9n },
+    taken: { kind: "taken", position: { log: "kafka:t/0", epoch: "2" }, incarnation: "t1", applied: 9n },
     ...{ ended: [], takings: [], marks: [], warnings: [] },
   };
   const intake: Intake = testIntake({
