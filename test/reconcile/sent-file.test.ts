@@ -35,7 +35,7 @@ async function read(path: string, options: SentFileOptions = {}): Promise<SentMe
 test("a file of ids: each line as it stands, without blank lines, CR and the byte order mark", async (t) => {
   const path = await fileOf(t, "sent.txt", "\ufeffa\r\n\n b \n{3F2504E0-4F89-11D3}\nżółw");
   assert.deepEqual(
-    (await read(path)).map(({ id }) => id),
+    (await read(path, { format: "ids" })).map(({ id }) => id),
     ["a", " b ", "{3F2504E0-4F89-11D3}", "żółw"],
   );
 });
@@ -57,6 +57,7 @@ test("a file of objects: names, times, payloads and fingerprints of its own", as
     {
       ...{ tenant: "", producer: "p", id: "1", fingerprint: computeFingerprint("j", "x") },
       time: Date.parse("2026-11-30T06:31:19.123Z"),
+      payload: "x",
     },
     { tenant: "t", producer: "q", id: "2", fingerprint: { mode: "j", digest }, time: undefined },
     { tenant: "", producer: "p", id: "3", fingerprint: { mode: "b", digest: "" }, time: undefined },
@@ -78,9 +79,17 @@ for (const [what, name, content, said] of [
   ["bytes that are no UTF-8", "f.txt", bytes("a\n", [0xff, 0xfe], "\n"), /line 2: It is not valid UTF-8/],
   ["a NUL", "f.txt", "a\nb\0c\n", /line 2: .* NUL/],
   ["a line of megabytes", "f.txt", `a\n${"x".repeat(3_000_000)}\nb`, /line 2: It has 3000000 bytes/],
-  ["objects in a file of ids", "f.txt", '{"id":"a"}\n', /line 1: It looks like JSON/],
+  ["objects in a file of ids", "f.txt", 'a\n{"id":"a"}\n', /line 2: It looks like JSON/],
   ["what is no JSON", "f.ndjson", '{"id":"a"}\n{"id":\n', /line 2: It is not valid JSON/],
-  ["a list in place of an object", "f.jsonl", '["a"]\n', /line 1: It is an array of 1/],
+  ["a list in place of an object", "f.jsonl", '{"id":"a"}\n["a"]\n', /line 2: It is an array of 1/],
+  ["a space behind an id", "f.txt", "a\nb \n", /line 2: .*white space/],
+  ["a row that is cut short", "f.csv", "id,amount\na,5\nb", /line 3: It has 1 cells/],
+  ["an open quotation", "f.csv", 'id,note\na,"x\nb,y', /line 3: It is not valid CSV/],
+  ["a rounded id", "f.csv", "id;n\n8,20983E+17;1", /line 2: A spreadsheet has rounded/],
+  ["two columns of ids", "f.csv", "id,ID\na,b", /line 1: There are several columns/],
+  ["no column of ids", "f.csv", "payment,amount\na,5", /--column id=NAME/],
+  ["a broken array", "f.json", '[\n{"id":"a"},\n]', /line 3, column 1/],
+  ["bytes in base64", "f.ndjson", '{"id":"a","payload_bytes":"e30="}', /line 1: payload_bytes must be/],
   [
     "a number for an id",
     "f.ndjson",
@@ -147,4 +156,35 @@ test("a directory is refused, and what is not there is named", async (t) => {
   const path = await fileOf(t, "f.txt", "");
   await assert.rejects(sentFile(join(path, "..")).open(), { code: "sent-refused" });
   await assert.rejects(sentFile(`${path}.no`).open(), /ENOENT/);
+});
+
+for (const [form, name, content] of [
+  ["CSV", "f.csv", 'Note,ID\r\n"two\r\nlines, ""quoted""",007\r\nx,b\r\n,\r\n'],
+  ["CSV with a title and semicolons", "f.csv", '\ufeffPayments of May\n\nid;amount\n="007";5,00\nb;6,00\n'],
+  ["CSV with Latin-1 in another column", "f.csv", Buffer.from("id,name\n007,Müller\nb,x", "latin1")],
+  ["CSV without a header", "f.csv", '"007"\n"b"\n'],
+  ["two joined exports", "f.csv", "id,n\n007,1\nid,n\nb,2\n"],
+  ["tabs in UTF-16", "f.txt", Buffer.from("\ufeffid\tn\r\n007\t1\r\nb\t2\r\n", "utf16le")],
+  ["the output of psql", "stdin", " id  | n \n-----+---\n 007 | 1\n b   | 2\n(2 rows)\n\n"],
+  ["the output of psql -t", "stdin", " 007\n b\n\n"],
+  ["JSON lines on stdin", "stdin", '{"id":"007"}\n{"id":"b"}\n'],
+  ["a JSON array", "f.json", '[\n  {"id":"007"},\n  {"id":"b"}\n]'],
+] as const) {
+  test(`a list as ${form} gives its ids exactly`, async (t) => {
+    const messages = await read(await fileOf(t, name, content));
+    assert.deepEqual(
+      messages.map(({ id }) => id),
+      ["007", "b"],
+    );
+  });
+}
+
+test("columns may have other names, and a file has all fields of a query", async (t) => {
+  const path = await fileOf(t, "f.csv", "Payment,Created (UTC),payload_bytes\na,2026-01-01 10:00,\\x7b7d\n");
+  const [one] = await read(path, { columns: { id: "Payment", time: "Created (UTC)" } });
+  assert.deepEqual(
+    [one?.id, one?.time, one?.fingerprint],
+    ["a", Date.parse("2026-01-01T10:00:00Z"), computeFingerprint("j", "{}")],
+  );
+  await assert.rejects(read(path, { columns: { id: "Payment", tenant: "Shop" } }), /no column "Shop"/);
 });

@@ -103,14 +103,17 @@ export function refuseForeign(input: Input, head: Uint8Array): void {
 }
 
 /** Tells by the first bytes why a file is not text in UTF-8, with the command to convert it, or returns `undefined`. */
-export function foreignFormat([first, second, third]: Uint8Array): string | undefined {
-  if (first === 0x1f && second === 0x8b)
-    return "it is compressed by gzip. Unpack it: gzip -dc FILE | inbox run ... --source -";
+export function foreignFormat([first, second, third, fourth]: Uint8Array): string | undefined {
+  if (first === 0x1f && second === 0x8b) return "it is compressed by gzip. Unpack it: gzip -dc FILE";
   if (first === 0x28 && second === 0xb5 && third === 0x2f) {
-    return "it is compressed by Zstandard. Unpack it: zstd -dc FILE | inbox run ... --source -";
+    return "it is compressed by Zstandard. Unpack it: zstd -dc FILE";
   }
+  if (first === 0x50 && second === 0x4b && third === 0x03)
+    return "it is a ZIP archive or a spreadsheet. Unpack it, or save it as text.";
+  if (first && third && second === 0 && fourth === 0)
+    return "it is UTF-16. Convert it: iconv -f UTF-16LE -t UTF-8 FILE";
   if ((first === 0xff && second === 0xfe) || (first === 0xfe && second === 0xff)) {
-    return "it is UTF-16. Convert it: iconv -f UTF-16 -t UTF-8 FILE | inbox run ... --source -";
+    return "it is UTF-16. Convert it: iconv -f UTF-16 -t UTF-8 FILE";
   }
   return undefined;
 }

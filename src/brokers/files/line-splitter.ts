@@ -2,6 +2,8 @@ import { createHash, type Hash } from "node:crypto";
 
 /** A line that is not blank, without its line ending. */
 export interface Line {
+  /** Counts from 1, where the splitter began. */
+  readonly number: number;
   /** Where the line starts in the file, in bytes. */
   readonly start: number;
   /** Where the next line starts. */
@@ -46,6 +48,7 @@ export function createLineSplitter(options: LineSplitterOptions): LineSplitter {
   /** Where the current line starts, and how many bytes it has so far. */
   let start = options.start;
   let length = 0;
+  let number = 0;
   let parts: Uint8Array[] = [];
   /** Once the line is too long, `parts` keeps only its beginning, and the rest is hashed. */
   let hash: Hash | undefined;
@@ -72,7 +75,7 @@ export function createLineSplitter(options: LineSplitterOptions): LineSplitter {
       if (start === 0 && bytes.subarray(0, 3).equals(byteOrderMark)) bytes = bytes.subarray(3);
       if (bytes.length > maxLineBytes) cutLine();
     }
-    const common = { start, end, terminated };
+    const common = { number: ++number, start, end, terminated };
     const tooLong = hash?.digest("hex");
     const line: Line =
       tooLong === undefined

@@ -3,7 +3,9 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
-import { Option, type Command } from "commander";
+import { InvalidArgumentError, Option, type Command } from "commander";
+import { withoutByteOrderMark } from "../../message/utf8.ts";
+import { listFields, type SentColumns } from "../../operate/reconcile/list-record.ts";
 import { reconcile } from "../../operate/reconcile/reconcile.ts";
 import { sentFile } from "../../operate/reconcile/sent-file.ts";
 import { sentInbox, sentQuery } from "../../operate/reconcile/sent-query.ts";
@@ -27,7 +29,8 @@ interface Options extends StoreOptions {
   readonly sentDatabase?: string;
   readonly producer?: string;
   readonly tenant?: string;
-  readonly format?: "ids" | "ndjson";
+  readonly format?: "ids" | "ndjson" | "csv";
+  readonly column?: SentColumns;
   readonly fingerprint?: "bytes" | "json";
   readonly since?: Date;
   readonly until?: Date;
@@ -36,13 +39,15 @@ interface Options extends StoreOptions {
 }
 
 const notes = `
-The list of what was sent is a file with an id or a JSON object on each line, a
-query, or what another consumer has applied. A query returns the column id, and
-if there are any producer, tenant, time and payload; $1 and $2 are the time
-span. Nothing is written.
+The list of what was sent is a file of ids, JSON or CSV, a query, or what
+another consumer has applied. It has the column id, and if there are any
+producer, tenant, time and payload. In a query, $1 and $2 are the time span.
+Nothing is written.
 
 Examples:
   $ inbox reconcile --consumer accounting --producer payments --file sent.txt
+  $ inbox reconcile --consumer accounting --producer payments \\
+      --file export.csv --column "id=Payment ID"
   $ inbox reconcile --consumer accounting --producer payments \\
       --sent-database SHOP_URL --query-file sent.sql --since 2026-11-29
   $ inbox reconcile --consumer projection --other-consumer accounting --json
@@ -63,8 +68,13 @@ export const reconcileCommand = (io: Io): Command =>
     .option("--producer <name>", "the producer of messages without one; only its messages can be extra")
     .option("--tenant <name>", "the tenant of messages without one; only its messages can be extra")
     .addOption(
-      new Option("--format <format>", "the file's (default: by its name)").choices(["ids", "ndjson"]),
+      new Option("--format <format>", "the file's (default: by its name and content)").choices([
+        "ids",
+        "ndjson",
+        "csv",
+      ]),
     )
+    .option("--column <field=name>", "the name that a field has in the file; can be repeated", column)
     .addOption(new Option("--fingerprint <by>", "how payloads are compared").choices(["bytes", "json"]))
     .option("--since <time>", "the start of the time span: a date, or a time such as 2030-01-31T12:00Z", time)
     .option("--until <time>", "the end of the time span, not part of it (default: the margin ago)", time)
@@ -81,6 +91,8 @@ export const reconcileCommand = (io: Io): Command =>
     .addOption(schemaOption())
     .action((options: Options) => {
       checkSource(options);
+      if (options.file === undefined && (options.format ?? options.column) !== undefined)
+        io.say("warning: --format and --column are ignored without --file.");
       return withStore(io, { ...options, maxConnections: 3 }, async ({ store, pool }) => {
         const { consumer, producer, tenant, since, until, margin: marginMs } = options;
         let sentDatabase: Database | undefined;
@@ -106,6 +118,12 @@ export const reconcileCommand = (io: Io): Command =>
       });
     });
 
+function column(text: string, before: SentColumns | undefined): SentColumns {
+  const field = listFields.find((one) => text.startsWith(`${one}=`));
+  if (field !== undefined) return { ...before, [field]: text.slice(field.length + 1) };
+  throw new InvalidArgumentError(`It must be FIELD=NAME. The fields are ${listFields.join(", ")}.`);
+}
+
 function checkSource({ file, query, queryFile, otherConsumer, sentDatabase }: Options): void {
   const given = [file, query, queryFile, otherConsumer].filter((value) => value !== undefined);
   if (given.length !== 1) {
@@ -121,10 +139,11 @@ function checkSource({ file, query, queryFile, otherConsumer, sentDatabase }: Op
 async function sourceOf(options: Options, pool: unknown, spooled: string | undefined): Promise<SentSource> {
   const { file, query, queryFile, otherConsumer: consumer, otherSchema, producer, tenant, format } = options;
   const fingerprint = options.fingerprint && { by: options.fingerprint };
-  if (file !== undefined) return sentFile(spooled ?? file, { producer, tenant, format, fingerprint });
+  if (file !== undefined)
+    return sentFile(spooled ?? file, { producer, tenant, format, columns: options.column, fingerprint });
   if (consumer !== undefined)
     return sentInbox(postgres(pool, { schema: otherSchema }), { consumer, producer });
-  const text = query ?? (await readFile(queryFile ?? "", "utf8"));
+  const text = query ?? withoutByteOrderMark(await readFile(queryFile ?? "", "utf8"));
   return sentQuery(pool, text, { producer, tenant, fingerprint, name: queryFile });
 }
 

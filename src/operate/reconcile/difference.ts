@@ -1,3 +1,4 @@
+import { computeFingerprint, type FingerprintMode } from "../../message/fingerprint.ts";
 import type { ReceivedRow } from "../../store/reconcile/find-received.ts";
 import type { SentMessage } from "./sent.ts";
 
@@ -56,7 +57,7 @@ export function differenceOf(
 }
 
 function kindOf(
-  { tenant, producer, id, fingerprint, time }: SentMessage,
+  { tenant, producer, id, fingerprint, payload, time }: SentMessage,
   received: ReceivedRow | undefined,
   settledBefore: number,
 ): DifferenceKind | undefined {
@@ -69,5 +70,15 @@ function kindOf(
     return received.state === "quarantined" || received.state === "discarded" ? received.state : "waiting";
   }
   if (fingerprint === undefined || received.fingerprint === fingerprint.digest) return undefined;
-  return received.fingerprintMode === fingerprint.mode ? "conflicting" : "unchecked";
+  if (received.fingerprintMode === fingerprint.mode) return "conflicting";
+  if (payload === undefined) return "unchecked";
+  try {
+    const { digest } = computeFingerprint(received.fingerprintMode as FingerprintMode, payload);
+    if (digest === received.fingerprint) return undefined;
+    // The difference may be one that the list allows: JSON that is written in another way, or a part that it leaves out.
+    return received.fingerprintMode === "b" || fingerprint.mode.includes("-") ? "unchecked" : "conflicting";
+  } catch {
+    // The mode is from a later release.
+    return "unchecked";
+  }
 }

@@ -9,6 +9,7 @@ import type { ReconcileOptions } from "./reconcile.ts";
 import type { SentMessage, SentReading } from "./sent.ts";
 
 const lookupSize = 2_000;
+const lookupBytes = 16 * 1024 * 1024;
 
 /** What a comparison has found so far. */
 export interface Found {
@@ -32,6 +33,7 @@ export async function compareSent(
   const digestOf = createIdentityDigest(consumer);
   const known = new DigestSet();
   let batch: (readonly [digest: string, message: SentMessage])[] = [];
+  let bytes = 0;
   async function lookUp(): Promise<void> {
     const digests = batch.map(([digest]) => digest);
     const received = await findReceived(store, digests);
@@ -41,13 +43,15 @@ export async function compareSent(
       if (difference !== undefined) await report(difference, onDifference, found);
     }
     batch = [];
+    bytes = 0;
   }
   for await (const [message, place] of messagesOf(reading, span)) {
     const digest = digestOf(message);
     if (buckets[bucketOf(digest)] !== 1) continue;
     if (!known.add(digest)) found.repeated += 1;
     if (place === "inside") batch.push([digest, message]);
-    if (batch.length >= lookupSize) await lookUp();
+    bytes += message.payload?.length ?? 0;
+    if (batch.length >= lookupSize || bytes >= lookupBytes) await lookUp();
   }
   await lookUp();
   return known;

@@ -7,7 +7,7 @@ import {
   type Fingerprint,
   type FingerprintMode,
 } from "../../message/fingerprint.ts";
-import { parseRfc3339 } from "../../message/rfc3339.ts";
+import { readTime } from "../../message/read-time.ts";
 import { showValue } from "../../message/show-value.ts";
 import type { SentDefaults, SentMessage } from "./sent.ts";
 
@@ -40,7 +40,7 @@ export function sentMessage(
   const fault = checkIdentity({ id, producer, tenant });
   if (fault !== undefined) return fault.text;
   const time = given(fields.time);
-  const parsed = typeof time === "string" ? parseRfc3339(time) : undefined;
+  const parsed = typeof time === "string" || typeof time === "number" ? readTime(String(time)) : undefined;
   if (time !== undefined && parsed === undefined) {
     return `The time ${showValue(time)} must be an RFC 3339 time with a zone, such as 2026-11-30T07:31:19Z.`;
   }
@@ -52,6 +52,7 @@ export function sentMessage(
     id: id as string,
     fingerprint,
     time: parsed?.getTime(),
+    ...(fields.payload !== undefined && { payload: fields.payload }),
   };
 }
 

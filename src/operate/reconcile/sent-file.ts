@@ -1,72 +1,64 @@
-import { once } from "node:events";
 import { open, stat, type FileHandle } from "node:fs/promises";
+import { buffer } from "node:stream/consumers";
+import { foreignFormat } from "../../brokers/files/input.ts";
+import { checkNames, oneOf, orWarn, warnOfNames, type OptionNames } from "../../known-options.ts";
 import { fingerprintMode, type FingerprintOptions } from "../../message/fingerprint.ts";
-import type { FingerprintMode } from "../../message/fingerprint.ts";
+import { jsonSyntaxError } from "../../message/json-syntax.ts";
 import { showValue } from "../../message/show-value.ts";
-import { decodeUtf8 } from "../../message/utf8.ts";
-import { createLineSplitter, type Line } from "../../brokers/files/line-splitter.ts";
-import { refused, sentMessage, type SentFields } from "./sent-fields.ts";
+import { decodeUtf8, withoutByteOrderMark } from "../../message/utf8.ts";
+import { listFields, objectFields, recordMessage, type ListRecord, type SentColumns } from "./list-record.ts";
+import { refused } from "./sent-fields.ts";
+import { exactIds, jsonLines, likelyIds, lineRecords } from "./sent-lines.ts";
+import { findTable, tableRecords } from "./sent-table.ts";
 import type { SentDefaults, SentMessage, SentReading, SentSource } from "./sent.ts";
 
 export interface SentFileOptions extends SentDefaults {
   /**
-   * `ids`: each line is an id. `ndjson`: each line is an object with `id`, and if there are any `producer`, `tenant`, `time`, and `payload`
-   * (text), or `fingerprint` with `fingerprintMode`. Default: `ndjson` for files that end with `.ndjson`, `.jsonl` or `.json`.
+   * `ids`: each line is an id, exactly as it is written. `ndjson`: an object on each line, or one JSON array. `csv`: a table with a header.
+   * Fields are named like the columns of `sentQuery`. Default: by the file's name and its first lines.
    */
-  readonly format?: "ids" | "ndjson" | undefined;
+  readonly format?: "ids" | "ndjson" | "csv" | undefined;
+  /** The names that fields have in the file, such as `{ id: "Payment ID" }`. `""` leaves a field out. */
+  readonly columns?: SentColumns | undefined;
   /** How the consumer compares payloads, if the file has them. Default `{ by: "json" }`. */
   readonly fingerprint?: FingerprintOptions | undefined;
 }
 
-/** More than any id needs, even if all its characters are escaped. */
-const maxIdsLineBytes = 65_536;
-const maxNdjsonLineBytes = 16 * 1024 * 1024;
+const formats = ["ids", "ndjson", "csv"] as const;
+const chunkBytes = 256 * 1024;
+const maxArrayBytes = 64 * 1024 * 1024;
+const firstLines = 20;
+const batchSize = 500;
 
 /**
- * What was sent, from a file with one message on each line. Blank lines are ignored. The file is read at least twice, and must not change in the
+ * What was sent, from a file of ids, JSON or CSV. Blank lines are ignored. The file is read at least twice, and must not change in the
  * meantime. If a line cannot be a message, the whole file is refused, with the number of the line.
  */
 export function sentFile(path: string, options: SentFileOptions = {}): SentSource {
-  const format = options.format ?? (/\.(ndjson|jsonl|json)$/i.test(path) ? "ndjson" : "ids");
+  warnOfNames("sentFile: ", options, {
+    producer: true,
+    tenant: true,
+    format: true,
+    columns: true,
+    fingerprint: true,
+  });
+  const { columns = {} } = options;
+  checkNames(
+    "columns.",
+    columns,
+    Object.fromEntries(listFields.map((field) => [field, true])) as OptionNames<SentColumns>,
+  );
+  const format = options.format && orWarn(() => oneOf("format", options.format, formats), "ids");
   const mode = fingerprintMode(options.fingerprint);
-  const parse = (text: string): SentMessage | string =>
-    format === "ndjson"
-      ? fromJson(text, options, mode)
-      : options.format === undefined && looksLikeJson(text)
-        ? 'It looks like JSON. Set format to "ndjson", or to "ids" if this is an id.'
-        : sentMessage({ id: text }, options, mode);
 
-  function messageOf(line: Line): SentMessage | string {
-    if (line.tooLong !== undefined) return `It has ${line.length} bytes, which is too long for an id.`;
-    const text = decodeUtf8(line.bytes);
-    return text === undefined ? "It is not valid UTF-8." : parse(text);
-  }
-
-  async function* read(file: FileHandle, state: FileState): AsyncGenerator<SentMessage[]> {
-    const lines = createLineSplitter({
-      start: 0,
-      maxLineBytes: format === "ndjson" ? maxNdjsonLineBytes : maxIdsLineBytes,
-      keptBytes: 64,
-    });
-    const chunk = Buffer.alloc(256 * 1024);
-    let position = 0;
-    for (let bytes = 1; bytes > 0; position += bytes) {
-      bytes = (await file.read(chunk, 0, chunk.length, position)).bytesRead;
-      const batch: SentMessage[] = [];
-      // A copy, because the splitter keeps the beginning of a line that is not complete.
-      const complete = bytes > 0 ? lines.push(Buffer.from(chunk.subarray(0, bytes))) : [lines.finish()];
-      for (const line of complete) {
-        if (line === undefined) continue;
-        const message = messageOf(line);
-        if (typeof message === "string")
-          throw refused(path, `line ${await lineNumber(file, line.start)}`, message);
-        batch.push(message);
-      }
+  async function* read(file: OpenFile): AsyncGenerator<SentMessage[]> {
+    for await (const records of await recordsIn(file, format, columns)) {
+      const batch = records.map((record) => {
+        const message = recordMessage(record, options, mode);
+        if (typeof message === "string") throw refused(path, record.place, message);
+        return message;
+      });
       if (batch.length > 0) yield batch;
-    }
-    const now = await file.stat();
-    if (now.size !== state.size || now.mtimeMs !== state.mtimeMs || position !== state.size) {
-      throw refused(path, `at byte ${position}`, "The file changed while it was read.");
     }
   }
 
@@ -75,46 +67,90 @@ export function sentFile(path: string, options: SentFileOptions = {}): SentSourc
     async open(): Promise<SentReading> {
       if (!(await stat(path)).isFile())
         throw refused(path, "as a whole", "It must be a regular file, because it is read twice.");
-      const file = await open(path, "r");
+      const handle = await open(path, "r");
       let closing: Promise<void> | undefined;
-      const state = await file.stat();
-      return { read: () => read(file, state), close: () => (closing ??= file.close()) };
+      const { size, mtimeMs } = await handle.stat();
+      return { read: () => read({ path, handle, size, mtimeMs }), close: () => (closing ??= handle.close()) };
     },
   };
 }
 
-interface FileState {
+interface OpenFile {
+  readonly path: string;
+  readonly handle: FileHandle;
   readonly size: number;
   readonly mtimeMs: number;
 }
 
-const looksLikeJson = (text: string): boolean => /^\s*\{\s*"/.test(text);
-
-function fromJson(text: string, defaults: SentDefaults, mode: FingerprintMode): SentMessage | string {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
-    return "It is not valid JSON.";
-  }
-  if (typeof value !== "object" || value === null || Array.isArray(value)) {
-    return `It is ${showValue(value)}, not an object with an id.`;
-  }
-  const { payload, ...fields } = value as SentFields & { readonly payload?: unknown };
-  if (payload !== undefined && payload !== null && typeof payload !== "string") {
-    return "The payload must be a string: the text that was sent.";
-  }
-  return sentMessage({ ...fields, payload: payload ?? undefined }, defaults, mode);
+/** Chooses how to read the file. Throws `sent-refused` if it is not a list. */
+async function recordsIn(
+  file: OpenFile,
+  format: SentFileOptions["format"],
+  columns: SentColumns,
+): Promise<AsyncIterable<readonly ListRecord[]>> {
+  const head = (await textChunks(file).next()).value ?? Buffer.alloc(0);
+  const foreign = foreignFormat(head);
+  if (foreign !== undefined) throw refused(file.path, "as a whole", `It is not text: ${foreign}`);
+  if (format === "ids") return lineRecords(textChunks(file), exactIds);
+  const lines = withoutByteOrderMark(head.toString()).split(/\r\n|\n|\r/, firstLines);
+  const filled = lines.filter((line) => line.trim() !== "");
+  const beginning = filled.join("").trim();
+  if (/^\[\s*(?:[{"]|\]$)/.test(beginning)) return inBatches(arrayRecords(file, columns));
+  const seemsJson = /\.(ndjson|jsonl|json)$/i.test(file.path) || /^\{\s*"/.test(beginning);
+  if (format === undefined ? seemsJson : format === "ndjson")
+    return lineRecords(textChunks(file), jsonLines(columns));
+  const table = await findTable(lines, columns);
+  if (table !== undefined) return inBatches(tableRecords(textChunks(file), table, columns));
+  // Ids that formats join with bars may hold commas.
+  const isRow = (line: string): boolean => /[,;\t]/.test(line) && !line.includes("|");
+  const hasRows = /\.[ct]sv$/i.test(file.path) ? filled.some(isRow) : filled.every(isRow);
+  if (filled.length === 0 || !(hasRows || format === "csv" || Object.keys(columns).length > 0))
+    return lineRecords(textChunks(file), likelyIds(filled));
+  throw refused(
+    file.path,
+    "as a whole",
+    `No header names the column ${showValue(columns.id ?? "id")}. Say which column has the ids: --column id=NAME, or the option ` +
+      'columns. If each line is an id, set format to "ids".',
+  );
 }
 
-/** The number of the line that starts at this byte. Reads the file again from its beginning. */
-async function lineNumber(file: FileHandle, start: number): Promise<number> {
-  let number = 1;
-  if (start === 0) return number;
-  const stream = file.createReadStream({ start: 0, end: start - 1, autoClose: false });
-  stream.on("data", (chunk) => {
-    for (const byte of chunk as Buffer) if (byte === 0x0a) number += 1;
-  });
-  await once(stream, "end");
-  return number;
+/** Reads the file as UTF-8. PowerShell and spreadsheets also write UTF-16, with a byte order mark. */
+async function* textChunks({ path, handle, size, mtimeMs }: OpenFile): AsyncGenerator<Buffer, undefined> {
+  let decoder: InstanceType<typeof TextDecoder> | undefined;
+  let position = 0;
+  for (;;) {
+    const read = await handle.read(Buffer.allocUnsafe(chunkBytes), 0, chunkBytes, position);
+    if (read.bytesRead === 0) break;
+    const chunk = read.buffer.subarray(0, read.bytesRead);
+    const mark = position === 0 ? chunk.toString("hex", 0, 2) : "";
+    if (mark === "fffe" || mark === "feff")
+      decoder = new TextDecoder(mark === "fffe" ? "utf-16le" : "utf-16be");
+    position += chunk.length;
+    yield decoder === undefined ? chunk : Buffer.from(decoder.decode(chunk, { stream: true }));
+  }
+  const now = await handle.stat();
+  if (now.size !== size || now.mtimeMs !== mtimeMs || position !== size)
+    throw refused(path, `at byte ${position}`, "The file changed while it was read.");
+  return undefined;
+}
+
+async function* arrayRecords(file: OpenFile, columns: SentColumns): AsyncGenerator<ListRecord> {
+  const refusal = (why: string): Error => refused(file.path, "as a whole", why);
+  if (file.size > maxArrayBytes)
+    throw refusal("It is a JSON array over the limit of 64 MiB. Put each item on a line: jq -c '.[]' FILE");
+  const text = decodeUtf8(await buffer(textChunks(file)));
+  if (text === undefined) throw refusal("It is not valid UTF-8.");
+  const error = jsonSyntaxError(text);
+  if (error !== undefined) throw refusal(`It is not a valid JSON array: ${error}.`);
+  for (const [at, item] of (JSON.parse(withoutByteOrderMark(text)) as unknown[]).entries())
+    yield {
+      place: `item ${at + 1}`,
+      fields: typeof item === "string" ? { id: item } : objectFields(item, columns),
+    };
+}
+
+async function* inBatches(records: AsyncIterable<ListRecord>): AsyncGenerator<readonly ListRecord[]> {
+  const batch: ListRecord[] = [];
+  for await (const record of records) if (batch.push(record) === batchSize) yield batch.splice(0);
+  yield batch;
 }

@@ -7,6 +7,8 @@ export interface SentMessage {
   readonly id: string;
   /** If the list knows the payload, it is compared, too. */
   readonly fingerprint: Fingerprint | undefined;
+  /** The payload, if the list has it. It is compared where the consumer has stored another kind of fingerprint. */
+  readonly payload?: Uint8Array | string | undefined;
   /** When it was sent, by the producer's clock, in milliseconds since 1970. `undefined`: not known. */
   readonly time: number | undefined;
 }
