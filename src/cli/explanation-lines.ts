@@ -3,6 +3,7 @@ import type { Explanation, MessageState } from "../operate/explain.ts";
 import type { AttemptRow } from "../store/explain/find-traces.ts";
 import type { QuarantineRow } from "../store/quarantine/quarantine-row.ts";
 import { cell, factLines } from "./table.ts";
+import { printedCommand } from "../message/printed-command.ts";
 
 const states: Readonly<Record<MessageState, string>> = {
   applied: "applied: the handler's changes are committed",
@@ -19,7 +20,7 @@ const states: Readonly<Record<MessageState, string>> = {
 };
 
 /** An explanation for people. */
-export function explanationLines(one: Explanation): readonly string[] {
+export function explanationLines(one: Explanation, schema = "inbox"): readonly string[] {
   const { ledger, waiting } = one;
   return factLines([
     ["id", one.id],
@@ -28,7 +29,7 @@ export function explanationLines(one: Explanation): readonly string[] {
     ["tenant", one.tenant],
     ["producer", one.producer],
     ["state", states[one.state]],
-    ["waits for", waitLine(one)],
+    ["waits for", waitLine(one, schema)],
     ["next attempt", one.waitsFor === "schedule" ? waiting?.dueAt : undefined],
     ["key", waiting?.key],
     ["origin", ledger?.origin],
@@ -43,7 +44,7 @@ export function explanationLines(one: Explanation): readonly string[] {
         ["run by", `worker ${workerId}, which ${running ? "is running" : "died"}`] as const,
     ),
     ...one.quarantined.map((row) => ["quarantine", quarantineLine(row)] as const),
-    ...one.effects.map((effect) => ["effect", effectLine(effect)] as const),
+    ...one.effects.map((effect) => ["effect", effectLine(effect, schema)] as const),
   ]);
 }
 
@@ -60,12 +61,14 @@ function quarantineLine(row: QuarantineRow): string {
   return `entry ${id}, ${status}, ${code}: ${end}`;
 }
 
-function effectLine({ id, destination, state, openEntries: [entry] }: Explanation): string {
+function effectLine({ id, destination, state, openEntries: [entry] }: Explanation, schema: string): string {
   const line = `${showValue(id, 200)} to ${showValue(destination)}: ${states[state]}`;
-  return entry === undefined ? line : `${line}: inbox quarantine show ${entry}`;
+  return entry === undefined
+    ? line
+    : `${line}: ${printedCommand(schema, "quarantine show", { "--": entry })}`;
 }
 
-function waitLine({ waitsFor, waiting, destination }: Explanation): string | undefined {
+function waitLine({ waitsFor, waiting, destination }: Explanation, schema: string): string | undefined {
   if (waitsFor === undefined || waiting === undefined) return undefined;
   const { headId, headEntry, workerId, leasedUntil, running, slot } = waiting;
   const head = headId === undefined ? "an earlier message" : showValue(headId, 200);
@@ -82,6 +85,6 @@ function waitLine({ waitsFor, waiting, destination }: Explanation): string | und
     case "key":
       return `${head}, which has the same key`;
     case "decision":
-      return `a decision about ${head}, which has the same key: inbox quarantine show ${headEntry}`;
+      return `a decision about ${head}, which has the same key: ${printedCommand(schema, "quarantine show", { "--": headEntry })}`;
   }
 }

@@ -28,11 +28,15 @@ export const isDocumentFormat = (name: IdentityName): name is DocumentFormatName
 export interface IdentityOptions {
   readonly identity?: IdentityName;
   readonly producer?: string;
+  /** The producer if the format needs one and none is given. */
+  readonly usualProducer?: string;
   readonly idPath?: string;
   readonly idHeader?: string;
   readonly idRule?: IdRule;
   readonly keyPath?: string;
   readonly typePath?: string;
+  readonly timePath?: string;
+  readonly tenantPath?: string;
   /** The function of the module that `--decoder` names. */
   readonly decode?: Decoder;
 }
@@ -52,6 +56,8 @@ export const addIdentityOptions = (command: Command): Command =>
     .option("--producer <name>", "who produced the messages, if they do not say so")
     .option("--key-path <path>", "the field with the key: messages with the same key keep their order")
     .option("--type-path <path>", "the field with the type")
+    .option("--time-path <path>", "the field with the time at which the message was sent")
+    .option("--tenant-path <path>", "the field with the tenant")
     .option("--decoder <file>", "a module that decodes each body first, such as Avro")
     .hook("preAction", loadDecoder);
 
@@ -85,7 +91,8 @@ export function givenFormat(options: IdentityOptions): NamedFormat | undefined {
     throw new UsageError("--identity json needs --id-path, such as --id-path /id.");
   if (identity === "header" && idHeader === undefined)
     throw new UsageError("--identity header needs --id-header.");
-  if (idRule !== undefined && idHeader === undefined) throw new UsageError("--id-rule needs --id-header.");
+  if (idRule !== undefined && idHeader === undefined && identity !== "debezium-outbox")
+    throw new UsageError("--id-rule needs --id-header.");
   if (identity === undefined && idHeader !== undefined && idPath !== undefined)
     throw new UsageError("Give either --id-header or --id-path.");
   const name = identity ?? (idHeader !== undefined ? "header" : idPath !== undefined ? "json" : undefined);
@@ -95,20 +102,60 @@ export function givenFormat(options: IdentityOptions): NamedFormat | undefined {
   return { name, format: decoded(decode, makeFormat(name, options)) };
 }
 
-/** The format of a name with the options that were given; without a producer it is "?". Throws a usage error for paths that the format does not take. */
+type Flag = Exclude<keyof IdentityOptions, "identity" | "decode" | "usualProducer">;
+
+/** The formats that use each option. */
+const usedBy: Readonly<Record<Flag, readonly IdentityName[]>> = {
+  producer: [...formatNames.filter(needsProducer), "github", "shopify", "standard-webhooks", "stripe"],
+  idPath: ["json", "sqs"],
+  idHeader: ["header", "debezium-outbox"],
+  idRule: ["header", "debezium-outbox", "nats"],
+  keyPath: ["json"],
+  typePath: ["json"],
+  timePath: ["json"],
+  tenantPath: ["json"],
+};
+
+const givenFlags = (options: IdentityOptions): readonly Flag[] =>
+  (Object.keys(usedBy) as Flag[]).filter((flag) => options[flag] !== undefined);
+
+const flagName = (flag: Flag): string => `--${flag.replace(/[A-Z]/, "-$&").toLowerCase()}`;
+
+/** A warning for each option that was given, and that the format does not need. */
+export const ignoredFlags = (name: IdentityName, options: IdentityOptions): readonly string[] =>
+  givenFlags(options)
+    .filter((flag) => !usedBy[flag].includes(name))
+    .map((flag) => `warning: ${flagName(flag)} is ignored, because the format ${name} finds this by itself.`);
+
+/**
+ * The format of a name with the options that were given; without a producer it is "?". Throws a usage error for an option that
+ * asks for something that the format would not do.
+ */
 export function makeFormat(name: IdentityName, options: IdentityOptions): Format {
-  const { producer, idPath, idHeader, idRule, keyPath, typePath } = options;
-  if (name !== "json" && (keyPath ?? typePath) !== undefined)
+  if (name !== "json" && (options.keyPath ?? options.typePath) !== undefined)
     throw new UsageError(`--key-path and --type-path go with --id-path alone, not with ${name}.`);
-  if (isDocumentFormat(name)) return documentFormats[name]();
-  return formatByName(name, {
-    producer: lacksProducer(name, options) ? "?" : producer,
-    idHeader,
-    idRule,
-    idPath: asPointer(idPath),
-    keyPath: asPointer(keyPath),
-    typePath: asPointer(typePath),
-  } as FormatOptions[FormatName]);
+  const used = givenFlags(options).filter((flag) => usedBy[flag].includes(name));
+  const values = used.map((flag) => [flag, flag.endsWith("Path") ? asPointer(options[flag]) : options[flag]]);
+  if (lacksProducer(name, options)) values.push(["producer", options.usualProducer ?? "?"]);
+  const format = isDocumentFormat(name)
+    ? documentFormats[name]()
+    : formatByName(name, Object.fromEntries(values) as FormatOptions[FormatName]);
+  const wrong = givenFlags(options).find(
+    (flag) => !used.includes(flag) && !isHarmless(flag, options[flag]!, format),
+  );
+  if (wrong === undefined) return { ...format, settings: JSON.stringify(values) };
+  throw new UsageError(
+    `The format ${name} does not use ${flagName(wrong)}. Leave it out, or choose --identity ${usedBy[wrong].join(" or ")}.`,
+  );
+}
+
+/** Whether an option that a format ignores would not change which messages are the same. */
+function isHarmless(flag: Flag, value: string, { name, identityHeaders = [] }: Format): boolean {
+  if (flag === "idPath")
+    return asPointer(value) === "/id" && ["cloudevents", "eventbridge", "stripe"].includes(name);
+  if (flag === "idHeader")
+    return identityHeaders.some((header) => header.toLowerCase() === value.toLowerCase());
+  return flag === "producer" || (flag === "idRule" && value === "text");
 }
 
 /** `order.id` and `/order/id` are the same path on the command line; formats take JSON pointers. */

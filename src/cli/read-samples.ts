@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
-import { readFile } from "node:fs/promises";
 import { basename } from "node:path";
+import { foreignFormat, isSpread } from "../brokers/files/input.ts";
 import { createItemReader } from "../brokers/read-items.ts";
 import { receiveMessage } from "../message/create-message.ts";
 import { decodeAll } from "../message/formats/undecoded.ts";
@@ -10,6 +10,8 @@ import { rejectMessage } from "../message/reject-message.ts";
 import type { IdentityOptions } from "./identity-options.ts";
 import { UsageError } from "./exit-codes.ts";
 import { counted } from "./table.ts";
+import { restoreExported } from "../message/formats/exported.ts";
+import { CommandInput } from "./read-input.ts";
 
 const mostMessages = 200;
 const mostErrors = 5;
@@ -24,9 +26,11 @@ export async function readSamples(
   say: (text: string) => void,
 ): Promise<readonly MessageInput[]> {
   if (!existsSync(path)) throw new UsageError(`There is no file ${path}.`);
-  const bytes = await readFile(path);
+  const bytes = await new CommandInput(path).whole();
   const channel = basename(path);
-  const identity = chooseIdentity(channel, beginningOf(bytes), { producer: "sample", ...options }, say);
+  const identity = chooseIdentity(channel, beginningOf(bytes), { ...options, usualProducer: "sample" }, say);
+  if (typeof identity === "string" && (isSpread(bytes) || foreignFormat(bytes)))
+    throw new UsageError(identity);
   const received =
     typeof identity === "string"
       ? payloadsIn(bytes)
@@ -58,13 +62,14 @@ function messagesIn(
   identity: FileIdentity,
 ): readonly (readonly Received[])[] {
   const reader = createItemReader(identity.format);
-  return deliveriesIn(bytes, channel, identity).map((delivery) => reader.read(delivery));
+  return deliveriesIn(bytes, channel, identity).map((delivery) => reader.read(delivery).map(restoreExported));
 }
 
 /** Lines without ids that the inbox knows: each is a payload, and its number is as good as an id here. */
 const payloadsIn = (bytes: Buffer): readonly (readonly Received[])[] =>
   bytes
     .toString()
+    .replace(/^\ufeff/, "")
     .split(/\r?\n/)
     .map((payload, at) => {
       if (payload.trim() === "") return [];

@@ -1,9 +1,8 @@
-import { readFile } from "node:fs/promises";
-import { buffer } from "node:stream/consumers";
 import type { Command } from "commander";
 import type { RepairInput } from "../operate/repair-message.ts";
 import { asPointer } from "./identity-options.ts";
 import { UsageError } from "./exit-codes.ts";
+import { CommandInput } from "./read-input.ts";
 
 /** What is to be changed about an entry's message. */
 export interface RepairOptions {
@@ -35,8 +34,9 @@ export async function changesOf({ payload, ...rest }: RepairOptions): Promise<Re
   const changes = { id, idFrom: field, producer, tenant, key, type };
   if (payload === undefined) return changes;
   try {
-    return { ...changes, payload: payload === "-" ? await buffer(process.stdin) : await readFile(payload) };
+    return { ...changes, payload: await new CommandInput(payload).whole() };
   } catch (error) {
+    if (error instanceof UsageError) throw error;
     throw new UsageError(`${payload} cannot be read: ${(error as Error).message}`);
   }
 }

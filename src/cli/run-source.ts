@@ -2,7 +2,6 @@ import type { Command } from "commander";
 import { statSync } from "node:fs";
 import { basename } from "node:path";
 import type { Readable } from "node:stream";
-import type { FingerprintOptions } from "../message/fingerprint.ts";
 import { documents } from "../brokers/files/documents.ts";
 import type { CheckpointStore } from "../brokers/files/checkpoint.ts";
 import { ndjson } from "../brokers/files/ndjson.ts";
@@ -18,6 +17,7 @@ import { UsageError } from "./exit-codes.ts";
 import {
   addIdentityOptions,
   givenFormat,
+  ignoredFlags,
   lacksProducer,
   producerMissing,
   type IdentityOptions,
@@ -62,8 +62,6 @@ export interface RunSource {
 
 /** What the options ask for, checked before the database is opened; `open` makes the source of it. */
 export interface RunSourcePlan {
-  /** How payloads are compared, as `inbox identify` does it. */
-  readonly fingerprint: FingerprintOptions | undefined;
   open(checkpoints: CheckpointStore, onNotice: (text: string) => void): RunSource;
 }
 
@@ -80,6 +78,12 @@ export async function planSource(
   if (lacksProducer(name, options)) throw new UsageError(producerMissing);
   if (whole && from === "-")
     throw new UsageError(`Stdin is read line by line, and ${name} has whole documents: give a file.`);
+  if (tenant !== undefined && options.tenantPath !== undefined)
+    throw new UsageError("Give either --tenant or --tenant-path.");
+  if (whole && maxLineBytes !== undefined)
+    say("warning: --max-line-bytes is ignored, because whole documents are read.");
+  if (!whole && maxFileBytes !== undefined)
+    say("warning: --max-file-bytes is ignored, because lines are read.");
 
   function openDocuments(checkpoints: CheckpointStore, onNotice: (text: string) => void): RunSource {
     const identity = captured(format);
@@ -103,7 +107,7 @@ export async function planSource(
     return { source, progress };
   }
 
-  return { fingerprint: format.fingerprint, open: whole ? openDocuments : openLines };
+  return { open: whole ? openDocuments : openLines };
 }
 
 /** How the messages are named, and for `-` the stream to read them from. */
@@ -125,7 +129,10 @@ async function identityOf(
     return { ...choose("stdin", beginning), stdin: whole };
   }
   if (statSync(from, { throwIfNoEntry: false })?.isDirectory() !== true)
-    return choose(basename(from), await beginningOfFile(from));
-  if (given !== undefined) return { ...given, whole: true };
+    return choose(basename(from), await beginningOfFile(from, given === undefined, options.maxFileBytes));
+  if (given !== undefined) {
+    for (const warning of ignoredFlags(given.name, options)) say(warning);
+    return { ...given, whole: true };
+  }
   throw new UsageError(`${from} is a directory: --identity must say what its files are.`);
 }

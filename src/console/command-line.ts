@@ -1,4 +1,4 @@
-import { shellWord } from "../message/show-value.ts";
+import { commandParts } from "../message/printed-command.ts";
 import { html, type Html } from "./html.ts";
 import type { Visit } from "./visit.ts";
 
@@ -11,13 +11,7 @@ export function commandLine(
   words: readonly (string | undefined)[],
   options: Readonly<Record<string, string | number | undefined>> = {},
 ): CommandLine {
-  const schema = store.schema === "inbox" ? undefined : store.schema;
-  return [
-    ["inbox", ...words.flatMap((word) => (word === undefined ? [] : shellWord(word)))].join(" "),
-    ...Object.entries({ ...options, schema }).flatMap(([name, value]) =>
-      value === undefined ? [] : `--${name} ${shellWord(String(value))}`,
-    ),
-  ];
+  return commandParts(store.schema, words, options);
 }
 
 /** On one line, if there is room. */

@@ -56,7 +56,7 @@ ${openEntries.map((entry) => html`<p>${is("bad", "")}<a href="${link(visit, `ent
 ${waiting !== undefined && html`<p>${waitText(visit, one)}</p>`}
 </div>
 <div class="split">
-<section>${bar("What happened", commandLine(visit, ["explain", one.id], { consumer, destination, producer }))}
+<section>${bar("What happened", commandLine(visit, ["explain"], { "--": one.id, consumer, destination, producer, tenant: one.tenant || undefined }))}
 <ol class="life">${lifeOf(visit, one).map((moment) => momentItem(moment, now))}</ol></section>
 <aside class="stack">
 ${effects.length > 0 && html`<table><caption>${bar("Effects of its transaction")}</caption><tbody>${effects.map(effectRow)}</tbody></table>`}

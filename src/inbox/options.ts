@@ -2,8 +2,8 @@ import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { parseDuration } from "../duration.ts";
 import type { OnProblem } from "../doctor/alarm.ts";
 import { invalidOption } from "../errors.ts";
-import { checkNames, oneOf, trueOrFalse, type OptionNames } from "../known-options.ts";
-import { checkConsumer, checkName } from "../message/check-name.ts";
+import { checkNames, oneOf, trueOrFalse, warnOfNames, type OptionNames } from "../known-options.ts";
+import { checkConsumer, checkName, refuseInvisible } from "../message/check-name.ts";
 import type { FingerprintOptions } from "../message/fingerprint.ts";
 import { idTimeReader, type IdTime, type ReadIdTime } from "../message/id-time.ts";
 import { maxProducerBytes } from "../message/limits.ts";
@@ -225,6 +225,13 @@ export function settingsFrom(
   checkNames("", options, names);
   checkStore(options.store);
   checkConsumer("consumer", options.consumer);
+  refuseInvisible("consumer", options.consumer);
+  refuseInvisible("outbox.producer", options.outbox?.producer);
+  warnOfNames("outbox.", options.outbox, { producer: true, headers: true });
+  warnOfNames<{ by: string; except?: unknown }>("fingerprint.", options.fingerprint, {
+    by: true,
+    except: true,
+  });
   checkName("handlerVersion", options.handlerVersion ?? "1", 128);
   checkName("outbox.producer", options.outbox?.producer ?? options.consumer, maxProducerBytes);
   const isolation = oneOf("isolation", options.isolation, isolationLevels);

@@ -42,6 +42,17 @@ export function jsonParts(text: string, mostItems = Infinity): ReadonlyMap<strin
   return parts;
 }
 
+/** Splits a text into the objects and arrays that follow each other in it, as `jq` prints them. `undefined` for other texts. */
+export function jsonSequence(text: string, most: number): readonly string[] | undefined {
+  const values: string[] = [];
+  for (let at = skipSpace(text, 0); at < text.length;) {
+    const end = text[at] === "{" || text[at] === "[" ? skipValue(text, at) : undefined;
+    if (end === undefined || values.push(text.slice(at, end)) > most) return undefined;
+    at = skipSpace(text, end);
+  }
+  return values;
+}
+
 function unquote(quoted: string): string | undefined {
   if (!quoted.includes("\\")) return quoted.slice(1, -1);
   try {

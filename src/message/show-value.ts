@@ -47,5 +47,12 @@ export function showBytes(bytes: number): string {
 }
 
 /** A text as one word of a command: quoted, so that a shell changes nothing in it and runs nothing of it. */
-export const shellWord = (text: string): string =>
-  /^[\w.:@/+-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
+export function shellWord(text: string): string {
+  if (/^[\w.:@/+-]+$/.test(text)) return text;
+  if (printable(text) === text && !text.includes("  ")) return `'${text.replaceAll("'", `'\\''`)}'`;
+  // Terminals and pages would not show these characters as they are.
+  const escaped = text.replace(/[^\w.:@/+-]/gu, (one) =>
+    Buffer.from(one).toString("hex").replace(/../g, "\\x$&"),
+  );
+  return `$'${escaped}'`;
+}

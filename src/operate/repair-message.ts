@@ -15,6 +15,8 @@ import type { Body } from "../store/sealer.ts";
 import type { QuarantineEntry } from "../store/quarantine/find-entry.ts";
 import type { Repair } from "../store/quarantine/repair.ts";
 import { queueOf } from "../store/queue/queue-name.ts";
+import { jsonSyntaxError } from "../message/json-syntax.ts";
+import { decodeUtf8 } from "../message/utf8.ts";
 
 /** What to change about a quarantined message or effect. The rest stays as it arrived. */
 export interface RepairInput {
@@ -104,11 +106,27 @@ export async function repairOf(
     const validation = await validateData(schema, message);
     if (!validation.ok) throw validation.error;
   }
+  const broken = brokenJson(bodyOf(entry).payload, payload);
+  if (broken !== undefined) {
+    const text = `Entry ${entry.id} cannot be repaired. Its payload was JSON, and the new one is not: ${broken}.`;
+    throw new InboxError("decision-needs", text);
+  }
   const identity = { tenant, producer, id };
   const digest = identityDigest(queueOf(entry)!, identity);
   const fingerprint = message.fingerprint(entry.fingerprintMode);
   const { origin } = bodyOf(entry);
   return { identity, digest, key, type, headers, payload, fingerprint, origin };
+}
+
+/** Why a payload that replaces JSON, and is meant to be JSON, cannot be parsed. */
+function brokenJson(before: Uint8Array | null, after: Uint8Array | null): string | undefined {
+  if (before === null || after === null || Buffer.compare(before, after) === 0) return undefined;
+  if (!/^\s*(?:\{\s*["}]|\[\s*[[{"\]])/.test(decodeUtf8(before) ?? "")) return undefined;
+  // Also finds the bracket in UTF-16, and behind a byte order mark.
+  const start = Buffer.from(after.subarray(0, 1024)).toString().replaceAll("\0", "");
+  if (start.trim() !== "" && !/^[\s\ufffd]*[[{]/.test(start)) return undefined;
+  const text = decodeUtf8(after);
+  return text === undefined ? "it is not UTF-8" : jsonSyntaxError(text);
 }
 
 const hasSameName = (entry: QuarantineEntry, { tenant, producer, id }: Message): boolean =>

@@ -1,5 +1,6 @@
-import { createHash } from "node:crypto";
+import { createHash, hash } from "node:crypto";
 import type { Input } from "./input.ts";
+import type { Format } from "../../message/formats/format.ts";
 
 /** Remembers the positions of sources between runs. Values are short texts. */
 export interface CheckpointStore {
@@ -20,6 +21,10 @@ export interface Checkpoint {
   readonly openLine: number | undefined;
   /** Shows whether it is still the same file. See `contentMark`. */
   readonly content: string;
+  /** The digest of all bytes before `offset`. Release 0.1.0 saved neither this nor `reading`. */
+  readonly prefix?: string | undefined;
+  /** See `readingMark`. */
+  readonly reading?: string | undefined;
 }
 
 /** Where a run starts, with a notice for people if it is not simply the beginning. */
@@ -44,16 +49,51 @@ export async function contentMark(input: Input, offset: number): Promise<string>
   return createHash("sha256").update(`${length}:`).update(head).update(tail).digest("hex");
 }
 
+/** Stands for how a file is read. With another format or tenant, the same bytes are other messages. */
+export const readingMark = ({ name, idTokens, identityHeaders, settings }: Format, tenant = ""): string =>
+  hash("sha256", JSON.stringify([name, idTokens, identityHeaders, settings, tenant])).slice(0, 16);
+
+/** Tells what was read of a file, and how. It goes on from its last offset, so a run reads each byte only once more. */
+export class FileMarks {
+  readonly reading: string;
+  readonly #input: Input;
+  #hash = createHash("sha256");
+  #hashedTo = 0;
+
+  constructor(input: Input, reading: string) {
+    this.#input = input;
+    this.reading = reading;
+  }
+
+  /** Returns the digest of all bytes before `offset`. Calls must not overlap. */
+  async prefix(offset: number): Promise<string> {
+    if (offset < this.#hashedTo) [this.#hash, this.#hashedTo] = [createHash("sha256"), 0];
+    while (this.#hashedTo < offset) {
+      const bytes = await this.#input.read(this.#hashedTo, Math.min(offset - this.#hashedTo, 2 ** 20));
+      if (bytes.length === 0) break;
+      this.#hash.update(bytes);
+      this.#hashedTo += bytes.length;
+    }
+    return this.#hash.copy().digest("hex");
+  }
+}
+
 /** Decides where to start in a file, by the position that an earlier run saved. */
-export async function resumeFrom(input: Input, saved: string | undefined): Promise<Resume> {
+export async function resumeFrom(input: Input, saved: string | undefined, marks: FileMarks): Promise<Resume> {
   if (saved === undefined) return fromStart(undefined);
   const checkpoint = parseCheckpoint(saved);
   if (checkpoint === undefined) {
     return fromStart(`The saved position of ${input.name} cannot be read. Starting at the beginning.`);
   }
-  const { offset, handedTo, openLine, content } = checkpoint;
+  const { offset, handedTo, openLine, content, prefix, reading = marks.reading } = checkpoint;
+  if (offset > 0 && reading !== marks.reading)
+    return fromStart(`${input.name} was read with other options before. Starting at the beginning.`);
   const size = await input.size();
-  if (size < offset || (await contentMark(input, offset)) !== content) {
+  if (
+    size < offset ||
+    (await contentMark(input, offset)) !== content ||
+    (prefix !== undefined && prefix !== (await marks.prefix(offset)))
+  ) {
     return fromStart(`${input.name} has other content than before. Starting at the beginning.`);
   }
   const grown = size > offset;
@@ -85,7 +125,9 @@ export function parseCheckpoint(text: string): Checkpoint | undefined {
   const { offset, handedTo, openLine, content } = parsed;
   if (!isOffset(offset) || !isOffset(handedTo) || typeof content !== "string") return undefined;
   if (openLine !== undefined && !isOffset(openLine)) return undefined;
-  return { offset, handedTo, openLine, content };
+  const { prefix, reading } = parsed;
+  const marks = typeof prefix === "string" && typeof reading === "string" ? { prefix, reading } : {};
+  return { offset, handedTo, openLine, content, ...marks };
 }
 
 const isOffset = (value: unknown): value is number =>

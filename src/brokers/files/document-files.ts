@@ -1,8 +1,9 @@
 import { createHash } from "node:crypto";
-import { constants } from "node:fs";
+import { constants, type Dirent } from "node:fs";
 import { open, readdir, realpath, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { cannotRead } from "./cannot-read.ts";
+import { showList, showValue } from "../../message/show-value.ts";
 
 /** A document that was read. Of one that is too large, only the beginning is kept. */
 export interface DocumentFile {
@@ -18,23 +19,30 @@ const chunkBytes = 256 * 1024;
 const keptBytes = 64 * 1024;
 
 /**
- * Lists the files of a path: the file itself, or the regular files in a directory, sorted by name. Skips subdirectories and
- * names that start with a dot. Throws `source-failed` if the path cannot be read.
+ * Lists the files of a path: the file itself, or the regular files in a directory, sorted by name. Skips subdirectories, links
+ * and names that start with a dot, and names them to `warn`. Throws `source-failed` if the path cannot be read.
  */
-export async function documentPaths(path: string): Promise<readonly string[]> {
+export async function documentPaths(path: string, warn: (text: string) => void): Promise<readonly string[]> {
   return reading(path, async () => {
     const place = await realpath(path);
     const info = await stat(place);
     if (info.isFile()) return [place];
     if (!info.isDirectory()) throw new Error("it is neither a regular file nor a directory.");
     const entries = await readdir(place, { withFileTypes: true });
+    const skipped = entries.filter((entry) => !isDocument(entry)).map(({ name }) => showValue(name));
+    if (skipped.length > 0)
+      warn(
+        `Skipped in ${path}: ${showList(skipped.sort())}. Subdirectories, links and hidden files are not read.`,
+      );
     return entries
-      .filter((entry) => entry.isFile() && !entry.name.startsWith("."))
+      .filter(isDocument)
       .map((entry) => entry.name)
       .sort()
       .map((name) => join(path, name));
   });
 }
+
+const isDocument = (entry: Dirent): boolean => entry.isFile() && !entry.name.startsWith(".");
 
 // Someone with access to the directory could replace a document with a link to any file, or with an endless pipe.
 const readOnly = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
@@ -44,7 +52,9 @@ export async function readDocument(path: string, maxBytes: number): Promise<Docu
   return reading(path, async () => {
     const handle = await open(path, readOnly);
     try {
-      if (!(await handle.stat()).isFile()) throw new Error("it is not a regular file.");
+      const info = await handle.stat();
+      if (!info.isFile()) throw new Error("it is not a regular file.");
+      const loadedBytes = info.size > maxBytes ? 0 : maxBytes;
       const hash = createHash("sha256");
       let chunks: Buffer[] = [];
       let size = 0;
@@ -55,8 +65,8 @@ export async function readDocument(path: string, maxBytes: number): Promise<Docu
         hash.update(chunk);
         const before = size;
         size += bytesRead;
-        if (size <= maxBytes) chunks.push(chunk);
-        else if (before <= maxBytes)
+        if (size <= loadedBytes) chunks.push(chunk);
+        else if (before <= loadedBytes)
           chunks = [Buffer.from(Buffer.concat([...chunks, chunk]).subarray(0, keptBytes))];
       }
       return {
@@ -64,7 +74,7 @@ export async function readDocument(path: string, maxBytes: number): Promise<Docu
         bytes: Buffer.concat(chunks),
         size,
         sha256: hash.digest("hex"),
-        tooLarge: size > maxBytes,
+        tooLarge: size > loadedBytes,
       };
     } finally {
       await handle.close();

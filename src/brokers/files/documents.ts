@@ -9,8 +9,11 @@ import { rejectMessage } from "../../message/reject-message.ts";
 import { wholeNumber } from "../../whole-number.ts";
 import { HandedOver } from "../handed-over.ts";
 import { createItemReader, type ItemReader } from "../read-items.ts";
-import type { CheckpointStore } from "./checkpoint.ts";
+import { readingMark, type CheckpointStore } from "./checkpoint.ts";
 import { documentPaths, readDocument, type DocumentFile } from "./document-files.ts";
+import { warnOfNames } from "../../known-options.ts";
+import { refuseInvisible } from "../../message/check-name.ts";
+import { restoreExported } from "../../message/formats/exported.ts";
 
 export interface DocumentsOptions {
   /** A file, or a directory of files. Write a file elsewhere and move it there when it is complete. */
@@ -54,6 +57,15 @@ const mebibyte = 1024 * 1024;
  */
 export function documents(options: DocumentsOptions): DocumentsSource {
   const { from, tenant, checkpoints, onNotice = () => undefined } = options;
+  warnOfNames("documents: ", options, {
+    from: true,
+    identity: true,
+    tenant: true,
+    maxFileBytes: true,
+    checkpoints: true,
+    onNotice: true,
+  });
+  refuseInvisible("tenant", tenant);
   const maxFileBytes = wholeNumber("maxFileBytes", options.maxFileBytes, 64 * mebibyte, 1, 1024 * mebibyte);
   const format = toFormat(options.identity);
   const items = createItemReader(format);
@@ -63,7 +75,7 @@ export function documents(options: DocumentsOptions): DocumentsSource {
     name: `documents:${basename(from)}`,
     temporary: true,
     async start(intake) {
-      const paths = await documentPaths(from);
+      const paths = await documentPaths(from, options.onNotice ?? intake.warn);
       const parts = { paths, format, items, intake, tenant, maxFileBytes, checkpoints, onNotice };
       session = new DocumentsSession(parts);
       session.start();
@@ -93,6 +105,8 @@ interface SessionParts {
 class DocumentsSession {
   readonly #parts: SessionParts;
   readonly #handedOver: HandedOver;
+  /** What is saved for a finished file. Release 0.1.0 saved only "done". */
+  readonly #done: string;
   #files = 0;
   #skipped = 0;
   #saveFails = false;
@@ -101,6 +115,7 @@ class DocumentsSession {
 
   constructor(parts: SessionParts) {
     this.#parts = parts;
+    this.#done = `done ${readingMark(parts.format, parts.tenant)}`;
     this.#handedOver = new HandedOver(parts.intake);
   }
 
@@ -138,7 +153,7 @@ class DocumentsSession {
       const file = await readDocument(path, maxFileBytes);
       const key = `document:${format.name}:${file.name}:${file.sha256}`;
       const saved = await checkpoints?.load(key);
-      if (saved === "done") this.#skipped++;
+      if (saved === this.#doneMark(file) || saved === this.#done || saved === "done") this.#skipped++;
       else if (!(await this.#process(file, key, saved === "begun"))) return;
       this.#files++;
     }
@@ -158,8 +173,13 @@ class DocumentsSession {
       while (!this.#closed && this.#handedOver.count > 0) await this.#handedOver.changed();
     }
     if (this.#handedOver.count > 0) return false;
-    await this.#save(key, "done");
+    await this.#save(key, this.#doneMark(file));
     return true;
+  }
+
+  /** A file that was too large is read again once the limit allows it. */
+  #doneMark({ tooLarge }: DocumentFile): string {
+    return tooLarge ? "too large" : this.#done;
   }
 
   async #messagesIn(file: DocumentFile): Promise<readonly Received[]> {
@@ -168,14 +188,16 @@ class DocumentsSession {
     const received = tooLarge
       ? [rejectTooLarge(file, maxFileBytes)]
       : await items.readAsync({ body: bytes, channel: name, tenant });
-    return received.map((one, index) =>
-      withOrigin(
-        isRejected(one)
-          ? { ...one, headers: { ...one.headers, [documentHeader]: `${name}:${sha256}` } }
-          : one,
-        { source: name, position: String(index + 1) },
-      ),
-    );
+    return received
+      .map(restoreExported)
+      .map((one, index) =>
+        withOrigin(
+          isRejected(one)
+            ? { ...one, headers: { ...one.headers, [documentHeader]: `${name}:${sha256}` } }
+            : one,
+          { source: name, position: String(index + 1) },
+        ),
+      );
   }
 
   async #save(key: string, value: string): Promise<void> {

@@ -100,6 +100,28 @@ export function refuseForeign(input: Input, head: Uint8Array): void {
   const reason = foreignFormat(head);
   if (reason !== undefined)
     throw new InboxError("source-failed", `${input.name} is not UTF-8 text: ${reason}`);
+  if (!isSpread(head)) return;
+  throw new InboxError(
+    "source-failed",
+    `${input.name} is JSON that is spread over lines, and is read line by line. Put each message on a line: jq -c . FILE, or for an array jq -c '.[]' FILE`,
+  );
+}
+
+/** Whether a file begins with JSON that goes on in the next line. A broken first line of NDJSON is followed by an object. */
+export function isSpread(beginning: Uint8Array): boolean {
+  const [first = "", second] = Buffer.from(beginning.subarray(0, 65_536))
+    .toString()
+    .trimStart()
+    .split(/\n\s*/, 2);
+  if (second === undefined) return false;
+  const isOpen = /[[{,]$/.test(first.trimEnd());
+  if (first.startsWith("[")) return isOpen || (first.trimEnd().endsWith("}") && /^[,\]]/.test(second));
+  return (
+    first.startsWith("{") &&
+    isOpen &&
+    (!second.startsWith("{") || /\[$|\},$/.test(first.trimEnd())) &&
+    (second !== "" || first.trim() === "{")
+  );
 }
 
 /** Tells by the first bytes why a file is not text in UTF-8, with the command to convert it, or returns `undefined`. */

@@ -1,7 +1,7 @@
 import type { Delivery, Intake, Settlement } from "../../inbox/source.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import { HandedOver } from "../handed-over.ts";
-import type { CheckpointStore, Resume } from "./checkpoint.ts";
+import type { CheckpointStore, FileMarks, Resume } from "./checkpoint.ts";
 import { refuseForeign, type Input } from "./input.ts";
 import { createLineSplitter, type Line } from "./line-splitter.ts";
 import { createPositionKeeper, type Position, type PositionKeeper } from "./position-keeper.ts";
@@ -31,6 +31,7 @@ export interface SessionParts {
     | {
         readonly store: CheckpointStore;
         readonly key: string;
+        readonly marks: FileMarks;
         readonly onFailure: (text: string) => void;
       }
     | undefined;

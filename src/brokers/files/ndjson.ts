@@ -1,13 +1,15 @@
 import { basename } from "node:path";
 import type { Readable } from "node:stream";
 import type { Source } from "../../inbox/source.ts";
-import type { FormatChoice } from "../../message/formats/formats.ts";
+import { toFormat, type FormatChoice } from "../../message/formats/formats.ts";
 import { wholeNumber } from "../../whole-number.ts";
-import { resumeFrom, type CheckpointStore } from "./checkpoint.ts";
+import { FileMarks, readingMark, resumeFrom, type CheckpointStore } from "./checkpoint.ts";
 import { openFile, refuseForeign, streamInput } from "./input.ts";
 import { NdjsonSession, type NdjsonLimits } from "./ndjson-session.ts";
 import { createLineReader } from "./read-line.ts";
 import { tuned } from "../../tuning.ts";
+import { warnOfNames } from "../../known-options.ts";
+import { refuseInvisible } from "../../message/check-name.ts";
 
 export interface NdjsonOptions {
   /** The path of a file, or a stream such as `process.stdin`. */
@@ -56,6 +58,15 @@ export const ndjson = (options: NdjsonOptions): NdjsonSource => createNdjsonSour
 /** The same, with limits that a test can change. */
 export function createNdjsonSource(options: NdjsonOptions, limits: Partial<NdjsonLimits> = {}): NdjsonSource {
   const { from, identity, tenant, checkpoints, onNotice = () => undefined } = options;
+  warnOfNames("ndjson: ", options, {
+    from: true,
+    identity: true,
+    tenant: true,
+    maxLineBytes: true,
+    checkpoints: true,
+    onNotice: true,
+  });
+  refuseInvisible("tenant", tenant);
   const maxLineBytes = wholeNumber("maxLineBytes", options.maxLineBytes, 2 ** 24, 1, 2 ** 29);
   const fileName = typeof from === "string" ? basename(from) : "stdin";
   const reader = createLineReader({ identity, tenant, fileName, maxLineBytes });
@@ -69,8 +80,9 @@ export function createNdjsonSource(options: NdjsonOptions, limits: Partial<Ndjso
       // Only a file can be continued.
       const store = input.path === undefined ? undefined : checkpoints;
       const key = `ndjson:${input.path}`;
-      refuseForeign(input, await input.read(0, 4));
-      const resume = await resumeFrom(input, await store?.load(key));
+      refuseForeign(input, await input.read(0, 65_536));
+      const marks = new FileMarks(input, readingMark(toFormat(identity), tenant));
+      const resume = await resumeFrom(input, await store?.load(key), marks);
       if (resume.notice !== undefined) onNotice(resume.notice);
       session = new NdjsonSession({
         input,
@@ -79,7 +91,7 @@ export function createNdjsonSource(options: NdjsonOptions, limits: Partial<Ndjso
         resume,
         maxLineBytes,
         limits: { ...tuned(options, usualLimits), ...limits },
-        saving: store && { store, key, onFailure: onNotice },
+        saving: store && { store, key, marks, onFailure: onNotice },
       });
       session.start();
     },

@@ -1,4 +1,4 @@
-import { contentMark, printCheckpoint, type CheckpointStore } from "./checkpoint.ts";
+import { contentMark, printCheckpoint, type CheckpointStore, type FileMarks } from "./checkpoint.ts";
 import type { Input } from "./input.ts";
 
 /** How far a source has come. */
@@ -28,6 +28,7 @@ export interface PositionKeeperOptions {
   readonly store: CheckpointStore;
   readonly key: string;
   readonly input: Input;
+  readonly marks: FileMarks;
   readonly position: () => Position;
   /** A monotonic clock, in milliseconds. */
   readonly now: () => number;
@@ -39,7 +40,7 @@ const intervalMs = 1_000;
 const leastAheadBytes = 1024 * 1024;
 
 export function createPositionKeeper(options: PositionKeeperOptions): PositionKeeper {
-  const { store, key, input, position, now, onFailure } = options;
+  const { store, key, input, marks, position, now, onFailure } = options;
   let limit = 0;
   let handedAtLastSave = position().handedTo;
   let lastSaveAt = now();
@@ -56,9 +57,17 @@ export function createPositionKeeper(options: PositionKeeperOptions): PositionKe
     lastSaveAt = now();
     try {
       const content = await contentMark(input, at.settledTo);
+      const prefix = await marks.prefix(at.settledTo);
       await store.save(
         key,
-        printCheckpoint({ offset: at.settledTo, handedTo, openLine: at.openLine, content }),
+        printCheckpoint({
+          offset: at.settledTo,
+          handedTo,
+          openLine: at.openLine,
+          content,
+          prefix,
+          reading: marks.reading,
+        }),
       );
       failing = false;
     } catch (error) {

@@ -6,6 +6,7 @@ import { isRejected, type Received } from "../../message/message.ts";
 import { rejectMessage } from "../../message/reject-message.ts";
 import { createItemReader } from "../read-items.ts";
 import type { Line } from "./line-splitter.ts";
+import { restoreExported } from "../../message/formats/exported.ts";
 
 export interface ReadLineOptions {
   /** Each line is a payload in this format, or a captured message with its headers, as `inbox identify` reads it. */
@@ -36,7 +37,7 @@ export function createLineReader(options: ReadLineOptions): LineReader {
       const position = `${fileName}:${line.start}:${line.length}`;
       const all =
         line.tooLong === undefined
-          ? read(line.bytes)
+          ? read(line.bytes).map(restoreExported)
           : [
               rejectMessage({
                 code: "too-large",
@@ -67,11 +68,15 @@ function formatReader(identity: FormatChoice, channel: string, tenant: string | 
   return {
     read: (bytes: Buffer): readonly Received[] =>
       // A shortcut for structured events, which takes half the time. In a captured message, the quotes would be escaped.
-      identity === "cloudevents" && bytes[0] === openBrace && bytes.includes('"specversion"')
-        ? [readCloudEvent(bytes, { tenant })]
-        : capturedDeliveries(bytes, channel, format.idTokens).flatMap((delivery) =>
-            items.read({ ...delivery, tenant }),
-          ),
+      (identity === "cloudevents" ? structuredEvent(bytes, tenant) : undefined) ??
+      capturedDeliveries(bytes, channel, format).flatMap((delivery) => items.read({ ...delivery, tenant })),
     ignored: items.ignored,
   };
+}
+
+function structuredEvent(bytes: Buffer, tenant: string | undefined): readonly Received[] | undefined {
+  if (bytes[0] !== openBrace || !bytes.includes('"specversion"')) return undefined;
+  const event = readCloudEvent(bytes, { tenant });
+  // The line may hold several events.
+  return isRejected(event) ? undefined : [event];
 }

@@ -38,9 +38,10 @@ export const explainCommand = (io: Io): Command =>
         const known = all.filter(({ state }) => state !== "unknown");
         if (json) for (const one of all) io.print(JSON.stringify(one));
         else if (known.length > 0)
-          io.print(known.map((one) => explanationLines(one).join("\n")).join("\n\n"));
+          io.print(known.map((one) => explanationLines(one, options.schema).join("\n")).join("\n\n"));
         if (known.length === 0) {
           io.say(`inbox: There is no trace of ${printable(id)}.`);
+          if (producer !== undefined && tenant === undefined) io.say("If it has a tenant, add --tenant.");
           io.end(exitCodes.failed);
         } else if (known.some((one) => one.openEntries.length > 0 || one.waitsFor === "decision"))
           io.end(exitCodes.foundSomething);

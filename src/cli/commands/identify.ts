@@ -1,6 +1,4 @@
-import { readFile } from "node:fs/promises";
 import { basename } from "node:path";
-import { buffer } from "node:stream/consumers";
 import { Option, type Command } from "commander";
 import type { FingerprintOptions } from "../../message/fingerprint.ts";
 import {
@@ -13,7 +11,7 @@ import { showValue } from "../../message/show-value.ts";
 import { command } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
 import { decodedAhead } from "../../message/formats/undecoded.ts";
-import { beginningOf, chooseIdentity, deliveriesIn } from "../file-identity.ts";
+import { beginningOfInput, chooseIdentity, streamDeliveries } from "../file-identity.ts";
 import {
   addIdentityOptions,
   givenFormat,
@@ -22,18 +20,22 @@ import {
   type IdentityOptions,
 } from "../identity-options.ts";
 import type { Io } from "../io.ts";
+import { wholeNumber } from "../options.ts";
+import { CommandInput, maxDocumentBytes } from "../read-input.ts";
 
 interface Options extends IdentityOptions {
   readonly fingerprint?: "bytes" | "json";
   readonly except?: readonly string[];
+  readonly maxFileBytes?: number;
   readonly json?: true;
 }
 
 const notes = `
 Reads files as "inbox run" does, without a database: one document, one on each
-line, or a capture of deliveries with headers. A capture is an object such as
-{"headers": {...}, "body": "..."}, a list of these in "deliveries" or
-"messages", or the output of "aws sqs receive-message".
+line, an array, or a capture of deliveries with headers. A capture is an object
+such as {"headers": {...}, "body": "..."}, a list of these in "deliveries" or
+"messages", the output of "aws sqs receive-message" or "kcat -J", or the event
+that Lambda gets from SQS or SNS.
 
 Examples:
   $ inbox identify event.json
@@ -57,6 +59,7 @@ export const identifyCommand = (io: Io): Command =>
       "--except <pointers...>",
       "with --fingerprint json: JSON pointers to what may differ between copies",
     )
+    .option("--max-file-bytes <n>", "refuse larger documents", wholeNumber(1, 1024 * 1024 * 1024))
     .action(async (files: readonly string[], options: Options) => {
       givenFormat(options);
       const fingerprint = fingerprintOf(options);
@@ -65,34 +68,40 @@ export const identifyCommand = (io: Io): Command =>
         io.say(text);
         io.end(exitCodes.foundSomething);
       };
+      const { maxFileBytes: maxBytes = maxDocumentBytes } = options;
       for (const file of files) {
-        const bytes = file === "-" ? await buffer(process.stdin) : await readFile(file);
+        const input = new CommandInput(file);
         const channel = file === "-" ? "stdin" : basename(file);
-        const identity = chooseIdentity(channel, beginningOf(bytes), options, io.say);
+        const identity = chooseIdentity(channel, await beginningOfInput(input, maxBytes), options, io.say);
         if (typeof identity === "string") {
           complain(identity);
+          await input.close();
           continue;
         }
         const { name, format, guessed } = identity;
         if (lacksProducer(name, options)) complain(producerMissing);
-        const deliveries = deliveriesIn(bytes, channel, identity);
-        const all = identifyDeliveries(deliveries, {
-          format: await decodedAhead(format, deliveries),
-          fingerprint,
-          file,
-          seen,
-        });
-        if (all.length === 0) io.say(`${channel} is empty.`);
-        for (const { number, result } of all) {
-          const title = `${showValue(file, 200).slice(1, -1)} #${number} (${name})`;
-          io.print(
-            options.json
-              ? JSON.stringify({ file, number, format: name, guessed, ...result })
-              : [title, ...linesOf(file, result)].join("\n"),
-          );
-          if (result.kind === "rejected" || (result.kind === "message" && result.verdict.is === "conflict"))
-            io.end(exitCodes.foundSomething);
+        let first = 1;
+        for await (const deliveries of streamDeliveries(input, { channel, maxBytes }, identity)) {
+          const all = identifyDeliveries(deliveries, {
+            format: await decodedAhead(format, deliveries),
+            fingerprint,
+            file,
+            seen,
+            first,
+          });
+          first += all.length;
+          for (const { number, result } of all) {
+            const title = `${showValue(file, 200).slice(1, -1)} #${number} (${name})`;
+            io.print(
+              options.json
+                ? JSON.stringify({ file, number, format: name, guessed, ...result })
+                : [title, ...linesOf(file, result)].join("\n"),
+            );
+            if (result.kind === "rejected" || (result.kind === "message" && result.verdict.is === "conflict"))
+              io.end(exitCodes.foundSomething);
+          }
         }
+        if (first === 1) io.say(`${channel} is empty.`);
       }
     });
 
@@ -126,6 +135,7 @@ function messageLines(file: string, message: IdentifiedMessage): readonly string
     ["key", key === undefined ? "none" : showValue(key, 200), why.key],
     ["time", time?.toISOString() ?? "none", why.time],
     ["type", type === undefined ? undefined : showValue(type, 200)],
+    ["warning", message.warning],
     ["verdict", verdictText(file, message)],
   ];
   return lines.flatMap(([name, value, reason = "none"]) => {

@@ -8,6 +8,8 @@ import type { Io } from "../io.ts";
 import { wholeNumber } from "../options.ts";
 import { addFilter, allEntries, filterOf } from "../quarantine-filter.ts";
 import { counted, printRows, queueName } from "../table.ts";
+import { exportedEvent } from "../../message/formats/exported.ts";
+import { warnOfUnknownConsumer } from "../typed-values.ts";
 
 interface Options extends QuarantineFilter, StoreOptions {
   readonly groups?: true;
@@ -21,7 +23,7 @@ An entry is one time that a message or an effect was quarantined.
 
 --bodies prints a CloudEvent for each message, as inbox run reads it, for
 example to process the messages in another database. Nothing is redacted.
-Headers and tenants are left out: if you have tenants, copy one at a time.
+Tenants and headers are kept.
 
 Examples:
   $ inbox quarantine list --groups
@@ -50,12 +52,14 @@ export const quarantineListCommand = (io: Io): Command =>
         if (groups) {
           const rows = await admin.groupQuarantine(filter, limit);
           printRows(io, rows, { ...output, cells: groupCells });
+          if (rows.length === 0) await warnOfUnknownConsumer(io, admin, options.consumer);
           if (rows.length === limit) io.say(`There may be more: the limit is ${limit}.`);
           return;
         }
         const rows = await admin.listQuarantine({ ...filter, limit, after });
         const withOldName = rows.map((row) => ({ ...row, againOf: row.previousId }));
         printRows(io, withOldName, { ...output, cells: entryCells });
+        if (rows.length === 0) await warnOfUnknownConsumer(io, admin, options.consumer);
         if (rows.length === limit) io.say(`There may be more: --after ${rows.at(-1)?.id}`);
       }),
     );
@@ -72,10 +76,16 @@ async function printBodies(io: Io, admin: Admin, filter: QuarantineFilter): Prom
       left++;
       continue;
     }
-    const { messageId: id, producer: source, type = "message", time, key: partitionkey, body } = entry;
-    const event = { specversion: "1.0", id, source, type, time, partitionkey };
-    const data = body.payload && Buffer.from(body.payload).toString("base64");
-    await io.write(`${JSON.stringify(data === null ? event : { ...event, data_base64: data })}\n`);
+    const {
+      messageId: id,
+      tenant,
+      producer = "",
+      type,
+      time,
+      key,
+      body: { headers, payload },
+    } = entry;
+    await io.write(`${exportedEvent({ tenant, producer, id, type, time, key, headers, payload })}\n`);
   }
   if (left > 0) io.say(`${counted(left, "entry", "entries")} without an id or a payload left out.`);
 }

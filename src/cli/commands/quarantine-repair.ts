@@ -9,6 +9,7 @@ import { loadHandler } from "../load-handler.ts";
 import { wholeNumber } from "../options.ts";
 import { repairGroup } from "../repair-group.ts";
 import { addRepairOptions, changesOf, type RepairOptions } from "../repair-options.ts";
+import { readJson } from "../../message/json-document.ts";
 
 interface Options extends DecisionOptions, RepairOptions {
   readonly group?: string;
@@ -55,6 +56,12 @@ export const quarantineRepairCommand = (io: Io): Command =>
         const payloadSchema = loaded?.options.payloadSchema;
         const admin = createAdmin({ store, payloadSchema, redact, redactHeaders });
         const { diff, payload, ...message } = await admin.previewRepair(id, changes);
+        if (
+          changes.payload &&
+          !isJson(changes.payload) &&
+          isJson((await admin.entry(id))?.body?.payload ?? null)
+        )
+          io.say("warning: The payload was a JSON document, and the new one is not.");
         const decision = dryRun ? undefined : await admin.repair(id, changes, await deciderOf(io, options));
         const repaired = { id, message: { ...message, ...bodyJson(payload) }, diff, decision };
         io.print(json ? JSON.stringify(repaired) : diff.trimEnd());
@@ -62,6 +69,8 @@ export const quarantineRepairCommand = (io: Io): Command =>
         io.say(`Entry ${printable(id)} ${dryRun ? "would" : "will"} be processed again as ${name}.`);
       });
     });
+
+const isJson = (payload: Uint8Array | string | null): boolean => typeof readJson(payload) !== "string";
 
 function checkChoice(id: string | undefined, { group, idFrom, payload, handler }: Options): void {
   if ((id === undefined) === (group === undefined))

@@ -6,6 +6,7 @@ import { storeCommand, withStore, type StoreOptions } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { factLines } from "../table.ts";
+import { printedCommand } from "../../message/printed-command.ts";
 
 /** `inbox quarantine show`: one entry with its body and the decision about it. */
 export const quarantineShowCommand = (io: Io): Command =>
@@ -20,7 +21,7 @@ export const quarantineShowCommand = (io: Io): Command =>
           io.say(`inbox: ${text}`);
           io.end(exitCodes.failed);
         };
-        const missing = `There is no entry ${printable(id)} in quarantine. See: inbox quarantine list --status all`;
+        const missing = `There is no entry ${printable(id)} in quarantine. See: ${printedCommand(options.schema, "quarantine list --status all")}`;
         if (options.payload) {
           const entry = await admin.entry(id);
           if (entry === undefined) return fail(missing);
@@ -32,17 +33,17 @@ export const quarantineShowCommand = (io: Io): Command =>
         if (entry === undefined) return fail(missing);
         if (options.json) return io.print(JSON.stringify(jsonOf(entry)));
         io.print(linesOf(entry).join("\n"));
-        if (entry.status === "open") io.say(nextStep(entry));
+        if (entry.status === "open") io.say(nextStep(entry, options.schema));
       }),
     );
 
 /** The decision that most often helps. */
-function nextStep({ id, code, consumer, messageId }: ShownEntry): string {
+function nextStep({ id, code, consumer, messageId }: ShownEntry, schema: string): string {
   const needsId = consumer !== undefined && (messageId === undefined || code === "payload-conflict");
   const needsPayload = code === "malformed" || code === "invalid-payload";
   const retry = code === "late" ? `retry ${id} --late` : `retry ${id}`;
   const change = needsPayload ? `repair ${id} --payload FILE` : needsId ? `repair ${id} --id ID` : retry;
-  return `To process it: inbox quarantine ${change} --why "...". Otherwise discard it.`;
+  return `To process it: ${printedCommand(schema, `quarantine ${change}`)} --why "...". Otherwise discard it.`;
 }
 
 const jsonOf = ({ body, repaired, ...rest }: ShownEntry): Record<string, unknown> => ({

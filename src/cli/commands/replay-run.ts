@@ -11,6 +11,7 @@ import { countsLine, planLines } from "../replay-output.ts";
 import { defaultLanes } from "../run-source.ts";
 import { watchRun } from "../stop-signals.ts";
 import { cell, counted } from "../table.ts";
+import { printedCommand } from "../../message/printed-command.ts";
 
 interface Options extends ReplayFlags, DecisionOptions {
   readonly rate: number;
@@ -76,7 +77,7 @@ export const replayRunCommand = (io: Io): Command =>
             fromStart: !options.resume,
             inbox: { logger: loggerFor(io), ...inbox, lanes, handlerVersion },
           });
-          await finish(io, running, options.json === true);
+          await finish(io, running, options);
         } finally {
           await close();
         }
@@ -100,13 +101,15 @@ async function confirm(io: Io, plan: ReplayPlan, atMost: number | undefined): Pr
     throw new UsageError(`${fit}, more than --at-most ${atMost}. Nothing was run.`);
 }
 
-async function finish(io: Io, running: Replay, json: boolean): Promise<void> {
+async function finish(io: Io, running: Replay, { json, schema }: Options): Promise<void> {
   const { result } = await watchRun(io, running, () => countsLine(running.counts()));
   const { counts, ended, consumer } = result;
   if (json) io.print(JSON.stringify(result));
   io.say(`${ended === "done" ? "Done" : "Stopped"}: ${countsLine(counts)}.`);
   if (ended === "stopped") io.say("Run the same command again to continue.");
   if (counts.rejected + counts.conflicts + counts.late + counts.stored === 0) return;
-  io.say(`See: inbox quarantine list --consumer ${cell(consumer)}, and inbox waiting`);
+  io.say(
+    `See: ${printedCommand(schema, "quarantine list", { consumer })}, and ${printedCommand(schema, "waiting")}`,
+  );
   io.end(exitCodes.foundSomething);
 }

@@ -6,6 +6,7 @@ import { UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { duration } from "../options.ts";
 import { cell, counted } from "../table.ts";
+import { warnOfMinutes, warnOfUnknownConsumer } from "../typed-values.ts";
 
 interface Options extends DecisionOptions {
   readonly consumer?: string;
@@ -44,6 +45,8 @@ export const retentionSetCommand = (io: Io): Command =>
       const scope = scopeOf(options);
       const { dryRun, json } = options;
       return withStore(io, options, async ({ admin }) => {
+        if (windowMs !== "forever") warnOfMinutes(io, windowMs);
+        await warnOfUnknownConsumer(io, admin, options.consumer);
         if (dryRun) {
           const older = windowMs === "forever" ? 0 : await admin.countOlder(scope, windowMs);
           if (json) io.print(JSON.stringify({ older }));
@@ -53,6 +56,8 @@ export const retentionSetCommand = (io: Io): Command =>
         if (json) io.print(JSON.stringify({ scope, windowMs }));
         const kept = forDuration(windowMs === "forever" ? Infinity : windowMs);
         io.say(`Ids of ${describe(scope)} are kept ${kept}.`);
+        if (options.producer !== undefined && (await admin.countOlder(scope, 0)) === 0)
+          io.say("warning: No id of this producer is known here. Check its name.");
       });
     });
 

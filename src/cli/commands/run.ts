@@ -93,7 +93,6 @@ export const runCommand = (io: Io): Command =>
         await loaded.prepare?.(pool);
         const inbox = createInbox({
           logger: loggerFor(io),
-          fingerprint: plan.fingerprint,
           ...loaded.options,
           store,
           consumer,

@@ -5,7 +5,9 @@ import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { wholeNumber } from "../options.ts";
 import { addQueueOptions } from "../quarantine-filter.ts";
-import { age, cell, counted, printRows, queueName } from "../table.ts";
+import { age, counted, printRows, queueName } from "../table.ts";
+import { printedCommand } from "../../message/printed-command.ts";
+import { warnOfUnknownConsumer } from "../typed-values.ts";
 
 interface Options extends WaitingFilter, StoreOptions {
   readonly retryNow?: true;
@@ -48,6 +50,7 @@ export const waitingCommand = (io: Io): Command =>
         if (!options.retryNow) {
           const rows = await admin.listWaiting({ ...filter, limit, after });
           printRows(io, rows, { json, none: "Nothing that waits matches.", cells });
+          if (rows.length === 0) await warnOfUnknownConsumer(io, admin, consumer);
           if (rows.length === limit) io.say(`There may be more: --after ${rows.at(-1)?.position}`);
           return;
         }
@@ -55,7 +58,7 @@ export const waitingCommand = (io: Io): Command =>
         if (json) io.print(JSON.stringify({ retried }));
         io.say(`${counted(retried, "message or effect", "messages and effects")} will be processed now.`);
         if (retried > 0 || messageId === undefined) return;
-        io.say(`To see what became of it: inbox explain ${cell(messageId, 200)}`);
+        io.say(`To see what became of it: ${printedCommand(options.schema, "explain", { "--": messageId })}`);
         io.end(exitCodes.failed);
       }),
     );

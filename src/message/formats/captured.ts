@@ -1,34 +1,66 @@
 import { decodeUtf8, withoutByteOrderMark } from "../utf8.ts";
-import type { RawDelivery } from "./format.ts";
+import { readJson } from "../json-document.ts";
+import { jsonSequence } from "../json-parts.ts";
+import { maxMessagesPerDelivery } from "../limits.ts";
 import { property } from "../property.ts";
+import type { Format, RawDelivery } from "./format.ts";
+import { formatNames } from "./formats.ts";
+import { kcatDelivery, lambdaDeliveries } from "./tool-captures.ts";
 
 /**
- * Returns the deliveries in a file: a capture from a Kafka, SQS, NATS or HTTP tool, one document or capture on each line, or
- * the file as one body. `channel` is the default for captures that do not name one. A document with a value at `idTokens` is
- * always a message.
+ * Returns the deliveries in a file: a capture from a Kafka, SQS, NATS or HTTP tool, several documents or captures in an array
+ * or one after another, or the file as one body. `channel` is the default for captures that do not name one. A document with a
+ * value at the format's `idTokens` is always a message.
  */
 export function capturedDeliveries(
   file: Uint8Array,
   channel: string,
-  idTokens?: readonly string[],
+  format?: Format,
 ): readonly RawDelivery[] {
   const whole: readonly RawDelivery[] = [{ body: file, channel }];
-  const text = decodeUtf8(file);
-  if (text === undefined || !/^\ufeff?\s*[[{]/.test(text)) return whole;
-  const deliveriesOf = ({ value }: { readonly value: unknown }): readonly RawDelivery[] | undefined =>
-    idTokens !== undefined && idTokens.reduce<unknown>(property, value) !== undefined
-      ? undefined
-      : fromDocument(value, channel);
-  const document = parse(withoutByteOrderMark(text));
-  if (document !== undefined) return deliveriesOf(document) ?? whole;
-  const lines = withoutByteOrderMark(text)
-    .split(/\r?\n/)
-    .filter((line) => line.trim() !== "");
-  if (lines.length < 2 || parse(lines[0]!) === undefined) return whole;
-  return lines.flatMap((line) => {
-    const parsed = parse(line);
-    return (parsed && deliveriesOf(parsed)) ?? [{ body: line, channel }];
-  });
+  const text = withoutByteOrderMark(decodeUtf8(file) ?? "");
+  if (!/^\s*[[{]/.test(text)) return whole;
+  // The user's own format may expect an array, or Lambda's event.
+  const unpacks = format === undefined || (formatNames as readonly string[]).includes(format.name);
+  const deliveriesOf = (
+    written: string,
+    value: unknown,
+    isItem = false,
+  ): readonly RawDelivery[] | undefined => {
+    if (format?.idTokens?.reduce<unknown>(property, value) !== undefined) return undefined;
+    const capture = fromDocument(value, channel);
+    if (capture !== undefined || !unpacks) return capture;
+    const items = isItem ? undefined : listItems(written, value);
+    return (
+      items?.flatMap((item) => readPart(item, true)) ??
+      lambdaDeliveries(value, channel) ??
+      kcatDelivery(value)
+    );
+  };
+  const readPart = (part: string, isItem = false): readonly RawDelivery[] =>
+    deliveriesOf(part, parse(part)?.value, isItem) ?? [{ body: part, channel }];
+  const document = parse(text);
+  if (document !== undefined) return deliveriesOf(text, document.value) ?? whole;
+  const lines = text.split(/\r?\n/).filter((line) => line.trim() !== "");
+  const parts = parse(lines[0]!) === undefined ? documentsIn(text) : lines;
+  return parts?.flatMap((part) => readPart(part)) ?? whole;
+}
+
+/** The JSON documents that follow each other in a text. `undefined` unless all of them are valid. */
+export function documentsIn(text: string): readonly string[] | undefined {
+  const parts = jsonSequence(text, maxMessagesPerDelivery);
+  return parts?.every((part) => parse(part) !== undefined) ? parts : undefined;
+}
+
+/** The objects of an array, or of a list from Stripe's API, as they are written. CloudEvents have batches of their own. */
+function listItems(written: string, value: unknown): readonly string[] | undefined {
+  const keys = property(value, "object") === "list" ? ["data"] : [];
+  const list = keys.reduce<unknown>(property, value);
+  if (!Array.isArray(list) || list.length === 0 || list.length > maxMessagesPerDelivery) return undefined;
+  if (list.some((item) => typeof item !== "object" || property(item, "specversion") !== undefined))
+    return undefined;
+  const document = readJson(written);
+  return typeof document === "string" ? undefined : document.items(keys, list.length);
 }
 
 function parse(text: string): { readonly value: unknown } | undefined {

@@ -11,6 +11,7 @@ import { fieldNames, noId } from "./no-id.ts";
 import { joinName, joinNameWithin } from "./join-name.ts";
 import { isHeartbeat, unwrapSchema } from "./debezium-schema.ts";
 import { carryingFingerprint, noted } from "./notes.ts";
+import { withFormerIdentity } from "../former-identity.ts";
 
 /** The fields of `source` that hold the change's position in the database's log. */
 const positions: Readonly<Record<string, readonly string[]>> = {
@@ -71,23 +72,27 @@ function readChange(delivery: RawDelivery, body: Uint8Array | string): readonly 
   }
   const names = ["name", "db", "schema", "table"].map((name) => document.text(["source", name]) ?? "");
   const producer = joinName([connector, ...names]);
-  const position =
-    logPosition(document, connector) ?? (op === "r" ? snapshotPosition(document, connector) : undefined);
+  const inLog = logPosition(document, connector);
+  // MySQL's incremental snapshots name no file, so their position is the same for every snapshot.
+  const position = op === "r" && !inLog?.[0] ? (snapshotPosition(document, connector) ?? inLog) : inLog;
   if (position === undefined) {
     const text = `The change of connector ${showValue(connector)} has no position in its log that this release knows.`;
     return refused(delivery, fault("no-identity", text), { producer });
   }
   const key = keyText(delivery.key);
-  const id = joinNameWithin([...position, op, rowKey(key, document)], maxIdBytes);
+  const idAt = (place: readonly string[]): string =>
+    joinNameWithin([...place, op, rowKey(key, document)], maxIdBytes);
   const time = Number(plain(document, ["source", "ts_ms"]));
   const items = readAs(delivery, why, {
     producer,
-    id,
+    id: idAt(position),
     payload: inner ?? body,
     key,
     type: `${names.filter((name) => name !== "").join(".")}:${op}`,
     time: time > 0 && time < 8.64e15 ? new Date(time) : undefined,
   });
+  if (inLog !== undefined && inLog !== position && items[0]?.kind === "message")
+    withFormerIdentity(items[0].received, { id: idAt(inLog) });
   // Kafka gives null for a table without a primary key. Those changes never have a key, so their ids agree.
   return delivery.key === undefined ? noted(items, { warning: withoutKey }) : items;
 }

@@ -6,6 +6,7 @@ import { noId } from "./no-id.ts";
 import { joinName } from "./join-name.ts";
 import { inOneLine, isWrapped, layoutsOf } from "./edi-lines.ts";
 import { noted } from "./notes.ts";
+import { withFormerIdentity } from "../former-identity.ts";
 
 /** How long a partner's control references are unique: forever, or within the year, month or day of the UNB. */
 export type ReferencePeriod = "ever" | "year" | "month" | "day";
@@ -46,6 +47,7 @@ export function edifact(options: EdifactOptions = {}): Format {
   orWarn(() => oneOf("test", options.test, ["ignore", "accept"]), "ignore");
   return {
     name: "edifact",
+    settings: JSON.stringify([options.period ?? "ever", options.test ?? "ignore"]),
     read(delivery, maxMessages) {
       const items = collectItems(delivery, readAll(partsOf(delivery), options), maxMessages);
       return items.length === 0 ? ignored("a file without interchanges") : items;
@@ -88,6 +90,9 @@ function readOne(
       "edifact-prepared": `${interchange.date}:${interchange.time}`,
     },
   });
+  const { former } = interchange;
+  if (former !== undefined && items[0]?.kind === "message")
+    withFormerIdentity(items[0].received, { producer: producerOf(former, periodOf(former, options)) });
   return noted(items, { otherPayloads: () => layoutsOf(bytes) });
 }
 

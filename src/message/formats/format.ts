@@ -52,6 +52,8 @@ export interface Format {
   readonly identityHeaders?: readonly string[] | undefined;
   /** The keys that lead to the id in a JSON document. In a file, a document with a value there is a message, not a capture. */
   readonly idTokens?: readonly string[] | undefined;
+  /** The options that decide what the format reads, as a text. If it changes, files that were done are read again. */
+  readonly settings?: string | undefined;
   /** A delivery with more than `maxMessages` (default 10,000) is rejected as a whole (`too-large`). */
   read(delivery: RawDelivery, maxMessages?: number): readonly ReadItem[];
   /** Like `read`, but decompresses without blocking the process. */

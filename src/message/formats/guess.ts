@@ -23,7 +23,7 @@ function byBeginning({ body, headers }: RawDelivery): Guess | undefined {
     typeof body === "string"
       ? body.slice(0, 2000)
       : Buffer.from(body?.subarray(0, 2000) ?? []).toString("latin1");
-  const start = beginning.replace(/^(?:\ufeff|\u00ef\u00bb\u00bf)?\s+/, "");
+  const start = beginning.replace(/^(?:\ufeff|\u00ef\u00bb\u00bf)?\s*/, "");
   if (/^UN[AB]/.test(start)) return { name: "edifact", because: `it begins with ${start.slice(0, 3)}` };
   if (/^ISA[^A-Za-z0-9]/.test(start)) return { name: "x12", because: "it begins with ISA" };
   if (start.startsWith("<")) return { name: "as4", because: "it is XML" };
@@ -98,7 +98,10 @@ function byJson(document: JsonDocument): Guess | undefined {
   if (has("detail-type")) return { name: "eventbridge", because: "the document has a detail-type" };
   if (has("op") && has("source", "connector"))
     return { name: "debezium-change", because: "the document has op and source.connector" };
-  if (document.text(["object"]) === "event" && document.text(["id"])?.startsWith("evt_") === true) {
+  if (
+    ["event", "v2.core.event"].includes(document.text(["object"]) ?? "") &&
+    document.text(["id"])?.startsWith("evt_") === true
+  ) {
     return { name: "stripe", because: "the document is an event with an id evt_..." };
   }
   const id = ["id", "eventId", "event_id", "messageId", "message_id"].find((name) => has(name));

@@ -47,6 +47,7 @@ export function header(options: HeaderOptions): Format {
   };
   return {
     name: "header",
+    settings: JSON.stringify([options.producer, idRule, tenantHeader]),
     identityHeaders: [idHeader],
     read(delivery) {
       const producer = producerOf(delivery.channel);

@@ -63,6 +63,7 @@ export function json(options: JsonOptions): Format {
   };
   return {
     name: "json",
+    settings: JSON.stringify([options.producer, options.producerPath, options.tenantPath, options.timePath]),
     idTokens: idField.tokens,
     read(delivery) {
       const document = readJson(delivery.body);

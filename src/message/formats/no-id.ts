@@ -59,7 +59,8 @@ export function fieldNames(document: unknown, tokens: readonly string[] = []): r
     if (!isObject(next)) break;
     object = next;
   }
-  return isObject(object) && !Array.isArray(object) ? Object.keys(object) : [];
+  if (Array.isArray(object)) return [`an array of ${object.length} items instead of fields`];
+  return isObject(object) ? Object.keys(object) : [];
 }
 
 const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>

@@ -55,6 +55,7 @@ export function x12(options: X12Options = {}): Format {
   const why = whyOf(unit);
   return {
     name: "x12",
+    settings: JSON.stringify([unit, test]),
     read(delivery, maxMessages) {
       const items = collectItems(delivery, readAll(partsOf(delivery)), maxMessages);
       return items.length === 0 ? ignored("a file without interchanges") : items;
