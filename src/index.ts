@@ -33,6 +33,7 @@ export type {
   VersionsOptions,
   VersionsProtection,
 } from "./inbox/protection.ts";
+export type { ConsumerState } from "./store/consumer-states.ts";
 export type { CallOptions } from "./inbox/routing/known-handlers.ts";
 export type { Outcome, Processed } from "./inbox/outcome.ts";
 export type { JoinedResult } from "./inbox/joined-result.ts";

@@ -8,6 +8,7 @@ import { eraseCommand } from "./commands/erase.ts";
 import { explainCommand } from "./commands/explain.ts";
 import { identifyCommand } from "./commands/identify.ts";
 import { migrateCommand } from "./commands/migrate.ts";
+import { pauseCommand, resumeCommand } from "./commands/pause.ts";
 import { quarantineDiscardCommand, quarantineRetryCommand } from "./commands/quarantine-decide.ts";
 import { quarantineListCommand } from "./commands/quarantine-list.ts";
 import { quarantinePurgeCommand } from "./commands/quarantine-purge.ts";
@@ -41,6 +42,8 @@ const commands: readonly ((io: Io) => Command)[] = [
   doctorCommand,
   explainCommand,
   waitingCommand,
+  pauseCommand,
+  resumeCommand,
   group("quarantine", "list, retry, repair or discard what could not be processed", [
     quarantineListCommand,
     quarantineShowCommand,

@@ -4,6 +4,7 @@ import type { RetentionStatus } from "../operate/retention/retention-status.ts";
 import type { RetentionRow } from "../store/retention/list-retention.ts";
 import type { SourceRow } from "../store/sources/list-sources.ts";
 import { age, cell, plainTable } from "./table.ts";
+import type { ConsumerState } from "../store/consumer-states.ts";
 
 /** What keeps ids longer than their window, a line each. */
 export const obstacleLines = ({ windows, cleanups }: RetentionStatus): readonly string[] => [
@@ -23,10 +24,13 @@ export const obstacleLines = ({ windows, cleanups }: RetentionStatus): readonly 
 const time = (at: Date | undefined): string | undefined => at?.toISOString().replace(/\.\d+Z$/, "Z");
 
 /** Tables of sources and of windows. */
-export const retentionTables = ({ windows, sources }: RetentionStatus): readonly string[] => [
+export const retentionTables = (
+  { windows, sources }: RetentionStatus,
+  consumers: readonly ConsumerState[] = [],
+): readonly string[] => [
   plainTable(
     sources.filter(({ source }) => source !== ""),
-    sourceCells,
+    (row) => sourceCells(row, consumers.find(({ consumer }) => consumer === row.consumer)?.state),
   ),
   plainTable(windows, windowCells),
 ];
@@ -39,10 +43,12 @@ const windowCells = (row: RetentionRow) => ({
   "old ids": whyKept(row) ?? "are deleted",
 });
 
-const sourceCells = (row: SourceRow) => ({
+const sourceCells = (row: SourceRow, now: ConsumerState["state"] | undefined) => ({
   consumer: row.consumer,
   source: row.source,
-  state: row.state,
+  // A source also makes progress while its messages are only stored for another attempt.
+  state:
+    now === "paused" || (now === "failing" && row.state === "progressing") ? `consumer ${now}` : row.state,
   "settled up to": row.behindMs === undefined ? undefined : `${age(row.behindMs)} ago`,
   workers: row.workers,
 });

@@ -7,10 +7,13 @@ import type { QueueStatus } from "../store/queue/queue-status.ts";
 import type { StorageSize } from "../store/storage-size.ts";
 import type { RecentActivity } from "../store/tally.ts";
 import { age, cell, queueName, plainTable } from "./table.ts";
+import { unroutedProblem } from "../doctor/unrouted-problem.ts";
+import type { ConsumerState } from "../store/consumer-states.ts";
 
 /** All that `inbox status` shows. */
 export interface Status {
   readonly queues: readonly QueueStatus[];
+  readonly consumers: readonly ConsumerState[];
   readonly activity: readonly RecentActivity[];
   readonly retention: RetentionStatus;
   readonly storage: readonly StorageSize[];
@@ -18,23 +21,32 @@ export interface Status {
 }
 
 /** The numbers, with an empty line between the tables. Empty if the inbox was never used. */
-export function pageOf({ queues, activity, retention, storage }: Status): string {
+export function pageOf({ queues, consumers, activity, retention, storage }: Status): string {
+  const nowOf = (row: QueueLine): ConsumerState | undefined =>
+    consumers.find(({ consumer }) => consumer === row.consumer);
+  // A receiver has no worker, and mostly nothing that waits.
+  const others = consumers
+    .filter(({ consumer, state }) => state !== "stopped" && !queues.some((row) => row.consumer === consumer))
+    .map(({ consumer }): QueueLine => ({ consumer, destination: undefined }));
   const tables = [
-    plainTable(queues, queueCells),
+    plainTable([...others, ...queues], (row) => queueCells(row, nowOf(row))),
     plainTable(activity, activityCells),
-    ...retentionTables(retention),
+    ...retentionTables(retention, consumers),
   ].filter((table) => table !== "");
   return tables.length === 0 ? "" : [...tables, plainTable([storage], diskCells)].join("\n\n");
 }
 
 /** What needs someone's attention, a line each. */
-export function notesOf({ queues, retention, forecast }: Status): readonly string[] {
+export function notesOf({ queues, consumers: states, retention, forecast }: Status): readonly string[] {
   const unattended = queues.filter(isUnattended);
   const consumers = unattended.flatMap(({ consumer }) => consumer ?? []);
   const destinations = unattended.flatMap(({ destination }) => destination ?? []);
   const names = (list: readonly string[]): string => list.map((name) => cell(name)).join(", ");
   return [
-    ...(queues.length === 0 ? ["Nothing waits, and no process is running."] : []),
+    ...states.flatMap(heldUpLines),
+    ...(queues.length === 0 && states.every(({ state }) => state === "stopped")
+      ? ["Nothing waits, and no process is running."]
+      : []),
     ...(consumers.length > 0 ? [`No process is running for ${names(consumers)}.`] : []),
     ...(destinations.length > 0
       ? [`No relay sends to ${names(destinations)}. Start one that has these destinations.`]
@@ -52,6 +64,20 @@ export function notesOf({ queues, retention, forecast }: Status): readonly strin
   ];
 }
 
+/** Whether a consumer is paused, is failing, or has messages that no handler takes. */
+export const isHeldUp = (now: ConsumerState): boolean => heldUpLines(now).length > 0;
+
+function heldUpLines({ consumer, state, pause, unrouted }: ConsumerState): readonly string[] {
+  const lines = [
+    pause && `${cell(pause.by)} paused ${cell(consumer)} ${age(pause.pausedMs)} ago: ${cell(pause.why, 200)}`,
+    state === "failing"
+      ? `The handler of ${cell(consumer)} keeps failing. "inbox doctor" says what to do.`
+      : undefined,
+    unroutedProblem(unrouted)?.problem,
+  ];
+  return lines.filter((line) => line !== undefined);
+}
+
 const growthLine = ({ bytesPerDay, finalBytes }: Forecast): string =>
   `The ledger grows by ${showBytes(bytesPerDay)} a day${finalBytes === Infinity ? "" : `, to ${showBytes(finalBytes)}`}.`;
 
@@ -59,19 +85,22 @@ const growthLine = ({ bytesPerDay, finalBytes }: Forecast): string =>
 export const isUnattended = ({ workers, ready, scheduled, behind }: QueueStatus): boolean =>
   workers === 0 && ready + scheduled + behind > 0;
 
-const queueCells = (row: QueueStatus) => ({
+type QueueLine = Pick<QueueStatus, "consumer" | "destination"> & Partial<QueueStatus>;
+
+const queueCells = (row: QueueLine, now: ConsumerState | undefined) => ({
   queue: queueName(row),
-  state: stateOf(row),
-  ready: row.ready,
-  scheduled: row.scheduled,
-  behind: row.behind,
+  state: now === undefined || now.state === "running" ? stateOf(row) : now.state,
+  ready: row.ready ?? 0,
+  scheduled: row.scheduled ?? 0,
+  behind: row.behind ?? 0,
   oldest: age(row.oldestMs),
-  quarantine: row.quarantined === 0 ? 0 : `${row.quarantined}, ${age(row.oldestQuarantinedMs)}`,
+  quarantine: (row.quarantined ?? 0) === 0 ? 0 : `${row.quarantined}, ${age(row.oldestQuarantinedMs)}`,
+  "last applied": now?.lastAppliedMs === undefined ? undefined : `${age(now.lastAppliedMs)} ago`,
   "last sent": row.lastSentMs === undefined ? undefined : `${age(row.lastSentMs)} ago`,
   "last error": row.error,
 });
 
-function stateOf({ workers, paused, pausedForMs }: QueueStatus): string {
+function stateOf({ workers = 0, paused = 0, pausedForMs }: QueueLine): string {
   if (workers === 0) return "stopped";
   if (paused === 0) return workers === 1 ? "running" : `${workers} running`;
   return `paused${paused < workers ? ` by ${paused} of ${workers}` : ""}, ${age(pausedForMs)} left`;

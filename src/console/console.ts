@@ -31,6 +31,7 @@ import { mostCounted } from "./show.ts";
 import { style } from "./style.ts";
 import type { Operator, TryHandler, Visit } from "./visit.ts";
 import { waiting } from "./waiting.ts";
+import { decidePause, pausePage } from "./pause-page.ts";
 
 export type { Who } from "./access.ts";
 export type { Operator, TryHandler } from "./visit.ts";
@@ -67,6 +68,7 @@ const pages: Readonly<Record<string, (visit: Visit) => Promise<Page | string>>> 
   search,
   message,
   waiting,
+  pause: pausePage,
   retention,
   decisions,
 };
@@ -177,6 +179,7 @@ async function pageOf(visit: Visit, form: URLSearchParams | undefined): Promise<
   const id = /^entry\/(\d{1,19})$/.exec(path)?.[1];
   if (id !== undefined) return form === undefined ? entry(visit, id) : decideEntry(visit, id, form);
   if (form !== undefined && path === "problems") return decideGroup(visit, form);
+  if (form !== undefined && path === "pause") return decidePause(visit, form);
   const page = Object.hasOwn(pages, path) && form === undefined ? pages[path] : undefined;
   return page === undefined
     ? notice(404, "There is no such page", "The links above lead to all of them.")

@@ -101,7 +101,7 @@ const decided = ({ now }: Visit, { status, decidedBy, decidedAt, why }: ShownEnt
 async function decidePart(visit: Visit, shown: ShownEntry, sent: Sent | undefined): Promise<Html> {
   const { store, me } = visit;
   const { id, code, key, messageId, producer } = shown;
-  const behind = key === undefined ? 0 : await countBehind(store, { ...shown, key }, mostBehind + 1);
+  const behind = key === undefined ? 0 : await countBehind(store, id, mostBehind + 1);
   const waits =
     behind > 0 &&
     html`<p class="dim">${counted(behind, "later message", mostBehind)} with the key ${short(key ?? "", 60)} ${behind === 1 ? "waits" : "wait"} for this, and ${behind === 1 ? "follows" : "follow"} in order.</p>`;

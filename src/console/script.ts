@@ -14,7 +14,7 @@ export const script = `const refresh = async () => {
     for (const old of document.querySelectorAll("[data-live]")) {
       const fresh = page.querySelector(\`[data-live="\${CSS.escape(old.dataset.live)}"]\`);
       old.classList.toggle("gone", !fresh);
-      if (fresh && fresh.innerHTML !== old.innerHTML && !old.contains(document.activeElement))
+      if (fresh && fresh.innerHTML !== old.innerHTML && !old.contains(document.activeElement) && !old.querySelector("[open]"))
         old.replaceChildren(...fresh.childNodes);
     }
     clock.classList.remove("old");

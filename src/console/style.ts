@@ -86,7 +86,7 @@ tbody th small { display: block; font-weight: 400; }
 .zero { color: var(--dim); }
 tr[aria-current] > * { background: var(--soft); box-shadow: 0 -1px var(--line); }
 tr[aria-current] > :first-child { box-shadow: inset 3px 0 var(--ink); }
-table:has([aria-current]) :is(th, td):first-child { padding-left: 12px; }
+table:has(tr[aria-current]) :is(th, td):first-child { padding-left: 12px; }
 tr.gone { color: var(--dim); text-decoration: line-through; }
 .even { table-layout: fixed; }
 .even thead th:nth-child(1) { width: 15%; }
@@ -94,6 +94,9 @@ tr.gone { color: var(--dim); text-decoration: line-through; }
 .even thead th:nth-child(8) { width: 19%; }
 .even :is(th, td):nth-child(8) { padding-left: 24px; }
 .groups :is(th, td):last-child { padding-right: 12px; }
+.ranges { display: flex; flex-wrap: wrap; gap: 0 12px; margin-right: auto; font-size: .857rem; line-height: 24px; color: var(--dim); }
+.ranges [aria-current] { color: var(--ink); font-weight: 600; text-decoration: none; }
+.action { float: right; color: var(--dim); }
 .spark { display: block; width: 140px; height: 24px; }
 .spark .line { fill: none; stroke: var(--dim); stroke-width: 1.25; vector-effect: non-scaling-stroke; }
 .spark .area { fill: var(--dim); opacity: .1; }
@@ -131,6 +134,7 @@ button, .button { width: auto; font-weight: 500; cursor: pointer; text-decoratio
 button:hover { border-color: var(--ink); }
 button.main { background: var(--ink); color: var(--page); border-color: var(--ink); }
 .panel { background: var(--soft); border: 1px solid var(--line); border-radius: 8px; padding: 16px; display: grid; gap: 12px; }
+.panel.alone { max-width: 30rem; }
 .row { display: flex; flex-wrap: wrap; gap: 8px; align-items: center; }
 details summary { cursor: pointer; }
 details[open] > :not(summary) { margin-top: 12px; }
@@ -141,7 +145,7 @@ progress { appearance: none; width: 100%; height: 4px; display: block; margin-bl
 [role=alert], [role=status] { border: 1px solid var(--line); border-radius: 8px; padding: 12px 16px; }
 [role=alert] { border-color: var(--bad); }
 [data-live=progress] { display: grid; gap: 8px; }
-[data-live=progress]:empty { display: none; }
+[data-live]:empty { display: none; }
 .empty { border-block: 1px solid var(--line); padding: 12px 0; color: var(--dim); }
 .empty b { color: var(--ink); font-weight: 500; display: block; }
 
@@ -200,11 +204,11 @@ b { font-weight: 600; }
   .cards tbody tr { display: grid; padding: 12px 0; border-bottom: 1px solid var(--line); gap: 4px 8px; }
   .cards tbody tr > * { padding: 0; border: 0; text-align: left; box-shadow: none !important; }
   .even .n::before { content: attr(data-label); display: block; color: var(--dim); font: .786rem/1.143rem system-ui, sans-serif; }
-  .even tbody tr { grid-template-columns: 1.1fr .9fr .9fr 1.1fr .9fr; }
+  .even tbody tr { grid-template-columns: repeat(5, 1fr); }
   .even tbody th { grid-column: span 3; }
   .even tbody td:nth-child(2) { grid-column: span 2; justify-self: end; }
   .even tbody td:nth-child(8) { grid-column: 1 / -1; padding: 0; }
-  .even td:has(> .good) { display: none; }
+  .even td:has(> .good:only-child) { display: none; }
   .groups tbody tr { grid-template-columns: 3rem max-content max-content 1fr; column-gap: 12px; }
   .groups tbody th { grid-column: span 3; }
   .groups td:nth-child(3) { grid-column: 2; }

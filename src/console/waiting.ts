@@ -2,12 +2,13 @@ import type { WaitingRow } from "../store/queue/list-waiting.ts";
 import { nextWaiting } from "../store/queue/next-waiting.ts";
 import type { QueueStatus } from "../store/queue/queue-status.ts";
 import { commandLine } from "./command-line.ts";
-import { html } from "./html.ts";
+import { html, type Part } from "./html.ts";
 import { messagePath } from "./message.ts";
 import { bar, empty, type Page } from "./page.ts";
 import { count, counted, duration, mostCounted, short, time } from "./show.ts";
 import { table, type Row } from "./table.ts";
 import { link, queueIn, waitingIn, type Visit } from "./visit.ts";
+import type { ConsumerState } from "../store/consumer-states.ts";
 
 const shown = 30;
 
@@ -23,6 +24,7 @@ export async function waiting(visit: Visit): Promise<Page> {
   const { consumer, destination } = chosen ?? wanted;
   const name = consumer ?? destination;
   const rows = name === undefined ? [] : await nextWaiting(store, { consumer, destination }, shown);
+  const now = (await visit.admin.consumers()).find((one) => one.consumer === consumer);
   const next = bar(`Next for ${name}`, commandLine(visit, ["waiting"], { consumer, destination }));
   return {
     title: "Waiting",
@@ -44,7 +46,7 @@ ${
     kind: "list",
     heading: next,
     columns: { Message: "", "Waits for": "", Key: "", "Last error": "words", Waited: "n" },
-    rows: rows.map((row) => waitingRow(visit, row, chosen)),
+    rows: rows.map((row) => waitingRow(visit, row, obstacleTo(row, now) ?? turnOf(visit, row, chosen))),
   })
 }`,
   };
@@ -71,13 +73,28 @@ function queueRow(visit: Visit, row: QueueStatus, current: boolean): Row {
   return { current, cells: [name, ...numbers, duration(oldestMs)] };
 }
 
-function waitingRow(visit: Visit, row: WaitingRow, queue: QueueStatus | undefined): Row {
-  const { state, dueAt, key, error, waitedMs, messageId } = row;
-  const why = {
+/** What keeps a message from being handled even when its time has come. */
+function obstacleTo(
+  { state, code, source = "" }: WaitingRow,
+  now: ConsumerState | undefined,
+): string | undefined {
+  if (state === "behind" || now === undefined) return undefined;
+  if (now.state === "paused") return "the end of the pause";
+  if (now.unrouted.some((one) => one.source === source))
+    return `a handler${source === "" ? "" : ` for ${short(source, 60)}`}: none is running`;
+  return state === "scheduled" && code === "consumer-failing" ? "the handler to work again" : undefined;
+}
+
+function turnOf(visit: Visit, { state, dueAt }: WaitingRow, queue: QueueStatus | undefined): Part {
+  return {
     ready: queue && whyReady(queue),
     scheduled: dueAt && time(dueAt, visit.now, true),
     behind: "an earlier one with its key",
   }[state];
+}
+
+function waitingRow(visit: Visit, row: WaitingRow, why: Part): Row {
+  const { key, error, waitedMs, messageId } = row;
   const name = html`<a href="${messagePath(visit, { ...row, id: messageId })}">${short(messageId, 60)}</a>`;
   return { cells: [name, why, short(key ?? "–", 60), short(error ?? "–"), duration(waitedMs)] };
 }

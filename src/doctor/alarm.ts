@@ -41,6 +41,7 @@ const usualPace: AlarmPace = { everyMs: 60_000, patienceMs: 300_000 };
 /** A deployment or a short outage causes these. */
 const mayPass: ReadonlySet<FindingCode> = new Set<FindingCode>([
   "consumer-failing",
+  "handler-missing",
   "consumer-stopped",
   "source-stalled",
   "relay-stopped",

@@ -9,7 +9,7 @@ import { listCleanups } from "../store/retention/task-lease.ts";
 import { listRetention } from "../store/retention/list-retention.ts";
 import { listSources } from "../store/sources/list-sources.ts";
 import type { Store } from "../store/store.ts";
-import { recentActivity } from "../store/tally.ts";
+import { consumerStates } from "../store/consumer-states.ts";
 import { idFaults } from "./id-checks.ts";
 import { mostCounted } from "./work-checks.ts";
 
@@ -35,7 +35,7 @@ export async function readFacts(store: Store, now: () => number, oldMs: number) 
     tables,
     oldTransaction: await oldTransaction(store, oldMs),
     queues: await rowsOf((from) => queueStatus(from, mostCounted + 1)),
-    activity: await rowsOf(recentActivity),
+    consumers: await rowsOf(consumerStates),
     sources: await rowsOf(listSources),
     windows: await rowsOf(listRetention),
     cleanups: await rowsOf(listCleanups),

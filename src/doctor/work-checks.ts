@@ -2,26 +2,47 @@ import { showDuration } from "../duration.ts";
 import { shellWord, showValue } from "../message/show-value.ts";
 import type { QueueStatus } from "../store/queue/queue-status.ts";
 import { ifAny, type Check, type Part } from "./check.ts";
+import { unroutedProblem } from "./unrouted-problem.ts";
 
 /** Where the counts of what waits end, so that they are fast. */
 export const mostCounted = 1_000;
 
 /** What waits, and will not go on by itself. */
 export const workChecks = {
-  "consumer-failing": ({ activity }) =>
+  "consumer-failing": ({ consumers }) =>
     ifAny(
-      activity.flatMap(({ consumer, applied, failed, quarantined }): readonly Part[] => {
-        const attempts = applied + failed + quarantined;
-        if (failed + quarantined < 10 || applied > attempts / 10) return [];
-        return [{ name: showValue(consumer), details: `${attempts - applied} of ${attempts}` }];
-      }),
+      consumers
+        .filter(({ state }) => state === "failing")
+        .map(({ consumer, lastAppliedMs }): Part => ({
+          name: showValue(consumer),
+          details:
+            lastAppliedMs === undefined
+              ? "nothing applied"
+              : `last applied ${showDuration(Math.ceil(lastAppliedMs / 1_000) * 1_000)} ago`,
+        })),
       (list) => ({
-        problem: `Nearly every attempt of the last five minutes has failed: ${list}.`,
-        why: "If nothing changes, all of these messages end in quarantine.",
+        problem: `Nearly every attempt fails: ${list}.`,
+        why: "Messages that wait go on by themselves when the handler works again. Those in quarantine need a decision.",
         fix: "The log of the consumer has the errors. So have messages that wait for another attempt, or need a decision:",
         commands: ["inbox waiting --state scheduled", "inbox quarantine list --groups"],
       }),
     ),
+
+  "consumer-paused": ({ consumers }) => {
+    const pauses = consumers.flatMap(({ pause }) => pause ?? []);
+    const names = pauses.map(({ consumer, by, why }): Part => ({
+      name: showValue(consumer),
+      details: `by ${showValue(by)}: ${showValue(why, 200)}`,
+    }));
+    return ifAny(names, (list) => ({
+      problem: `Someone has paused ${list}.`,
+      why: "No message is applied. New ones wait at the broker or their sender, which may give them up one day.",
+      fix: "When the reason is gone, run:",
+      commands: pauses.slice(0, 5).map(({ consumer }) => `inbox resume ${shellWord(consumer)} --why "..."`),
+    }));
+  },
+
+  "handler-missing": ({ consumers }) => unroutedProblem(consumers.flatMap(({ unrouted }) => unrouted)),
 
   "consumer-stopped": ({ queues }) =>
     ifAny(counts(queues, "unhandled"), (list) => ({
@@ -30,11 +51,14 @@ export const workChecks = {
       fix: "Start the consumer. Its log says why it ended. An HTTP receiver needs receiver.work(); process and sqsLambda need inbox.work(handler).",
     })),
 
-  "source-stalled": ({ sources }) => {
+  "source-stalled": ({ sources, consumers }) => {
+    const paused = consumers.flatMap(({ pause }) => pause?.consumer ?? []);
     // A process that has just started has not reported yet. So a source that made progress a moment ago is fine without any.
     const stalled = sources.filter(
-      ({ source, state, workers }) =>
-        source !== "" && (state === "stalled" || (state === "starting" && workers === 0)),
+      ({ consumer, source, state, workers }) =>
+        source !== "" &&
+        !paused.includes(consumer) &&
+        (state === "stalled" || (state === "starting" && workers === 0)),
     );
     const names = stalled.map(({ consumer, source, workers }): Part => ({
       name: `${showValue(source)} for ${showValue(consumer)}`,

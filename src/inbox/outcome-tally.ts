@@ -23,6 +23,7 @@ const maxProducers = 20;
 export class OutcomeTally {
   readonly #parts: TallyParts;
   readonly #producers = new Map<string, Counts>();
+  readonly #lastAt = new Map<Counted, number>();
   #timer: NodeJS.Timeout | undefined;
   #writtenAt = -Infinity;
   #writing: Promise<void> = Promise.resolve();
@@ -33,6 +34,11 @@ export class OutcomeTally {
   }
 
   add(producer: string, outcome: Counted, messages = 1): void {
+    this.#lastAt.set(outcome, performance.now());
+    this.#count(producer, outcome, messages);
+  }
+
+  #count(producer: string, outcome: Counted, messages: number): void {
     let counts = this.#producers.get(producer);
     if (counts === undefined) {
       const name = this.#producers.size < maxProducers ? producer : "other";
@@ -74,7 +80,7 @@ export class OutcomeTally {
       const code = codeOf(error);
       // If the connection was lost, they may be written. Rather none than twice.
       if (code !== "connection-lost")
-        for (const { producer, outcome, messages } of counts) this.add(producer, outcome, messages);
+        for (const { producer, outcome, messages } of counts) this.#count(producer, outcome, messages);
       // The run or the caller tells of an outage.
       if (this.#failing || code === "connection-lost" || code === "store-unavailable") return;
       this.#failing = true;
@@ -86,7 +92,12 @@ export class OutcomeTally {
 
   #take(): readonly (OutcomeCount & { readonly outcome: Counted })[] {
     const taken = [...this.#producers].flatMap(([producer, counts]) =>
-      [...counts].map(([outcome, messages]) => ({ producer, outcome, messages })),
+      [...counts].map(([outcome, messages]) => ({
+        producer,
+        outcome,
+        messages,
+        agoMs: performance.now() - this.#lastAt.get(outcome)!,
+      })),
     );
     for (const counts of this.#producers.values()) counts.clear();
     return taken;

@@ -38,6 +38,8 @@ import { createRedaction, type RedactionOptions } from "./redact.ts";
 import { retentionStatus, type RetentionStatus } from "./retention/retention-status.ts";
 import { bodyOf, entryMissing, repairedMessage, repairOf, type RepairInput } from "./repair-message.ts";
 import { showEntry, showRepair, type RepairPreview, type ShownEntry } from "./show-entry.ts";
+import { consumerStates, type ConsumerState } from "../store/consumer-states.ts";
+import { pauseConsumer } from "./pause-consumer.ts";
 
 export interface AdminOptions extends RedactionOptions {
   readonly store: Store;
@@ -81,6 +83,15 @@ export interface EraseOptions {
 export interface Admin {
   /** How each consumer and each destination is doing. */
   status(): Promise<readonly QueueStatus[]>;
+  /** What each consumer is doing now, and when it last applied a message. */
+  consumers(): Promise<readonly ConsumerState[]>;
+  /**
+   * Keeps all processes of a consumer from starting handlers, within two seconds. Resolves with false if it was paused already.
+   * Rejects with `invalid-option` for a consumer that has never used this inbox.
+   */
+  pause(consumer: string, decider: Decider): Promise<boolean>;
+  /** Ends a pause. Resolves with false if there was none. */
+  resume(consumer: string, decider: Decider): Promise<boolean>;
   /** What became of a message or an effect, and what it waits for. */
   explain(request: ExplainRequest): Promise<readonly Explanation[]>;
 
@@ -186,6 +197,9 @@ export function createAdmin({ store, payloadSchema, ...hidden }: AdminOptions): 
 
   return {
     status: () => queueStatus(store),
+    consumers: () => consumerStates(store),
+    pause: (consumer, decider) => pauseConsumer(store, { kind: "pause", consumer }, decider),
+    resume: (consumer, decider) => pauseConsumer(store, { kind: "resume", consumer }, decider),
     explain: (request) => explain(store, request),
     find: (text) => find(store, redaction, text),
 

@@ -31,7 +31,6 @@ const masks: readonly (readonly [RegExp, string])[] = [
   [/(?<![\w-])(?=[A-Za-z_-]{0,64}\d)(?=[\d_-]{0,64}[A-Za-z])[\w-]{16,}(?![\w-])/g, "<id>"],
   [/\b0x[0-9a-f]+\b/gi, "<n>"],
   [/[-+]?\d+(?:[.,:]\d+)*/g, "<n>"],
-  [/<(n|id|uuid)>(?:\s?,\s?<\1>)+/g, "<$1>, …"],
 ];
 
 /**
@@ -39,8 +38,28 @@ const masks: readonly (readonly [RegExp, string])[] = [
  * one cause are one group. Takes any text; reads its first 1,000 characters.
  */
 export function errorShape(code: string, error: string): ErrorShape {
-  let shape = error.slice(0, readCharacters).toWellFormed();
-  for (const [pattern, mark] of masks) shape = shape.replace(pattern, mark);
-  shape = shape.replace(/\s+/g, " ").trim().slice(0, shapeCharacters).toWellFormed();
-  return { shape, group: hash("sha256", `${code}\n${shape}`, "hex").slice(0, 16) };
+  const text = error.slice(0, readCharacters).toWellFormed();
+  // The group does not depend on what is kept, so it stays that of entries which earlier releases have stored.
+  const group = hash("sha256", `${code}\n${masked(text, () => false)}`, "hex").slice(0, 16);
+  return { shape: masked(text, isKept), group };
+}
+
+/** What tells the cause although it has digits: the name of a standard, and the SQLSTATE behind an error of PostgreSQL. */
+const kept =
+  /\b(?:(?:UTF|SHA|ISO|AES|RFC)[- ]?\d{1,4}(?:-\d\d?)?|base64|IPv[46]|(?:int|float)[248]|X12|AS[24]|S3)\b| \((?:0[8A]|2[1-8BD]|3[4DF]|4[024]|5[3-8]|P0|XX)[0-9P][0-9A-Z]{2}\)(?=$|;)/gi;
+
+function isKept(text: string, from: number, to: number): boolean {
+  const start = Math.max(0, from - 16);
+  const near = [...text.slice(start, to + 16).matchAll(kept)];
+  return near.some(({ index, 0: name }) => start + index <= from && to <= start + index + name.length);
+}
+
+function masked(error: string, keeps: typeof isKept): string {
+  let shape = error;
+  for (const [pattern, mark] of masks)
+    shape = shape.replace(pattern, (found, at: number, text: string) =>
+      keeps(text, at, at + found.length) ? found : mark,
+    );
+  shape = shape.replace(/<(n|id|uuid)>(?:\s?,\s?<\1>)+/g, "<$1>, …");
+  return shape.replace(/\s+/g, " ").trim().slice(0, shapeCharacters).toWellFormed();
 }

@@ -6,15 +6,19 @@ export interface OutcomeCount {
   readonly producer: string;
   readonly outcome: string;
   readonly messages: number;
+  /** Since the last of them, in milliseconds. Default 0. */
+  readonly agoMs?: number | undefined;
 }
 
 /** By primary key. In order, so that processes that add to the same rows wait for each other and do not deadlock. */
 const addSql = `
-insert into inbox.tally as t (minute, consumer, producer, outcome, messages)
-select date_trunc('minute', statement_timestamp()), $1::text, c.producer, c.outcome, c.messages
-  from unnest($2::text::text[], $3::text::text[], $4::text::bigint[]) as c (producer, outcome, messages)
+insert into inbox.tally as t (minute, consumer, producer, outcome, messages, last_at)
+select date_trunc('minute', statement_timestamp()), $1::text, c.producer, c.outcome, c.messages,
+       statement_timestamp() - c.ago_ms * interval '1 millisecond'
+  from unnest($2::text::text[], $3::text::text[], $4::text::bigint[], $5::text::float8[]) as c (producer, outcome, messages, ago_ms)
  order by c.producer, c.outcome
-on conflict (minute, consumer, producer, outcome) do update set messages = t.messages + excluded.messages`;
+on conflict (minute, consumer, producer, outcome) do update
+   set messages = t.messages + excluded.messages, last_at = greatest(t.last_at, excluded.last_at)`;
 
 /** Adds to the counts of the current minute. */
 export async function addToTally(
@@ -27,6 +31,7 @@ export async function addToTally(
     textArray(counts.map(({ producer }) => producer)),
     textArray(counts.map(({ outcome }) => outcome)),
     numberArray(counts.map(({ messages }) => messages)),
+    numberArray(counts.map(({ agoMs = 0 }) => Math.round(agoMs))),
   ]);
 }
 
@@ -67,29 +72,38 @@ select r.consumer, r.applied, r.duplicates, r.stored, r.failed, r.quarantined,
 export const recentActivity = (store: StoreCore): Promise<readonly RecentActivity[]> =>
   query<RecentActivity>(store, recentSql);
 
-/** What a consumer did in five minutes. */
+/** What a consumer did in one step of a chart. */
 export interface ActivityStep {
   readonly consumer: string;
-  /** 0 for the last five minutes, 1 for those before. */
+  /** 0 for the last step, 1 for the one before. */
   readonly stepsAgo: number;
   readonly applied: number;
   /** Also superseded ones. */
   readonly duplicates: number;
-  readonly quarantined: number;
+  /** Failed attempts, and messages that went to quarantine. */
+  readonly failed: number;
 }
 
 /** By the first column of the primary key. */
 const historySql = `
-select t.consumer, floor((extract(epoch from date_trunc('minute', statement_timestamp()) - t.minute) / 60 - 1) / 5)::int as "stepsAgo",
+select t.consumer, floor(extract(epoch from date_trunc('minute', statement_timestamp()) - t.minute) / 60 / $2::int)::int as "stepsAgo",
        ${sumOf("applied")} as applied, ${sumOf("duplicate", "superseded")} as duplicates,
-       ${sumOf("conflict", "rejected", "late")} as quarantined
+       ${sumOf("failed", "conflict", "rejected", "late")} as failed
   from inbox.tally t
- where t.minute < date_trunc('minute', statement_timestamp()) and t.minute >= statement_timestamp() - interval '6 hours'
+ where t.minute > statement_timestamp() - make_interval(mins => $1::int * $2::int)
  group by 1, 2`;
 
-/** The last six hours, without the minute that is not over. Without a row, a consumer did nothing in these five minutes. */
-export const activityHistory = (store: StoreCore): Promise<readonly ActivityStep[]> =>
-  query<ActivityStep>(store, historySql);
+/** The time that a chart covers. */
+export interface Steps {
+  readonly steps: number;
+  readonly stepMinutes: number;
+}
+
+/** The last steps, with the minute that is not over. Without a row, a consumer did nothing in a step. */
+export const activityHistory = (
+  store: StoreCore,
+  { steps, stepMinutes }: Steps,
+): Promise<readonly ActivityStep[]> => query<ActivityStep>(store, historySql, [steps, stepMinutes]);
 
 /** By the first column of the primary key. */
 const forgetSql = `

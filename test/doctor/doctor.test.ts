@@ -22,6 +22,7 @@ import { pgbouncerPath, startPgbouncer } from "../support/pgbouncer.ts";
 import { installInbox, ownServer, testDatabase, testPool, type TestDatabase } from "../support/postgres.ts";
 import { requireOrSkip } from "../support/require-or-skip.ts";
 import { gate, until } from "../support/wait.ts";
+import { recordPause } from "../../src/store/queue/pauses.ts";
 
 interface Given extends TestDatabase {
   readonly t: TestContext;
@@ -90,6 +91,15 @@ const faults: Record<FindingCode, (given: Given) => Promise<Planted | "skipped" 
     await pool.query("update source set lost = tstzrange(now() - interval '5 s', now())");
   },
   "consumer-failing": count("failed"),
+  "consumer-paused": async ({ store }) =>
+    void (await recordPause(store, { kind: "pause", consumer }, { by: "ann", why: "wrong rates" })),
+  "handler-missing": async ({ store, pool }) => {
+    await createInbox({ store, consumer }).accept(message("1"), { source: "refunds" });
+    await pool.query(
+      "insert into worker (id, queue, lease_until, report) values (gen_random_uuid(), $1, now() + interval '1 hour', $2)",
+      [consumer, { owns: ["payments"], takes: ["payments"] }],
+    );
+  },
   "consumer-stopped": async ({ store }) => void (await createInbox({ store, consumer }).accept(message("1"))),
   "source-stalled": async ({ store, pool }) => {
     await reportProgress(store, reader, progress);

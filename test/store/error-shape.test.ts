@@ -18,7 +18,12 @@ test("what differs from message to message is masked, what tells the cause is ke
     ["mail to jane.doe@shop.example bounced", "mail to <address> bounced"],
     ["ids 1, 2, 3 are unknown", "ids <n>, … are unknown"],
     ["connect ECONNREFUSED 10.0.0.7:5432", "connect ECONNREFUSED <n>"],
-    ['invalid input syntax for type bigint: "x5" (22P02)', 'invalid input syntax for type bigint: "…"'],
+    [
+      'invalid input syntax for type bigint: "x5" (22P02)',
+      'invalid input syntax for type bigint: "…" (22P02)',
+    ],
+    ['column "balance" does not exist (42703)', 'column "balance" does not exist (42703)'],
+    ["byte 17 is not UTF-8", "byte <n> is not UTF-8"],
     ["took 0x1F\n   too long", "took <n> too long"],
   ];
   for (const [error, shape] of table) assert.equal(shapeOf(error), shape);
@@ -50,7 +55,7 @@ test("any text has a shape that is short, well-formed, free of digits, and its o
       const { shape, group } = errorShape("c", `${text}\ud800`);
       assert.ok(shape.length <= 300 && shape.isWellFormed());
       assert.match(group, /^[0-9a-f]{16}$/);
-      assert.doesNotMatch(shape, /\d/);
+      assert.doesNotMatch(shape.replace(/S3|X12|AS[24]/gi, ""), /\d/);
     }),
     { numRuns: 500 },
   );

@@ -9,7 +9,7 @@ import { storeCommand, withStore, type Opened, type StoreOptions } from "../comm
 import { exitCodes, UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { showLive } from "../live-page.ts";
-import { isUnattended, notesOf, pageOf, type Status } from "../status-page.ts";
+import { isHeldUp, isUnattended, notesOf, pageOf, type Status } from "../status-page.ts";
 
 interface Options extends StoreOptions {
   readonly watch?: true;
@@ -21,8 +21,9 @@ First, what waits: a line for each consumer, and for each destination of effects
 consumers did in the last five minutes, how far their sources are settled, how
 long ids are kept, and what the tables take on disk.
 
-Exit code 3: something needs a decision, waits and no process works on it, or
-keeps ids longer than their window. "inbox doctor" says what to do.`;
+Exit code 3: a consumer is failing or paused, or something needs a decision,
+waits and no process works on it, or keeps ids longer than their window.
+"inbox doctor" says what to do.`;
 
 /** `inbox status`: one page of numbers. */
 export const statusCommand = (io: Io): Command =>
@@ -44,7 +45,11 @@ export const statusCommand = (io: Io): Command =>
         if (options.json) for (const row of [...queues, others]) io.print(JSON.stringify(row));
         else if (page !== "") io.print(page);
         for (const line of notesOf(status)) io.say(line);
-        if (queues.some(needsAttention) || retentionNeedsAttention(others.retention))
+        if (
+          queues.some(needsAttention) ||
+          others.consumers.some(isHeldUp) ||
+          retentionNeedsAttention(others.retention)
+        )
           io.end(exitCodes.foundSomething);
       }),
     );
@@ -53,6 +58,7 @@ async function readStatus({ admin, store }: Opened): Promise<Status> {
   const retention = await admin.retention();
   return {
     queues: await admin.status(),
+    consumers: await admin.consumers(),
     activity: await recentActivity(store),
     retention,
     storage: await storageSize(store),

@@ -73,5 +73,6 @@ const cells = (row: WaitingRow) => ({
   producer: row.producer,
   id: row.messageId,
   key: row.key,
+  source: row.source,
   "last error": row.error,
 });

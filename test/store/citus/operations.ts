@@ -1,5 +1,6 @@
 import { messageOperations, type Operations } from "./message-operations.ts";
 import { peopleOperations } from "./people-operations.ts";
+import { routeOperations } from "./route-operations.ts";
 
 /** Every operation that sends SQL. `statements.test.ts` finds statements that none of them sends. */
-export const operations: Operations = { ...messageOperations, ...peopleOperations };
+export const operations: Operations = { ...messageOperations, ...peopleOperations, ...routeOperations };

@@ -37,7 +37,7 @@ export const peopleOperations: Operations = {
       .map((row) => `${row.messageId} ${row.state}`)
       .sort(),
     (await nextWaiting(store, { destination: "mail" }, 5)).map((row) => row.messageId).sort(),
-    await countBehind(store, { consumer: "accounting", key: "b" }, 10),
+    await countBehind(store, (await admin.listQuarantine({ messageId: "rejected" }))[0]!.id, 10),
   ],
   "run what waits now": async ({ admin }) => admin.retryNow({ destination: "mail" }),
   "list quarantine": async ({ admin, store }) => [
@@ -172,7 +172,7 @@ export const peopleOperations: Operations = {
   "count what happens": async ({ store }) => {
     for (let i = 0; i < 2; i++)
       await addToTally(store, "counted", [{ producer: "p", outcome: "applied", messages: 5 }]);
-    await activityHistory(store);
+    await activityHistory(store, { steps: 72, stepMinutes: 5 });
     return (await recentActivity(store)).find(({ consumer }) => consumer === "counted")?.applied;
   },
   "erase messages": async ({ admin, inboxWith }) => {

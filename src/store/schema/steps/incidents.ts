@@ -9,6 +9,7 @@ alter table inbox.decision add constraint decision_kind
 create index decision_pause on inbox.decision (queue, id) where kind in ('pause', 'resume');
 
 alter table inbox.tally add column last_at timestamptz;
+create index tally_applied on inbox.tally (consumer, minute) where outcome = 'applied';
 comment on column inbox.tally.last_at is 'When the last of these messages had its outcome. Null: some time in that minute.';
 `;
 

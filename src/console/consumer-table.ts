@@ -1,0 +1,111 @@
+import type { ConsumerState } from "../store/consumer-states.ts";
+import type { QueueStatus } from "../store/queue/queue-status.ts";
+import { listSources, type SourceRow } from "../store/sources/list-sources.ts";
+import { activityHistory, type ActivityStep } from "../store/tally.ts";
+import { spark } from "./chart.ts";
+import { commandLine, shortCommand } from "./command-line.ts";
+import { html, type Html } from "./html.ts";
+import { bar, empty, is } from "./page.ts";
+import { count, counted, duration, mostCounted } from "./show.ts";
+import { table, type Row } from "./table.ts";
+import { rangeLinks, rangeOf } from "./time-range.ts";
+import { link, waitingIn, type Visit } from "./visit.ts";
+
+/** A source reports every 15 seconds how far it was at the report before. So a shorter lag cannot be told from none. */
+const shortestLagMs = 35_000;
+
+/** A line for each consumer, for the overview. */
+export async function consumerTable(visit: Visit, states: readonly ConsumerState[]): Promise<Html> {
+  const { store, queues } = visit;
+  const range = rangeOf(visit);
+  const [history, sources] = await Promise.all([activityHistory(store, range), listSources(store)]);
+  const names = [...queues, ...history, ...states].flatMap(({ consumer }) => consumer ?? []);
+  const command = commandLine(visit, ["status"]);
+  if (names.length === 0)
+    return html`<section>${bar("Consumers", command)}${empty("No consumer has used this inbox yet.", "It appears here after its first message.")}</section>`;
+  return table({
+    kind: "even",
+    heading: html`<div class="bar"><h2>Consumers</h2>${rangeLinks(visit)}${shortCommand(command)}</div>`,
+    columns: {
+      Name: "",
+      [`Last ${range.name}`]: "",
+      "Last minute": "n",
+      Duplicates: "n",
+      Quarantine: "n",
+      "Last applied": "n",
+      "Oldest wait": "n",
+      Now: "",
+    },
+    rows: [...new Set(names)].sort().map((name) =>
+      consumerRow(visit, {
+        name,
+        now: states.find(({ consumer }) => consumer === name),
+        queue: queues.find(({ consumer }) => consumer === name),
+        history: history.filter(({ consumer }) => consumer === name),
+        sources: sources.filter(({ consumer, source }) => consumer === name && source !== ""),
+      }),
+    ),
+  });
+}
+
+interface Consumer {
+  readonly name: string;
+  readonly now: ConsumerState | undefined;
+  readonly queue: QueueStatus | undefined;
+  readonly history: readonly ActivityStep[];
+  readonly sources: readonly SourceRow[];
+}
+
+function consumerRow(visit: Visit, consumer: Consumer): Row {
+  const { name, now, queue, history, sources } = consumer;
+  const { steps, name: span } = rangeOf(visit);
+  const valuesOf = (what: "applied" | "duplicates" | "failed"): number[] =>
+    Array.from(
+      { length: steps },
+      (_, at) => history.find(({ stepsAgo }) => stepsAgo === steps - 1 - at)?.[what] ?? 0,
+    );
+  const [applied, failures] = [valuesOf("applied"), valuesOf("failed")];
+  const label = `${counted(sum(applied), "message")} applied and ${counted(sum(failures), "failure")} in ${span}`;
+  // The last minute is not over. Without its rest, the line would always end with a drop.
+  const rest = (now?.perMinute ?? 0) * (1 - visit.now.getUTCSeconds() / 60);
+  const verb = now?.state === "paused" ? "Resume" : "Pause";
+  const action =
+    visit.me.may === "decide" &&
+    html` <a class="action" href="${link(visit, "pause", { consumer: name })}" aria-label="${verb} ${name}">${verb}</a>`;
+  return {
+    live: `consumer ${name}`,
+    cells: [
+      html`<a href="${link(visit, "waiting", { consumer: name })}">${name}</a><small>${sources.map(({ source }) => source).join(", ")}</small>`,
+      spark(applied.with(-1, applied.at(-1)! + rest), failures, label),
+      count(now?.perMinute ?? 0),
+      count(sum(valuesOf("duplicates"))),
+      problemsLink(queue?.quarantined ?? 0, link(visit, "problems", { consumer: name })),
+      now?.lastAppliedMs === undefined ? "–" : `${duration(now.lastAppliedMs)} ago`,
+      duration(queue?.oldestMs),
+      html`${stateOf(visit, consumer)}${action}`,
+    ],
+  };
+}
+
+function stateOf({ schemasPath }: Visit, { now, queue, sources }: Consumer): Html {
+  const { state = "stopped", unrouted = [] } = now ?? {};
+  if (state === "paused") return is("wait", "Paused");
+  if (state === "failing") return is("bad", "Failing");
+  if (queue !== undefined && queue.workers === 0 && waitingIn(queue) > 0)
+    return is("bad", state === "receiving" ? "No worker for what waits" : "No process is running");
+  if (unrouted.length > 0) return is("bad", "A handler is missing");
+  if (queue !== undefined && queue.behind > 0 && queue.quarantined > 0)
+    return is("bad", `${count(queue.behind, mostCounted)} behind failures`);
+  if (state === "stopped") return is("", "Stopped");
+  const lagMs = Math.max(0, ...sources.map(({ behindMs = 0 }) => behindMs));
+  // With many schemas, each hears of the source a quarter as often.
+  if (lagMs > shortestLagMs * (schemasPath === undefined ? 1 : 4))
+    return is("wait", `Lags by ${duration(lagMs)}`);
+  return is("good", state === "receiving" ? "Receiving" : "Running");
+}
+
+const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
+
+/** A number of entries in quarantine, as a link to them. */
+export const problemsLink = (failed: number, to: string): Html | string =>
+  failed === 0 ? "0" : html`<a href="${to}">${count(failed, mostCounted)}</a>`;

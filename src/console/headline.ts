@@ -1,0 +1,65 @@
+import type { ConsumerState } from "../store/consumer-states.ts";
+import { groupHistory } from "../store/quarantine/group-history.ts";
+import type { QuarantineGroup } from "../store/quarantine/list-quarantine.ts";
+import { openGroups } from "../store/quarantine/open-groups.ts";
+import { nextWaiting } from "../store/queue/next-waiting.ts";
+import type { PausedConsumer } from "../store/queue/pauses.ts";
+import { failureChart } from "./chart.ts";
+import { html, type Html } from "./html.ts";
+import { clock, counted, duration, mostCounted, shape, short } from "./show.ts";
+import { link, waitingIn, type Visit } from "./visit.ts";
+
+const steps = 48;
+const shortestChartMs = 300_000;
+
+/** The one thing that needs somebody most, if there is any. A handler that fails now comes before older failures. */
+export async function headline(visit: Visit, states: readonly ConsumerState[]): Promise<Html | undefined> {
+  for (const now of states.filter(({ state }) => state === "failing")) {
+    const next = await nextWaiting(visit.store, { consumer: now.consumer }, 5);
+    const error = next.find((row) => row.state === "scheduled" && row.error !== undefined)?.error;
+    if (error !== undefined) return failing(visit, now, error);
+  }
+  const [worst] = await openGroups(visit.store, { limit: 200, most: mostCounted + 1 });
+  if (worst !== undefined) return quarantined(visit, worst);
+  const withoutQueue = states.find(({ state }) => state === "failing");
+  if (withoutQueue !== undefined)
+    return title(`${withoutQueue.consumer} is failing`, "Its log has the errors.");
+  const pause = states.find((now) => now.pause !== undefined)?.pause;
+  return pause && title(`${pause.consumer} is paused`, pauseText(pause));
+}
+
+/** Who paused a consumer, when and why. */
+export const pauseText = ({ by, why, pausedMs }: PausedConsumer): string =>
+  `${short(by, 60)} paused it ${duration(pausedMs)} ago: “${short(why, 500)}”`;
+
+const title = (heading: string, text: string): Html =>
+  html`<div class="title"><h1>${heading}</h1><p>${text}</p></div>`;
+
+function failing(visit: Visit, { consumer, lastAppliedMs }: ConsumerState, error: string): Html {
+  const queue = visit.queues.find((row) => row.consumer === consumer);
+  return html`<section class="alarm" aria-labelledby="alarm">
+<div><h1 id="alarm">${consumer} is failing</h1><p><code>${short(error, 300)}</code></p></div>
+<p>${lastAppliedMs !== undefined && `Last applied ${duration(lastAppliedMs)} ago. `}Waiting messages go on by themselves when the handler works again.</p>
+<a class="button" href="${link(visit, "waiting", { consumer })}">See ${counted(queue === undefined ? 0 : waitingIn(queue), "waiting message", mostCounted)}</a>
+</section>`;
+}
+
+async function quarantined(visit: Visit, group: QuarantineGroup): Promise<Html> {
+  const { consumer, destination, code, error, firstFailedAt, lastFailedAt } = group;
+  const { store, now, queues } = visit;
+  const many = counted(group.count, consumer === undefined ? "effect" : "message", mostCounted);
+  const behind =
+    queues.find((row) => row.consumer === consumer && row.destination === destination)?.behind ?? 0;
+  const spanMs = Math.max(shortestChartMs, 1.1 * (now.getTime() - firstFailedAt.getTime()));
+  const failures = await groupHistory(store, group, { steps, stepMs: spanMs / steps });
+  return html`<section class="alarm" aria-labelledby="alarm">
+<div>
+<h1 id="alarm">${many} ${consumer === undefined ? "were refused by" : "failed in"} ${consumer ?? destination}</h1>
+<p><code>${shape(error)}</code></p>
+<p>First at ${clock(firstFailedAt, now)}, last at ${clock(lastFailedAt, now)}. ${behind > 0 && `In all, ${counted(behind, "later message", mostCounted)} ${behind === 1 ? "waits" : "wait"} behind failed ones.`}</p>
+</div>
+<figure>${failureChart(failures, "Failures with this cause over time")}
+<figcaption><span>${duration(spanMs)} ago</span>${group.count > mostCounted && html`<span>the last 5,000</span>`}<span>now</span></figcaption></figure>
+<a class="button" href="${link(visit, "problems", { consumer, destination, code, group: group.group })}">Review ${many}</a>
+</section>`;
+}

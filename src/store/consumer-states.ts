@@ -1,0 +1,104 @@
+import { query, type StoreCore } from "./connection.ts";
+import { listPaused, type PausedConsumer } from "./queue/pauses.ts";
+import { listUnrouted, type Unrouted } from "./queue/unrouted.ts";
+
+/** What a consumer is doing now. */
+export interface ConsumerState {
+  readonly consumer: string;
+  /**
+   * `paused`: someone has paused it. `failing`: nearly every message fails. `running`: a run or a worker is alive. `receiving`: none
+   * is, but calls such as `process` came within the last minute. `stopped`: neither.
+   */
+  readonly state: "paused" | "failing" | "running" | "receiving" | "stopped";
+  /** Since a message was last applied, in milliseconds. `undefined`: not in the last 14 days. */
+  readonly lastAppliedMs: number | undefined;
+  /** Messages applied within the last 60 seconds, estimated from the counts of two minutes. */
+  readonly perMinute: number;
+  readonly pause: PausedConsumer | undefined;
+  /** Waiting messages that no running handler takes. */
+  readonly unrouted: readonly Unrouted[];
+}
+
+const isFailure = "t.outcome in ('failed', 'conflict', 'rejected', 'late')";
+/** Processes of 0.1.0 do not write the time. */
+const lastAt = "coalesce(t.last_at, least(t.minute + interval '1 minute', statement_timestamp()))";
+
+/** By `tally_pkey`, `tally_applied` and `waiting_spared`. `share`: the part of a row that lies within the last 60 seconds. */
+const statesSql = `
+with recent as (
+  select t.consumer, t.minute, t.outcome, t.messages, ${lastAt} as at,
+         least(1, greatest(0, extract(epoch from ${lastAt} - statement_timestamp()) + 60)
+                  / greatest(1, extract(epoch from ${lastAt} - t.minute))) as share
+    from inbox.tally t where t.minute > statement_timestamp() - interval '5 minutes'
+), workers as (
+  select w.queue as consumer, bool_or(w.closed_at is null and w.lease_until > statement_timestamp()) as alive,
+         max(coalesce(w.closed_at, w.lease_until)) as ended_at
+    from inbox.worker w where w.source = '' and not starts_with(w.queue, '>') group by w.queue
+), names as (
+  select consumer from recent union select consumer from workers union select consumer from inbox.source
+   union select d.queue from inbox.decision d where d.kind in ('pause', 'resume')
+)
+select n.consumer, coalesce(w.alive, false) as "isAlive",
+       coalesce(r.at > greatest(w.ended_at, statement_timestamp() - interval '1 minute'), false) as "isCalled",
+       abs(extract(epoch from statement_timestamp() - a.at) * 1000)::float8 as "lastAppliedMs",
+       round(coalesce(r.applied, 0))::float8 as "perMinute", coalesce(r.failed, 0)::float8 as failed,
+       coalesce(r.failed_since, 0)::float8 as "failedSince",
+       exists (select from inbox.waiting s
+                where s.queue = n.consumer and s.state = 'scheduled' and s.last_code = 'consumer-failing') as "hasSpared"
+  from names n
+  left join workers w on w.consumer = n.consumer
+  left join lateral (select t.minute, max(${lastAt}) as at from inbox.tally t
+                      where t.consumer = n.consumer and t.outcome = 'applied'
+                      group by t.minute order by t.minute desc limit 1) a on true
+ cross join lateral (
+   select max(t.at) as at, sum(t.messages * t.share) filter (where t.outcome = 'applied') as applied,
+          sum(t.messages * t.share) filter (where ${isFailure} and t.at > coalesce(a.at - interval '5 seconds', '-infinity')) as failed,
+          sum(t.messages) filter (where ${isFailure} and t.minute > coalesce(a.minute, '-infinity')) as failed_since
+     from recent t where t.consumer = n.consumer) r
+ order by n.consumer`;
+
+interface StateRow extends Pick<ConsumerState, "consumer" | "lastAppliedMs" | "perMinute"> {
+  readonly isAlive: boolean;
+  readonly isCalled: boolean;
+  /** Failures within the last 60 seconds, unless they have ended. */
+  readonly failed: number;
+  /** Failures within five minutes, after the last minute in which a message was applied. */
+  readonly failedSince: number;
+  readonly hasSpared: boolean;
+}
+
+const leastFailures = 10;
+
+/** The state of each consumer. `inbox status`, `inbox doctor` and the console all read it here, so they agree. */
+export async function consumerStates(store: StoreCore): Promise<readonly ConsumerState[]> {
+  const rows = await query<StateRow>(store, statesSql);
+  const paused = await listPaused(store);
+  const unrouted = await listUnrouted(store);
+  return rows.map((row) => {
+    const { consumer, lastAppliedMs, perMinute } = row;
+    const pause = paused.find((one) => one.consumer === consumer);
+    const state = pause === undefined ? stateOf(row) : "paused";
+    return {
+      consumer,
+      state,
+      lastAppliedMs,
+      perMinute,
+      pause,
+      unrouted: unrouted.filter((one) => one.consumer === consumer),
+    };
+  });
+}
+
+function stateOf({
+  isAlive,
+  isCalled,
+  perMinute,
+  failed,
+  failedSince,
+  hasSpared,
+}: StateRow): ConsumerState["state"] {
+  if (!isAlive && !isCalled) return "stopped";
+  if (hasSpared || failedSince >= leastFailures || (failed >= leastFailures && failed >= 9 * perMinute))
+    return "failing";
+  return isAlive ? "running" : "receiving";
+}

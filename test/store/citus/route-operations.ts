@@ -1,0 +1,34 @@
+import { PermanentError } from "../../../src/errors.ts";
+import { groupHistory } from "../../../src/store/quarantine/group-history.ts";
+import { forgetRoute } from "../../../src/store/queue/routes.ts";
+import { recallSpared } from "../../../src/store/queue/spared.ts";
+import { until } from "../../support/wait.ts";
+import type { Operations } from "./message-operations.ts";
+
+const ann = { by: "ann", why: "a test" };
+const consumer = "routed";
+
+/** Several handlers of one consumer, and what people do in an incident. */
+export const routeOperations: Operations = {
+  "take the messages of one source": async ({ inboxWith, admin, store }) => {
+    const inbox = inboxWith({ consumer });
+    for (const source of ["a", "b"])
+      await inbox.accept({ producer: "shop", id: source, key: "k", payload: "1" }, { source });
+    const second = inbox.work(() => Promise.reject(new PermanentError("no")), {
+      sources: ["b"],
+      untilDrained: true,
+    });
+    await until(() => admin.countWaiting({ consumer, state: "behind" }));
+    const unrouted = (await admin.consumers()).find((one) => one.consumer === consumer)?.unrouted;
+    await inbox.work(() => [], { sources: ["a"], untilDrained: true }).finished;
+    await second.finished;
+    await forgetRoute(store, consumer, "a");
+    const [group] = await admin.groupQuarantine({ consumer });
+    return [unrouted, await groupHistory(store, group!, { steps: 2, stepMs: 3_600_000 })];
+  },
+  "pause, resume and probe": async ({ admin, store }) => [
+    await admin.pause(consumer, ann),
+    await admin.resume(consumer, ann),
+    await recallSpared(store, consumer, { source: "a", most: 3 }),
+  ],
+};
