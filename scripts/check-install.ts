@@ -31,7 +31,7 @@ try {
   await check("npm-file", ["npm", "install", "pg", file]);
   await check("pnpm-file", [...pnpm, "add", "pg", file]);
   await check("npm-git", ["npm", "install", "pg", url]);
-  await check("pnpm-git", [...pnpm, "add", "--allow-build=transactional-inbox", "pg", url]);
+  await check("pnpm-git", [...pnpm, "add", `--allow-build=transactional-inbox@${url}`, "pg", url]);
 } finally {
   rmSync(work, { recursive: true, force: true });
 }
@@ -44,7 +44,8 @@ async function gitUrl(): Promise<string> {
   const git = ["git", "-c", "user.name=check", "-c", "user.email=check@example.com"];
   for (const args of [["init"], ["add", "."], ["commit", "-qm", "Files"]])
     await run(repository, [...git, ...args]);
-  return `git+${pathToFileURL(repository).href}`;
+  const commit = await run(repository, ["git", "rev-parse", "HEAD"]);
+  return `git+${pathToFileURL(repository).href}#${commit.trim()}`;
 }
 
 async function check(name: string, install: readonly string[]): Promise<void> {

@@ -103,6 +103,13 @@ test("the examples of docs/http.md, docs/nestjs.md and docs/outbox.md compile un
   assert.deepEqual(compileErrors(examples), []);
 });
 
+test("the examples of byType, around and afterCommit in docs/handlers.md compile under strict", () => {
+  const given = 'import { createInbox, type Store } from "transactional-inbox"; declare const store: Store;';
+  const examples = examplesOf("docs/handlers.md").filter((text) => /byType|around|afterCommit/.test(text));
+  assert.equal(examples.length, 3);
+  assert.deepEqual(compileErrors(examples.map((text) => given + text)), []);
+});
+
 test("the README's program without a broker prints what the README says, and fails for an unknown account", async (t) => {
   const database = await testDatabase(t);
   const [program = ""] = blocks("README.md", "js");
@@ -118,9 +125,9 @@ test("the README's program without a broker prints what the README says, and fai
 
 test("the handlers of docs/handlers.md credit the same payments, one by one and as a batch", async (t) => {
   const database = await testDatabase(t);
-  const examples = blocks("docs/handlers.md", "ts").map((text) =>
-    text.replace(/^import .* from "transactional-inbox";\n/m, ""),
-  );
+  const examples = blocks("docs/handlers.md", "ts")
+    .filter((text) => /\b(credit\w*|payloadSchema)\b/.test(text))
+    .map((text) => text.replace(/^import .* from "transactional-inbox";\n/m, ""));
   const output = await runExample(
     t,
     database,

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync, readdirSync } from "node:fs";
 import { basename, join } from "node:path";
 import test from "node:test";
+import { runHere } from "./in-process.ts";
 import { runInbox } from "./run-inbox.ts";
 
 const samples = join(import.meta.dirname, "../samples");
@@ -9,7 +10,7 @@ const sample = (name: string): string => join(samples, name);
 
 test("identify shows every sample in one command, and ends with 3 as some would go to quarantine", async () => {
   const files = readdirSync(samples).map(sample);
-  const { code, stdout, stderr } = await runInbox(["identify", ...files]);
+  const { code, stdout, stderr } = await runHere(["identify", ...files]);
   assert.equal(code, 3, stderr);
   for (const file of files) assert.ok((stdout + stderr).includes(basename(file)));
   assert.match(stdout, /id +"REF\+26'03:1\?"/);
@@ -20,7 +21,7 @@ test("identify shows every sample in one command, and ends with 3 as some would 
 });
 
 test("identify --json prints one object a message, with what a person would see", async () => {
-  const { code, stdout } = await runInbox(["identify", "--json", sample("15-as4-usermessage.xml")]);
+  const { code, stdout } = await runHere(["identify", "--json", sample("15-as4-usermessage.xml")]);
   assert.equal(code, 0);
   const one = JSON.parse(stdout) as Record<string, unknown>;
   assert.equal(one["id"], "b1f5c0de-0001-4a7e-9a55-0a1b2c3d4e5f@seller.example.test");
@@ -80,14 +81,14 @@ for (const args of [
   ["x.json", "--except", "/a"],
 ]) {
   test(`wrong usage ends with 2: inbox identify ${args.join(" ")}`, async () => {
-    const { code, stderr } = await runInbox(["identify", ...args]);
+    const { code, stderr } = await runHere(["identify", ...args]);
     assert.equal(code, 2, stderr);
     assert.notEqual(stderr, "");
   });
 }
 
 test("a file that is not there ends with 1 and is named", async () => {
-  const { code, stderr } = await runInbox(["identify", "no-such-file.json"]);
+  const { code, stderr } = await runHere(["identify", "no-such-file.json"]);
   assert.equal(code, 1);
   assert.match(stderr, /no-such-file\.json/);
 });

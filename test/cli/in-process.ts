@@ -14,7 +14,7 @@ export interface InProcessOptions {
 /** Runs the command in this process: the same program over other streams, without the time a process takes. */
 export async function runHere(
   args: readonly string[],
-  { env, answers, terminal }: InProcessOptions,
+  { env, answers, terminal }: InProcessOptions = { env: {} },
 ): Promise<RunResult> {
   const left = answers === undefined ? undefined : [...answers];
   const written = { stdout: "", stderr: "" };

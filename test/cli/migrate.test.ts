@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { ownServer, testDatabase } from "../support/postgres.ts";
+import { runHere } from "./in-process.ts";
 import { runInbox } from "./run-inbox.ts";
 
 interface Migrated {
@@ -23,11 +24,11 @@ test("migrate creates the tables, and a second run finds nothing to do", async (
   assert.deepEqual([created.schema, created.from], [schema, 0]);
   assert.ok(created.applied.length > 0);
 
-  const second = await runInbox(args, { env: { DATABASE_URL: url } });
+  const second = await runHere(args, { env: { DATABASE_URL: url } });
   assert.deepEqual(JSON.parse(second.stdout), { schema, from: created.to, to: created.to, applied: [] });
   assert.match(second.stderr, /already/);
   const role = new URL(url).username || "postgres";
-  const granted = await runInbox([...args, "--role", decodeURIComponent(role)], {
+  const granted = await runHere([...args, "--role", decodeURIComponent(role)], {
     env: { DATABASE_URL: url },
   });
   assert.match(granted.stderr, /already\.\nGranted role ".+" the right to use its tables\./);
@@ -53,10 +54,10 @@ test("libpq's variables name the database as well as DATABASE_URL does", async (
 test("the printed SQL makes the same tables, and migrate then finds nothing to do", async (t) => {
   const migrated = await testDatabase(t);
   const env = { DATABASE_URL: migrated.url };
-  assert.equal((await runInbox(["migrate", "--schema", migrated.schema], { env })).code, 0);
+  assert.equal((await runHere(["migrate", "--schema", migrated.schema], { env })).code, 0);
 
   const printed = await testDatabase(t);
-  const { code, stdout, stderr } = await runInbox(["migrate", "--print", "--schema", printed.schema]);
+  const { code, stdout, stderr } = await runHere(["migrate", "--print", "--schema", printed.schema]);
   assert.deepEqual([code, stderr], [0, ""]);
   await printed.pool.query(stdout);
   const [expected, actual] = await Promise.all(
@@ -64,18 +65,18 @@ test("the printed SQL makes the same tables, and migrate then finds nothing to d
   );
   assert.ok(expected!.rowCount! > 0);
   assert.deepEqual(actual!.rows, expected!.rows);
-  const again = await runInbox(["migrate", "--schema", printed.schema, "--json"], { env });
+  const again = await runHere(["migrate", "--schema", printed.schema, "--json"], { env });
   assert.deepEqual((JSON.parse(again.stdout) as Migrated).applied, []);
 });
 
 test("a schema of a later release is refused, with advice", async (t) => {
   const { url, schema, pool } = await testDatabase(t);
   const env = { DATABASE_URL: url };
-  await runInbox(["migrate", "--schema", schema], { env });
+  await runHere(["migrate", "--schema", schema], { env });
   await pool.query(
     `insert into ${schema}.migration (version, name, oldest_release) values (1000, 'later', '9.0.0')`,
   );
-  const { code, stderr } = await runInbox(["migrate", "--schema", schema], { env });
+  const { code, stderr } = await runHere(["migrate", "--schema", schema], { env });
   assert.equal(code, 1);
   assert.match(stderr, /version 1000 and needs transactional-inbox 9\.0\.0/);
 });

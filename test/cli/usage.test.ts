@@ -31,7 +31,7 @@ for (const args of [
   ["quarantine", "list", "--status", "lost"],
 ]) {
   test(`wrong usage ends with 2 and says so on stderr: inbox ${args.join(" ")}`, async () => {
-    const { code, stdout, stderr } = await runInbox(args);
+    const { code, stdout, stderr } = await runHere(args);
     assert.equal(code, 2, stderr);
     assert.equal(stdout, "");
     assert.notEqual(stderr, "");

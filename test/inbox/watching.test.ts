@@ -49,6 +49,8 @@ test("a handler that always throws is on stderr within 5 s, and health says fail
   const { health, ms } = await failing.until(({ status }) => status === "failing");
   assert.ok(ms < 5_000, `${ms} ms`);
   assert.match(health.lastError!, /relation "acount" does not exist/);
+  // The log comes through another pipe than the health, and may be later.
+  await until(failing.stderr, (text) => /is failing.*\n/.test(text));
   const lines = failing.stderr().trimEnd().split("\n");
   assert.match(lines[0]!, /^inbox warning: Consumer "accounting" failed on message "k-\d+": .*"acount"/);
   assert.match(lines[1]!, /^inbox error: Consumer "accounting" is failing: .*"acount" does not exist/);
@@ -63,6 +65,7 @@ test("a misspelt id header that rejects every record is on stderr, and health sa
   const { health, ms } = await failing.until(({ status }) => status === "failing");
   assert.ok(ms < 5_000, `${ms} ms`);
   assert.match(health.lastError!, /^No id: the header "messageId" is missing/);
+  await until(failing.stderr, (text) => text.includes("\n"));
   assert.match(
     failing.stderr(),
     /^inbox error: Consumer "accounting" put a message without an id into quarantine: No id: the header "messageId" is missing/,

@@ -3,6 +3,7 @@ import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
+import { runHere } from "../cli/in-process.ts";
 import { runInbox } from "../cli/run-inbox.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { testDatabase } from "../support/postgres.ts";
@@ -33,7 +34,7 @@ test("inbox reconcile tells what is missing and extra, for people and as JSON, a
   assert.match(table.stdout, /2 sent, 1 of them applied; 1 missing, 1 extra/);
   assert.ok(!table.stdout.includes("\u001b[2J"), "an id moves no cursor");
 
-  const { code, stdout } = await runInbox([...args, "--json", "--since", hoursAgo(3).toISOString()], { env });
+  const { code, stdout } = await runHere([...args, "--json", "--since", hoursAgo(3).toISOString()], { env });
   assert.equal(code, 3);
   const lines = stdout
     .trim()
@@ -48,7 +49,7 @@ test("inbox reconcile tells what is missing and extra, for people and as JSON, a
     ],
   );
   assert.equal(lines[2]!["applied"], 1);
-  const { stdout: none, stderr } = await runInbox([...args, "--limit", "0"], { env });
+  const { stdout: none, stderr } = await runHere([...args, "--limit", "0"], { env });
   assert.doesNotMatch(none, /lost/);
   assert.match(stderr, /2 more differences/);
 });
@@ -135,7 +136,7 @@ for (const [what, args] of [
 ] as const) {
   test(`wrong usage ends with 2: inbox reconcile ${what}`, async (t) => {
     const { url } = await testDatabase(t);
-    const { code, stderr } = await runInbox(["reconcile", "--consumer", "c", ...args], {
+    const { code, stderr } = await runHere(["reconcile", "--consumer", "c", ...args], {
       env: { DATABASE_URL: url },
     });
     assert.equal(code, 2, stderr);

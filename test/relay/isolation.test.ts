@@ -68,6 +68,7 @@ test("of ten destinations one that hangs and one that refuses hold up none of th
 test("a destination that is away for days uses up no effect's attempts; what has a time limit is given up when that is over", async (t) => {
   const place = await testOutbox(t);
   let away = true;
+  let calls = 0;
   const arrived: string[] = [];
   await place.commit(async (client) => {
     await place.outbox.send(client, effect("lasting", { key: "a" }));
@@ -77,6 +78,7 @@ test("a destination that is away for days uses up no effect's attempts; what has
   const there: Destination = {
     retry: { delayMs: 0, maxAttempts: 2 },
     async deliver({ id }) {
+      calls++;
       if (away) return again(new Error("It is away."), { fault: "destination" });
       arrived.push(id);
       return sent();
@@ -88,6 +90,9 @@ test("a destination that is away for days uses up no effect's attempts; what has
     (failed) => failed > 20,
   );
   await place.pool.query("update waiting set expires_at = clock_timestamp() where message_id = 'limited'");
+  // The relay may have taken the effect before this change. It gives it back after the next failure.
+  const callsBefore = calls;
+  await until(() => calls > callsBefore + 1);
   away = false;
   await until(() => arrived.includes("behind"));
   assert.deepEqual(arrived, ["lasting", "behind"]);

@@ -6,6 +6,7 @@ import { jetstreamManager } from "@nats-io/jetstream";
 import { connect } from "@nats-io/transport-node";
 import { connect as connectAmqp } from "amqplib";
 import { Kafka, logLevel } from "kafkajs";
+import { runHere } from "../cli/in-process.ts";
 import { runInbox } from "../cli/run-inbox.ts";
 import { hoursAgo, ledgerCase } from "../reconcile/ledger-case.ts";
 import { service } from "../services/service.ts";
@@ -92,10 +93,10 @@ test("a window that is too short is named by the scenario that reaches beyond it
     "--margin",
     "0s",
   ];
-  const short = await runInbox([...args, "--window", "3d"]);
+  const short = await runHere([...args, "--window", "3d"]);
   assert.equal(short.code, 3, short.stderr);
   assert.match(short.stdout, /! rewind of log reaches back 7d/);
-  const enough = await runInbox([...args, "--window", "7d"]);
+  const enough = await runHere([...args, "--window", "7d"]);
   assert.equal(enough.code, 0);
   assert.match(enough.stdout, /A window of 7d is long enough/);
 });
@@ -181,7 +182,7 @@ for (const [what, args, env] of [
   ],
 ] as const) {
   test(`wrong usage ends with 2: inbox retention plan ${what}`, async () => {
-    const { code, stderr } = await runInbox(["retention", "plan", "--no-measure", ...args], { env });
+    const { code, stderr } = await runHere(["retention", "plan", "--no-measure", ...args], { env });
     assert.equal(code, 2, stderr);
     assert.ok(!stderr.includes("secret"));
   });
