@@ -8,6 +8,7 @@ import knex, { type Knex } from "knex";
 import { Kysely, PostgresDialect, type Transaction } from "kysely";
 import pg from "pg";
 import postgresJs from "postgres";
+import postgresJs4 from "postgres-4";
 import { DataTypes, Sequelize, type Transaction as SequelizeTransaction } from "sequelize";
 import { DataSource, EntitySchema, type EntityManager as TypeOrmManager } from "typeorm";
 import { prismaClient, type TestPrismaTransaction } from "./prisma-client.ts";
@@ -89,6 +90,19 @@ const MikroTransfer = new MikroEntity({
   },
 });
 
+async function drizzleWith(connect: typeof postgresJs, url: string): Promise<OpenOrm<PostgresJsDatabase>> {
+  const client = connect(url, { onnotice: () => undefined });
+  const db = drizzleOnPostgresJs(client);
+  return {
+    orm: db,
+    outside: db,
+    pool: client,
+    transaction: (work) => db.transaction(work),
+    ...drizzleCalls,
+    close: () => client.end({ timeout: 5 }),
+  };
+}
+
 const subjects = {
   async "Drizzle on pg"({ url }): Promise<OpenOrm<NodePgDatabase>> {
     const pool = new pg.Pool({ connectionString: url });
@@ -101,18 +115,8 @@ const subjects = {
       close: () => pool.end(),
     };
   },
-  async "Drizzle on postgres.js"({ url }): Promise<OpenOrm<PostgresJsDatabase>> {
-    const client = postgresJs(url, { onnotice: () => undefined });
-    const db = drizzleOnPostgresJs(client);
-    return {
-      orm: db,
-      outside: db,
-      pool: client,
-      transaction: (work) => db.transaction(work),
-      ...drizzleCalls,
-      close: () => client.end({ timeout: 5 }),
-    };
-  },
+  "Drizzle on postgres.js": ({ url }) => drizzleWith(postgresJs, url),
+  "Drizzle on postgres.js 4": ({ url }) => drizzleWith(postgresJs4 as never, url),
   async Kysely({ url }): Promise<OpenOrm<Transaction<Tables>>> {
     const db = new Kysely<Tables>({
       dialect: new PostgresDialect({ pool: new pg.Pool({ connectionString: url }) }),

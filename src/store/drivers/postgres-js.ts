@@ -11,6 +11,7 @@ import {
   type PostgresJsLike,
   type PostgresJsReserved,
 } from "./postgres-js-client.ts";
+import { findConnection, isVersion4, type Connection4 } from "./postgres-js-4.ts";
 import { openConnections, type OpenConnections } from "./postgres-js-open.ts";
 import { transactionWatch } from "./transaction-watch.ts";
 
@@ -21,7 +22,7 @@ import { transactionWatch } from "./transaction-watch.ts";
 const carefulMs = 60_000;
 
 /**
- * The driver for a client of `postgres` 3.4. It never ends your client.
+ * The driver for a client of `postgres` 3.4 or 4. It never ends your client.
  *
  * It works around a trap. If the server ends a reserved connection, `postgres` reconnects it for another user,
  * and the old handle still writes to it, outside a transaction or into a foreign one. So the adapter gets hold
@@ -32,7 +33,7 @@ export function postgresJsDriver(sql: PostgresJsLike): Driver {
   checkOptions(sql.options);
   const open = openConnections();
   let carefulUntil = 0;
-  const seen = { dateStyle: "", backends: new WeakMap<PostgresJsConnection, Backend>() };
+  const seen = { dateStyle: "", backends: new WeakMap<object, Backend>() };
   return {
     name: "postgres",
     pipelined: sql.options.prepare !== false,
@@ -48,7 +49,7 @@ export function postgresJsDriver(sql: PostgresJsLike): Driver {
     async connect(timeoutMs) {
       const held = await connectInTime(
         async () => {
-          if (open.size() === 0) await openOne(sql, open);
+          if (!isVersion4(sql) && open.size() === 0) await openOne(sql, open);
           return capture(await sql.reserve(), {
             open,
             seen,
@@ -136,7 +137,7 @@ interface Held {
 interface CaptureOptions {
   readonly open: OpenConnections;
   /** What the last connection said about itself. */
-  readonly seen: { dateStyle: string; readonly backends: WeakMap<PostgresJsConnection, Backend> };
+  readonly seen: { dateStyle: string; readonly backends: WeakMap<object, Backend> };
   /** Whether each statement waits for the answer to the one before it. */
   readonly oneByOne: boolean;
   /** Called when `postgres` could not convert a value. */
@@ -146,7 +147,7 @@ interface CaptureOptions {
 function capture(handle: PostgresJsReserved, { open, seen, oneByOne, onUnconverted }: CaptureOptions): Held {
   const watch = transactionWatch();
   const unanswered = new Set<PendingStatement>();
-  let raw: PostgresJsConnection | null = null;
+  let raw: PostgresJsConnection | Connection4 | null = null;
   let lost: InboxError | null = null;
   let held = true;
   let pid: number | null = null;
@@ -164,6 +165,14 @@ function capture(handle: PostgresJsReserved, { open, seen, oneByOne, onUnconvert
       return true;
     },
   });
+  findConnection(
+    probe,
+    (found) => {
+      raw = found;
+      backend = seen.backends.get(found);
+    },
+    onLost,
+  );
   const usable = Promise.resolve(probe).then(
     (answer) => {
       pid = answer.state?.pid ?? null;
@@ -177,7 +186,7 @@ function capture(handle: PostgresJsReserved, { open, seen, oneByOne, onUnconvert
       seen.dateStyle = (answer[0] as { style?: string } | undefined)?.style ?? "ISO";
       if (raw !== null && pid !== null) return;
       handle.release();
-      throw invalidOption("This version of postgres is not known to the adapter: use postgres 3.4.");
+      throw invalidOption("This version of postgres is not known to the adapter: use postgres 3.4 or 4.");
     },
     (error: unknown) => {
       onLost(error);
@@ -237,12 +246,14 @@ function capture(handle: PostgresJsReserved, { open, seen, oneByOne, onUnconvert
       // `prepare` follows the client's own option: with prepare: false there it stays off.
       // A prepared statement keeps the types of its parameters after a migration. Those of the inbox name their types.
       const query = handle.unsafe(text, values, { prepare: format === undefined });
-      const answer = await (format === undefined
+      const answer = await (format === undefined || (format.rowMode as string) === "raw"
         ? query.raw()
         : format.rowMode === "array"
           ? query.values()
           : query);
       const result = asResult<never>(answer, format === undefined);
+      // Drizzle 1 asks for raw rows, and reads them by their columns.
+      if (format !== undefined) Object.defineProperty(result.rows, "columns", { value: answer.columns });
       if (!unanswered.delete(statement)) return;
       if (pid !== null && result.pid !== null && result.pid !== pid) {
         unanswered.add(statement);
@@ -257,13 +268,15 @@ function capture(handle: PostgresJsReserved, { open, seen, oneByOne, onUnconvert
       // The driver could not convert a value. If other statements are under way, it rejects the wrong one and
       // leaves this one without an answer.
       else if (!wasAlone || !alone() || isConnectionError(error)) return doubt(error);
+      // Version 4 aborts the transaction instead of sending the statement.
+      else if (raw && "lease" in raw) watch.failed(text);
       unanswered.delete(statement);
       statement.reject(error);
     }
   }
 
   function letGo(): void {
-    if (raw) raw.onclose = null;
+    if (raw && "terminate" in raw) raw.onclose = null;
     handle.release();
   }
 
@@ -299,8 +312,13 @@ function capture(handle: PostgresJsReserved, { open, seen, oneByOne, onUnconvert
     const onlyProbe = pid === null && unanswered.size === 0;
     rejectAll(error);
     // If the write of the probe is cancelled, `postgres` never writes to this connection again, not even to reconnect.
-    if (onlyProbe) setImmediate(() => raw?.terminate());
-    else raw?.terminate();
+    if (onlyProbe) setImmediate(terminate);
+    else terminate();
+  }
+
+  function terminate(): void {
+    if (raw && "terminate" in raw) raw.terminate();
+    else raw?.destroy();
   }
 
   function rejectAll(error: InboxError): void {

@@ -4,9 +4,10 @@ import { postgresJsDriver } from "../../../src/store/drivers/postgres-js.ts";
 import { inTime } from "../../support/wait.ts";
 import { testUrl } from "../../support/postgres.ts";
 import { driverContract } from "./contract.ts";
-import { postgresJs, postgresJsUnprepared } from "./subject.ts";
+import { postgresJs, postgresJs4, postgresJsUnprepared } from "./subject.ts";
 
 driverContract(postgresJs);
+driverContract(postgresJs4);
 driverContract(postgresJsUnprepared);
 
 test("a client ends after a connection comes back that was in use when it began to end", async () => {

@@ -1,5 +1,6 @@
 import pg from "pg";
 import postgres from "postgres";
+import postgres4 from "postgres-4";
 import type { Driver } from "../../../src/store/drivers/driver.ts";
 import { pgDriver } from "../../../src/store/drivers/pg.ts";
 import type { PgClientLike, PgPoolLike } from "../../../src/store/drivers/pg-client.ts";
@@ -94,6 +95,16 @@ export const postgresJs: Subject = {
   queryTimeout: false,
   direct: true,
   open: (t, url, options = {}) => postgresJsDriver(postgresJsClient(t, url, { max: options.max ?? 4 })),
+};
+
+export const postgresJs4: Subject = {
+  ...postgresJs,
+  name: "postgres.js 4",
+  open(t, url, options = {}) {
+    const sql = postgres4(url, { max: options.max ?? 4, onnotice: () => undefined });
+    onTestEnd(t, () => end(() => sql.end({ timeout: 1 })));
+    return postgresJsDriver(sql as never);
+  },
 };
 
 export const postgresJsUnprepared: Subject = {

@@ -3,7 +3,7 @@ import { setImmediate as turn } from "node:timers/promises";
 import { lossOf, pidOf, terminate, type Contract } from "./bench.ts";
 
 /** What goes to the server comes back the same. */
-export function valuesContract({ contract }: Contract): void {
+export function valuesContract({ contract, subject }: Contract): void {
   contract("values come back as they were sent", async (_t, b) => {
     const connection = await b.driver.connect(5_000);
     const one = async (text: string, value: unknown): Promise<unknown> =>
@@ -63,6 +63,12 @@ export function valuesContract({ contract }: Contract): void {
     await connection.query("begin");
     await connection.query("select 1");
     await assert.rejects(connection.query("select $1::jsonb", [{ big: 1n }]), TypeError);
+    if (subject.name === "postgres.js 4") {
+      // It aborts the transaction on purpose. The connection stays usable.
+      assert.equal(connection.status(), "failed");
+      assert.equal((await connection.query("commit")).command, "ROLLBACK");
+      await connection.query("begin");
+    }
     assert.deepEqual((await connection.query("select $1::int as n", [1])).rows, [{ n: 1 }]);
     assert.equal((await connection.query("commit")).command, "COMMIT");
     connection.release();
