@@ -6,6 +6,7 @@ interface Session {
   /** A pool or client of `pg`, or of postgres.js. */
   readonly client: object;
   readonly logger?: object;
+  readonly dialect?: object;
   prepareQuery(query: { readonly sql: string; readonly params: readonly unknown[] }): object;
   transaction(work: DbWork<Database>): Promise<void>;
 }
@@ -36,6 +37,7 @@ export const drizzle: OrmKind<Database, Database> = {
   on(db, tx, work) {
     const { session } = db._;
     const client = typeof session.client === "function" ? postgresJsOn(tx) : pgClientOn(tx);
+    Object.assign(client, { ofInbox: true });
     // The same session with another client, whatever else the installed version keeps in it.
     const own = Object.assign(Object.create(Object.getPrototypeOf(session) as object) as Session, session, {
       client,
@@ -51,6 +53,11 @@ export const drizzle: OrmKind<Database, Database> = {
     families.callBefore<Prepared>(classOf(session.prepareQuery({ sql: "", params: [] })), "execute", (own) =>
       families.strays(own.logger, own.queryString ?? "", own.client),
     );
+    // The sessions of its other transactions have its dialect.
+    families.add(session.dialect, calls);
+    families.callBefore<Session>(classOf(session), "prepareQuery", (own, [query]) => {
+      if (!("ofInbox" in Object(own.client))) families.strays(own.dialect, (query as { sql: string }).sql);
+    });
     callBefore(session, "prepareQuery", calls.leaves);
     callBefore(session, "transaction", calls.leaves);
   },

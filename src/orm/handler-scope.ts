@@ -11,7 +11,7 @@ export interface HandlerWatch {
   /** Called before the ORM takes a connection outside the handler's transaction. Throws if it must not. */
   leaves(): void;
   /** Called before a statement is sent outside the handler's transaction. Throws if it must not be. */
-  strays?(text: string): void;
+  strays(text: string): void;
 }
 
 interface Scope {

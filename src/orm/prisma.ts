@@ -63,10 +63,11 @@ export const prisma: OrmKind<Client, Transaction> = {
     const client = given._originalClient ?? given;
     callBefore(client, "_request", ([request]) => {
       const { transaction, action = "", args } = request as Request;
-      if (transaction?.kind === "itx") return sends(textOf(args));
-      leaves();
       // The SQL for a model does not exist yet, so a word stands for it.
-      strays(changingAction.test(action) ? "update" : textOf(args));
+      const text = changingAction.test(action) ? "update" : textOf(args);
+      if (transaction?.kind === "itx") return sends(text);
+      leaves();
+      strays(text);
     });
     callBefore(client._engine, "transaction", ([action, , options]) => {
       const nested = (options as { newTxId?: string }).newTxId !== undefined;

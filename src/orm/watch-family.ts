@@ -28,12 +28,7 @@ class Families {
     if (this.#prepared.has(owner) || typeof method !== "function") return;
     this.#prepared.add(owner);
     const value = function (this: Self, ...args: unknown[]): unknown {
-      try {
-        before(this, args);
-      } catch (error) {
-        // All watched methods return promises.
-        return Promise.reject(error as Error);
-      }
+      before(this, args);
       return Reflect.apply(method, this, args);
     };
     Object.defineProperty(owner, name, { value, configurable: true, writable: true });

@@ -17,7 +17,7 @@ export function watchOrm(orm: object, kind: OrmKind): void {
     leaves: () => running()?.leaves(),
     sends: (text) => running()?.sends(text),
     strays(text, connection) {
-      if (connection === undefined || !inTransaction.has(connection)) running()?.strays?.(text);
+      if (connection === undefined || !inTransaction.has(connection)) running()?.strays(text);
     },
   });
 }

@@ -1,5 +1,6 @@
 import { hasCode, ignore, InboxError } from "../../errors.ts";
 import type { HandlerWatch } from "../../orm/handler-scope.ts";
+import { changesData } from "../../orm/statement-kind.ts";
 import type { Log } from "../../observe/log.ts";
 import { isOutOfDate } from "../../store/drivers/pg-kept-statements.ts";
 import type { LaneTransaction } from "../../store/ledger/lane-transaction.ts";
@@ -115,6 +116,11 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     throw this.#refused(leavesTransaction);
   }
 
+  strays(text: string): void {
+    if (changesData(text)) this.leaves();
+    this.#parts.log.repeated("warn", "outside read", readsOutside);
+  }
+
   #countSavepoints({ savepoint, release }: SavepointUse, answer: Promise<unknown>): void {
     answer.then(
       () => (this.#savepoints += savepoint - release),
@@ -199,6 +205,9 @@ const noSavepoint =
 
 const usedTooLate =
   "A handler used its transaction after it had settled or was interrupted. That statement was not run.";
+
+const readsOutside =
+  "A handler ran a query through the ORM outside its transaction. It does not see the handler's changes, and is not rolled back with them. Use the db that the handler gets.";
 
 const leavesTransaction =
   "A handler used the ORM outside its transaction. Such a change would stay if the handler runs again. Use the db that the handler gets.";

@@ -36,7 +36,8 @@ select consumer, status, headers, encode(body, 'hex') as "payloadHex", payload_k
  * Shows until the transaction ends that a request is running (the second lock), and with which body (the first). Both belong
  * to the transaction, so they work through a transaction-mode pooler and end with a process that dies.
  */
-const holdText = "select pg_advisory_xact_lock($1::text::bigint), pg_advisory_xact_lock($2::text::bigint)";
+const holdText =
+  "select pg_advisory_xact_lock($1::text::bigint)::text, pg_advisory_xact_lock($2::text::bigint)::text";
 
 /**
  * Whether a request with the same key and another body is running. The lock that says "running" is taken after the one that
