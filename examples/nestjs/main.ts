@@ -3,11 +3,15 @@ import "reflect-metadata";
 import { Controller, Get, Inject, Injectable, Module, type OnApplicationShutdown } from "@nestjs/common";
 import { NestFactory } from "@nestjs/core";
 import { HealthCheckService, TerminusModule } from "@nestjs/terminus";
+import { TypeOrmModule } from "@nestjs/typeorm";
 import { connect } from "amqplib";
 import pg from "pg";
-import { postgres, sql, type Message } from "transactional-inbox";
-import { Inboxes, InboxHandler, InboxModule } from "transactional-inbox/nestjs";
+import { postgres } from "transactional-inbox";
+import { Inboxes, InboxModule, typeormRepositories } from "transactional-inbox/nestjs";
 import { rabbitmq } from "transactional-inbox/rabbitmq";
+import { DataSource } from "typeorm";
+import { Account, Accounts, Booking } from "./accounts.ts";
+import { Payments } from "./payments.ts";
 
 @Injectable()
 class Database implements OnApplicationShutdown {
@@ -18,15 +22,6 @@ class Database implements OnApplicationShutdown {
 
 @Module({ providers: [Database], exports: [Database] })
 class DatabaseModule {}
-
-@Injectable()
-class Payments {
-  @InboxHandler({ consumer: "accounting", source: "payments" })
-  credit(message: Message) {
-    const { account, amount } = message.json() as { account: string; amount: number };
-    return sql`update account set balance = balance + ${amount} where id = ${account}`.expecting(1);
-  }
-}
 
 @Controller("health")
 class HealthController {
@@ -42,24 +37,30 @@ class HealthController {
 @Module({
   imports: [
     TerminusModule,
+    TypeOrmModule.forRoot({ type: "postgres", url: process.env.DATABASE_URL!, entities: [Account, Booking] }),
+    TypeOrmModule.forFeature([Account, Booking]),
     InboxModule.forRootAsync({
       imports: [DatabaseModule],
-      inject: [Database],
-      useFactory: ({ pool }: Database) => ({
+      inject: [Database, DataSource],
+      useFactory: ({ pool }: Database, orm: DataSource) => ({
         store: postgres(pool),
+        orm,
+        // In a handler, injected repositories work in the transaction of its message.
+        around: typeormRepositories(orm),
         sources: {
           payments: () =>
             rabbitmq({
               client: () => connect(process.env.AMQP_URL!),
               queue: process.env.QUEUE!,
               producer: "payments",
+              key: { header: "account" },
             }),
         },
       }),
     }),
   ],
   controllers: [HealthController],
-  providers: [Payments],
+  providers: [Accounts, Payments],
 })
 class AppModule {}
 

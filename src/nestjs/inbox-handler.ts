@@ -5,6 +5,7 @@ import { invalidOption } from "../errors.ts";
 import type { MessageHandler } from "../inbox/handler.ts";
 import type { InboxOptions } from "../inbox/options.ts";
 import type { RunOptions } from "../inbox/run.ts";
+import { joinMethods } from "./join-methods.ts";
 
 /** Who handles messages, and from where. Other options of `createInbox` replace those of the module. */
 export interface InboxHandlerOptions extends Partial<
@@ -14,6 +15,10 @@ export interface InboxHandlerOptions extends Partial<
   readonly consumer: string;
   /** One of the module's `sources`. */
   readonly source: string;
+  /** The type of message that this method handles. A consumer can have a method for each type, each with its own `payloadSchema`. */
+  readonly type?: string | undefined;
+  /** What happens to types that no method of the consumer names, as in `byType`. Set it on one of them. */
+  readonly others?: "ignore" | "quarantine" | undefined;
   /** The options of `inbox.run`. */
   readonly run?: RunOptions | undefined;
 }
@@ -44,7 +49,7 @@ export function findHandlers(
   scanner: MetadataScanner,
   reflector: Reflector,
 ): readonly FoundHandler[] {
-  const found = new Map<string, FoundHandler>();
+  const found = new Map<string, readonly FoundHandler[]>();
   const seen = new Set<unknown>();
   for (const wrapper of [...discovery.getProviders(), ...discovery.getControllers()]) {
     const instance = wrapper.instance as Record<string, MessageHandler> | null | undefined;
@@ -59,16 +64,9 @@ export function findHandlers(
       if (!wrapper.isDependencyTreeStatic()) {
         throw invalidOption(`${name} cannot handle messages: its class is made for each request.`);
       }
-      const other = found.get(options.consumer);
-      if (other !== undefined) {
-        throw invalidOption(`${name} and ${other.name} have the same consumer "${options.consumer}".`);
-      }
-      found.set(options.consumer, {
-        name,
-        options,
-        handle: (message, context) => instance[method]!(message, context),
-      });
+      const handle: MessageHandler = (message, context) => instance[method]!(message, context);
+      found.set(options.consumer, [...(found.get(options.consumer) ?? []), { name, options, handle }]);
     }
   }
-  return [...found.values()];
+  return [...found.values()].map(joinMethods);
 }

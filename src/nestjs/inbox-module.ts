@@ -1,5 +1,6 @@
 import { ConfigurableModuleBuilder, Module } from "@nestjs/common";
 import { DiscoveryModule, DiscoveryService, MetadataScanner, Reflector } from "@nestjs/core";
+import { findOrm } from "./forgotten-orm.ts";
 import { findHandlers } from "./inbox-handler.ts";
 import { Inboxes } from "./inboxes.ts";
 import type { InboxModuleOptions } from "./options.ts";
@@ -24,7 +25,12 @@ Module({
         discovery: DiscoveryService,
         scanner: MetadataScanner,
         reflector: Reflector,
-      ) => new Inboxes(options, () => findHandlers(discovery, scanner, reflector)),
+      ) =>
+        new Inboxes(
+          options,
+          () => findHandlers(discovery, scanner, reflector),
+          () => findOrm(discovery),
+        ),
     },
   ],
   exports: [Inboxes],

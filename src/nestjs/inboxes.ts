@@ -8,6 +8,7 @@ import type { Run } from "../inbox/run.ts";
 import { errorToLog } from "../message/error-text.ts";
 import type { Logger } from "../observe/log.ts";
 import { createOutbox, type Outbox, type OutboxOptions } from "../outbox/outbox.ts";
+import { watchForgottenOrm } from "./forgotten-orm.ts";
 import type { FoundHandler, InboxHandlerOptions } from "./inbox-handler.ts";
 import type { InboxModuleOptions } from "./options.ts";
 
@@ -25,6 +26,7 @@ export class Inboxes implements OnApplicationBootstrap, OnModuleDestroy {
   readonly #sources: NonNullable<InboxModuleOptions["sources"]>;
   readonly #runHandlers: boolean;
   readonly #findHandlers: () => readonly FoundHandler[];
+  readonly #findOrm: () => object | undefined;
   readonly #log: Logger;
   readonly #inboxes = new Map<string, Inbox>();
   readonly #runs = new Map<string, Run>();
@@ -32,12 +34,17 @@ export class Inboxes implements OnApplicationBootstrap, OnModuleDestroy {
   #ended: Promise<unknown> = Promise.resolve();
   #outbox: Outbox | undefined;
 
-  constructor(options: InboxModuleOptions, findHandlers: () => readonly FoundHandler[]) {
+  constructor(
+    options: InboxModuleOptions,
+    findHandlers: () => readonly FoundHandler[],
+    findOrm: () => object | undefined = () => undefined,
+  ) {
     const { sources = {}, run = true, logger = nestLogger(), ...rest } = options;
     this.#options = { ...rest, logger };
     this.#sources = sources;
     this.#runHandlers = run;
     this.#findHandlers = findHandlers;
+    this.#findOrm = findOrm;
     this.#log = logger;
   }
 
@@ -87,7 +94,8 @@ export class Inboxes implements OnApplicationBootstrap, OnModuleDestroy {
   }
 
   #create(options: Omit<InboxHandlerOptions, "source" | "run">): Inbox {
-    const inbox = createInbox({ ...this.#options, ...options });
+    const all = { ...this.#options, ...options };
+    const inbox = createInbox(all.orm === false ? { ...all, orm: undefined } : all);
     this.#inboxes.set(options.consumer, inbox);
     return inbox;
   }
@@ -102,8 +110,12 @@ export class Inboxes implements OnApplicationBootstrap, OnModuleDestroy {
       );
     }
     const inbox = this.#create({ ...own, consumer });
+    const { orm: given, protect } = { ...this.#options, ...own };
+    const repeatable = (run?.protect ?? protect)?.kind === "idempotent";
+    const orm = given === undefined && this.#runHandlers && !repeatable ? this.#findOrm() : undefined;
+    const handler = orm === undefined ? handle : watchForgottenOrm(handle, { orm, name, log: inbox.log });
     const begin = (): Run => {
-      const begun = inbox.run(createSource(consumer), handle, run);
+      const begun = inbox.run(createSource(consumer), handler, run);
       this.#runs.set(consumer, begun);
       return begun;
     };

@@ -2,4 +2,5 @@
 export { InboxHandler, type InboxHandlerOptions } from "./inbox-handler.ts";
 export { InboxModule } from "./inbox-module.ts";
 export { Inboxes, type InboxesHealth } from "./inboxes.ts";
+export { typeormRepositories } from "../orm/typeorm-repositories.ts";
 export type { InboxModuleOptions } from "./options.ts";

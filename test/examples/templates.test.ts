@@ -107,7 +107,8 @@ test("examples/lambda-sqs applies a payment once, and names the message that fai
 test("examples/nestjs applies a payment once, is healthy, and ends on SIGTERM", async (t) => {
   const at = await testQueue(t);
   if (at === undefined) return;
-  for (const messageId of ["p1", "p1", "p2"]) await at.publish(payment, { messageId });
+  for (const messageId of ["p1", "p1", "p2"])
+    await at.publish(payment, { messageId, type: "payment.received", headers: { account: "a" } });
   const { port = 0 } = await freePorts(["port"]);
   const env = { PORT: String(port), AMQP_URL: at.url, QUEUE: at.queue };
   const { pool, stop } = await startExample(t, "nestjs/main.ts", env, accountA);
