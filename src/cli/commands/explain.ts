@@ -5,6 +5,7 @@ import { exitCodes } from "../exit-codes.ts";
 import { explanationLines } from "../explanation-lines.ts";
 import type { Io } from "../io.ts";
 import { addQueueOptions } from "../quarantine-filter.ts";
+import { oldFields } from "../../compat/operate/explain.ts";
 
 interface Options extends StoreOptions {
   readonly consumer?: string;
@@ -32,11 +33,13 @@ export const explainCommand = (io: Io): Command =>
     .option("--producer <name>", "who sent the message, or requested the effect")
     .option("--tenant <name>", "the tenant, if you have tenants")
     .action((id: string, options: Options) =>
-      withStore(io, options, async ({ admin }) => {
+      withStore(io, options, async ({ admin, store }) => {
         const { consumer, destination, producer, tenant, json } = options;
         const all = await admin.explain({ id, consumer, destination, producer, tenant });
         const known = all.filter(({ state }) => state !== "unknown");
-        if (json) for (const one of all) io.print(JSON.stringify(one));
+        if (json)
+          for (const one of all)
+            io.print(JSON.stringify({ ...one, ...(one.consumer && (await oldFields(store, one))) }));
         else if (known.length > 0)
           io.print(known.map((one) => explanationLines(one, options.schema).join("\n")).join("\n\n"));
         if (known.length === 0) {

@@ -7,6 +7,7 @@ import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { factLines } from "../table.ts";
 import { printedCommand } from "../../message/printed-command.ts";
+import { oldEntryJson } from "../../compat/commands/entry-json.ts";
 
 /** `inbox quarantine show`: one entry with its body and the decision about it. */
 export const quarantineShowCommand = (io: Io): Command =>
@@ -16,7 +17,7 @@ export const quarantineShowCommand = (io: Io): Command =>
       new Option("--payload", "print only the payload's bytes, with nothing redacted").conflicts("json"),
     )
     .action((id: string, options: StoreOptions & { readonly payload?: true }) =>
-      withStore(io, options, async ({ admin }) => {
+      withStore(io, options, async ({ admin, store }) => {
         const fail = (text: string): void => {
           io.say(`inbox: ${text}`);
           io.end(exitCodes.failed);
@@ -31,7 +32,8 @@ export const quarantineShowCommand = (io: Io): Command =>
         }
         const entry = await admin.show(id);
         if (entry === undefined) return fail(missing);
-        if (options.json) return io.print(JSON.stringify(jsonOf(entry)));
+        if (options.json)
+          return io.print(JSON.stringify({ ...jsonOf(entry), ...(await oldEntryJson(store, entry)) }));
         io.print(linesOf(entry).join("\n"));
         if (entry.status === "open") io.say(nextStep(entry, options.schema));
       }),
