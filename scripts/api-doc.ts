@@ -81,24 +81,26 @@ function parametersOf(checker: ts.TypeChecker, symbol: ts.Symbol): string {
   return `(${names.join(", ")})`;
 }
 
-/** A value without a comment is described by the function that it names, by its table, or by its type. */
+/** A value without a comment is described by its type. */
 function describeValue(checker: ts.TypeChecker, symbol: ts.Symbol): string {
-  const named = checker.getShorthandAssignmentValueSymbol(symbol.valueDeclaration);
-  const comment = commentOf(checker, symbol) || (named && commentOf(checker, named));
-  if (comment) return comment;
-  if (withMembers.includes(symbol.name)) return `See [${symbol.name}](#${symbol.name}).`;
+  if (symbol.flags & ts.SymbolFlags.ValueModule) return "A namespace. Its members are listed below.";
+  const comment = commentOf(
+    checker,
+    symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol,
+  );
+  if (comment !== "") return comment;
   const type = checker.getTypeOfSymbol(symbol);
   const [call] = type.getCallSignatures();
   if (call === undefined) return `\`${checker.typeToString(type)}\``;
   return `Returns \`${checker.typeToString(call.getReturnType())}\`.`;
 }
 
-/** A type without a comment is described by its fields, or by its definition. */
+/** Options, and types without a comment, are described by their fields or their definition. */
 function describeType(checker: ts.TypeChecker, symbol: ts.Symbol): string {
   const comment = commentOf(checker, symbol);
-  if (comment !== "") return comment;
+  if (comment !== "" && !symbol.name.endsWith("Options")) return comment;
   const type = checker.getDeclaredTypeOfSymbol(symbol);
   const fields = membersOf(type).map(({ name }) => `\`${name}\``);
-  if (fields.length > 0) return `Has ${fields.join(", ")}.`;
-  return `\`${symbol.declarations?.find(ts.isTypeAliasDeclaration)?.type.getText() ?? "{}"}\``;
+  if (fields.length > 0) return `${comment} Has ${fields.join(", ")}.`.trim();
+  return comment || `\`${symbol.declarations?.find(ts.isTypeAliasDeclaration)?.type.getText() ?? "{}"}\``;
 }

@@ -66,9 +66,16 @@ export const commentOf = (checker: ts.TypeChecker, symbol: ts.Symbol): string =>
     .replaceAll(/`?docs\/([a-z-]+)\.md(#[a-z-]+)?`?/g, "[$1]($1.md$2)")
     .trim();
 
+/** An interface of `src/compat` extends a current one with what older releases had. Only the current one is documented. */
+function currentMembers(type: ts.Type): readonly ts.Symbol[] {
+  const inCompat = type.getSymbol()?.declarations?.[0]?.getSourceFile().fileName.includes("/src/compat/");
+  const base = inCompat ? type.getBaseTypes()?.[0] : undefined;
+  return base === undefined ? type.getProperties() : currentMembers(base);
+}
+
 /** Returns the members of a type that this package declares, including inherited ones, without deprecated and private ones. */
 export const membersOf = (type: ts.Type): readonly ts.Symbol[] =>
-  type.getProperties().filter((member) => {
+  currentMembers(type).filter((member) => {
     const file = member.declarations?.[0]?.getSourceFile();
     return (
       file?.isDeclarationFile === false &&
