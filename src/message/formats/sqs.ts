@@ -9,7 +9,9 @@ import { headerTexts, keyText, setHeader } from "./header-value.ts";
 import { idField } from "./json-field.ts";
 import { fieldNames, noId } from "./no-id.ts";
 import { producerReader, type NamedProducer } from "./producer.ts";
-import { snsNotification, type SnsNotification } from "./sns-envelope.ts";
+import { withFormerIdentity } from "../former-identity.ts";
+import { mapReceived } from "./undecoded.ts";
+import { snsHeaders, snsNotification, type SnsNotification } from "./sns-envelope.ts";
 import { sqsGroup, sqsMessageId } from "./sqs-fields.ts";
 
 export interface SqsOptions extends NamedProducer {
@@ -43,9 +45,10 @@ export function sqs(options: SqsOptions = {}): Format {
   const fromPath = whyOf(`the field ${idPath} of the message, which the producer chose`);
   return {
     name: "sqs",
-    read(delivery) {
-      const document = readJson(delivery.body);
+    read(given) {
+      const document = readJson(given.body);
       const sns = typeof document === "string" ? undefined : snsNotification(document);
+      const delivery = sns === undefined ? given : { ...given, headers: snsHeaders(given, sns) };
       const payload = sns?.message ?? delivery.body;
       if (tokens === undefined && sns === undefined) {
         // The id of a CloudEvent comes from its producer, so every copy has it.
@@ -55,7 +58,16 @@ export function sqs(options: SqsOptions = {}): Format {
       const producer = producerOf(sns?.topicArn ?? delivery.channel);
       if (tokens === undefined) {
         const shared = { ...common(delivery, sns), producer, payload };
-        if (sns !== undefined) return readAs(delivery, fromSns, { ...shared, id: sns.messageId });
+        if (sns !== undefined) {
+          const event = readBinaryCloudEvent({ ...delivery, body: payload }, names);
+          if (event === undefined || event.every(hasNoIdentity))
+            return readAs(delivery, fromSns, { ...shared, id: sns.messageId });
+          return event.map((item) =>
+            mapReceived(item, (one) =>
+              withFormerIdentity(one, { producer: producer ?? sns.topicArn, id: sns.messageId }),
+            ),
+          );
+        }
         const headers = headerTexts(delivery.headers);
         setHeader(headers, "inbox-id-rule", "transport-only");
         const id = sqsMessageId(delivery);
