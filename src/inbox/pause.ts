@@ -55,10 +55,16 @@ export class Pause {
     await this.#reading;
   }
 
+  /** The same before a worker starts, which must not begin without an answer. Rejects if the database is away. */
+  async load(store: StoreCore): Promise<void> {
+    await this.#outer?.refresh();
+    this.#note(await isPaused(store, this.#consumer));
+  }
+
   /** The same with `ask`, for a caller whose transaction may have the pool's only connection. Rejects if `ask` does. */
-  async refreshWith(ask: () => Promise<boolean>): Promise<void> {
-    void this.#outer?.refresh();
-    if (this.#isStale()) this.#note(await ask());
+  async refreshWith(ask: (schema: string) => Promise<boolean>): Promise<void> {
+    await this.#outer?.refreshWith(ask);
+    if (this.#isStale()) this.#note(await ask(this.#store.schema));
   }
 
   /** Resolves with true when the consumer is resumed, and with false if `stopping` is aborted first. */

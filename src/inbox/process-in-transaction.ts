@@ -30,7 +30,7 @@ export async function processInTransaction<Result>(
   { received, work }: JoinedWork<Result>,
 ): Promise<JoinedResult<Result>> {
   const joined = await join(context, tx, "processInTransaction");
-  await context.pause.refreshWith(() => joined.isPaused());
+  await context.pause.refreshWith((schema) => joined.isPaused(schema));
   if (context.pause.isOn) throw context.pause.answer.error;
   if (isRejected(received)) return quarantinedResult(await quarantineReceived(context, received));
 

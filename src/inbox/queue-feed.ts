@@ -183,6 +183,8 @@ export class QueueFeed {
       });
       if (done.length > 0 && router.hasNeighbours) wakeOthers();
       if (messages.length > 0) publish("taken", { consumer: context.name.consumer, size: messages.length });
+      const foreign = messages.find(({ source = "" }) => router.standsInFor(source));
+      if (foreign !== undefined) this.#report.standsIn(foreign.source);
       for (const message of messages) this.#submit(message);
       await this.#drain.check();
       return messages.length > 0 || more;

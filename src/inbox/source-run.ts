@@ -41,6 +41,7 @@ export interface RunParts {
 /** Runs a source: starts it, takes its deliveries until it ends or `stop` is called, and finishes what is in hand. */
 export class SourceRun implements Run {
   readonly #parts: RunParts;
+  readonly #router: Router;
   readonly #worker: Worker;
   readonly #inHand: InHand;
   readonly #notes: LogNotes;
@@ -72,6 +73,7 @@ export class SourceRun implements Run {
     };
     const sources =
       mode === "store-only" ? [context.source] : parts.handlers.begins(context.source, handler, settings.log);
+    this.#router = new Router(context, { kind: mode, sources }, parts.handlers.routers);
     this.#worker = parts.createWorker({
       context: {
         ...context,
@@ -85,7 +87,7 @@ export class SourceRun implements Run {
       options: { ...options, listen: options.listen ?? mode !== "inline" },
       mode,
       wakers,
-      router: new Router(context.store, name.consumer, { kind: mode, sources }),
+      router: this.#router,
       isEnding: () => source.temporary === true || this.#isExhausted,
       maxInHand: most.deliveries,
       onPendingSettled: ({ outcome }) => this.#pending.add(outcome),
@@ -178,6 +180,7 @@ export class SourceRun implements Run {
       return this.stats();
     } finally {
       this.#over = true;
+      this.#router.end();
       this.#parts.handlers.ended(context.source, this.#parts.handler);
       await this.#progress.stop(false);
       clearInterval(extending);

@@ -8,6 +8,7 @@ import type { Wakers } from "./wakers.ts";
 import type { CreateWorker, WorkerOptions } from "./worker.ts";
 import { Router, type Role } from "./routing/router.ts";
 import { checkedSources } from "./routing/source-names.ts";
+import type { KnownHandlers } from "./routing/known-handlers.ts";
 
 /** How `inbox.work` handles messages from the waiting queue. */
 export interface WorkOptions extends WorkerOptions {
@@ -59,11 +60,12 @@ export interface WorkParts {
   readonly handler: Handler;
   readonly options: WorkOptions;
   readonly wakers: Wakers;
+  readonly handlers: KnownHandlers;
   readonly createWorker: CreateWorker;
 }
 
 /** Handles the messages of one consumer that are in the waiting queue. */
-export function workPending({ context, handler, options, wakers, createWorker }: WorkParts): Work {
+export function workPending({ context, handler, options, wakers, handlers, createWorker }: WorkParts): Work {
   const { name, settings, upkeep } = context;
   const outcomes = new OutcomeCounter();
   const startedAt = performance.now();
@@ -72,13 +74,14 @@ export function workPending({ context, handler, options, wakers, createWorker }:
     options.sources === undefined
       ? { kind: "rest", sources: [] }
       : { kind: "named", sources: checkedSources(options.sources) };
+  const router = new Router(context, role, handlers.routers);
   const worker = createWorker({
     context,
     handler,
     options: { ...options, listen: options.listen ?? true },
     mode: "inline",
     wakers,
-    router: new Router(context.store, name.consumer, role),
+    router,
     isEnding: () => options.untilDrained === true,
     onPendingSettled: ({ outcome }) => outcomes.add(outcome),
   });
@@ -102,6 +105,7 @@ export function workPending({ context, handler, options, wakers, createWorker }:
       return stats();
     } finally {
       over = true;
+      router.end();
       await worker.close();
     }
   }

@@ -27,7 +27,6 @@ import type { LanePlan } from "./take-batch.ts";
 import type { Wakers } from "./wakers.ts";
 import { runsInGroup, workGuarded } from "./work-guarded.ts";
 import type { Router } from "./routing/router.ts";
-import { isPaused } from "../store/queue/pauses.ts";
 
 /** How `run` and `work` handle messages from the waiting queue. */
 export interface WorkerOptions {
@@ -225,7 +224,7 @@ export function createWorker({
       if (mode === "store-only") return ping(servers.learning());
       await guard.start();
       await openSlots(servers.learning(), [name.consumer]);
-      await context.pause.refreshWith(() => isPaused(store, name.consumer));
+      await context.pause.load(store);
       await feed.start();
       if (options.listen === true) hints = listen(store, name.consumer, () => feed.wake());
     },

@@ -2,6 +2,7 @@ import { checkNames } from "../../known-options.ts";
 import { showValue } from "../../message/show-value.ts";
 import type { Log } from "../../observe/log.ts";
 import { callerSource, checkedSource } from "./source-names.ts";
+import type { Router } from "./router.ts";
 
 /** Options of `process`, `accept` and the like. */
 export interface CallOptions {
@@ -22,6 +23,8 @@ export function namedSource(options: CallOptions | undefined): string | undefine
 
 /** Notices that `process` and a run of one inbox have the same function, so that the run can take what `process` leaves. */
 export class KnownHandlers {
+  /** Of the runs and workers that have not ended. */
+  readonly routers = new Set<Router>();
   readonly #sourceOf = new WeakMap<object, string>();
   readonly #running = new Map<string, object>();
   #ofCalls: object | "none" | "several" = "none";

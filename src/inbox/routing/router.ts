@@ -19,49 +19,80 @@ export interface Role {
   readonly sources: readonly string[];
 }
 
+interface Place {
+  readonly store: StoreCore;
+  readonly name: { readonly consumer: string };
+}
+
 /** Decides which waiting messages belong to the handler of one `run` or `work`. With many schemas, `store` is the schema `inbox`. */
 export class Router {
   readonly #store: StoreCore;
   readonly #consumer: string;
   readonly #role: Role;
-  #routes: Routes = { bound: [], unbound: [], running: [] };
+  readonly #siblings: Set<Router>;
+  #stored: Routes = { bound: [], unbound: [], running: [] };
   #reading: Promise<void> | undefined;
   #isRecorded = false;
 
-  constructor(store: StoreCore, consumer: string, { kind, sources }: Role) {
+  /** `siblings`: the routers of the same inbox, between their `start` and `end`. */
+  constructor({ store, name: { consumer } }: Place, { kind, sources }: Role, siblings: Set<Router>) {
+    this.#siblings = siblings;
     this.#store = store;
     this.#consumer = consumer;
     this.#role = { kind, sources: [...new Set(sources)] };
   }
 
-  /** What this worker tells the others. A run that stores first shares its messages with `work`. */
+  /** What this worker tells the others. */
   get taker(): Taker {
     const { kind, sources } = this.#role;
-    if (kind === "rest") return { owns: [], takes: "all" };
-    if (kind === "named") return { owns: sources, takes: sources };
-    const takes = [...new Set([...sources, ...inheritedBy(sources, this.#routes)])];
-    return { owns: kind === "inline" ? sources : [], takes };
+    const own = takerOf(this.#role);
+    if (kind === "rest" || kind === "named") return own;
+    return { ...own, takes: [...new Set([...sources, ...inheritedBy(sources, this.#routes)])] };
+  }
+
+  /** Workers that start together must know of each other before the database does. */
+  get #routes(): Routes {
+    const here = [...this.#siblings].map((one) => one.#role).filter(({ kind }) => kind !== "store-only");
+    const { bound, unbound, running } = this.#stored;
+    return {
+      bound: [...bound, ...here.flatMap(namesOf)],
+      unbound,
+      running: [...running, ...here.map(takerOf)],
+    };
+  }
+
+  /** Whether this worker takes a source only because its own handler, one of several, is not running. */
+  standsInFor(source: string): boolean {
+    const { bound, running } = this.#stored;
+    if (this.#role.kind !== "rest" || bound.length < 2 || !bound.includes(source)) return false;
+    return !running.some(({ takes }) => takes !== "all" && takes.includes(source));
   }
 
   /** Whether a worker with other sources is running, which may be next in the line of a key. */
   get hasNeighbours(): boolean {
-    return this.#routes.running.length > 1;
+    return this.#stored.running.length > 1;
   }
 
   /** Records that the sources have a handler, before any of their messages is stored. */
   async start(): Promise<void> {
     if (this.#isRecorded) return;
+    this.#siblings.add(this);
     const change = this.#role.kind === "store-only" ? "mention" : "bind";
-    const sources = this.#role.sources.filter((name) => name !== noSource && name !== callerSource);
+    const sources = namesOf(this.#role);
     if (sources.length > 0) await changeRoutes(this.#store, this.#consumer, { change, sources });
     await this.refresh();
     this.#isRecorded = true;
   }
 
+  /** The worker has ended. */
+  end(): void {
+    this.#siblings.delete(this);
+  }
+
   /** Finds out which other handlers there are now. */
   refresh(): Promise<void> {
     return (this.#reading ??= readRoutes(this.#store, this.#consumer)
-      .then((routes) => void (this.#routes = routes))
+      .then((routes) => void (this.#stored = routes))
       .finally(() => (this.#reading = undefined)));
   }
 
@@ -87,6 +118,15 @@ export class Router {
     return waitsOf(store, this.#consumer, { sources: takes, attended, upTo });
   }
 }
+
+/** A run that stores first shares its messages with `work`. */
+const takerOf = ({ kind, sources }: Role): Taker => ({
+  owns: kind === "inline" || kind === "named" ? sources : [],
+  takes: kind === "rest" ? "all" : sources,
+});
+
+const namesOf = ({ sources }: Role): readonly string[] =>
+  sources.filter((name) => name !== noSource && name !== callerSource);
 
 /** The other sources that a run takes. Where several handlers could be meant, it takes none. */
 function inheritedBy(own: readonly string[], { bound, unbound, running }: Routes): readonly string[] {

@@ -36,8 +36,8 @@ export interface JoinedTransaction extends ClaimTransaction {
   prove(): Promise<void>;
   /** Resolves with those of the digests that are in the ledger. */
   findKnown(digests: readonly string[]): Promise<ReadonlySet<string>>;
-  /** Whether someone has paused the consumer. */
-  isPaused(): Promise<boolean>;
+  /** Whether someone has paused the consumer in a schema. */
+  isPaused(schema: string): Promise<boolean>;
   /** Stores messages, no two with the same digest. Resolves with those that were not new. */
   accept(messages: readonly StoredMessage[]): Promise<readonly NotNew[]>;
 }
@@ -73,8 +73,11 @@ export function joinedTransaction(
         throw notATransaction(caller, "Two statements ran in two transactions.");
       }
     },
-    isPaused: () =>
-      isPausedIn(own, name.consumer).catch((error: unknown) => {
+    isPaused: (schema) =>
+      isPausedIn(
+        connectionOver({ ...store, schema }, (text, values) => tx.query(text, values)),
+        name.consumer,
+      ).catch((error: unknown) => {
         throw hasCode(error, "25P02") ? aborted(caller) : error;
       }),
     claim: (claims) => first(claimStatement(store.schema, name, claimLockTimeoutMs, claims)),
