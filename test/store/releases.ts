@@ -5,15 +5,15 @@ import { dirname, join, relative, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { build } from "esbuild";
 import { forNode } from "../../scripts/bundle.ts";
-import { thisRelease } from "../../src/store/schema/release.ts";
+import { buildReleased } from "../releases/build-release.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 
 /** The same program, built with three releases of this package. */
 export interface Releases {
-  /** The last commit. */
+  /** Release 0.1.0, as it was built from its own commit. */
   readonly now: string;
-  /** Its migration adds a column to the busiest tables. `now` can work with them. */
+  /** The last commit, with one more step that adds a column to the busiest tables. `now` can work with them. */
   readonly next: string;
   /** `now` and `next` refuse to start after its migration. */
   readonly breaking: string;
@@ -36,7 +36,7 @@ Object.assign(thisRelease, {
 });
 `;
 
-/** Builds a program of this repository from the last commit, and from two releases that might follow it. */
+/** Builds a program of this repository from the last release, and from two that might follow the last commit. */
 export async function buildReleases(program: string): Promise<Releases> {
   const clone = mkdtempSync(join(tmpdir(), "inbox-releases-"));
   const bundles = join(root, ".cache/releases", clone.slice(-6));
@@ -56,8 +56,8 @@ export async function buildReleases(program: string): Promise<Releases> {
   };
   try {
     return {
-      now: await bundle(thisRelease.version),
-      next: await release("98.0.0", "note", thisRelease.version),
+      now: await buildReleased("4b8679f", [relative(root, program)]),
+      next: await release("98.0.0", "note", "0.1.0"),
       breaking: await release("99.0.0", "remark", "99.0.0"),
       remove: () => rmSync(bundles, { recursive: true, force: true }),
     };

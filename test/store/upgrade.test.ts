@@ -51,7 +51,7 @@ test("an upgrade and a rollback under load lose nothing, double nothing, and cau
     }
   };
 
-  assert.deepEqual(await start(releases.now), { migrated: thisRelease.steps.map(({ name }) => name) });
+  assert.deepEqual(await start(releases.now), { migrated: ["baseline"] });
   await Promise.all([start(releases.now), start(releases.now)]);
   const operator = startOperator(pool, schema);
   onTestEnd(t, () => operator.stop());
@@ -61,7 +61,7 @@ test("an upgrade and a rollback under load lose nothing, double nothing, and cau
   const stopClock = every(t, () => pool.query("insert into tick default values"));
   await until(async () => broker.counts().acks > 60);
   const report = longReport(pool, schema);
-  await replaceAll(releases.next, ["note"]);
+  await replaceAll(releases.next, [...thisRelease.steps.slice(1).map(({ name }) => name), "note"]);
   await report;
   await replaceAll(releases.now, []);
   await stopClock();

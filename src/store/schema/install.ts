@@ -32,8 +32,8 @@ export interface MigrateResult {
 
 /**
  * Brings the schema to this release's version, in one transaction: all steps or none. Any number of processes may call it at once: one
- * works, the others wait and find nothing to do. If a table is in use it tries again, so that running processes go on in the meantime. If
- * there is nothing to do, it only needs the right to read. It leaves the schema of a later release as it is. Throws `schema-newer` if this
+ * works, the others wait and find nothing to do. If a table is in use it tries again, so that running processes go on in the meantime, and then
+ * commits each step by itself. If there is nothing to do, it only needs the right to read. It leaves the schema of a later release as it is. Throws `schema-newer` if this
  * release is too old for it, and `rights-missing` with the grant to run.
  */
 export async function migrateSchema(
@@ -41,13 +41,24 @@ export async function migrateSchema(
   options: MigrateOptions = {},
   release: Release = thisRelease,
 ): Promise<MigrateResult> {
-  for (let lockMs = firstLockMs; ; lockMs = Math.min(lockMs * 1.1, longestLockMs)) {
+  let done: MigrateResult | undefined;
+  let mostSteps = Infinity;
+  for (let lockMs = firstLockMs; ;) {
     try {
-      return await migrateOnce(driver, options, release, Math.round(lockMs));
+      const part = await migrateOnce(driver, options, { release, mostSteps, lockMs: Math.round(lockMs) });
+      done = done?.applied.length
+        ? { ...done, to: part.to, applied: [...done.applied, ...part.applied] }
+        : part;
+      if (done.to >= release.steps.length) return done;
+      lockMs = firstLockMs;
+      await pause(lockMs);
     } catch (error) {
       // A transaction was in the way, or this one lost a deadlock with it. Others go on before the next try.
       if (error !== tablesInUse && !hasCode(error, "40P01")) throw error;
+      // Under load, the tables of all steps are never free at once: some transaction holds one while it waits for another.
+      mostSteps = 1;
       await pause(4 * lockMs);
+      lockMs = Math.min(lockMs * 1.1, longestLockMs);
     }
   }
 }
@@ -55,8 +66,11 @@ export async function migrateSchema(
 async function migrateOnce(
   driver: Driver,
   options: MigrateOptions,
-  release: Release,
-  lockMs: number,
+  {
+    release,
+    mostSteps,
+    lockMs,
+  }: { readonly release: Release; readonly mostSteps: number; readonly lockMs: number },
 ): Promise<MigrateResult> {
   const name = options.schema ?? "inbox";
   const schema = quoteSchema(name);
@@ -92,7 +106,11 @@ async function migrateOnce(
     advice = useAdvice(name, place);
     const installed = await readInstalled(connection, schema, release);
     refuseTooOld(name, installed, release);
-    const pending = release.steps.slice(installed.version);
+    // A new or converted schema is installed whole.
+    const pending = release.steps.slice(
+      installed.version,
+      installed.version === 0 ? Infinity : installed.version + mostSteps,
+    );
     if (place.installed) advice = ownerAdvice;
     await lockTables(
       connection,
@@ -216,8 +234,8 @@ async function lockTables(
 ): Promise<void> {
   // One of the pending steps may create a table that a later one alters.
   const { rows } = await connection.query<{ tables: string | null }>(
-    `select string_agg(distinct name, ', ') as tables
-       from unnest(array[${names.map((name) => `'${name}'`).join()}]::text[]) as name
+    `select string_agg(name, ', ' order by n) as tables
+       from unnest(array[${names.map((name) => `'${name}'`).join()}]::text[]) with ordinality as t (name, n)
       where to_regclass(name) is not null`,
   );
   const tables = rows[0]?.tables;

@@ -20,6 +20,13 @@ export function migrationScript({
         `execute $step$${step.sql(schema)}$step$;\n${noteStep(schema, i + 1, step)};`,
       ),
   );
+  // All at the start, and in the order in which most transactions use them, so that a deadlock is rare.
+  const altered = new Set(["log", "waiting", ...thisRelease.steps.flatMap(({ alters }) => alters)]);
+  const locks = [...altered].map(
+    (table) =>
+      `if to_regclass('${schema}.${table}') is not null then lock table ${schema}.${table} in access exclusive mode; end if;`,
+  );
+  const outdated = `not exists (select from ${schema}.migration where version = ${thisRelease.steps.length})`;
   return `begin isolation level read committed;
 do $migration$
 begin
@@ -34,6 +41,7 @@ ${migrationTable(schema)}
 
 ${baseline}
 ${convertIf(converting, afterBaseline)}
+${onlyIf(outdated, locks.join("\n"))}
 ${later.join("\n")}
 ${convertIf(converting, afterSteps)}${carryRights(schema)}
 ${role === undefined ? "" : grantRights(schema, role)}commit;
