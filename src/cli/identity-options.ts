@@ -70,9 +70,11 @@ async function loadDecoder(command: Command): Promise<void> {
   command.setOptionValue("decode", decode);
 }
 
-/** Whether `--producer` is missing for messages of a format. */
-export const lacksProducer = (name: IdentityName, { producer }: IdentityOptions): boolean =>
-  producer === undefined && needsProducer(name);
+/** Whether `--producer` must be given. With `--identity` or `--id-header`, the topic, queue or file stands in, with a warning. */
+export const lacksProducer = (
+  name: IdentityName,
+  { producer, identity, idHeader }: IdentityOptions,
+): boolean => (producer ?? identity ?? idHeader) === undefined && needsProducer(name);
 
 export const producerMissing =
   "The messages do not say who produced them: give --producer NAME. It is part of every identity, so give the same name " +
@@ -128,7 +130,7 @@ export const ignoredFlags = (name: IdentityName, options: IdentityOptions): read
     .map((flag) => `warning: ${flagName(flag)} is ignored, because the format ${name} finds this by itself.`);
 
 /**
- * The format of a name with the options that were given; without a producer it is "?". Throws a usage error for an option that
+ * The format of a name with the options that were given; a producer that it lacks is "?". Throws a usage error for an option that
  * asks for something that the format would not do.
  */
 export function makeFormat(name: IdentityName, options: IdentityOptions): Format {
@@ -136,7 +138,8 @@ export function makeFormat(name: IdentityName, options: IdentityOptions): Format
     throw new UsageError(`--key-path and --type-path go with --id-path alone, not with ${name}.`);
   const used = givenFlags(options).filter((flag) => usedBy[flag].includes(name));
   const values = used.map((flag) => [flag, flag.endsWith("Path") ? asPointer(options[flag]) : options[flag]]);
-  if (lacksProducer(name, options)) values.push(["producer", options.usualProducer ?? "?"]);
+  const standIn = options.usualProducer ?? (lacksProducer(name, options) ? "?" : undefined);
+  if (options.producer === undefined && needsProducer(name)) values.push(["producer", standIn]);
   const format = isDocumentFormat(name)
     ? documentFormats[name]()
     : formatByName(name, Object.fromEntries(values) as FormatOptions[FormatName]);
