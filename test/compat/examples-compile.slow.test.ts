@@ -1,0 +1,18 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { errorsOfEach } from "../support/compile-examples.ts";
+import { releasedExamples } from "./released-examples.ts";
+
+const notInstalled = /^Cannot find module '(@confluentinc|@platformatic|\.)\//;
+
+test("the examples in the documents of both releases compile under strict", () => {
+  const examples = [...releasedExamples("1416288"), ...releasedExamples("4b8679f")];
+  assert.equal(examples.length, 116);
+  const errors = errorsOfEach(examples.map(({ program }) => program));
+  const unexpected = examples.flatMap(({ name, untyped }, i) =>
+    errors[i]!.filter((text) => !notInstalled.test(text) && !untyped?.test(text)).map(
+      (text) => `${name}: ${text}`,
+    ),
+  );
+  assert.deepEqual(unexpected, []);
+});
