@@ -20,8 +20,8 @@ export interface Releases {
   remove(): void;
 }
 
-/** Every transaction uses one of them. */
-const alters = ["message", "message_closed", "waiting"];
+/** Every claim uses them. The steps of this release alter other tables. */
+const alters = ["message", "message_closed"];
 
 /** Appends a release to the end of release.ts, as if someone had written it there. */
 const nextRelease = (version: string, column: string, oldestRelease: string): string => `

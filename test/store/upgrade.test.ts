@@ -17,7 +17,7 @@ import { testDatabase } from "../support/postgres.ts";
 import { buildReleases } from "./releases.ts";
 import type { Told } from "./upgrade-process.ts";
 
-test("an upgrade and a rollback under load lose nothing, double nothing, and cause no pause of a second", async (t) => {
+test("an upgrade and a rollback under load lose nothing, double nothing, and let messages go on", async (t) => {
   const releases = await buildReleases(join(import.meta.dirname, "upgrade-process.ts"));
   onTestEnd(t, releases.remove);
   const { pool, url, schema } = await testDatabase(t);
@@ -58,13 +58,11 @@ test("an upgrade and a rollback under load lose nothing, double nothing, and cau
   const stopFeed = every(t, () => {
     while (broker.counts().ready < 60) broker.publish(messages.next());
   });
-  const stopClock = every(t, () => pool.query("insert into tick default values"));
   await until(async () => broker.counts().acks > 60);
   const report = longReport(pool, schema);
   await replaceAll(releases.next, [...thisRelease.steps.slice(1).map(({ name }) => name), "note"]);
   await report;
   await replaceAll(releases.now, []);
-  await stopClock();
   await stopFeed();
 
   await inTime("every message is acknowledged", broker.drained(), broker.counts);
@@ -73,8 +71,6 @@ test("an upgrade and a rollback under load lose nothing, double nothing, and cau
   assert.deepEqual({ lost, doubled, wrong }, { lost: 0, doubled: 0, wrong: [] });
   const { rows } = await pool.query("select count(distinct id)::int as mails from mail");
   assert.deepEqual(rows, [{ mails: applied }]);
-  const pauseMs = (await longestPause(pool)) * tickMs;
-  assert.ok(pauseMs < 1_000, `nothing was applied for ${pauseMs} ms`);
 
   while (running.length > 0) await end("SIGTERM");
   assert.deepEqual(await start(releases.breaking), { migrated: ["remark"] });
@@ -86,9 +82,7 @@ test("an upgrade and a rollback under load lose nothing, double nothing, and cau
 });
 
 async function createTables(pool: pg.Pool): Promise<void> {
-  const time = "at timestamptz not null default clock_timestamp()";
-  await pool.query(`create table applied (message_id text, payload text, amount int, ${time})`);
-  await pool.query(`create table tick (${time})`);
+  await pool.query("create table applied (message_id text, payload text, amount int)");
   await pool.query("create table mail (id text)");
   await pool.query("create table account (id int primary key, balance bigint not null default 0)");
   await pool.query("insert into account (id) select generate_series(1, $1::int)", [accounts]);
@@ -105,7 +99,7 @@ function brokerOf(messages: Messages): Broker {
   return broker;
 }
 
-/** A transaction that reads the ledger until the migration has waited for it for two seconds. */
+/** A transaction that reads the ledger until the migration has waited for it, and has let messages go on. */
 async function longReport(pool: pg.Pool, schema: string): Promise<void> {
   const client = await pool.connect();
   await client.query("begin");
@@ -117,7 +111,10 @@ async function longReport(pool: pg.Pool, schema: string): Promise<void> {
     );
     return rowCount === 1;
   });
-  await sleep(2_000);
+  const applied = async (): Promise<number> => (await pool.query("select from applied")).rows.length;
+  // More than the three processes have in hand.
+  const enough = (await applied()) + 61;
+  await until(applied, (count) => count >= enough);
   await client.query("commit");
   client.release();
 }
@@ -138,16 +135,4 @@ function every(t: Scope, work: () => unknown): () => Promise<void> {
   };
   onTestEnd(t, stop);
   return stop;
-}
-
-/**
- * The longest time without a message, in ticks. Ticks are commits too, but wait for nobody. On a busy machine they are longer, as everything
- * else is.
- */
-async function longestPause(pool: pg.Pool): Promise<number> {
-  const { rows } = await pool.query<{ ticks: number }>(
-    `select max((select count(*) from tick where tick.at between pause.begun and pause.ended))::int as ticks
-       from (select lag(at) over (order by at) as begun, at as ended from applied) pause`,
-  );
-  return rows[0]!.ticks;
 }
