@@ -1,8 +1,8 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import { InboxError } from "../../errors.ts";
 import type { Delivery, Intake, KnownLogs, SettledNote, Settlement } from "../../inbox/source.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import type { RawDelivery } from "../../message/formats/format.ts";
+import { within } from "../../within.ts";
 import { readKey } from "../message-key.ts";
 import { pauseAfterFailure } from "../pause-after-failure.ts";
 import type { ItemReader } from "../read-items.ts";
@@ -135,10 +135,8 @@ export class NatsSession {
     await this.stop();
     // When the server answers this, it has processed everything that was sent before.
     const answered = this.#consumer?.info().catch(() => undefined);
-    await Promise.race([
-      answered,
-      sleep(tuned(this.#parts.settings, limits).confirmTimeoutMs, undefined, { ref: false }),
-    ]);
+    if (answered !== undefined)
+      await within(answered, tuned(this.#parts.settings, limits).confirmTimeoutMs, { ref: false });
   }
 
   async #pullUntilStopped(): Promise<void> {

@@ -1,4 +1,4 @@
-import { setTimeout as sleep } from "node:timers/promises";
+import { within } from "../../within.ts";
 import { pauseAfterFailure } from "../pause-after-failure.ts";
 import type { RawMessage } from "./raw-message.ts";
 import { errorName } from "./sdk-error.ts";
@@ -61,7 +61,7 @@ export class Receiver {
   async stop(): Promise<void> {
     this.#stopping.abort();
     const ended = Promise.allSettled(this.#requests);
-    await Promise.race([ended, sleep(stopGraceMs, undefined, { ref: false })]);
+    await within(ended, stopGraceMs, { ref: false });
     this.#aborting.abort();
     await ended;
   }

@@ -1,3 +1,4 @@
+import { delayAfter, type Delays } from "../../back-off.ts";
 import { DelayedEntries } from "../delayed-entries.ts";
 import { chunksOf, inParallel } from "./in-parallel.ts";
 import { errorName } from "./sdk-error.ts";
@@ -29,7 +30,7 @@ interface Deletion {
 const maxRequests = 10;
 const maxBatch = 10;
 // After 0.1, 0.4, 1.6, 6.4 and 25.6 seconds. By then, the message has usually been delivered again.
-const firstRetryMs = 100;
+const retryDelays: Delays = { delayMs: 100, factor: 4, maxDelayMs: Infinity, jitter: 0 };
 const maxRetries = 5;
 const comesAgain = "it comes again as a duplicate";
 
@@ -103,7 +104,10 @@ export class Settler {
     const again = retries === maxRetries ? [] : current.filter((receipt) => failed.includes(receipt));
     for (const receipt of current) if (!again.includes(receipt)) this.#deleting.delete(receipt.messageId);
     if (again.length === 0 || this.#closed) return;
-    this.#later.add({ receipts: again, retries: retries + 1 }, firstRetryMs * 4 ** retries);
+    this.#later.add(
+      { receipts: again, retries: retries + 1 },
+      delayAfter(retryDelays, retries + 1, Math.random),
+    );
   }
 
   async #changeBatch(batch: readonly VisibilityChange[]): Promise<void> {
