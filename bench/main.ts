@@ -13,6 +13,7 @@ const { values: args, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     quick: { type: "boolean", default: false },
+    save: { type: "boolean", default: false },
     json: { type: "boolean", default: false },
     seed: { type: "string", default: "1" },
     only: { type: "string" },
@@ -25,11 +26,11 @@ async function main(): Promise<void> {
   const only = args.only?.split(",");
   if (positionals[0] === "peers") {
     const { benchPeers } = await import("./peers/main.ts");
-    return benchPeers({ quick: args.quick, json: args.json });
+    return benchPeers({ quick: args.quick, save: args.save, json: args.json });
   }
   if (positionals[0] === "curves") {
     const { benchCurves } = await import("./curves/main.ts");
-    return benchCurves({ quick: args.quick, only });
+    return benchCurves({ quick: args.quick, save: args.save, only });
   }
   if (positionals[0] === "one-contender") {
     const { runOne } = await import("./curves/main.ts");

@@ -6,21 +6,23 @@ import { curves, type Curve } from "./curves.ts";
 import { keepFigures } from "./draw.ts";
 
 export interface CurvesOptions {
-  /** Two points of each curve, measured for a moment. They are printed, not kept. */
+  /** Two points of each curve, measured for a moment. */
   readonly quick: boolean;
+  /** Whether to keep the figures beside the pictures of the docs. */
+  readonly save: boolean;
   /** Names of curves. Default: all. */
   readonly only: readonly string[] | undefined;
 }
 
-/** Measures the curves, and keeps their figures beside the pictures. */
-export async function benchCurves({ quick, only }: CurvesOptions): Promise<void> {
+/** Measures the curves, and prints their figures. */
+export async function benchCurves({ quick, save, only }: CurvesOptions): Promise<void> {
   const server = await benchServer();
   try {
     for (const curve of curves.filter(({ name }) => only?.includes(name) ?? true)) {
       // Kept after each value, so that a run may be ended early.
       for await (const chart of measure(curve, server.url, quick)) {
         process.stdout.write(`${JSON.stringify(chart)}\n`);
-        if (!quick) keepFigures(curve.name, chart);
+        if (save) keepFigures(curve.name, chart);
       }
     }
   } finally {

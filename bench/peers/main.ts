@@ -50,6 +50,7 @@ const accounts = 100_000;
 
 export async function benchPeers(options: {
   readonly quick: boolean;
+  readonly save: boolean;
   readonly json: boolean;
 }): Promise<void> {
   installPeers();
@@ -62,7 +63,7 @@ export async function benchPeers(options: {
     const results = peers.map(({ contender: { name }, keepsIds, commitsTogether }) => {
       return { name, value: Math.round(rates[name]!.rate), keepsIds, commitsTogether };
     });
-    if (!options.quick) {
+    if (options.save) {
       const bars = results.slice(0, usual.length);
       keepFigures("peers", {
         title: "Payments applied in a second",
