@@ -13,6 +13,7 @@ import {
 import type { BatchHandler, BuiltStatement, Message, MessageHandler } from "../../src/index.ts";
 import type { Form, Point } from "../crash/plan.ts";
 import { killServer, watchPoints } from "../crash/watch-points.ts";
+import { useBeside } from "./application.ts";
 import type { ChaosMode } from "./chaos.ts";
 import type { Body } from "./messages.ts";
 import { databaseAway, type Arm, type Dying, type KilledServer } from "./protocol.ts";
@@ -21,7 +22,7 @@ const pool = new pg.Pool({
   connectionString: process.env["CHAOS_URL"],
   options: `-c search_path=${process.env["CHAOS_SCHEMA"]},public`,
   pipeline: true,
-  max: 6,
+  max: 8,
 });
 pool.on("error", () => undefined);
 
@@ -103,6 +104,7 @@ const source = brokerSource((body) => {
   const { id, key } = JSON.parse(body) as { id: string; key: string | undefined };
   return receiveMessage({ producer: "payments", id, key, payload: body });
 });
+void useBeside(pool);
 try {
   await inbox.run(source, forms[process.env["CHAOS_FORM"] as Form], {
     workerLeaseMs: 1_000,

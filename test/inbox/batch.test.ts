@@ -29,7 +29,7 @@ const outcomesOf = (processed: readonly Processed[]): string[] => processed.map(
 
 for (const [form, handler] of Object.entries(forms)) {
   test(`applies every message of a batch once, in few transactions, with a handler of the form ${form}`, async (t) => {
-    const { inbox, inboxWith, effects } = await testInbox(t);
+    const { inbox, inboxWith, effects } = await testInbox(t, { lanes: 1, maxTransactionMs: 60_000 });
     const consumer = `few-${form}`;
     const commits = listen(t, "committed", consumer);
     const messages = Array.from({ length: 1_000 }, (_, i) => message(`m${i}`, { key: `k${i % 50}` }));
@@ -87,7 +87,13 @@ test("claims 10,000 messages in one statement (BAT-01)", async (t) => {
   const { inbox, inboxWith } = await testInbox(t);
   const consumer = "large";
   const commits = listen(t, "committed", consumer);
-  const large = inboxWith({ consumer, lanes: 1, maxBatch: 10_000, maxTransactionMs: 60_000 });
+  const large = inboxWith({
+    consumer,
+    lanes: 1,
+    transactions: "shared",
+    maxBatch: 10_000,
+    maxTransactionMs: 60_000,
+  });
   const all = (from: number, to: number) =>
     Array.from({ length: to - from }, (_, i) => message(`m${from + i}`, { key: "k" }));
   // The lane learns first how fast messages go, and quadruples what it takes.
@@ -165,7 +171,7 @@ test("claims duplicates in full batches from the start", async (t) => {
   await inboxWith({ consumer }).processBatch(messages, () => undefined);
   const claims = listen(t, "claimed", consumer);
   const outcomes = outcomesOf(
-    await inboxWith({ consumer, lanes: 1 }).processBatch(messages, () => undefined),
+    await inboxWith({ consumer, lanes: 1, transactions: "shared" }).processBatch(messages, () => undefined),
   );
   assert.deepEqual(new Set(outcomes), new Set(["duplicate"]));
   // 4, 16, 64, 256, then 500 at a time.
@@ -252,7 +258,7 @@ test("learns how slow a handler is and keeps its transactions short", async (t) 
     await context.tx.query("select pg_sleep($1::float / 1000)", [delayMs]);
     await recordEffect(received, context);
   };
-  const slow = inboxWith({ consumer, lanes: 1, maxTransactionMs: 400 });
+  const slow = inboxWith({ consumer, lanes: 1, maxTransactionMs: 400, transactions: "shared" });
   const some = (name: string, n: number) =>
     Array.from({ length: n }, (_, i) => message(`${name}${i}`, { key: "k" }));
   await slow.processBatch(some("fast", 400), handler);

@@ -7,6 +7,7 @@ import { PermanentError, postgres, type MessageHandler } from "../../src/index.t
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
 import { listen, message, testInbox, type TestInbox } from "./support.ts";
 
+const sharing = { lanes: 1, transactions: "shared", maxTransactionMs: 60_000 } as const;
 const modulus = 1_000_003;
 
 /** One statement on a cell that messages of all keys share. What a write stores depends on what was there, and on the last read. */
@@ -55,7 +56,7 @@ test(
   "any mix of handlers with 0 to 4 statements on shared rows ends like a run of one after another",
   { timeout: 240_000 },
   async (t) => {
-    const { inbox, pool } = await testInbox(t, { lanes: 1 });
+    const { inbox, pool } = await testInbox(t, sharing);
     await pool.query("create table cell (id int primary key, value int not null)");
     let round = 0;
     let together = 0;
@@ -144,7 +145,7 @@ async function mostTogether(
   t: Scope,
   handle: (...given: Parameters<MessageHandler>) => Promise<unknown>,
 ): Promise<{ readonly most: number; readonly keys: number }> {
-  const { inbox } = await testInbox(t, { lanes: 1 });
+  const { inbox } = await testInbox(t, sharing);
   let most = 0;
   let mostOfKey = 0;
   const running: (string | undefined)[] = [];
@@ -189,7 +190,7 @@ test("a handler that waits for something else, before or after its statement, ru
 });
 
 test("of handlers that run at the same time only the one at fault uses up an attempt", async (t) => {
-  const test = await testInbox(t, { lanes: 1, retry: { maxAttempts: 1 } });
+  const test = await testInbox(t, { ...sharing, retry: { maxAttempts: 1 } });
   const { inbox, pool, effects } = test;
   await pool.query("alter table applied add constraint no_poison check (message_id not like 'bad-%')");
   const handler: MessageHandler = async ({ id }, { tx }) => {
@@ -227,7 +228,7 @@ test("of handlers that run at the same time only the one at fault uses up an att
 });
 
 test("each message gets its own result if a handler beside it recovers from an error", async (t) => {
-  const test = await testInbox(t, { lanes: 1 });
+  const test = await testInbox(t, sharing);
   await test.pool.query("create unique index on applied (message_id)");
   await test.pool.query("insert into applied values ('m9')");
   const handler: MessageHandler = async ({ id }, { tx }) => {
@@ -250,7 +251,7 @@ test("each message gets its own result if a handler beside it recovers from an e
 });
 
 test("a value that the postgres client cannot convert fails its message alone", async (t) => {
-  const test = await testInbox(t, { lanes: 1 });
+  const test = await testInbox(t, sharing);
   const client = postgresJs(test.url, { max: 4, connection: { search_path: test.schema } });
   onTestEnd(t, () => client.end({ timeout: 1 }));
   const inbox = test.inboxWith({ store: postgres(client, { schema: test.schema }) });
@@ -271,7 +272,7 @@ test("a value that the postgres client cannot convert fails its message alone", 
 });
 
 test("effects keep the order of their messages when handlers run at the same time", async (t) => {
-  const test = await testInbox(t, { lanes: 1 });
+  const test = await testInbox(t, sharing);
   const running = new Set<string>();
   let together = 0;
   const handler: MessageHandler = async ({ id }, { tx, outbox }) => {

@@ -256,6 +256,8 @@ test("a connection lost between the claim and the look for parked keys settles n
   await inbox.process(message("known", { key: "a" }), recordEffect);
   let cuts = 0;
   const cutting = inboxWith({
+    transactions: "shared",
+    lanes: 1,
     store: {
       ...store,
       async begin(name, options) {
