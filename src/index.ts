@@ -37,6 +37,7 @@ export type { ConsumerState } from "./store/consumer-states.ts";
 export type { CallOptions } from "./inbox/routing/known-handlers.ts";
 export type { Outcome, Processed } from "./inbox/outcome.ts";
 export type { JoinedResult } from "./inbox/joined-result.ts";
+export type { TransactionsHealth } from "./inbox/sharing/sharing.ts";
 export type { Health } from "./inbox/health.ts";
 export type { PendingStats, Run, RunHealth, RunStats } from "./inbox/run.ts";
 export type { OutcomeCounts } from "./inbox/outcome-counts.ts";

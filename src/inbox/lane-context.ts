@@ -47,6 +47,8 @@ export interface LaneContext {
   readonly usage: HandlerUsage;
   /** Decides which messages share a transaction. */
   readonly sharing: Sharing;
+  /** What the last claim said about the consumer. */
+  readonly lastClaim: { keysParked: boolean };
   /** Tells whether nearly all messages fail, for `health`. */
   readonly recent: RecentOutcomes;
   /** Decides what happens to messages that cannot be handled now. */
@@ -125,6 +127,7 @@ export function createContext(
     pace,
     inFlight: new InFlight(),
     usage: createHandlerUsage(consumer, settings.log),
+    lastClaim: { keysParked: false },
     sharing: new Sharing(settings, pace),
     recent: new RecentOutcomes(),
     failures: answerCaller,

@@ -50,10 +50,11 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
     await tx.begun();
     const { open, behind, known } = claimed;
     const ms = performance.now() - begunAt;
-    publish("claimed", { consumer, size: batch.length, fresh: open.length - behind.size, ms });
+    const fresh = open.length - behind.size;
+    publish("claimed", { consumer, size: batch.length, fresh, ms });
     answerKnown(context, known);
-    context.sharing.claimed(batch.length, open.length);
-    if (open.length === 0 || (open.length > 1 && !way.shared)) {
+    context.sharing.claimed(batch.length, fresh);
+    if (open.length === 0 || (fresh > 1 && !way.shared)) {
       await tx.rollback();
       context.pace.ended(batch.length, { ran: 0, workMs: 0 });
       return [open];

@@ -1,3 +1,4 @@
+import { ignore } from "../../errors.ts";
 import type { ClaimTransaction } from "../../store/ledger/lane-transaction.ts";
 import { storedMessage } from "../failure/put-off.ts";
 import { withResults } from "../kept-results.ts";
@@ -11,11 +12,20 @@ import { findParked } from "./parked.ts";
  */
 export const claimById: Claiming<ClaimTransaction> = {
   async claim(context, tx, batch) {
-    const { notNew, keysParked } = await tx.claim(batch);
+    const claiming = tx.claim(batch);
+    // A key can stay parked for days. Meanwhile, workers send this question with the claim, and save a round trip.
+    const asked =
+      context.lastClaim.keysParked && context.failures.keepsMessages
+        ? findParked(context, tx, batch)
+        : undefined;
+    asked?.catch(ignore);
+    const { notNew, keysParked } = await claiming;
+    context.lastClaim.keysParked = keysParked;
     const { fresh, known, doubtful } = judge(batch, notNew);
+    const parked = await (asked ?? findParked(context, tx, keysParked ? fresh : []));
     return {
       open: fresh,
-      behind: await findParked(context, tx, keysParked ? fresh : []),
+      behind: parked.size === 0 ? parked : new Set(fresh.filter((item) => parked.has(item))),
       known: await withResults(context, tx, known),
       doubtful,
     };

@@ -29,7 +29,7 @@ export interface Way {
 export const ownWay: Way = { shared: false, plain: undefined };
 const asked: Way = { shared: true, plain: undefined };
 
-/** After so many duplicates in a row, more are likely, and one claim looks at many messages. */
+/** After so many duplicates in a row, or messages behind a parked key, more are likely, and one claim looks at many messages. */
 const manyDuplicates = 8;
 
 /**
@@ -40,6 +40,7 @@ export class Sharing {
   readonly #settings: InboxSettings;
   readonly #pace: Pace;
   readonly #habits = new WeakMap<Handler, Habit>();
+  #lastCaller: Handler | undefined;
   #duplicates = 0;
 
   constructor(settings: InboxSettings, pace: Pace) {
@@ -54,7 +55,8 @@ export class Sharing {
   }
 
   /** How lanes take messages like this one. `lanes`: how many the pool has room for. */
-  planFor({ handler }: Item, lanes: number): LanePlan {
+  planFor({ handler, delivery, pending }: Item, lanes: number): LanePlan {
+    if (delivery === undefined && pending === undefined) this.#recognize(handler);
     const { shared, plain } = this.#wayOf(handler);
     if (shared)
       return {
@@ -108,6 +110,14 @@ export class Sharing {
         ? { mode: "own", reason }
         : { mode: "shared", reason: "the handler sends plain statements at once" })
     );
+  }
+
+  /** Callers of `processBatch` often write their handler into the call, which makes a new function each time. */
+  #recognize(handler: Handler): void {
+    const last = this.#lastCaller;
+    this.#lastCaller = handler;
+    if (typeof last !== "function" || typeof handler !== "function" || this.#habits.has(handler)) return;
+    if (last.toString() === handler.toString()) this.#habits.set(handler, this.habitOf(last));
   }
 
   #wayOf(handler: Handler): Way {
