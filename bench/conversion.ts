@@ -6,9 +6,9 @@ import { benchServer } from "./setup.ts";
 
 const schema = `conversion_${process.pid}`;
 
-/** Ids as long as UUIDs. The index is built afterwards, only to save time. */
+/** Ids as long as UUIDs. The index is built afterwards, only to save time. It has this name since the dump's rotation. */
 const fill = (ids: number): string => `
-alter table ${schema}.message drop constraint message_pkey;
+alter table ${schema}.message drop constraint message_closed_pkey;
 insert into ${schema}.message
 select md5(n::text)::uuid, now(), 'accounting', '', 'payments', md5('id' || n)::uuid, sha256(int4send(n)), 'b', '1'
   from generate_series(1, ${ids}) n;

@@ -21,6 +21,8 @@ export function apiNames(entryPoints: Readonly<Record<string, string>>): Map<str
   function namesIn(type: ts.Type, depth: number): string[] {
     // Sentences and version numbers may change.
     if (type.isStringLiteral()) return /^[\w-]*$/.test(type.value) ? [`=${type.value}`] : [];
+    if (type.flags & ts.TypeFlags.IndexedAccess)
+      return namesIn(checker.getBaseConstraintOfType(type) ?? checker.getNeverType(), depth);
     if (type.isUnion()) return type.types.flatMap((one) => namesIn(one, depth));
     if (depth === 0 || opaque.test((type.aliasSymbol ?? type.getSymbol())?.name ?? "")) return [];
     if (checker.isArrayLikeType(type))

@@ -7,7 +7,7 @@ import { bundle } from "../../../scripts/bundle.ts";
 import { migrate, postgres, printMigrations } from "../../../src/index.ts";
 import { ping } from "../../../src/store/ping.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
-import { testPool } from "../../support/postgres.ts";
+import { testDatabase, testPool } from "../../support/postgres.ts";
 import { until } from "../../support/wait.ts";
 import { importReleased } from "../build-release.ts";
 import { openShop, payment } from "../shop.ts";
@@ -127,4 +127,19 @@ test("keeps the rights of roles and views on `seen`, and drops nothing of the ap
     [reader],
   );
   assert.deepEqual(rows, [{ seen: true, waiting: false }]);
+});
+
+test("converts a schema that had to be renamed, with its bundles", async (t) => {
+  const database = await testDatabase(t);
+  const { pool, schema } = database;
+  const former = `${schema}-old`;
+  await old.migrate(pool, { schema: former });
+  const inbox = old.createInbox({ store: old.postgres(pool, { schema: former }), consumer: "orders" });
+  await inbox.process(payment("1"), (_: unknown, { outbox }: any) => {
+    for (let i = 0; i < 20; i++) outbox.send({ destination: "parcels", json: i });
+  });
+  await pool.query(`drop schema ${schema}; alter schema "${former}" rename to ${schema}`);
+  assert.equal((await pool.query("select from outbox_bundle")).rowCount, 1);
+  await migrate(pool, { schema });
+  assert.equal(await openShop(database).admin.countWaiting({ destination: "parcels" }), 20);
 });

@@ -54,6 +54,8 @@ do $aside$
 declare
   old record;
 begin
+  -- The function has the schema's name in its text, and a name such as "my-app" had to be changed first.
+  execute regexp_replace(pg_get_functiondef('inbox.outbox_unpack'::regproc), '("[^"]*")+[.](?=outbox)', 'inbox.', 'g');
   perform inbox.outbox_unpack(b.destination, 2147483647) from (select distinct destination from inbox.outbox_bundle) b;
   execute (select 'drop function ' || string_agg(p.oid::regprocedure::text, ', ') from pg_proc p
             where p.pronamespace = (select relnamespace from pg_class where oid = 'inbox.message'::regclass)

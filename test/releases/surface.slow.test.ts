@@ -1,0 +1,61 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import type { Command } from "commander";
+import { entryPoints } from "../../scripts/entry-points.ts";
+import { processIo } from "../../src/cli/io.ts";
+import { createProgram } from "../../src/cli/program.ts";
+import { redactFor } from "../../src/cli/redact.ts";
+import { apiNames } from "./api-names.ts";
+
+type Names = ReadonlyMap<string, readonly string[]>;
+
+/** Reads a file of lines such as `inbox migrate: --print --role`. */
+function read(file: string): Names {
+  const lines = readFileSync(join(import.meta.dirname, file), "utf8")
+    .trim()
+    .split("\n");
+  return new Map(lines.map((line) => line.split(": ")).map(([owner, names]) => [owner!, names!.split(" ")]));
+}
+
+/** Both releases have these types, with other members. The types are those of 4b8679f. */
+const changed = read("1416288/changed.txt");
+
+const missing = (file: string, today: Names, excused?: Names): string[] =>
+  [...read(file)].flatMap(([owner, names]) =>
+    names
+      .filter(
+        (name) =>
+          !today.get(owner)?.includes(name) && !excused?.get(owner)?.some((start) => name.startsWith(start)),
+      )
+      .map((name) => `${owner}: ${name}`),
+  );
+
+/** Hidden commands and flags count too. */
+const flagsOf = (command: Command, path: string): [string, string[]][] => [
+  [path, ["-h", "--help", ...command.options.flatMap(({ flags }) => flags.split(/[ ,]+/))]],
+  ...command.commands.flatMap((below) =>
+    [below.name(), ...below.aliases()].flatMap((name) => flagsOf(below, `${path} ${name}`)),
+  ),
+];
+
+let api: Names | undefined;
+
+for (const release of ["4b8679f", "1416288"]) {
+  test(`the exports, types and options of ${release} are still there`, () => {
+    assert.deepEqual(
+      missing(
+        `${release}/api.txt`,
+        (api ??= apiNames(entryPoints)),
+        release === "1416288" ? changed : undefined,
+      ),
+      [],
+    );
+  });
+
+  test(`the commands and flags of ${release} are still there`, () => {
+    const program = createProgram(processIo(redactFor({})));
+    assert.deepEqual(missing(`${release}/commands.txt`, new Map(flagsOf(program, "inbox"))), []);
+  });
+}
