@@ -1,7 +1,6 @@
-import { writeFileSync } from "node:fs";
 import { errorCatalogue } from "../src/errors.ts";
 
-/** The text of `docs/errors.md`. `test/docs.test.ts` compares it with the file. */
+/** The text of `docs/errors.md`. */
 export function errorsDocument(): string {
   const rows = Object.entries(errorCatalogue)
     .sort(([a], [b]) => (a < b ? -1 : 1))
@@ -17,8 +16,4 @@ export function errorsDocument(): string {
     ...rows,
     "",
   ].join("\n");
-}
-
-if (process.argv[1]?.endsWith("errors-doc.ts")) {
-  writeFileSync(new URL("../docs/errors.md", import.meta.url), errorsDocument());
 }

@@ -1,31 +1,31 @@
-import { readFileSync, writeFileSync } from "node:fs";
 import ts from "typescript";
+import { markdownTable } from "./markdown-table.ts";
+import { commentOf, membersOf, writtenType, type PublicApi } from "./public-api.ts";
 
-/** The tables of `docs/options.md`: a title, and the interfaces whose options it lists. */
-const tables: readonly (readonly [title: string, file: string, name: string])[] = [
-  ["createInbox", "inbox/options.ts", "InboxOptions"],
-  ["createInbox: retry", "queue/retry.ts", "RetryOptions"],
-  ["inbox.run", "inbox/run.ts", "RunOptions"],
-  ["inbox.run and inbox.work", "inbox/worker.ts", "WorkerOptions"],
-  ["createRelay", "relay/create-relay.ts", "RelayOptions"],
-  ["Every destination of a relay", "relay/destination.ts", "DeliveryOptions"],
+/** The tables of `docs/options.md`: a title, and the exported type whose options it lists. */
+const tables: readonly (readonly [title: string, type: string])[] = [
+  ["postgres", "PostgresOptions"],
+  ["migrate", "MigrateOptions"],
+  ["createInbox", "InboxOptions"],
+  ["createInbox: retry", "RetryOptions"],
+  ["inbox.run", "RunOptions"],
+  ["inbox.work", "WorkOptions"],
+  ["createRelay", "RelayOptions"],
+  ["Every destination of a relay", "DeliveryOptions"],
 ];
 
-interface Option {
-  readonly name: string;
-  readonly text: string;
-}
-
-/** `docs/options.md`, made from the types and their comments; `test/docs.test.ts` compares. */
-export function optionsDocument(): string {
-  const sections = tables.flatMap(([title, file, name]) => [
-    `## ${title}`,
-    "",
-    "| option | |",
-    "| --- | --- |",
-    ...optionsOf(file, name).map((option) => `| \`${option.name}\` | ${option.text} |`),
-    "",
-  ]);
+/** The text of `docs/options.md`, made from the types and their comments. */
+export function optionsDocument({ checker, modules }: PublicApi): string {
+  const sections = tables.flatMap(([title, type]) => {
+    const found = [...modules.values()]
+      .flat()
+      .find(({ name, deprecated }) => name === type && deprecated === undefined);
+    if (found === undefined) throw new Error(`The package does not export ${type}.`);
+    const rows = membersOf(checker.getDeclaredTypeOfSymbol(found.symbol)).map((option) =>
+      rowOf(checker, option),
+    );
+    return [`## ${title}`, "", ...markdownTable(["option", "type", "default", "description"], rows)];
+  });
   return [
     "# Options",
     "",
@@ -35,28 +35,15 @@ export function optionsDocument(): string {
   ].join("\n");
 }
 
-/** The options of an interface, and of those that it extends in the same file. */
-function optionsOf(file: string, name: string): readonly Option[] {
-  const path = new URL(`../src/${file}`, import.meta.url);
-  const source = ts.createSourceFile(file, readFileSync(path, "utf8"), ts.ScriptTarget.Latest, true);
-  const interfaces = source.statements.filter(ts.isInterfaceDeclaration);
-  const found = interfaces.find((one) => one.name.text === name);
-  if (found === undefined) throw new Error(`${file} has no interface ${name}.`);
-  const bases = (found.heritageClauses ?? [])
-    .flatMap(({ types }) => types.map(({ expression }) => expression.getText(source)))
-    .filter((base) => interfaces.some((one) => one.name.text === base));
-  const own = found.members.filter(ts.isPropertySignature).map((member) => ({
-    name: member.name.getText(source),
-    text: ts
-      .getJSDocCommentsAndTags(member)
-      .map(({ comment }) => ts.getTextOfJSDocComment(comment) ?? "")
-      .join(" ")
-      .replaceAll(/\s+/g, " ")
-      .replaceAll("|", "\\|"),
-  }));
-  return [...own, ...bases.flatMap((base) => optionsOf(file, base))];
-}
-
-if (process.argv[1]?.endsWith("options-doc.ts")) {
-  writeFileSync(new URL("../docs/options.md", import.meta.url), optionsDocument());
+/** The sentence that begins with "Default" moves from the comment into a column of its own. */
+function rowOf(checker: ts.TypeChecker, option: ts.Symbol): string[] {
+  const comment = commentOf(checker, option);
+  const [sentence = "", value = ""] = / Default:? (.*?)\.(?= |$)/.exec(comment) ?? [];
+  const optional = (option.flags & ts.SymbolFlags.Optional) !== 0;
+  return [
+    `\`${option.name}\``,
+    `\`${writtenType(option)}\``,
+    optional ? value : "required",
+    comment.replace(sentence, ""),
+  ];
 }

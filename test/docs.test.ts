@@ -2,8 +2,6 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { test } from "node:test";
-import { errorsDocument } from "../scripts/errors-doc.ts";
-import { optionsDocument } from "../scripts/options-doc.ts";
 import { checks } from "../src/doctor/doctor.ts";
 import { metrics } from "../src/observe/metrics.ts";
 import { prometheusName } from "../src/telemetry/prometheus.ts";
@@ -26,14 +24,6 @@ const blocks = (path: string, language: string): string[] =>
     (match) => match[1] ?? "",
   );
 
-test("docs/errors.md is made from the catalogue: npm run docs", () => {
-  assert.equal(read("docs/errors.md"), errorsDocument());
-});
-
-test("docs/options.md is made from the types: npm run docs", () => {
-  assert.equal(read("docs/options.md"), optionsDocument());
-});
-
 test("every test that docs/guarantees.md names exists in the file it names", () => {
   const flat = (text: string): string => text.replace(/\s+/g, " ");
   let named = 0;
@@ -54,13 +44,34 @@ test("every promise of docs/guarantees.md has a test", () => {
   for (const [, number] of promises) assert.ok(page.includes(`\n| ${number} | test/`), `promise ${number}`);
 });
 
-test("every link of a document leads somewhere", () => {
+const anchorsOf = (path: string): string[] =>
+  [...read(path).matchAll(/^#+ (.*)/gm)].map(([, title = ""]) =>
+    title
+      .toLowerCase()
+      .replaceAll(/[^\w -]/g, "")
+      .replaceAll(" ", "-"),
+  );
+
+test("every link of a document leads to a file, and to a heading if it names one", () => {
+  const broken: string[] = [];
   for (const document of documents) {
-    for (const [, target = ""] of read(document).matchAll(/\]\(([^)#\s]+)(?:#[^)]*)?\)/g)) {
-      if (/^https?:/.test(target)) continue;
-      assert.ok(existsSync(join(root, dirname(document), target)), `${document} links to ${target}`);
+    for (const [link, target, anchor] of read(document)
+      .replaceAll(/^```.*?^```/gms, "")
+      .matchAll(/\]\((?!https?:)([^)#\s]*)(?:#([^)]*))?\)/g)) {
+      const path = target ? join(dirname(document), target) : document;
+      if (!existsSync(join(root, path)) || (anchor !== undefined && !anchorsOf(path).includes(anchor)))
+        broken.push(`${document}: ${link}`);
     }
   }
+  assert.deepEqual(broken, []);
+});
+
+test("the README names every page", () => {
+  const pages = documents.filter((path) => dirname(path) === "docs");
+  assert.deepEqual(
+    pages.filter((path) => !read("README.md").includes(path)),
+    [],
+  );
 });
 
 test("docs/metrics.md names every event that there is and no other", () => {

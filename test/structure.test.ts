@@ -197,6 +197,7 @@ test("optional packages are imported where they are asked for, never when the li
     "nestjs/inbox-handler",
     "nestjs/inbox-module",
     "nestjs/inboxes",
+    "nestjs/join-methods",
     "nestjs/nestjs",
   ].concat("telemetry/opentelemetry", "telemetry/traced");
   assert.deepEqual(

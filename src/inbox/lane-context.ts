@@ -29,7 +29,10 @@ import { HandlerBreakers } from "./failure/handler-breaker.ts";
 import { Pause } from "./pause.ts";
 import { noSource } from "./routing/source-names.ts";
 
-/** What every step of the inbox shares. */
+/**
+ * What every step of the inbox shares. As first made, it serves calls such as `process`. Others copy it and replace parts: a run
+ * `afterOutage`; a worker `signal`, `waitForStore` and `failures`, among others; the crash guard `alone` and `aside`.
+ */
 export interface LaneContext {
   readonly store: Store;
   readonly name: ConsumerName;

@@ -17,7 +17,7 @@ export interface DeliveryOptions {
   readonly timeoutMs?: number | undefined;
   /**
    * When a failed effect is sent again, and when it goes to quarantine: after 20 attempts by default. Attempts do not count while
-   * the destination fails whatever it gets. The longest wait is then a minute.
+   * the destination is down. The longest wait is then a minute.
    */
   readonly retry?: Omit<RetryOptions, "maxElapsedMs" | "maxOutageMs"> | undefined;
   /**

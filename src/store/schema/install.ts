@@ -171,7 +171,7 @@ async function convert(
   }
 }
 
-/** `migrateSchema` over your own pool: a `pg` Pool or a `postgres` client. */
+/** Creates or updates the inbox's tables through your own pool: a `pg` Pool or a `postgres` client. */
 export const migrate = (pool: unknown, options: MigrateOptions = {}): Promise<MigrateResult> =>
   migrateSchema(driverFor(pool), options);
 

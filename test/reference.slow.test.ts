@@ -1,0 +1,62 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { basename, join, resolve } from "node:path";
+import { test } from "node:test";
+import { build } from "esbuild";
+import { forNode } from "../scripts/bundle.ts";
+import { entryPoints } from "../scripts/entry-points.ts";
+import { referencePages } from "../scripts/reference-pages.ts";
+import { runHere } from "./cli/in-process.ts";
+
+const root = resolve(import.meta.dirname, "..");
+const read = (path: string): string => readFileSync(join(root, path), "utf8");
+const sectionOf = (page: string, title: string): string =>
+  read(page)
+    .split("\n## ")
+    .find((text) => text.startsWith(`${title}\n`)) ?? assert.fail(`${page} has no section ${title}`);
+
+test("the reference pages are up to date", () => {
+  const stale = Object.entries(referencePages()).filter(([path, text]) => read(path) !== text);
+  assert.deepEqual(
+    stale.map(([path]) => `${path}: run npm run docs`),
+    [],
+  );
+});
+
+// The next two ask the bundler and --help, so they also notice what the generators overlook.
+test("docs/api.md names every export under its import path", async () => {
+  const { metafile } = await build({
+    ...forNode,
+    absWorkingDir: root,
+    entryPoints,
+    outdir: "dist",
+    metafile: true,
+    write: false,
+  });
+  for (const [file, { exports }] of Object.entries(metafile.outputs)) {
+    const path = `transactional-inbox/${basename(file, ".js")}`.replace("/index", "");
+    const section = sectionOf("docs/api.md", path);
+    assert.ok(exports.length > 0, path);
+    for (const name of exports)
+      assert.ok(new RegExp(`^(\\| |Deprecated.*)\`${name}[(\`]`, "m").test(section), `${path}: ${name}`);
+  }
+});
+
+test("docs/cli.md names every flag under its command", async () => {
+  const commands: string[][] = [[]];
+  let checked = 0;
+  for (const words of commands) {
+    const { stdout } = await runHere([...words, "--help"]);
+    const [, below] = /^Commands:\n((?: .*\n)+)/m.exec(stdout) ?? [];
+    if (below !== undefined) {
+      for (const [, name = ""] of below.matchAll(/^ {2}([a-z-]+)/gm)) commands.push([...words, name]);
+      continue;
+    }
+    const section = sectionOf("docs/cli.md", `inbox ${words.join(" ")}`);
+    for (const [, flag] of stdout.matchAll(/^ {2}(?:-\w, )?(--(?!help)[a-z-]+)/gm)) {
+      assert.match(section, new RegExp(`\`(-\\w, )?${flag}[ \`]`));
+      checked++;
+    }
+  }
+  assert.ok(checked > 200, `${checked} flags`);
+});
