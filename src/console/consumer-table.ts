@@ -13,6 +13,8 @@ import { link, waitingIn, type Visit } from "./visit.ts";
 
 /** A source reports every 15 seconds how far it was at the report before. So a shorter lag cannot be told from none. */
 const shortestLagMs = 35_000;
+/** Processes write their counts every ten seconds. */
+const busyMs = 15_000;
 
 /** A line for each consumer, for the overview. */
 export async function consumerTable(visit: Visit, states: readonly ConsumerState[]): Promise<Html> {
@@ -66,8 +68,8 @@ function consumerRow(visit: Visit, consumer: Consumer): Row {
     );
   const [applied, failures] = [valuesOf("applied"), valuesOf("failed")];
   const label = `${counted(sum(applied), "message")} applied and ${counted(sum(failures), "failure")} in ${span}`;
-  // The last minute is not over. Without its rest, the line would always end with a drop.
-  const rest = (now?.perMinute ?? 0) * (1 - visit.now.getUTCSeconds() / 60);
+  // The last minute is not over. While messages are applied, that must not look like a drop.
+  const isBusy = (now?.lastAppliedMs ?? Infinity) < busyMs;
   const verb = now?.state === "paused" ? "Resume" : "Pause";
   const action =
     visit.me.may === "decide" &&
@@ -76,7 +78,7 @@ function consumerRow(visit: Visit, consumer: Consumer): Row {
     live: `consumer ${name}`,
     cells: [
       html`<a href="${link(visit, "waiting", { consumer: name })}">${name}</a><small>${sources.map(({ source }) => source).join(", ")}</small>`,
-      spark(applied.with(-1, applied.at(-1)! + rest), failures, label),
+      spark(isBusy ? applied.with(-1, Math.max(...applied.slice(-2))) : applied, failures, label),
       count(now?.perMinute ?? 0),
       count(sum(valuesOf("duplicates"))),
       problemsLink(queue?.quarantined ?? 0, link(visit, "problems", { consumer: name })),

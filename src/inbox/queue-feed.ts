@@ -1,4 +1,4 @@
-import { InboxError } from "../errors.ts";
+import { ignore, InboxError } from "../errors.ts";
 import { receiveMessage, withOrigin } from "../message/create-message.ts";
 import { errorToLog } from "../message/error-text.ts";
 import { isRejected } from "../message/message.ts";
@@ -117,6 +117,7 @@ export class QueueFeed {
     if (this.#stopped) return;
     this.wake();
     await this.#drain.wait();
+    if (!this.#stopped && this.#parts.router.isRun) await this.#report.warnOfUnrouted().catch(ignore);
   }
 
   /** Takes nothing more. */

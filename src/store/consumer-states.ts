@@ -26,7 +26,7 @@ const lastAt = "coalesce(t.last_at, least(t.minute + interval '1 minute', statem
 /** By `tally_pkey`, `tally_applied` and `waiting_spared`. `share`: the part of a row that lies within the last 60 seconds. */
 const statesSql = `
 with recent as (
-  select t.consumer, t.minute, t.outcome, t.messages, ${lastAt} as at,
+  select t.consumer, t.minute, t.outcome, t.messages, ${lastAt} as at, t.last_at,
          least(1, greatest(0, extract(epoch from ${lastAt} - statement_timestamp()) + 60)
                   / greatest(1, extract(epoch from ${lastAt} - t.minute))) as share
     from inbox.tally t where t.minute > statement_timestamp() - interval '5 minutes'
@@ -51,7 +51,8 @@ select n.consumer, coalesce(w.alive, false) as "isAlive",
                       where t.consumer = n.consumer and t.outcome = 'applied'
                       group by t.minute order by t.minute desc limit 1) a on true
  cross join lateral (
-   select max(t.at) as at, sum(t.messages * t.share) filter (where t.outcome = 'applied') as applied,
+   select max(coalesce(t.last_at, t.minute)) as at,
+          sum(t.messages * t.share) filter (where t.outcome = 'applied') as applied,
           sum(t.messages * t.share) filter (where ${isFailure} and t.at > coalesce(a.at - interval '5 seconds', '-infinity')) as failed,
           sum(t.messages) filter (where ${isFailure} and t.minute > coalesce(a.minute, '-infinity')) as failed_since
      from recent t where t.consumer = n.consumer) r

@@ -121,11 +121,12 @@ test("stored messages of three sources keep the order of each key, though nothin
 });
 
 test("a message whose source is not read waits visibly, and goes to the only other run once the source is retired", async (t) => {
-  const { store, admin, start, read, applied, retryAll } = await service(t);
+  const { store, admin, logged, start, read, applied, retryAll } = await service(t);
   await read("old", ["m"], reject);
   await retryAll();
   await read("new");
   assert.deepEqual(await applied(0), []);
+  assert.match(logged.join(), /No running handler takes the waiting messages from "old"/);
   start("new");
   const unrouted = await until(
     () => listUnrouted(store),

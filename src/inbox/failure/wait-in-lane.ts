@@ -23,7 +23,7 @@ export async function waitInLane(
   if (delayMs === undefined) return false;
   // The message has no outcome yet, but its lane stands still: log that.
   announce(context, item, { outcome: "failed", error: failure.error });
-  await context.aside(() => pause(delayMs, stopping));
+  await context.aside(() => pause(delayMs, stopping).then(() => context.pause.over(stopping)));
   if (!stopping.aborted) return true;
   // Later messages of the lane must not run either. They join this one, and the stop gives all of them back.
   const key = item.order;

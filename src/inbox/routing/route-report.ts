@@ -27,12 +27,17 @@ export class RouteReport {
 
   /** Writes if something has changed, and now and then, because a failover may lose the worker's row. */
   async update(taker: Taker): Promise<void> {
-    const { store, name, settings } = this.#context;
+    const { store } = this.#context;
     const isDue = performance.now() - this.#lookedAt >= everyMs;
     const text = JSON.stringify(taker);
     if (isDue || text !== this.#told) await reportTaker(store, this.#workerId, taker);
     this.#told = text;
-    if (!isDue) return;
+    if (isDue) await this.warnOfUnrouted();
+  }
+
+  /** Also for a run that ends before the first regular look. */
+  async warnOfUnrouted(): Promise<void> {
+    const { store, name, settings } = this.#context;
     this.#lookedAt = performance.now();
     const found = unroutedProblem(await listUnrouted(store, name.consumer));
     if (found !== undefined) settings.log.repeated("warn", "unrouted", `${found.problem} ${found.fix}`);

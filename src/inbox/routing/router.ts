@@ -42,11 +42,15 @@ export class Router {
     this.#role = { kind, sources: [...new Set(sources)] };
   }
 
+  get isRun(): boolean {
+    return this.#role.kind !== "rest" && this.#role.kind !== "named";
+  }
+
   /** What this worker tells the others. */
   get taker(): Taker {
-    const { kind, sources } = this.#role;
+    const { sources } = this.#role;
     const own = takerOf(this.#role);
-    if (kind === "rest" || kind === "named") return own;
+    if (!this.isRun) return own;
     return { ...own, takes: [...new Set([...sources, ...inheritedBy(sources, this.#routes)])] };
   }
 

@@ -47,7 +47,14 @@ export async function openPlace(t: Scope, { distributed = false, ...options }: P
   const store = postgres(pool, { schema });
   const { logger } = keepLog();
   const inboxWith = (more: Partial<InboxOptions>): Inbox =>
-    createInbox({ store, consumer: "accounting", retry: { delayMs: 10, maxAttempts: 2 }, logger, ...more });
+    createInbox({
+      store,
+      consumer: "accounting",
+      retry: { delayMs: 10, maxAttempts: 2 },
+      transactions: "shared",
+      logger,
+      ...more,
+    });
   const directory = mkdtempSync(join(tmpdir(), "inbox-operations-"));
   onTestEnd(t, () => rmSync(directory, { recursive: true, force: true }));
   let files = 0;

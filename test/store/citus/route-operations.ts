@@ -22,6 +22,7 @@ export const routeOperations: Operations = {
     const unrouted = (await admin.consumers()).find((one) => one.consumer === consumer)?.unrouted;
     await inbox.work(() => [], { sources: ["a"], untilDrained: true }).finished;
     await second.finished;
+    await admin.retireSource(consumer, "b", ann);
     await forgetRoute(store, consumer, "a");
     const [group] = await admin.groupQuarantine({ consumer });
     return [unrouted, await groupHistory(store, group!, { steps: 2, stepMs: 3_600_000 })];
