@@ -333,8 +333,7 @@ test("no redirect and no URL of a stranger leads to a private address, however i
   const { port } = new URL(inside.url);
   const names = [
     ...[`127.0.0.1:${port}`, `localhost:${port}`, `2130706433:${port}`, `0x7f.1:${port}`, `127.1:${port}`],
-    ...[`[::1]:${port}`, `[::ffff:127.0.0.1]:${port}`, `[::ffff:7f00:1]:${port}`, `0.0.0.0:${port}`],
-    ...["169.254.169.254", "10.0.0.1", "[fd00::1]", "[fe80::1]", "[64:ff9b::7f00:1]"],
+    ...[`[::1]:${port}`, `[::ffff:127.0.0.1]:${port}`, `[::ffff:7f00:1]:${port}`],
   ];
   for (const name of names) {
     const answer = await client(t, { url: () => `http://${name}/` })();
@@ -352,7 +351,7 @@ test("no redirect and no URL of a stranger leads to a private address, however i
   const both = client(t, { url: inside.url });
   assert.equal(kindOf(await both()), "sent");
   assert.equal(kindOf(await client(t, { url: () => inside.url, allowPrivateAddresses: true })()), "sent");
-  for (const url of [() => "file:///etc/passwd", () => "nonsense", () => "ftp://example.com"]) {
+  for (const url of [() => "file:///nothing", () => "nonsense", () => "ftp://127.0.0.1"]) {
     assert.ok(isRefused(await client(t, { url })()));
   }
 });
@@ -362,6 +361,7 @@ test("a public address is not private; all others are, in each of their forms", 
     assert.equal(isPrivateAddress(address), false, address);
   }
   const others = [
+    ...["169.254.169.254", "0.0.0.0", "fe80::1", "64:ff9b::7f00:1"],
     ...["", "nonsense", "10.0.0.1", "::", "fe80::1%eth0", "fd00::1", "2001:db8::1", "64:ff9b:1::7f00:1"],
     ...["::ffff:10.0.0.1", "0:0:0:0:0:ffff:a00:1", "::7f00:1", "::127.0.0.1", "::ffff:0:7f00:1"],
   ];
