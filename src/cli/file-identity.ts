@@ -80,6 +80,8 @@ const syntaxErrorIn = (text: string): string | undefined =>
 function describeUnknown(file: string, beginning: Uint8Array, first: string): string {
   const error = looksLikeJson(beginning) ? syntaxErrorIn(first) : undefined;
   if (error !== undefined) return `${file} is not valid JSON: ${error}.`;
+  if (/^\s*(?:```|#|\/[/*])/.test(first))
+    return `${file} begins with a comment or a code fence, which JSON does not allow. Remove it.`;
   if (/\.[ct]sv$/i.test(file)) return `${file} is a table. Convert it to one JSON object on each line.`;
   const array = /^\s*\[/.test(first)
     ? " If this array has over 10,000 items, put each on a line: jq -c '.[]' FILE"

@@ -2,7 +2,7 @@ import { InvalidArgumentError, Option } from "commander";
 import { parseDuration } from "../duration.ts";
 import { InboxError } from "../errors.ts";
 import { idTimeReader, type IdTime } from "../message/id-time.ts";
-import { parseRfc3339 } from "../message/rfc3339.ts";
+import { readTime } from "../message/read-time.ts";
 
 /** `--schema`, the same for every command that connects. */
 export const schemaOption = (): Option =>
@@ -29,10 +29,7 @@ export function duration(text: string): number {
 
 /** An option's value as a time. A date is its first moment in UTC. */
 export function time(text: string): Date {
-  const whole = text
-    .replace(/^\d{4}-\d\d-\d\d$/, "$&T00:00:00Z")
-    .replace(/^(\d{4}-\d\d-\d\dT\d\d:\d\d)([Z+-])/, "$1:00$2");
-  const value = parseRfc3339(whole);
+  const value = readTime(text.replace(/^\d{4}-\d\d-\d\d$/, "$&T00:00:00Z"));
   if (value !== undefined) return value;
   throw new InvalidArgumentError("It must be a date, or a time with its zone, such as 2030-01-31T12:00Z.");
 }

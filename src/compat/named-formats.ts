@@ -38,8 +38,8 @@ export type WithNames<Options, More = never> = {
 };
 
 /** Changes of rows from Debezium. */
-export const debeziumChange = ({ heartbeatPrefix }: HeartbeatOption = {}): Format =>
-  withoutHeartbeats(current.debeziumChange(), heartbeatPrefix);
+export const debeziumChange = ({ heartbeatPrefix, ...options }: HeartbeatOption = {}): Format =>
+  withoutHeartbeats(current.debeziumChange(options), heartbeatPrefix);
 
 /** Events from Debezium's outbox event router, with the id of the outbox row in a header. */
 export const debeziumOutbox = ({ heartbeatPrefix, ...options }: DebeziumOutboxOptions = {}): Format =>

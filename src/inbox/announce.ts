@@ -9,6 +9,7 @@ import { classOf, isCode } from "../observe/reason.ts";
 import type { Item } from "./item.ts";
 import type { LaneContext } from "./lane-context.ts";
 import type { Processed } from "./outcome.ts";
+import { printedCommand } from "../message/printed-command.ts";
 
 type Announced = Pick<Processed, "outcome" | "error">;
 
@@ -81,7 +82,11 @@ function logFailure(
     log.repeated("warn", kind, `${consumer} failed on ${which}: ${what}`);
   else {
     const line = `${consumer} put ${which} into quarantine: ${what.replace(/\.$/, "")}`;
-    log.repeated("error", kind, `${line}. See: inbox quarantine list --groups`);
+    log.repeated(
+      "error",
+      kind,
+      `${line}. See: ${printedCommand(context.store.schema, "quarantine list --groups")}`,
+    );
   }
   // A conflict is a second message with the id of one that may be applied.
   if (context.recent.failed(outcome === "conflict" ? undefined : message, error))

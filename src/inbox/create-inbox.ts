@@ -35,6 +35,7 @@ import { tuned } from "../tuning.ts";
 import { KnownHandlers, namedSource, type CallOptions } from "./routing/known-handlers.ts";
 import { noSource, storedName } from "./routing/source-names.ts";
 import { loopProgress } from "./loop-progress.ts";
+import { checkRunOptions } from "./check-run-options.ts";
 
 export type { Given, Inbox } from "./inbox.ts";
 
@@ -120,7 +121,7 @@ function makeInbox(
     return {
       context: { ...own, source: storedName(source?.name ?? noSource) },
       handler,
-      options,
+      options: checkRunOptions(options),
       wakers,
       handlers,
       createWorker,

@@ -40,6 +40,7 @@ import { bodyOf, entryMissing, repairedMessage, repairOf, type RepairInput } fro
 import { showEntry, showRepair, type RepairPreview, type ShownEntry } from "./show-entry.ts";
 import { consumerStates, type ConsumerState } from "../store/consumer-states.ts";
 import { pauseConsumer } from "./pause-consumer.ts";
+import { warnOfNames } from "../known-options.ts";
 
 export interface AdminOptions extends RedactionOptions {
   readonly store: Store;
@@ -179,7 +180,14 @@ export interface Admin {
 }
 
 /** Returns the operations of the command line as functions. Throws `invalid-option` if `redact` contains something that is not a JSON pointer. */
-export function createAdmin({ store, payloadSchema, ...hidden }: AdminOptions): Admin {
+export function createAdmin(options: AdminOptions): Admin {
+  warnOfNames("createAdmin: ", options, {
+    store: true,
+    payloadSchema: true,
+    redact: true,
+    redactHeaders: true,
+  });
+  const { store, payloadSchema, ...hidden } = options;
   const redaction = createRedaction(hidden);
 
   async function openEntry(id: string): Promise<QuarantineEntry> {

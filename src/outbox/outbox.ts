@@ -1,5 +1,5 @@
 import { InboxError } from "../errors.ts";
-import { checkName } from "../message/check-name.ts";
+import { checkName, refuseInvisible } from "../message/check-name.ts";
 import { maxProducerBytes } from "../message/limits.ts";
 import { showValue } from "../message/show-value.ts";
 import { checkStore } from "../store/check-store.ts";
@@ -8,6 +8,7 @@ import { sendEffects } from "../store/effects/send.ts";
 import type { Store } from "../store/store.ts";
 import { checkEffect } from "./check-effect.ts";
 import type { EffectInput, SentEffect } from "./effect.ts";
+import { warnOfNames } from "../known-options.ts";
 
 export interface OutboxOptions {
   readonly store: Store;
@@ -35,7 +36,10 @@ export interface Outbox {
 }
 
 /** Creates an outbox. Throws `invalid-option`. */
-export function createOutbox({ store, producer, headers }: OutboxOptions): Outbox {
+export function createOutbox(options: OutboxOptions): Outbox {
+  warnOfNames("createOutbox: ", options, { store: true, producer: true, headers: true });
+  refuseInvisible("producer", options.producer);
+  const { store, producer, headers } = options;
   checkStore(store);
   checkName("producer", producer, maxProducerBytes);
   const sendAll: Outbox["sendAll"] = async (tx, effects) => {

@@ -52,7 +52,7 @@ export class DestinationWorker {
     const { pauseAfter } = tuned(settings.destination, limits);
     this.#breaker = new Breaker(pauseAfter, longestPauseMs);
     this.#recipients = new Recipients(settings, pauseAfter);
-    this.#record = new TrackRecord(name, log);
+    this.#record = new TrackRecord(name, log, store.schema);
     this.#slots = new SlotLeases({
       store,
       queue: destinationQueue(name),

@@ -1,5 +1,5 @@
 import { hasCode, InboxError } from "../errors.ts";
-import { checkConsumer } from "../message/check-name.ts";
+import { checkConsumer, refuseInvisible } from "../message/check-name.ts";
 import { computeFingerprint, fingerprintMode, type FingerprintOptions } from "../message/fingerprint.ts";
 import { createIdentityDigest } from "../message/identity.ts";
 import { sentAt } from "../message/sent-at.ts";
@@ -13,6 +13,8 @@ import { again, refused, sent, type Answer } from "./answer.ts";
 import type { DeliveryOptions, Destination } from "./destination.ts";
 import type { Effect } from "./effect.ts";
 import { tuned } from "../tuning.ts";
+import { destinationNames } from "./destination-names.ts";
+import { warnOfNames } from "../known-options.ts";
 
 export interface InboxDestinationOptions extends DeliveryOptions {
   /** The store of the receiving inbox: another schema, or another database. */
@@ -32,6 +34,13 @@ const limits = { lockTimeoutMs: 1_000 };
  * has another one. Throws `invalid-option`.
  */
 export function inboxDestination(options: InboxDestinationOptions): Destination {
+  warnOfNames("inboxDestination: ", options, {
+    ...destinationNames,
+    store: true,
+    consumer: true,
+    fingerprint: true,
+  });
+  refuseInvisible("consumer", options.consumer);
   const { store, consumer } = options;
   const { lockTimeoutMs } = tuned(options, limits);
   checkStore(store);

@@ -7,18 +7,21 @@ import type { Verdict } from "../store/effects/settle.ts";
 import { errorShape } from "../store/error-shape.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
 import type { DestinationHealth } from "./destination-health.ts";
+import { printedCommand } from "../message/printed-command.ts";
 
 /** What became of a destination's effects since the relay started: for its health, and for the log. */
 export class TrackRecord {
   readonly #destination: string;
   readonly #log: Log;
+  readonly #schema: string;
   readonly #recent = new RecentOutcomes();
   #sent = 0;
   #failed = 0;
   #lastSentAt: number | undefined;
   #lastError: string | undefined;
 
-  constructor(destination: string, log: Log) {
+  constructor(destination: string, log: Log, schema: string) {
+    this.#schema = schema;
     this.#destination = destination;
     this.#log = log;
   }
@@ -56,7 +59,7 @@ export class TrackRecord {
     const next =
       action === "schedule"
         ? "It will be sent again."
-        : "It waits for a decision. See: inbox quarantine list";
+        : `It waits for a decision. See: ${printedCommand(this.#schema, "quarantine list")}`;
     const name = this.#nameOf();
     this.#log.repeated(
       level,

@@ -11,6 +11,7 @@ import { quoteSchema } from "./schema/schema-name.ts";
 import { beginInTime } from "./schemas/in-time.ts";
 import { schemaStores, type SchemaOf, type SchemaStores } from "./schemas/schema-stores.ts";
 import type { Store } from "./store.ts";
+import { warnOfNames } from "../known-options.ts";
 
 /** How the inbox uses a pool. */
 export interface PostgresOptions {
@@ -53,6 +54,13 @@ export function postgres(
   pool: unknown,
   options: PostgresOptions | ManySchemasOptions = {},
 ): Store | SchemaStores {
+  warnOfNames("postgres: ", options, {
+    schema: true,
+    connectTimeoutMs: true,
+    prepare: true,
+    payloadKeys: true,
+    schemas: true,
+  });
   const driver = leaveGoneServers(driverFor(pool, { prepare: options.prepare }));
   const { schema = "inbox" } = options;
   if (typeof schema !== "function") return storeIn(schema, driver, options);

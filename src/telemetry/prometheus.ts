@@ -1,6 +1,7 @@
 import { metrics, storeMetrics, type Metric } from "../observe/metrics.ts";
 import type { Series } from "../observe/tally.ts";
 import { Meter, type MeterOptions, type Reading } from "./meter.ts";
+import { warnOfNames } from "../known-options.ts";
 
 export type { MeterOptions } from "./meter.ts";
 
@@ -29,6 +30,7 @@ interface Sample {
 
 /** Starts to count what happens in this process. Throws `invalid-option`. */
 export function prometheus(options: MeterOptions = {}): PrometheusMetrics {
+  warnOfNames("prometheus: ", options, { store: true, logger: true });
   const meter = new Meter(options);
   const stops = [() => meter.stop()];
   return {

@@ -85,6 +85,7 @@ for (const [what, name, content, said] of [
   ["a space behind an id", "f.txt", "a\nb \n", /line 2: .*white space/],
   ["a row that is cut short", "f.csv", "id,amount\na,5\nb", /line 3: It has 1 cells/],
   ["an open quotation", "f.csv", 'id,note\na,"x\nb,y', /line 3: It is not valid CSV/],
+  ["a row of totals", "f.csv", "id,n\na,1\nTotal,1", /line 3: It is a row of totals/],
   ["a rounded id", "f.csv", "id;n\n8,20983E+17;1", /line 2: A spreadsheet has rounded/],
   ["two columns of ids", "f.csv", "id,ID\na,b", /line 1: There are several columns/],
   ["no column of ids", "f.csv", "payment,amount\na,5", /--column id=NAME/],

@@ -117,7 +117,10 @@ test("tells once that a source was not read for over a day, and what to do", asy
   await worker.once();
   await worker.once();
   assert.equal(logged.length, 1);
-  assert.match(logged[0]!, /run: inbox retention retire 'orders \$\(id\)' --consumer accounting$/);
+  assert.match(
+    logged[0]!,
+    /run: inbox retention retire 'orders \$\(id\)' --consumer accounting --schema \w+$/,
+  );
   assert.equal(await count(), 10);
 });
 

@@ -14,6 +14,8 @@ import {
   type OutgoingRequest,
 } from "./send-request.ts";
 import { tuned } from "../../tuning.ts";
+import { destinationNames } from "../../relay/destination-names.ts";
+import { warnOfNames } from "../../known-options.ts";
 
 export interface HttpDestinationOptions extends DeliveryOptions {
   /**
@@ -53,8 +55,20 @@ const limits = { maxRedirects: 3 };
  * Sends each effect with one HTTP request. The effect's id is in the headers `Idempotency-Key`, `ce-id` and, if requests are
  * signed, `webhook-id`. A status of 2xx confirms it. Throws `invalid-option`.
  */
-export const httpDestination = (options: HttpDestinationOptions): Destination =>
-  createHttpDestination(options, tuned(options, { now: Date.now }).now);
+export function httpDestination(options: HttpDestinationOptions): Destination {
+  warnOfNames("httpDestination: ", options, {
+    ...destinationNames,
+    url: true,
+    recipientOf: true,
+    method: true,
+    headers: true,
+    secret: true,
+    allowPrivateAddresses: true,
+    tls: true,
+    judge: true,
+  });
+  return createHttpDestination(options, tuned(options, { now: Date.now }).now);
+}
 
 /** The same, with a clock, in milliseconds since 1970, that a test can replace. */
 export function createHttpDestination(options: HttpDestinationOptions, now: () => number): Destination {

@@ -18,6 +18,7 @@ import { readBody } from "./read-body.ts";
 import type { SignedRequest } from "./signature-schemes.ts";
 import { WaitingRequests } from "./waiting-requests.ts";
 import { tuned } from "../../tuning.ts";
+import { warnOfNames } from "../../known-options.ts";
 
 // The sender waits until all of them are settled.
 const maxMessagesPerRequest = 1_000;
@@ -38,8 +39,23 @@ export interface HttpReceiver {
  * Receives messages by HTTP: webhooks, CloudEvents, AS4, or requests to your own API with an Idempotency-Key. The answer
  * tells the sender whether to send the message again. Throws `invalid-option`.
  */
-export const httpReceiver = <Data, Db>(options: HttpReceiverOptions<Data, Db>): HttpReceiver =>
-  createHttpReceiver(options as HttpReceiverOptions<Data>, tuned(options, { now: Date.now }).now);
+export function httpReceiver<Data, Db>(options: HttpReceiverOptions<Data, Db>): HttpReceiver {
+  warnOfNames("httpReceiver: ", options, {
+    inbox: true,
+    handler: true,
+    identity: true,
+    verify: true,
+    principal: true,
+    source: true,
+    keepFailed: true,
+    maxBodyBytes: true,
+    bodyTimeoutMs: true,
+    maxAnswerBytes: true,
+    secretHeaders: true,
+    as4: true,
+  });
+  return createHttpReceiver(options as HttpReceiverOptions<Data>, tuned(options, { now: Date.now }).now);
+}
 
 /** The same, with a clock, in milliseconds since 1970, that a test can replace. */
 export function createHttpReceiver<Data>(

@@ -10,6 +10,8 @@ import { isTopic } from "./kafka-options.ts";
 import type { KafkaProducer, OutgoingRecord, SendFailure } from "./kafka-producer.ts";
 import { sendInOrder, type Outgoing } from "./send-in-order.ts";
 import { tuned } from "../../tuning.ts";
+import { destinationNames } from "../../relay/destination-names.ts";
+import { warnOfNames } from "../../known-options.ts";
 
 export interface KafkaDestinationOptions extends SourceOption, DeliveryOptions {
   /** `confluentProducer(...)` or `kafkajsProducer(...)`. Use one for each destination. */
@@ -28,6 +30,12 @@ const overheadBytes = 80;
  * replicas in sync have confirmed it. Throws `invalid-option`.
  */
 export function kafkaDestination(options: KafkaDestinationOptions): Destination {
+  warnOfNames("kafkaDestination: ", options, {
+    ...destinationNames,
+    producer: true,
+    topic: true,
+    uriSource: true,
+  });
   const { producer, topic } = options;
   const { maxRequestBytes, connectTimeoutMs } = tuned(options, limits);
   if (typeof producer?.send !== "function" || typeof producer.connect !== "function") {

@@ -19,6 +19,7 @@ import type { KafkajsKafka } from "./kafkajs-shapes.ts";
 import { createKafkajsSockets } from "./kafkajs-sockets.ts";
 import { createKafkajsWatermarks } from "./kafkajs-watermarks.ts";
 import { topicConfigOf } from "./kept.ts";
+import { warnOfNames } from "../../known-options.ts";
 
 /** The configuration for `new Kafka(...)`: `brokers`, `clientId`, `ssl`, `sasl`, … */
 export type KafkajsConfig = Readonly<Record<string, unknown>>;
@@ -48,6 +49,7 @@ export function kafkajs(
   config: KafkajsConfig,
   options: KafkajsOptions = {},
 ): KafkaClient {
+  warnOfNames("kafkajs: ", options, { fromBeginning: true, consumer: true });
   if (typeof Kafka !== "function") refuseOption("kafkajs: Kafka must be the class of kafkajs", Kafka);
   checkConfig("kafkajs", config);
   const { consumer = {} } = options;

@@ -3,6 +3,8 @@ import { createItemReader } from "../read-items.ts";
 import { GroupConsumer } from "./group-consumer.ts";
 import { kafkaSettings, type KafkaOptions, type KafkaSettings } from "./kafka-options.ts";
 import { tuned } from "../../tuning.ts";
+import { warnOfNames } from "../../known-options.ts";
+import { refuseInvisible } from "../../message/check-name.ts";
 
 /** How far the source has come in a partition. */
 export interface PartitionProgress {
@@ -34,8 +36,17 @@ export interface KafkaSource extends Source {
  * Reads records of Kafka topics as a member of a consumer group. It commits the offset of the first record that is not
  * settled. Throws `invalid-option`. `start` rejects with `source-failed` if no broker answers or a topic does not exist.
  */
-export const kafka = (options: KafkaOptions): KafkaSource =>
-  createKafkaSource(tuned(options, kafkaSettings(options)));
+export function kafka(options: KafkaOptions): KafkaSource {
+  warnOfNames("kafka: ", options, {
+    client: true,
+    topics: true,
+    groupId: true,
+    identity: true,
+    tenant: true,
+  });
+  refuseInvisible("tenant", options.tenant);
+  return createKafkaSource(tuned(options, kafkaSettings(options)));
+}
 
 /** The same, with limits that a test can change. */
 export function createKafkaSource(settings: KafkaSettings): KafkaSource {

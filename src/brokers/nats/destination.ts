@@ -8,6 +8,8 @@ import { digestId } from "../../relay/wire-id.ts";
 import type { NatsHeaders, NatsPublishClient, NatsPublished } from "./jetstream.ts";
 import { checkName } from "./nats-options.ts";
 import { tuned } from "../../tuning.ts";
+import { destinationNames } from "../../relay/destination-names.ts";
+import { warnOfNames } from "../../known-options.ts";
 
 export interface NatsDestinationOptions<Headers extends NatsHeaders = NatsHeaders> extends DeliveryOptions {
   /** `jetstream(connection)` of `@nats-io/jetstream`. You close the connection yourself. */
@@ -27,9 +29,18 @@ export interface NatsDestinationOptions<Headers extends NatsHeaders = NatsHeader
  * Publishes effects to a JetStream stream as CloudEvents. An effect is sent when a stream has stored it, now or by an
  * earlier attempt. Its digest becomes the `Nats-Msg-Id`. Default `concurrency`: 256. Throws `invalid-option`.
  */
-export const natsDestination = <Headers extends NatsHeaders>(
+export function natsDestination<Headers extends NatsHeaders>(
   options: NatsDestinationOptions<Headers>,
-): Destination => createNatsDestination(options, tuned(options, { answerTimeoutMs: 10_000 }).answerTimeoutMs);
+): Destination {
+  warnOfNames("natsDestination: ", options, {
+    ...destinationNames,
+    jetstream: true,
+    headers: true,
+    subject: true,
+    stream: true,
+  });
+  return createNatsDestination(options, tuned(options, { answerTimeoutMs: 10_000 }).answerTimeoutMs);
+}
 
 /** The same, with the time for an answer of the server, in milliseconds, which a test can change. */
 export function createNatsDestination<Headers extends NatsHeaders>(

@@ -8,6 +8,8 @@ import { ackWaitsMs, reportKept } from "./kept.ts";
 import { natsSettings, type NatsOptions, type NatsSettings } from "./nats-options.ts";
 import { NatsSession } from "./nats-session.ts";
 import { tuned } from "../../tuning.ts";
+import { warnOfNames } from "../../known-options.ts";
+import { refuseInvisible } from "../../message/check-name.ts";
 
 /** What a source has in hand, and what happened so far. */
 export interface NatsProgress {
@@ -27,8 +29,19 @@ export interface NatsSource extends Source {
  * Takes messages from a durable JetStream pull consumer. Throws `invalid-option`. `start` rejects with `source-failed` if
  * the consumer does not exist or has no explicit acknowledgement.
  */
-export const nats = (options: NatsOptions): NatsSource =>
-  createNatsSource(options, tuned(options, { missingConsumerMs: 60_000 }).missingConsumerMs);
+export function nats(options: NatsOptions): NatsSource {
+  warnOfNames("nats: ", options, {
+    producer: true,
+    identity: true,
+    jetstream: true,
+    stream: true,
+    consumer: true,
+    tenant: true,
+    key: true,
+  });
+  refuseInvisible("tenant", options.tenant);
+  return createNatsSource(options, tuned(options, { missingConsumerMs: 60_000 }).missingConsumerMs);
+}
 
 /** The same, with the time that a consumer may be missing, in milliseconds, which a test can change. */
 export function createNatsSource(options: NatsOptions, missingConsumerMs: number): NatsSource {

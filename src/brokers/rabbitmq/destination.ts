@@ -10,6 +10,8 @@ import { checkClient, RabbitmqConnection } from "./connection.ts";
 import { outgoingMessage, type OutgoingMessage } from "./outgoing-message.ts";
 import { Publisher } from "./publisher.ts";
 import { tuned } from "../../tuning.ts";
+import { destinationNames } from "../../relay/destination-names.ts";
+import { warnOfNames } from "../../known-options.ts";
 
 type Target = string | ((effect: Effect) => string);
 
@@ -32,8 +34,17 @@ export interface RabbitmqDestinationOptions extends SourceOption, DeliveryOption
  * confirmed it. If the broker cannot route it, the effect is refused if it chose the queue itself; otherwise the destination
  * is paused. Default `concurrency`: 256. Throws `invalid-option`.
  */
-export const rabbitmqDestination = (options: RabbitmqDestinationOptions): Destination =>
-  createRabbitmqDestination(options, tuned(options, { connectTimeoutMs: 10_000 }).connectTimeoutMs);
+export function rabbitmqDestination(options: RabbitmqDestinationOptions): Destination {
+  warnOfNames("rabbitmqDestination: ", options, {
+    ...destinationNames,
+    client: true,
+    queue: true,
+    exchange: true,
+    routingKey: true,
+    uriSource: true,
+  });
+  return createRabbitmqDestination(options, tuned(options, { connectTimeoutMs: 10_000 }).connectTimeoutMs);
+}
 
 /** The same, with a time to connect that a test can change. */
 export function createRabbitmqDestination(

@@ -4,6 +4,8 @@ import { createItemReader } from "../read-items.ts";
 import { findQueueFacts } from "./queue-facts.ts";
 import { RabbitmqSession, streamRefused } from "./rabbitmq-session.ts";
 import { rabbitmqSettings, type RabbitmqOptions, type RabbitmqTiming } from "./rabbitmq-options.ts";
+import { warnOfNames } from "../../known-options.ts";
+import { refuseInvisible } from "../../message/check-name.ts";
 
 /** What a source has in hand, and what happened so far. */
 export interface RabbitmqProgress {
@@ -30,7 +32,21 @@ export interface RabbitmqSource extends Source {
  * Takes messages from one RabbitMQ queue with `amqplib`, and connects again whenever the channel or the connection is lost.
  * Throws `invalid-option`. `start` rejects with `source-failed` if the broker cannot be reached or the queue does not exist.
  */
-export const rabbitmq = (options: RabbitmqOptions): RabbitmqSource => createRabbitmqSource(options);
+export function rabbitmq(options: RabbitmqOptions): RabbitmqSource {
+  warnOfNames("rabbitmq: ", options, {
+    producer: true,
+    identity: true,
+    client: true,
+    queue: true,
+    tenant: true,
+    key: true,
+    prefetch: true,
+    management: true,
+    queueFacts: true,
+  });
+  refuseInvisible("tenant", options.tenant);
+  return createRabbitmqSource(options);
+}
 
 /** The same, with times that a test can change. */
 export function createRabbitmqSource(

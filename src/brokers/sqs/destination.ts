@@ -8,6 +8,8 @@ import { connectSqs, notAnswered, type SentEntry, type SqsApi, type SqsClient } 
 import { sqsEntry, type SizedEntry } from "./sqs-entry.ts";
 import { checkQueue } from "./sqs-options.ts";
 import { tuned } from "../../tuning.ts";
+import { destinationNames } from "../../relay/destination-names.ts";
+import { warnOfNames } from "../../known-options.ts";
 
 export interface SqsDestinationOptions extends DeliveryOptions {
   /** An `SQSClient` of `@aws-sdk/client-sqs`. You close it yourself. */
@@ -36,8 +38,10 @@ const mostEntries = 10;
  * Sends effects to an SQS queue as CloudEvents, up to ten with one request. An effect is sent when SQS confirms it. Of each
  * key, one message is sent at a time. Throws `invalid-option`.
  */
-export const sqsDestination = (options: SqsDestinationOptions): Destination =>
-  createSqsDestination(options, tuned(options, { requests: 8, requestBytes: 262_144 }));
+export function sqsDestination(options: SqsDestinationOptions): Destination {
+  warnOfNames("sqsDestination: ", options, { ...destinationNames, client: true, queueUrl: true });
+  return createSqsDestination(options, tuned(options, { requests: 8, requestBytes: 262_144 }));
+}
 
 /** The same, with limits that a test can change. */
 export function createSqsDestination(

@@ -23,6 +23,8 @@ import {
 } from "./lambda-event.ts";
 import { isFifoName, readRaw, type ReadContext } from "./raw-message.ts";
 import { tuned } from "../../tuning.ts";
+import { warnOfNames } from "../../known-options.ts";
+import { refuseInvisible } from "../../message/check-name.ts";
 
 /** `producer` and `identity` are the same as for `sqs(...)`. */
 export type SqsLambdaOptions = SourceIdentity & {
@@ -73,15 +75,23 @@ const storeErrors = new Set([
  * that SQS delivers exactly those again. If the database is away and nothing could be done, it rejects, so that Lambda slows
  * down. Throws `invalid-option`.
  */
-export const sqsLambda = <Data, Db>(
+export function sqsLambda<Data, Db>(
   inbox: Inbox<Data, Db>,
   handler: Handler<Data, unknown, Db>,
   options: SqsLambdaOptions,
-): SqsLambda =>
-  createSqsLambda(inbox as Inbox<Data>, handler as Handler<Data>, {
+): SqsLambda {
+  warnOfNames("sqsLambda: ", options, {
+    producer: true,
+    identity: true,
+    tenant: true,
+    reportBatchItemFailures: true,
+  });
+  refuseInvisible("tenant", options.tenant);
+  return createSqsLambda(inbox as Inbox<Data>, handler as Handler<Data>, {
     ...options,
     ...tuned(options, { answerBeforeMs }),
   });
+}
 
 /** The same, with a time that a test can change. */
 export function createSqsLambda<Data>(

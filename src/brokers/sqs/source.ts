@@ -8,6 +8,8 @@ import { connectSqs, type SqsApi } from "./sqs-api.ts";
 import { sqsSettings, type SqsSourceOptions } from "./sqs-options.ts";
 import { SqsSession } from "./sqs-session.ts";
 import { tuned } from "../../tuning.ts";
+import { warnOfNames } from "../../known-options.ts";
+import { refuseInvisible } from "../../message/check-name.ts";
 
 export interface SqsSource extends Source {
   /** Counts parts of deliveries that are not messages, by reason. */
@@ -22,8 +24,17 @@ const fewDeliveries = 10;
  * Takes messages from a standard or FIFO queue. Throws `invalid-option`. `start` rejects with `missing-package` without
  * `@aws-sdk/client-sqs`, and with `source-failed` if the queue does not exist or cannot be reached.
  */
-export const sqs = (options: SqsSourceOptions): SqsSource =>
-  createSqsSource(options, () => performance.now());
+export function sqs(options: SqsSourceOptions): SqsSource {
+  warnOfNames("sqs: ", options, {
+    producer: true,
+    identity: true,
+    client: true,
+    queueUrl: true,
+    tenant: true,
+  });
+  refuseInvisible("tenant", options.tenant);
+  return createSqsSource(options, () => performance.now());
+}
 
 /** The same, with a monotonic clock, in milliseconds, that a test can replace. */
 export function createSqsSource(options: SqsSourceOptions, now: () => number): SqsSource {

@@ -57,7 +57,7 @@ export const retentionSetCommand = (io: Io): Command =>
         const kept = forDuration(windowMs === "forever" ? Infinity : windowMs);
         io.say(`Ids of ${describe(scope)} are kept ${kept}.`);
         if (options.producer !== undefined && (await admin.countOlder(scope, 0)) === 0)
-          io.say("warning: No id of this producer is known here. Check its name.");
+          io.say("warning: No applied message of this producer is known here. Check its name.");
       });
     });
 

@@ -1,11 +1,12 @@
 import { randomUUID } from "node:crypto";
-import { shellWord, showValue } from "../../message/show-value.ts";
+import { showValue } from "../../message/show-value.ts";
 import type { Log } from "../../observe/log.ts";
 import type { StoreCore } from "../../store/connection.ts";
 import type { RetentionRow } from "../../store/retention/list-retention.ts";
 import { describeOverdue, isOverdue } from "../../store/retention/overdue.ts";
 import { usualPace, type Pace } from "./effort.ts";
 import { runCleanup, type Cleaned } from "./run-cleanup.ts";
+import { printedCommand } from "../../message/printed-command.ts";
 
 export interface CleanupOptions {
   readonly store: StoreCore;
@@ -59,12 +60,12 @@ export function createCleanup({ store, log, background }: CleanupOptions, pace: 
   }
 
   function tellGone(consumer: string, source: string): void {
-    const names = `${shellWord(source)} --consumer ${shellWord(consumer)}`;
-    if (gone.has(names)) return;
-    gone.add(names);
+    const command = printedCommand(store.schema, "retention retire", { "--": source, consumer });
+    if (gone.has(command)) return;
+    gone.add(command);
     log.warn(
       `No ids of ${showValue(consumer)} are deleted, because it has not read ${showValue(source)} for over a day. ` +
-        `If it never will again, run: inbox retention retire ${names}`,
+        `If it never will again, run: ${command}`,
     );
   }
 

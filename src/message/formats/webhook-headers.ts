@@ -4,7 +4,7 @@ import type { Format, RawDelivery, ReadItem, Why } from "./format.ts";
 import { headerValue, optionalHeader } from "./header-value.ts";
 import { joinName } from "./join-name.ts";
 import { headerNames, noId } from "./no-id.ts";
-import type { ProducerOption } from "./producer.ts";
+import { checkProducerOption, type ProducerOption } from "./producer.ts";
 import { readTimed } from "./timed.ts";
 
 /*
@@ -15,6 +15,7 @@ import { readTimed } from "./timed.ts";
  * Standard Webhooks and Svix. `webhook-id` stays the same on every attempt; the timestamp and the signature change.
  */
 export function standardWebhooks(options: ProducerOption = {}): Format {
+  checkProducerOption("standardWebhooks", options);
   const why: Why = {
     identity: "the webhook-id header, which every attempt repeats",
     payload: "the body, byte for byte, as it was signed",
@@ -38,6 +39,7 @@ export function standardWebhooks(options: ProducerOption = {}): Format {
  * (`X-GitHub-Hook-ID`) is part of the producer.
  */
 export function github(options: ProducerOption = {}): Format {
+  checkProducerOption("github", options);
   const why: Why = {
     identity:
       "the X-GitHub-Delivery header, which a redelivery repeats, in the name of the hook (X-GitHub-Hook-ID)",
@@ -67,6 +69,7 @@ export function github(options: ProducerOption = {}): Format {
  * subscriptions share it, so the second one's delivery would be dropped.
  */
 export function shopify(options: ProducerOption = {}): Format {
+  checkProducerOption("shopify", options);
   const why: Why = {
     identity:
       "the X-Shopify-Webhook-Id header in the shop's name; X-Shopify-Event-Id is shared by several subscriptions",

@@ -11,6 +11,7 @@ import type { Difference, DifferenceKind } from "./difference.ts";
 import { compareSent, findExtra, noDifferences, type Found } from "./find-differences.ts";
 import { isWithin, shift, surveyList, type Span } from "./read-list.ts";
 import type { SentSource } from "./sent.ts";
+import { warnOfNames } from "../../known-options.ts";
 
 export interface ReconcileOptions {
   /** `postgres(pool)` with the tables of the consumer. */
@@ -65,6 +66,17 @@ export interface ReconcileReport {
  * messages are compared at once, at 32 to 64 bytes each. If more differ, the list is read again.
  */
 export async function reconcile(options: ReconcileOptions, maxDigests = 1_000_000): Promise<ReconcileReport> {
+  warnOfNames("reconcile: ", options, {
+    store: true,
+    consumer: true,
+    sent: true,
+    producers: true,
+    tenant: true,
+    since: true,
+    until: true,
+    marginMs: true,
+    onDifference: true,
+  });
   const { store, consumer, sent, since, tenant } = options;
   checkOptions(options);
   const marginMs = wholeNumber("marginMs", options.marginMs, 300_000, 0, 366 * 86_400_000);

@@ -1,6 +1,7 @@
 import { createLineSplitter, type Line } from "../../brokers/files/line-splitter.ts";
 import { decodeUtf8 } from "../../message/utf8.ts";
 import { objectFields, type ListRecord, type SentColumns } from "./list-record.ts";
+import { jsonSyntaxError } from "../../message/json-syntax.ts";
 
 /** How the lines of a file are read. */
 export interface LineRule {
@@ -16,7 +17,7 @@ export const exactIds: LineRule = { maxLineBytes: 65_536, fieldsOf: (id) => ({ i
  * quotation marks. It refuses other lines that are unlikely to be ids, because they would all be reported as missing.
  */
 export function likelyIds(firstLines: readonly string[]): LineRule {
-  const padded = firstLines.every((line) => line.startsWith(" "));
+  const padded = firstLines.every((line) => line !== line.trim());
   const quoted = firstLines.every((line) => /^"[^"]*"$/.test(line));
   return {
     ...exactIds,
@@ -42,7 +43,7 @@ export const jsonLines = (columns: SentColumns): LineRule => ({
     try {
       return objectFields(JSON.parse(text), columns);
     } catch {
-      return "It is not valid JSON.";
+      return `It is not valid JSON: ${jsonSyntaxError(text)?.replace("line 1, ", "")}.`;
     }
   },
 });

@@ -9,6 +9,7 @@ import type { Store } from "../../store/store.ts";
 import { refused, sentMessage, type SentFields } from "./sent-fields.ts";
 import type { SentDefaults, SentMessage, SentReading, SentSource, TimeRange } from "./sent.ts";
 import { tuned } from "../../tuning.ts";
+import { warnOfNames } from "../../known-options.ts";
 
 export interface SentQueryOptions extends SentDefaults {
   /** The name of the list in errors and reports. Default `query`. */
@@ -50,6 +51,7 @@ ${query}
  * `where sent_at >= $1 and sent_at < $2`. It runs in a read-only transaction, which sees one state of the database until the comparison ends.
  */
 export function sentQuery(pool: unknown, query: string, options: SentQueryOptions = {}): SentSource {
+  warnOfNames("sentQuery: ", options, { name: true, fingerprint: true, producer: true, tenant: true });
   if (typeof query !== "string" || query.trim() === "") {
     throw invalidOption(`query must be a select statement; got ${showValue(query)}.`);
   }

@@ -122,6 +122,8 @@ function fieldsOf(cells: readonly string[], { names, positions }: Header): ListR
     if (cell.includes("\ufffd")) return `The ${field} is not valid UTF-8. Save the file as CSV UTF-8.`;
     if (field === "id" && /^\d(?:[.,]\d+)?E\+\d+$/.test(cell))
       return `A spreadsheet has rounded the id to ${cell}. Export the column as text.`;
+    if (field === "id" && /^(?:grand |sub)?(?:totals?|sum):?$/i.test(cell))
+      return "It is a row of totals. Remove it.";
     const isUtc = field === "time" && /utc\)?$/i.test(names[at]!) && /[ T][\d:.]{5,20}$/.test(cell);
     if (cell !== "") fields[field] = isUtc ? `${cell}Z` : cell;
   }

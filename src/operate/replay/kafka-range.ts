@@ -43,7 +43,8 @@ interface Range {
 
 /** The records of Kafka topics, up to where they end when the replay starts. A run that continues an earlier one starts at the committed offsets. */
 export function replayKafka(options: ReplayKafkaOptions): ReplaySource {
-  const { admin, from, groupId, topics } = options;
+  const { admin, from, ...ofSource } = options;
+  const { groupId, topics } = options;
   if (from !== undefined && from !== "beginning" && typeof from !== "object")
     throw invalidOption(`from must be "beginning", a Date or offsets; got ${showValue(from)}.`);
   return {
@@ -52,7 +53,7 @@ export function replayKafka(options: ReplayKafkaOptions): ReplaySource {
       const ranges = await rangesOf(admin, topics, from ?? "beginning");
       const state = createState(ranges, resumes && !planning);
       const source = kafka({
-        ...options,
+        ...ofSource,
         // A run must not find the offsets of a plan.
         groupId: planning ? `${groupId}-plan` : groupId,
         client: boundedClient(options.client, state),

@@ -3,6 +3,7 @@ import { ndjson, type NdjsonOptions } from "../../brokers/files/ndjson.ts";
 import type { CheckpointStore } from "../../brokers/files/checkpoint.ts";
 import type { Source } from "../../inbox/source.ts";
 import { storedBodies, type StoredBodiesOptions } from "./stored-bodies.ts";
+import { warnOfNames } from "../../known-options.ts";
 
 /** How the source of a replay is read. */
 export interface ReplayPlace {
@@ -33,7 +34,10 @@ export const replayFile = (
 });
 
 /** The messages that are stored for a consumer and not applied. */
-export const replayStored = (options: StoredBodiesOptions): ReplaySource => ({
-  name: `stored:${options.consumer}`,
-  open: () => storedBodies(options),
-});
+export function replayStored(options: StoredBodiesOptions): ReplaySource {
+  warnOfNames("replayStored: ", options, { store: true, consumer: true, quarantined: true });
+  return {
+    name: `stored:${options.consumer}`,
+    open: () => storedBodies(options),
+  };
+}

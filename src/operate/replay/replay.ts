@@ -19,6 +19,7 @@ import { paced } from "./paced.ts";
 import { replayTarget, type ReplayPolicy, type ReplayTarget } from "./policy.ts";
 import type { ReplaySource } from "./replay-source.ts";
 import { wrappedSource } from "./wrapped-source.ts";
+import { warnOfNames } from "../../known-options.ts";
 
 export interface ReplayOptions extends Decider {
   /** `postgres(pool)`. */
@@ -87,6 +88,17 @@ const noteEveryMs = 1_000;
  * or `source-failed`.
  */
 export function replay(options: ReplayOptions): Replay {
+  warnOfNames("replay: ", options, {
+    store: true,
+    policy: true,
+    source: true,
+    handler: true,
+    messagesPerSecond: true,
+    fromStart: true,
+    inbox: true,
+    by: true,
+    why: true,
+  });
   const { store, source, messagesPerSecond } = options;
   const target = replayTarget(options.policy);
   const decider = checkedDecider(options);

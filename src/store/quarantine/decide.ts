@@ -7,6 +7,7 @@ import { isRowId } from "../safe-text.ts";
 import { findDecision, insertDecision, type Decider, type Decision } from "./decision.ts";
 import { canBeDecided, filterValues, type DecisionKind, type QuarantineFilter } from "./quarantine-filter.ts";
 import type { QuarantineRow } from "./quarantine-row.ts";
+import { printedCommand } from "../../message/printed-command.ts";
 
 /** Rows by their primary keys. The function is in schema/quarantine.ts. */
 const decideSql = `
@@ -55,7 +56,8 @@ export async function decide(
     const decision = await insertDecision(connection, decider, { kind, subject: { id }, matched: 1 });
     const values = [decision, kind, numberArray([id])];
     const reached = await onlyValue<number>(connection.rows(decideSql, values));
-    if (reached === 0) throw (await obstacleTo(connection, kind, id)) ?? missing(id);
+    if (reached === 0)
+      throw (await obstacleTo(connection, kind, id, { schema: store.schema })) ?? missing(id);
     return decision;
   });
 }
@@ -100,7 +102,7 @@ export async function obstacleTo(
   connection: Connection,
   kind: DecisionKind | "repair",
   id: string,
-  digest?: string,
+  { digest, schema = "inbox" }: { readonly digest?: string; readonly schema?: string },
 ): Promise<InboxError | undefined> {
   const [row] = await connection.rows<Obstacle>(obstacleSql, [id, digest]);
   if (row === undefined) return missing(id);
@@ -110,7 +112,7 @@ export async function obstacleTo(
     return new InboxError(
       "decision-needs",
       `Entry ${id} is late: it may have been applied before its id was deleted. Find out whether it was. If not, run: ` +
-        `inbox quarantine retry ${id} --late`,
+        printedCommand(schema, `quarantine retry ${id} --late`),
     );
   }
   if (kind === "apply" && row.code !== "late") {

@@ -121,14 +121,14 @@ async function takeIdentity(
   own: string | undefined,
 ): Promise<InboxError | undefined> {
   // The id of an effect never changes.
-  if (consumer === undefined) return obstacleTo(connection, "repair", id, digest);
+  if (consumer === undefined) return obstacleTo(connection, "repair", id, { digest });
   const { outcome } = await reserve(
     connection,
     { consumer, handlerVersion: "" },
     { ...identity, digest, fingerprint, origin },
   );
   await connection.rows(lockMessageSql, [digest]);
-  const refused = await obstacleTo(connection, "repair", id, digest);
+  const refused = await obstacleTo(connection, "repair", id, { digest });
   if (refused !== undefined || outcome === "new" || digest === own) return refused;
   return new InboxError(
     "already-waiting",

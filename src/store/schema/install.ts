@@ -8,6 +8,7 @@ import { isOlder, thisRelease, type Release } from "./release.ts";
 import { carryRights, explainRights, grantRights, noteRights } from "./rights.ts";
 import { quoteSchema } from "./schema-name.ts";
 import { migrationScript } from "./script.ts";
+import { warnOfNames } from "../../known-options.ts";
 
 /** Where to install, and for whom. */
 export interface MigrateOptions {
@@ -172,8 +173,10 @@ async function convert(
 }
 
 /** Creates or updates the inbox's tables through your own pool: a `pg` Pool or a `postgres` client. */
-export const migrate = (pool: unknown, options: MigrateOptions = {}): Promise<MigrateResult> =>
-  migrateSchema(driverFor(pool), options);
+export function migrate(pool: unknown, options: MigrateOptions = {}): Promise<MigrateResult> {
+  warnOfNames("migrate: ", options, { schema: true, role: true, connectTimeoutMs: true, onProgress: true });
+  return migrateSchema(driverFor(pool), options);
+}
 
 /** The whole schema as one SQL script, for people who use another migration tool. It skips steps that are installed. */
 export async function printMigrations(
