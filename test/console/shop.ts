@@ -57,7 +57,8 @@ const work = (pool: pg.Pool): Promise<unknown> =>
   pool.query(
     `insert into tally (minute, consumer, producer, outcome, messages)
      select date_trunc('minute', now()) - m * interval '1 minute', c.name, 'shop', o.name,
-            greatest(1, (c.rate * o.share * (1 + 0.25 * sin(m / 45.0 + c.rate)))::int)
+            greatest(1, (c.rate * o.share * case when m = 0 then extract(second from now()) / 60 else 1 end
+                         * (1 + 0.25 * sin(m / 45.0 + c.rate)))::int)
        from generate_series(0, 359) m
       cross join unnest($1::text[], $2::int[]) as c (name, rate)
       cross join (values ('applied', 1.0), ('duplicate', 0.01), ('rejected', 0.07)) as o (name, share)

@@ -38,6 +38,8 @@ test("stores identity and body in the order given, and hands them out as they ca
       waitedMs: 0,
       origin: undefined,
       sealed: undefined,
+      source: "",
+      lastCode: undefined,
     },
   );
   assert.deepEqual(idsOf(taken.filter(({ key }) => key === "k")), ["k1", "k2", "k3"]);
