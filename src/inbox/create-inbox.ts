@@ -67,7 +67,7 @@ function makeInbox(
   const { consumer } = options;
   const handlers = new KnownHandlers();
   const wakers = createWakers(() => hint(store, consumer));
-  const share = new PoolShare(store.driver, settings);
+  const share = new PoolShare(store.lanePool ?? store.driver, settings);
   const lanes = createLanes(
     (first) => sharing.planFor(first, share.lanes()),
     (batch, lane) => workLane(context, batch, lane).finally(share.reserve()),

@@ -245,8 +245,7 @@ export function settingsFrom(
     );
   }
   const orm = options.orm === undefined ? undefined : ormFrom(options.orm, options.store.driver.name);
-  // An ORM that opens the transactions takes them from a pool of unknown size.
-  const fixed = options.lanes !== undefined || (orm !== undefined && orm.on === undefined);
+  const fixed = options.lanes !== undefined;
   return {
     ...protectionFrom(options),
     orm,

@@ -1,4 +1,4 @@
-import type { Driver } from "../store/drivers/driver.ts";
+import type { LanePool } from "../store/store.ts";
 
 /** Those who work on each pool now. */
 const sharesOfPools = new WeakMap<object, Set<PoolShare>>();
@@ -13,7 +13,7 @@ const rememberMs = 50;
 export class PoolShare {
   /** How many connections its lanes have, or have asked for. */
   connections = 0;
-  readonly #driver: Driver;
+  readonly #driver: LanePool;
   readonly #least: number;
   readonly #most: number;
   readonly #shares: Set<PoolShare>;
@@ -21,7 +21,10 @@ export class PoolShare {
   #allowed = 0;
   #allowedAt = -Infinity;
 
-  constructor(driver: Driver, { lanes, mostLanes }: { readonly lanes: number; readonly mostLanes: number }) {
+  constructor(
+    driver: LanePool,
+    { lanes, mostLanes }: { readonly lanes: number; readonly mostLanes: number },
+  ) {
     this.#driver = driver;
     this.#least = lanes;
     this.#most = mostLanes;

@@ -164,7 +164,7 @@ export function createWorker({
   };
   /** Messages of the source that lanes had taken when the worker stopped during a pause. */
   const paused: Item[] = [];
-  const share = new PoolShare(store.driver, settings);
+  const share = new PoolShare(store.lanePool ?? store.driver, settings);
   let leavePool: () => void = ignore;
   const lanes: Lanes = createLanes(planFor, work, share);
   const feed = new QueueFeed({

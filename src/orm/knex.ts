@@ -9,6 +9,9 @@ export interface Knex {
 }
 
 interface Pool {
+  readonly max: number;
+  numUsed(): number;
+  numPendingAcquires(): number;
   on?(event: "acquireSuccess", listener: (event: number, connection: object) => void): void;
 }
 

@@ -32,6 +32,10 @@ export const mikroOrm: OrmKind<MikroOrm, EntityManager> = {
     if (connection.getKnex !== undefined) knex.watch(connection.getKnex(), calls);
     else kysely.watch(connection.getClient!(), calls);
   },
+  poolUse({ em }) {
+    const pool = em.getConnection().getKnex?.().client.pool;
+    return pool && { max: pool.max, demand: pool.numUsed() + pool.numPendingAcquires() };
+  },
   async senderOf(em) {
     const context = em.getTransactionContext()!;
     if (isKnex(context)) return [await context.client.acquireConnection(), "query"];

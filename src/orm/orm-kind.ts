@@ -21,6 +21,21 @@ export interface OrmCalls {
   sends(text: string): void;
 }
 
+/** Returns the client of `pg` for a transaction, in place of one from this pool. `isolation`: the level that the ORM would set. */
+export type Lender = (pool: object, isolation: string | undefined) => object;
+
+/** How an ORM gets the connection for a transaction of the inbox. It need not ask the lender. */
+export interface Connecting {
+  readonly connectTimeoutMs: number;
+  readonly lender: Lender;
+}
+
+/** The size of a pool, and how many of its connections are in use or waited for. */
+export interface PoolUse {
+  readonly max: number;
+  readonly demand: number;
+}
+
 /** An object and the name of its method that takes a statement. */
 export type Sender = readonly [owner: object, method: string];
 
@@ -53,7 +68,10 @@ export interface OrmKind<Orm = object, Db = object> {
   /** What the ORM hands the statements of a transaction to. Missing if `on` is there, or if `watch` tells of them. */
   senderOf?(db: Db): Sender | Promise<Sender>;
   /** Runs the ORM's transaction function, which begins and commits. */
-  transaction(orm: Orm, work: DbWork<Db>, connectTimeoutMs: number): PromiseLike<unknown>;
+  transaction(orm: Orm, work: DbWork<Db>, connecting: Connecting): PromiseLike<unknown>;
+  /** Its pool, if that may also be the store's. */
+  poolOf?(orm: Orm): object | undefined;
+  poolUse?(orm: Orm): PoolUse | undefined;
   /** Makes a `db` of its own for each handler of a transaction, whose `tx` is given too. Default: they share one. */
   forHandler?(db: Db, tx: Queries): Db;
   /** Tells a `db` from `on` of the inbox's commit, if the ORM lets users wait for that. */

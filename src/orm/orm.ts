@@ -4,12 +4,12 @@ import { inHandler, type HandlerWatch } from "./handler-scope.ts";
 import { knex } from "./knex.ts";
 import { kysely } from "./kysely.ts";
 import { mikroOrm } from "./mikro-orm.ts";
-import type { DbWork, OrmKind, Queries } from "./orm-kind.ts";
+import type { Connecting, DbWork, OrmKind, PoolUse, Queries } from "./orm-kind.ts";
 import { pgPool } from "./pg-pool.ts";
 import { prisma } from "./prisma.ts";
 import { sequelize } from "./sequelize.ts";
 import { typeorm } from "./typeorm.ts";
-import { noticing, watchedTransaction, watchOrm } from "./watch-orm.ts";
+import { noticing, watchedTransaction, watchOrm, type WatchedWork } from "./watch-orm.ts";
 
 const kinds = [drizzle, kysely, knex, prisma, typeorm, sequelize, mikroOrm] as unknown as readonly OrmKind[];
 
@@ -28,7 +28,10 @@ export interface Orm {
    */
   readonly on?: ((tx: Queries, afterCommit: (callback: () => void) => void) => Promise<object>) | undefined;
   /** Runs the ORM's transaction function, which begins and commits. */
-  transaction(work: DbWork<object>, connectTimeoutMs: number): PromiseLike<unknown>;
+  transaction(work: WatchedWork, connecting: Connecting): PromiseLike<unknown>;
+  /** The same object for all users of its pool. */
+  readonly pool: object;
+  poolUse(): PoolUse | undefined;
   /** Makes the `db` of a handler in a transaction that the ORM opened. */
   forHandler(db: object, tx: Queries): object;
   /** Calls a handler with its `db`, and tells its `tx` what it does through the ORM. */
@@ -65,7 +68,9 @@ export function ormFrom(given: unknown, driver: string): Orm {
         kind.followCommit?.(db, afterCommit);
         return db;
       }),
-    transaction: (work, connectTimeoutMs) => watchedTransaction({ orm, kind }, work, connectTimeoutMs),
+    transaction: (work, connecting) => watchedTransaction({ orm, kind }, work, connecting),
+    pool: kind.poolOf?.(orm) ?? orm,
+    poolUse: () => kind.poolUse?.(orm),
     call: (tx, db, handler) => inHandler(orm, tx, () => handler(kind.lazy === true ? noticing(db, tx) : db)),
     forHandler: (db, tx) => kind.forHandler?.(db, tx) ?? db,
     flush: kind.flush,

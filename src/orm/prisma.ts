@@ -1,4 +1,5 @@
 import { callBefore, hasMethods, type DbWork, type OrmKind } from "./orm-kind.ts";
+import { lending, type AdapterFactory } from "./prisma-lending.ts";
 import { loneCall, onlyCounts } from "./statement-kind.ts";
 
 interface Transaction {
@@ -8,6 +9,7 @@ interface Transaction {
 
 interface Client {
   readonly _originalClient?: Client;
+  readonly _engineConfig?: { readonly adapter?: AdapterFactory };
   readonly _engine: object;
   $transaction(
     work: DbWork<Transaction>,
@@ -74,6 +76,9 @@ export const prisma: OrmKind<Client, Transaction> = {
       if (action === "start" && !nested) leaves();
     });
   },
-  transaction: (client, work, connectTimeoutMs) =>
-    client.$transaction(work, { maxWait: connectTimeoutMs, timeout: longestTimeoutMs }),
+  transaction: (client, work, { connectTimeoutMs, lender }) =>
+    lending(client._engineConfig?.adapter, lender, () =>
+      client.$transaction(work, { maxWait: connectTimeoutMs, timeout: longestTimeoutMs }),
+    ),
+  poolOf: (client) => client._engineConfig?.adapter?.externalPool ?? undefined,
 };

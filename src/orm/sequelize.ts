@@ -7,8 +7,10 @@ interface Transaction {
   readonly finished?: string | undefined;
 }
 
+type Pool = Readonly<Record<"maxSize" | "using" | "waiting", number>>;
+
 interface Sequelize {
-  readonly connectionManager: object;
+  readonly connectionManager: { readonly pool?: Pool & { readonly write?: Pool } };
   addHook(name: "beforeQuery", hook: (options: object, query: { readonly connection: object }) => void): void;
   transaction(work: DbWork<Transaction>): Promise<void>;
 }
@@ -25,6 +27,10 @@ export const sequelize: OrmKind<Sequelize, Transaction> = {
     db.addHook("beforeQuery", (_options, query) =>
       callBefore(query, "run", ([text]) => strays(String(text), query.connection)),
     );
+  },
+  poolUse({ connectionManager }) {
+    const pool = connectionManager.pool?.write ?? connectionManager.pool;
+    return pool && { max: pool.maxSize, demand: pool.using + pool.waiting };
   },
   senderOf: ({ connection }) => [connection!, "query"],
   transaction: (db, work) => db.transaction(work),

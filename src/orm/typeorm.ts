@@ -16,8 +16,12 @@ interface EntityManager {
   readonly queryRunner?: QueryRunner | undefined;
 }
 
+interface Pool extends Readonly<Record<"totalCount" | "idleCount" | "waitingCount", number>> {
+  readonly options: { readonly max: number };
+}
+
 interface DataSource {
-  readonly driver: { createQueryRunner(mode: "master"): QueryRunner };
+  readonly driver: { readonly master?: Pool; createQueryRunner(mode: "master"): QueryRunner };
   transaction(work: DbWork<EntityManager>): Promise<void>;
 }
 
@@ -44,6 +48,9 @@ export const typeorm: OrmKind<DataSource, EntityManager> = {
         families.strays(own.dataSource ?? own.connection, String(text), own.databaseConnection),
     );
   },
+  poolOf: ({ driver }) => driver.master,
+  poolUse: ({ driver: { master: pool } }) =>
+    pool && { max: pool.options.max, demand: pool.totalCount - pool.idleCount + pool.waitingCount },
   senderOf: async ({ queryRunner }) => [await queryRunner!.connect(), "query"],
   transaction: (source, work) => source.transaction(work),
 };

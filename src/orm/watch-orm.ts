@@ -1,5 +1,5 @@
 import { callingHandler, outsideHandlers, type HandlerWatch } from "./handler-scope.ts";
-import { callBefore, type DbWork, type OrmKind, type Sender } from "./orm-kind.ts";
+import { callBefore, type Connecting, type OrmKind, type Sender } from "./orm-kind.ts";
 
 /** The ORMs and connections whose methods already tell what they do. */
 const watched = new WeakSet<object>();
@@ -43,11 +43,14 @@ export const noticing = (db: object, tx: HandlerWatch): object =>
 /** The connections that an ORM uses for a transaction of the inbox, each with the `db` of that transaction. */
 const inTransaction = new WeakMap<object, object>();
 
+/** Work in an ORM's transaction. `connection`: what the ORM sends its statements to, if that is known. */
+export type WatchedWork = (db: object, connection: object | undefined) => Promise<void>;
+
 /** Runs the ORM's transaction function, and tells handlers of the statements that they send with it. */
 export async function watchedTransaction(
   { orm, kind }: { readonly orm: object; readonly kind: OrmKind },
-  work: DbWork<object>,
-  connectTimeoutMs: number,
+  work: WatchedWork,
+  connecting: Connecting,
 ): Promise<void> {
   let connection: object | undefined;
   let own: object | undefined;
@@ -58,10 +61,10 @@ export async function watchedTransaction(
       inTransaction.set(connection, (own = db));
       watchSender(orm, sender);
     }
-    await work(db);
+    await work(db, connection);
   };
   try {
-    await outsideHandlers(() => kind.transaction(orm, watchedWork, connectTimeoutMs));
+    await outsideHandlers(() => kind.transaction(orm, watchedWork, connecting));
   } finally {
     // The ORM may have given it to the next transaction already.
     if (connection !== undefined && inTransaction.get(connection) === own) inTransaction.delete(connection);

@@ -10,12 +10,13 @@ function positive(text: string): number {
   return Number(text);
 }
 
-const { kills, migrationSeconds, seed } = new Command("npm run nestjs-kills --")
+const { kills, processes, migrationSeconds, seed } = new Command("npm run nestjs-kills --")
   .option("--kills <n>", "how often the example is killed", positive, 100)
+  .option("--processes <n>", "how many run at the same time", positive, 3)
   .option("--migration-seconds <n>", "how long its table is broken", positive, 30)
   .option("--seed <n>", "chooses the events", positive, 1)
   .parse()
-  .opts<Record<"kills" | "migrationSeconds" | "seed", number>>();
+  .opts<Record<"kills" | "processes" | "migrationSeconds" | "seed", number>>();
 
 const ends: (() => Promise<void> | void)[] = [];
 const scope: Scope = { after: (end) => void ends.push(end) };
@@ -31,12 +32,13 @@ try {
   const { hostname: host, port } = new URL(url);
   const queue = await queueAt(scope, { url, host, port: Number(port) });
   const result = await playKills(scope, queue, {
+    processes,
     kills,
     seed,
     migrationMs: migrationSeconds * 1_000,
     onProgress: console.error,
   });
-  console.log(JSON.stringify({ kills, migrationSeconds, seed, ...result }));
+  console.log(JSON.stringify({ kills, processes, migrationSeconds, seed, ...result }));
   process.exitCode = Object.values(result.faults).some((count) => count > 0) ? 1 : 0;
 } finally {
   for (const end of ends) await end();

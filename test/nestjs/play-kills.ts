@@ -2,9 +2,10 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { build } from "esbuild";
 import type pg from "pg";
 import { seededRandom, type Random } from "../../examples/demo/random.ts";
-import { bundle } from "../../scripts/bundle.ts";
+import { forNode } from "../../scripts/bundle.ts";
 import type { TestQueue } from "../brokers/rabbitmq/support.ts";
 import { databaseOf } from "../examples/support.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
@@ -12,6 +13,8 @@ import { until } from "../support/wait.ts";
 
 export interface KillsOptions {
   readonly kills: number;
+  /** How many run at the same time. They are killed in turn. */
+  readonly processes: number;
   /** How long a column has the wrong name, from the first failure on. */
   readonly migrationMs: number;
   readonly seed: number;
@@ -30,17 +33,14 @@ const types = ["payment.received", "payment.refunded", "money.transferred", "pay
 
 /** Runs examples/nestjs, kills it while it works, and breaks its table halfway. Nobody retries or repairs a message. */
 export async function playKills(scope: Scope, queue: TestQueue, options: KillsOptions): Promise<KillsResult> {
-  const { kills, migrationMs, seed, onProgress } = options;
+  const { kills, processes, migrationMs, seed, onProgress } = options;
   const { url, pool } = await databaseOf(scope, "nestjs");
   await pool.query("insert into account (id) select unnest($1::text[])", [accounts]);
-  const program = await bundle(resolve(import.meta.dirname, "../../examples/nestjs/main.ts"));
-  const service = new Service(program, {
-    DATABASE_URL: url,
-    AMQP_URL: queue.url,
-    QUEUE: queue.queue,
-    PORT: "0",
-  });
-  onTestEnd(scope, () => service.kill());
+  const program = await exampleAsOneFile();
+  const env = { DATABASE_URL: url, AMQP_URL: queue.url, QUEUE: queue.queue, PORT: "0" };
+  const services = Array.from({ length: processes }, () => new Service(program, env));
+  for (const service of services) onTestEnd(scope, () => service.kill());
+  const output = (): string => services.map((service) => service.output).join("\n");
   const producer = new Producer(queue, seed);
   const random = seededRandom(seed + 1);
   const booked = (): Promise<number> => count(pool, "booking");
@@ -53,16 +53,18 @@ export async function playKills(scope: Scope, queue: TestQueue, options: KillsOp
         return holds();
       },
       Boolean,
-      () => service.output,
+      output,
     );
 
+  for (const service of services) service.start();
   for (let kill = 1; kill <= kills; kill++) {
+    const service = services[kill % processes]!;
+    await until(() => service.output.includes("successfully started"), Boolean, output);
     const before = await booked();
-    service.start();
-    await sendUntil(async () => (await booked()) > before + 40);
+    await sendUntil(async () => (await booked()) > before + 10);
     if (kill === Math.ceil(kills / 2)) {
       await pool.query("alter table booking rename amount to cents");
-      await sendUntil(() => service.output.includes("does not exist"));
+      await sendUntil(() => output().includes("does not exist"));
       const end = performance.now() + migrationMs;
       while (performance.now() < end) await Promise.all([producer.send(5), sleep(200)]);
       await pool.query("alter table booking rename cents to amount");
@@ -71,23 +73,47 @@ export async function playKills(scope: Scope, queue: TestQueue, options: KillsOp
     await producer.send(20);
     await sleep(random.next() * 30);
     await service.kill();
+    service.start();
     if (kill % 10 === 0)
       onProgress?.(`${kill} kills, ${producer.bookings.size} events, ${await booked()} bookings.`);
   }
 
-  service.start();
-  await producer.send(1);
   const isDone = async (): Promise<boolean> =>
     (await count(pool, "inbox.quarantine")) > 0 ||
     ((await count(pool, "inbox.seen where state = 'processed'")) === producer.bookings.size &&
       (await queue.ready()) === 0);
-  await until(
-    () => sleep(200).then(isDone),
-    Boolean,
-    () => service.output,
-  );
-  await service.kill("SIGTERM");
+  await until(() => sleep(200).then(isDone), Boolean, output);
+  await Promise.all(services.map((service) => service.kill("SIGTERM")));
   return { events: producer.bookings.size, copies: producer.copies, faults: await faultsOf(pool, producer) };
+}
+
+/** With its packages, because loading their thousands of files would take most of the time. */
+async function exampleAsOneFile(): Promise<string> {
+  const root = resolve(import.meta.dirname, "../..");
+  const outfile = resolve(root, ".cache/bundles/nestjs-example.mjs");
+  await build({
+    ...forNode,
+    packages: "bundle",
+    entryPoints: [resolve(root, "examples/nestjs/main.ts")],
+    outfile,
+    external: [
+      "pg",
+      "@nestjs/microservices",
+      "@nestjs/websockets",
+      "@nestjs/sequelize",
+      "@nestjs/mongoose",
+      "@nestjs/axios",
+      "@mikro-orm/*",
+      "class-*",
+      "expo-sqlite",
+    ],
+    banner: {
+      js: 'const require = (await import("node:module")).createRequire(import.meta.url), __dirname = import.meta.dirname;',
+    },
+    keepNames: true,
+    logLevel: "error",
+  });
+  return outfile;
 }
 
 const count = async (pool: pg.Pool, rows: string): Promise<number> =>

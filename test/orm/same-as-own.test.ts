@@ -9,7 +9,7 @@ import { sql as kyselySql, type Kysely } from "kysely";
 import type { Sequelize, Transaction } from "sequelize";
 import type { DataSource, EntityManager as TypeOrmManager } from "typeorm";
 import { httpReceiver } from "transactional-inbox/http";
-import { codeOf, ignore } from "../../src/errors.ts";
+import { codeOf, hasCode, ignore } from "../../src/errors.ts";
 import { sql } from "../../src/index.ts";
 import { message } from "../inbox/support.ts";
 import type { TestPrismaClient } from "./prisma-client.ts";
@@ -199,11 +199,47 @@ test("with Prisma, a request with an idempotency key is applied once", async (t)
     principal: () => ({ producer: "alice" }),
     handler: (_, { db }) => add(db, "a").then(ignore),
   });
-  const request = { method: "POST", body: "{}", headers: { "idempotency-key": "k1" } };
+  const request = {
+    method: "POST",
+    body: "{}",
+    headers: { "idempotency-key": '"k1"' },
+  };
   for (let copy = 0; copy < 2; copy++)
     assert.equal((await receive(new Request("http://localhost/", request))).status, 204);
   assert.equal(await balance(), 1);
 });
+
+test("Prisma works on its own pool, with its settings and types, also after a reconnect", async (t) => {
+  const { inbox, orm, add, balance } = await testOrm(t, "Prisma", (url) => {
+    const named = new URL(url);
+    named.searchParams.set("application_name", "of-prisma");
+    return named.href;
+  });
+  const { result } = await inbox.process(message("name"), (_, { tx }) =>
+    tx.query("select current_setting('application_name') as name, 1::int8 as big"),
+  );
+  assert.deepEqual(result?.rows, [{ name: "of-prisma", big: 1n }]);
+  await (orm as TestPrismaClient).$disconnect();
+  await inbox.process(message("reconnected"), (_, { db }) => add(db, "a"));
+  assert.equal(await balance(), 1);
+});
+
+for (const name of ["Prisma", "TypeORM", "Sequelize", "MikroORM"] as const) {
+  test(`${name}: a COMMIT that the server refuses never counts as applied`, async (t) => {
+    const { inbox, pool, add, balance } = await testOrm(t, name);
+    await pool.query("create table once (n int unique deferrable initially deferred)");
+    for (const [code, last] of [
+      ["22012", sql`select 1 / 0`],
+      ["23505", sql`insert into once values (1), (1)`],
+    ] as const) {
+      const { outcome, error } = await inbox.process(message(code), (_, { db }) =>
+        add(db, "a").then(() => last),
+      );
+      assert.deepEqual([outcome, hasCode(error, code)], ["failed", true]);
+    }
+    assert.equal(await balance(), 0);
+  });
+}
 
 test("with Prisma, tx counts and reads rows as pg does", async (t) => {
   const { inbox, pool } = await testOrm(t, "Prisma");

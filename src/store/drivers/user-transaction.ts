@@ -85,8 +85,9 @@ function fromOrm(given: object, refused: (what: string, advice: string) => Inbox
   };
 }
 
-/** What Kysely, Knex and Prisma say of a transaction that has ended. */
-const isOver = /transaction (?:query )?(?:is )?already (?:committed|rolled back|complete|closed)/i;
+/** What Kysely, Knex, Prisma and postgres.js 4 say of a transaction that has ended. */
+const isOver =
+  /transaction (?:query )?(?:is )?already (?:committed|rolled back|complete|closed)|transaction has ended/i;
 
 function fromPgClient(client: PgTransactionClient): UserTransaction {
   let justFailed = false;

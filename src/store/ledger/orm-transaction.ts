@@ -1,39 +1,126 @@
-import { causes, codeOf, hasCode, ignore, InboxError } from "../../errors.ts";
-import { outsideHandlers } from "../../orm/handler-scope.ts";
+import { ignore, InboxError } from "../../errors.ts";
 import type { Orm } from "../../orm/orm.ts";
 import { query, type StoreCore } from "../connection.ts";
 import { connectInTime } from "../drivers/connect-in-time.ts";
-import type { DriverConnection } from "../drivers/driver.ts";
+import { driverFor } from "../drivers/detect.ts";
+import type { Driver, DriverConnection } from "../drivers/driver.ts";
+import { leaveGoneServers } from "../drivers/gone-server.ts";
 import { connectionLost } from "../drivers/pending.ts";
-import { userTransaction, type UserTransaction } from "../drivers/user-transaction.ts";
-import type { QueryResult, RowFormat } from "../statement.ts";
+import { userTransaction } from "../drivers/user-transaction.ts";
 import type { ConsumerName, Store } from "../store.ts";
-import { laneTransaction, type BeginOptions, type LaneTransaction } from "./lane-transaction.ts";
+import {
+  beginTransaction,
+  laneTransaction,
+  type BeginOptions,
+  type IsolationLevel,
+  type LaneTransaction,
+} from "./lane-transaction.ts";
+import { LentClient } from "./lent-client.ts";
+import { connectionIn, isFromServer } from "./orm-connection.ts";
+import { overhear } from "./overheard.ts";
+import { InboxStatement } from "./own-role.ts";
 
-/** The same store, whose transactions are opened by the ORM if it takes no connection of ours. */
-export const storeWith = (store: Store, orm: Orm | undefined): Store =>
-  orm === undefined || orm.on !== undefined
-    ? store
-    : { ...store, begin: (name, options) => ormTransaction(store, orm, name, options) };
+/** The same store, whose transactions use the ORM's pool if the ORM takes no connection from ours. */
+export function storeWith(store: Store, orm: Orm | undefined): Store {
+  if (orm === undefined || orm.on !== undefined) return store;
+  let checked = false;
+  /** For the pool that the ORM named last. After a reconnect, it has another. */
+  let driver: Driver | undefined;
+
+  function connect({ pool }: LentClient, timeoutMs: number): Promise<DriverConnection> {
+    if (driver?.pool !== pool)
+      driver =
+        pool === store.driver.pool ? store.driver : leaveGoneServers(driverFor(pool, { prepare: false }));
+    return (driver === store.driver ? store : driver!).connect(timeoutMs);
+  }
+
+  return {
+    ...store,
+    lanePool: {
+      pool: orm.pool,
+      get maxConnections() {
+        return driver?.maxConnections ?? orm.poolUse()?.max;
+      },
+      demand: () => driver?.demand?.() ?? orm.poolUse()?.demand ?? 0,
+    },
+    async begin(name, options) {
+      const { connectTimeoutMs: timeoutMs, chain } = options;
+      // The store checks its schema when it connects.
+      if (!checked) (await store.connect(timeoutMs)).release();
+      checked = true;
+      const opened = await connectInTime(
+        () => open(orm, timeoutMs),
+        ({ end }) => end(new Error("The transaction came too late.")),
+        { timeoutMs },
+      );
+      const { lent } = opened;
+      try {
+        if (lent === undefined) return await ormTransaction(store, opened, name, options);
+        const connection = await (chain?.next(() => connect(lent, timeoutMs)) ?? connect(lent, timeoutMs));
+        const ofOrm = lent.isolation?.toLowerCase() as IsolationLevel | undefined;
+        const isolation =
+          options.isolation === "read committed" ? (ofOrm ?? options.isolation) : options.isolation;
+        return lentTransaction(
+          beginTransaction(store, connection, name, { ...options, isolation }),
+          opened,
+          lent,
+        );
+      } catch (error) {
+        opened.end(error as Error);
+        throw error;
+      }
+    },
+  };
+}
+
+/** A transaction that the inbox begins and commits, on a connection that it lends to the ORM. */
+function lentTransaction(tx: LaneTransaction, { db, end }: Opened, lent: LentClient): LaneTransaction {
+  let throughOrm: ReturnType<typeof connectionIn> | undefined;
+  lent.tx = tx;
+  return {
+    ...tx,
+    db,
+    query(statement) {
+      if (statement instanceof InboxStatement) return tx.query(statement);
+      // A handler's values have the types that the ORM gives them, whichever adapter it has.
+      throughOrm ??= connectionIn(userTransaction(db, "The inbox"));
+      return throughOrm.query(statement.text, statement.values, statement);
+    },
+    async commit() {
+      if (throughOrm !== undefined) await throughOrm.answered();
+      if (lent.ended) throw connectionLost(new Error("the ORM was disconnected"));
+      lent.tx = undefined;
+      end();
+      return tx.commit();
+    },
+    rollback(reason) {
+      lent.tx = undefined;
+      end(new Error("The inbox rolls back."));
+      return tx.rollback(reason);
+    },
+  };
+}
 
 const statusSql = "select pg_xact_status($1::text::xid8) as status";
 
 /**
- * A transaction of the inbox that an ORM begins and commits, because the ORM takes no connection of ours. An ORM does not
- * tell whether the server answered COMMIT or ROLLBACK. So the server is asked afterwards, by the transaction's id.
+ * A transaction of the inbox that an ORM begins and commits. An ORM does not tell whether the server answered COMMIT or ROLLBACK. So
+ * the inbox listens to its client. If it cannot, it asks the server afterwards, by the transaction's id.
  */
 async function ormTransaction(
   store: StoreCore,
-  orm: Orm,
+  { db, client, end, ended }: Opened,
   name: ConsumerName,
   options: BeginOptions,
 ): Promise<LaneTransaction> {
-  const { db, end, ended } = await connectInTime(
-    () => open(orm, options.connectTimeoutMs),
-    ({ end }) => end(new Error("The transaction came too late.")),
-    { timeoutMs: options.connectTimeoutMs },
-  );
   const connection = connectionIn(userTransaction(db, "The inbox"));
+  const heard = overhear(client);
+  // The chain only counts this connection.
+  const counted = await options.chain?.next(() => Promise.resolve(connection));
+  void ended.then(() => {
+    heard?.stop();
+    counted?.release();
+  });
   if (options.isolation !== "read committed")
     void connection.query(`set transaction isolation level ${options.isolation}`);
   const tx = laneTransaction(store, connection, name, options);
@@ -49,12 +136,13 @@ async function ormTransaction(
     ...tx,
     db,
     healthy: () =>
+      heard?.untroubled() === true ||
       readId().then(
         () => true,
         () => false,
       ),
     async commit() {
-      const written = id ?? (await readId());
+      if (heard === undefined && id === undefined) await readId();
       await connection.answered();
       end();
       const failure = await ended;
@@ -63,7 +151,13 @@ async function ormTransaction(
         throw isFromServer(failure)
           ? failure
           : new InboxError("commit-unknown", unknownCommit, { cause: failure });
-      const [row] = await query<{ status: string }>(store, statusSql, [written]);
+      if (heard !== undefined) {
+        if (heard.end() === "COMMIT") return;
+        throw heard.end() === "ROLLBACK"
+          ? new InboxError("commit-refused", refusedCommit)
+          : new InboxError("commit-unknown", unknownCommit);
+      }
+      const [row] = await query<{ status: string }>(store, statusSql, [id]);
       if (row?.status !== "committed") throw new InboxError("commit-refused", refusedCommit);
     },
     async rollback() {
@@ -78,6 +172,10 @@ const unknownCommit = "The connection ended before COMMIT was answered.";
 
 interface Opened {
   readonly db: object;
+  /** What the ORM sends its statements to, if that is known. */
+  readonly client: object | undefined;
+  /** Set if the ORM has taken the inbox's client. Then it has sent nothing yet. */
+  readonly lent: LentClient | undefined;
   /** Lets the ORM commit, or roll back because of an error. Only the first call counts. */
   end(error?: Error): void;
   /** Resolves when the ORM has ended the transaction, with its error if it had one. */
@@ -86,77 +184,19 @@ interface Opened {
 
 const open = (orm: Orm, connectTimeoutMs: number): Promise<Opened> =>
   new Promise((resolve, reject) => {
+    let lent: LentClient | undefined;
     const ended: Promise<unknown> = Promise.resolve(
       orm.transaction(
-        (db) =>
+        (db, client) =>
           new Promise<void>((commit, rollBack) => {
             const end = (error?: Error): void => (error === undefined ? commit() : rollBack(error));
             // An ORM may call this at once, before `ended` has its value.
-            queueMicrotask(() => resolve({ db, end, ended }));
+            queueMicrotask(() => resolve({ db, client, lent, end, ended }));
           }),
-        connectTimeoutMs,
+        { connectTimeoutMs, lender: (pool, isolation) => (lent = new LentClient(pool, isolation)) },
       ),
     ).then(ignore, (error: Error) => {
       reject(error);
       return error;
     });
   });
-
-/** The ORM's transaction as a connection: one statement after another. */
-function connectionIn(
-  tx: UserTransaction,
-): DriverConnection & { /** Waits for all statements. */ answered(): Promise<void> } {
-  const listeners: ((error: Error) => void)[] = [];
-  let last: Promise<unknown> = Promise.resolve();
-  let lost: InboxError | undefined;
-  /** The error of a statement of which the server may know nothing, so that it would commit without it. */
-  let doubtful: unknown;
-
-  async function send<Row>(text: string, values: readonly unknown[] | undefined): Promise<QueryResult<Row>> {
-    if (lost !== undefined) throw lost;
-    try {
-      return { command: "", ...(await outsideHandlers(() => tx.query<Row>(text, values))) };
-    } catch (error) {
-      if (isFromServer(error)) throw error;
-      doubtful ??= error;
-      if (error instanceof TypeError || error instanceof RangeError) throw error;
-      // The ORM may only have failed to convert a value. That is the message's fault, and must use up an attempt.
-      if (await outsideHandlers(() => tx.query("select 1")).then(() => true, isAborted)) throw error;
-      lost = connectionLost(error);
-      for (const listener of listeners) listener(lost);
-      throw lost;
-    }
-  }
-
-  return {
-    query<Row>(text: string, values?: readonly unknown[], format?: RowFormat) {
-      const answer =
-        (format?.rowMode ?? format?.types) === undefined
-          ? last.then(() => send<Row>(text, values))
-          : Promise.reject(
-              new TypeError("The ORM opened this transaction, so use `db` for rowMode and types."),
-            );
-      last = Promise.allSettled([last, answer]);
-      return answer;
-    },
-    async answered() {
-      await last;
-      if (doubtful !== undefined) throw lost ?? doubtful;
-    },
-    status: () => (lost === undefined ? "unknown" : "lost"),
-    onLost(listener) {
-      if (lost === undefined) listeners.push(listener);
-      else listener(lost);
-    },
-    release: ignore,
-    discard: ignore,
-  };
-}
-
-const isAborted = (error: unknown): boolean => hasCode(error, "25P02");
-
-/** Whether an error has an SQLSTATE. Prisma's own codes begin with P1 to P6. */
-function isFromServer(error: unknown): boolean {
-  for (const link of causes(error)) if (/^(?=.*\d)(?!P[1-9])[0-9A-Z]{5}$/.test(codeOf(link))) return true;
-  return false;
-}
