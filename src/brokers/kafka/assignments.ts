@@ -90,7 +90,7 @@ export class Assignments {
     }
     // The client may give less time than this, so commit first what is settled already.
     const committed = commit(closing, revokeTimeoutMs);
-    await within(drained(closing), revokeTimeoutMs);
+    await within(Promise.all([drained(closing), cursors?.answered()]), revokeTimeoutMs);
     await committed;
     const leftMs = revokeTimeoutMs - (performance.now() - startedAt);
     await commit(closing, Math.max(1_000, leftMs));

@@ -1,7 +1,7 @@
 import { hasCode, ignore } from "../../errors.ts";
 import type { Intake } from "../../inbox/source.ts";
 import { errorToLog } from "../../message/error-text.ts";
-import type { CursorReader, PartitionCursor } from "./cursor-reader.ts";
+import type { CursorReader, IfWanted, PartitionCursor } from "./cursor-reader.ts";
 import {
   nameOf,
   type Assignment,
@@ -27,6 +27,7 @@ export class CursorPartitions {
   readonly #intake: Intake;
   // Taking a partition can take long. Meanwhile, the group may give it to another member, and must not lose it to this one.
   readonly #wanted = new Map<string, Assignment>();
+  readonly #taking = new Set<Promise<unknown>>();
   readonly #session: Promise<KafkaSession>;
   #opened: (session: KafkaSession) => void = ignore;
   readonly #waiting: Waiting[] = [];
@@ -66,7 +67,14 @@ export class CursorPartitions {
       !this.#stopped && this.#wanted.get(nameOf(partition)) === partition;
     for (const partition of partitions) {
       const what = `${nameOf(partition)} is not read until database and broker answer`;
-      const take = (session: KafkaSession): Promise<OwnedPartition> => this.reader.take(session, partition);
+      const ifWanted: IfWanted = async (takeCursor) => {
+        if (!isWanted(partition)) return undefined;
+        const taking = takeCursor();
+        this.#taking.add(taking);
+        return taking.finally(() => this.#taking.delete(taking));
+      };
+      const take = (session: KafkaSession): Promise<OwnedPartition | undefined> =>
+        this.reader.take(session, partition, ifWanted);
       taken.set(partition, await this.#retry(what, () => isWanted(partition), take));
     }
     return partitions.filter(isWanted).flatMap((partition) => taken.get(partition) ?? []);
@@ -75,6 +83,11 @@ export class CursorPartitions {
   /** Stops taking these partitions. */
   leave(partitions: readonly TopicPartition[]): void {
     for (const partition of partitions) this.#wanted.delete(nameOf(partition));
+  }
+
+  /** Resolves when the database has answered all requests for cursors. A late one would lock out the next owner. */
+  async answered(): Promise<void> {
+    await Promise.allSettled(this.#taking);
   }
 
   /** The offsets of a partition went back from `next` to those of this record: ends the source. */

@@ -20,6 +20,9 @@ import { topicIdText } from "./topic-id.ts";
 /** What the database knows a partition by. */
 export type PartitionCursor = Pick<Extract<TakenCursor, { kind: "taken" }>, "position" | "incarnation">;
 
+/** Takes a cursor, unless the group has taken its partition away by now. */
+export type IfWanted = (take: () => Promise<TakenCursor>) => Promise<TakenCursor | undefined>;
+
 export type CursorReader = ReturnType<typeof createCursorReader>;
 
 /** Reads partitions by their cursors: an offset in the database, which moves in the transaction of the effect. */
@@ -70,7 +73,11 @@ export function createCursorReader(protect: OffsetsProtection, settings: KafkaSe
     },
 
     /** Takes a partition, and finds out where to start. Rejects with `log-changed` if a person must confirm first. */
-    async take(session: KafkaSession, given: Assignment): Promise<OwnedPartition> {
+    async take(
+      session: KafkaSession,
+      given: Assignment,
+      ifWanted: IfWanted = (act) => act(),
+    ): Promise<OwnedPartition | undefined> {
       const { client } = settings;
       // Without a start, a cursor begins at the first record.
       const [assignment = given] =
@@ -90,7 +97,8 @@ export function createCursorReader(protect: OffsetsProtection, settings: KafkaSe
       const ask = { cluster, incarnation: topicId, part, begin: start, accept: protect.accept };
       // Before the cursor: if another server takes over in between, the partition is taken again.
       const { history, notes } = (await knownLogs?.([log])) ?? {};
-      const taken = await takeCursor(log, ask);
+      const taken = await ifWanted(() => takeCursor(log, ask));
+      if (taken === undefined) return undefined;
       if (taken.kind !== "taken") throw refusal(assignment, topicId, taken);
       const { position, incarnation, applied } = taken;
       if (position.epoch === "1" && !assignment.uncommitted && (start ?? 0n) > 0n)

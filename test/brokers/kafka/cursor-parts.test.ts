@@ -241,3 +241,15 @@ test("where the client cannot tell the topic's id nothing is asked for, and noth
   await partitions.pass(["t"], () => void passed++);
   assert.equal(passed, 1);
 });
+
+test("a partition that is taken away while the broker is asked does not lock out its next owner", async (t) => {
+  const { at, session, partitions } = scene();
+  t.after(() => partitions.stop());
+  await partitions.start(session);
+  session.identify = () => {
+    partitions.leave([assignment]);
+    return Promise.resolve({ clusterId: undefined, topicId: at.topicId });
+  };
+  assert.deepEqual(await partitions.take([assignment]), []);
+  assert.deepEqual(at.takings, []);
+});
