@@ -117,8 +117,9 @@ export interface InboxOptions<
    */
   readonly outbox?: Partial<OutboxSettings> | undefined;
   /**
-   * How long ids are kept at least, such as `"90d"`, or `"forever"`. If your broker keeps messages longer, so
-   * are their ids. Raise it if copies can come later than that. Default `"30d"`.
+   * How long ids are kept at least, such as `"90d"`, or `"forever"`. If the source or `kept` reports that your broker keeps
+   * messages longer, so are their ids. Not every client can ask: see docs/retention.md. Raise it if copies can come later than that.
+   * Default `"30d"`.
    */
   readonly retention?: string | undefined;
   /**
@@ -130,7 +131,7 @@ export interface InboxOptions<
   readonly logger?: Logger | undefined;
   /**
    * Called once for each new problem: an error that put messages into quarantine, a conflict, or anything else that
-   * `inbox doctor` finds. Not for each message, and in only one of your processes. See docs/watching.md.
+   * `inbox doctor` finds. Not for each message, and in only one of your processes. See docs/doctor.md.
    */
   readonly onProblem?: OnProblem | undefined;
 }
