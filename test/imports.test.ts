@@ -13,18 +13,20 @@ test("package.json exports what scripts/entry-points.ts names", () => {
   assert.deepEqual(manifest.exports, packageExports);
 });
 
-test("a service that consumes loads no command line, no local PostgreSQL and no parser of documents", async () => {
+test("a service that consumes loads no command line, no local PostgreSQL and no deprecated client", async () => {
   for (const broker of ["http", "kafka", "nats", "rabbitmq", "sqs"]) {
     const { sources, packages, bytes } = await loadedBy(["index", broker]);
     assert.ok(sources.includes("src/inbox/attempt/attempt.ts"));
-    const wrong = /^src\/(?:cli|local-postgres|message\/formats\/(?:as4|edifact|x12))\b/;
+    const wrong =
+      /^src\/(?:cli|local-postgres|compat\/(?:commands|strict-order|clients\/(?:platformatic-|rabbitmq-client)|operate\/(?:export|import)))\b/;
     assert.deepEqual(
       sources.filter((path) => wrong.test(path)),
       [],
     );
-    assert.deepEqual(packages, [], broker);
+    // `formats.as4()` and `printMigrations()` of the first release answer at once, so their parts cannot be loaded later.
+    assert.deepEqual(packages, ["saxes"], broker);
     // What Node must read and compile at the start. If you must raise this, first look for what can be loaded later.
-    assert.ok(bytes < 780_000, `${broker}: ${bytes} bytes`);
+    assert.ok(bytes < 1_300_000, `${broker}: ${bytes} bytes`);
   }
 });
 

@@ -62,21 +62,24 @@ export function kafka(given: KafkaOptions): current.KafkaSource {
   const { order, identity, ...rest } = kafkaLimits(given);
   const strict = oneOf("order", order, ["relaxed", "strict"]) === "strict";
   // Offsets are always applied in strict order.
-  if (isCursor(identity)) return withCursor(rest, identity);
+  if (isCursor(identity)) return withCursor(rest, identity, current.kafka);
   const options = withFormat<CurrentOptions>({ ...rest, identity });
   return strict && identity !== undefined ? inStrictOrder(options) : current.kafka(options);
 }
 
-const isCursor = (identity: unknown): identity is CursorStrategy =>
+/** Whether an identity is the result of `cursor()`. */
+export const isCursor = (identity: unknown): identity is CursorStrategy =>
   (identity as Partial<CursorStrategy> | undefined)?.strategy === "cursor";
 
-function withCursor(
-  options: CurrentOptions,
+/** Makes a source without ids, which brings its protection along. */
+export function withCursor<Options extends CurrentOptions, Made extends object>(
+  options: Options,
   { topicIds, clusterId, accept }: CursorStrategy,
-): current.KafkaSource {
+  make: (options: Options) => Made,
+): Made {
   const client = clusterId === undefined ? options.client : inCluster(options.client, clusterId);
   const protect = offsets({ topicIds: Object.fromEntries(topicIds), accept });
-  return Object.assign(current.kafka({ ...options, client }), { [tuning]: { protect } });
+  return Object.assign(make({ ...options, client }), { [tuning]: { protect } });
 }
 
 const inCluster = (client: KafkaClient, clusterId: string): KafkaClient => ({

@@ -4,8 +4,17 @@ import type { SentSource } from "../operate/reconcile/sent.ts";
 import type { Store } from "../store/store.ts";
 import { wholeNumber } from "../whole-number.ts";
 import { adapt, milliseconds, storeOf, type PoolOptions } from "./old-options.ts";
+import type { Difference, DifferenceKind } from "../operate/reconcile/difference.ts";
 
-interface OldOptions extends Omit<current.ReconcileOptions, "store">, PoolOptions {
+type OldKind = Exclude<DifferenceKind, "waiting"> | "pending";
+
+interface OldReport extends Omit<current.ReconcileReport, "differences"> {
+  readonly differences: Readonly<Record<OldKind, number>>;
+}
+
+interface OldOptions extends Omit<current.ReconcileOptions, "store" | "onDifference">, PoolOptions {
+  readonly onDifference?:
+    ((difference: Omit<Difference, "kind"> & { readonly kind: OldKind }) => void | Promise<void>) | undefined;
   readonly maxDigests?: number | undefined;
 }
 
@@ -15,17 +24,21 @@ export function reconcile(
   maxDigests?: number,
 ): Promise<current.ReconcileReport>;
 /** @deprecated Use `reconcile({ store, … })`. */
-export function reconcile(pool: unknown, options: OldOptions): Promise<current.ReconcileReport>;
+export function reconcile(pool: unknown, options: OldOptions): Promise<OldReport>;
 export async function reconcile(
   first: unknown,
   second?: OldOptions | number,
-): Promise<current.ReconcileReport> {
+): Promise<current.ReconcileReport | OldReport> {
   if (typeof second !== "object") return current.reconcile(first as current.ReconcileOptions, second);
-  const [store, { maxDigests, ...options }] = storeOf(first, second);
-  return current.reconcile(
-    { ...options, store },
+  const [store, { maxDigests, onDifference: tell, ...options }] = storeOf(first, second);
+  const onDifference =
+    tell && ((one: Difference) => tell({ ...one, kind: one.kind === "waiting" ? "pending" : one.kind }));
+  const report = await current.reconcile(
+    { ...options, store, onDifference },
     wholeNumber("maxDigests", maxDigests, 1_000_000, 1, 2 ** 31),
   );
+  const { waiting: pending, ...others } = report.differences;
+  return { ...report, differences: { ...others, pending } };
 }
 
 /** The options of `sentInbox`. */

@@ -13,9 +13,10 @@ import * as runs from "../store/replay/runs.ts";
 import type { Store } from "../store/store.ts";
 import { ndjsonOptions, type NdjsonOptions } from "./files.ts";
 import { inboxOptions, type InboxOptions } from "./inbox.ts";
-import { kafkaLimits, type KafkaLimits } from "./kafka.ts";
+import { isCursor, kafkaLimits, withCursor, type CursorStrategy, type KafkaLimits } from "./kafka.ts";
 import { withFormat, type WithNames } from "./named-formats.ts";
 import { storeOf, type PoolOptions } from "./old-options.ts";
+import { tuned } from "../tuning.ts";
 
 type OldPlanOptions = Omit<plans.ReplayPlanOptions, "store"> & PoolOptions;
 
@@ -40,7 +41,8 @@ export function replay(pool: unknown, options: OldReplayOptions): current.Replay
 export function replay(first: unknown, old?: OldReplayOptions): current.Replay {
   if (typeof old !== "object") return current.replay(first as current.ReplayOptions);
   const [store, options] = storeOf(first, old);
-  return current.replay({ ...options, store, inbox: inboxOptions(options.inbox ?? {}) });
+  const { protect } = tuned(options.source, { protect: options.inbox?.protect });
+  return current.replay({ ...options, store, inbox: inboxOptions({ ...options.inbox, protect }) });
 }
 
 type ListOptions = NonNullable<Parameters<typeof runs.listReplays>[1]>;
@@ -118,8 +120,12 @@ export const replayFile = (
 ): sources.ReplaySource => sources.replayFile({ ...ndjsonOptions(options), from: options.from });
 
 /** The options of `replayKafka`. */
-export interface ReplayKafkaOptions extends WithNames<range.ReplayKafkaOptions>, KafkaLimits {}
+export interface ReplayKafkaOptions
+  extends WithNames<range.ReplayKafkaOptions, CursorStrategy>, KafkaLimits {}
 
 /** Replays Kafka topics, up to where they end now. Throws `invalid-option`. */
-export const replayKafka = (options: ReplayKafkaOptions): sources.ReplaySource =>
-  range.replayKafka(withFormat<range.ReplayKafkaOptions>(kafkaLimits(options)));
+export function replayKafka(options: ReplayKafkaOptions): sources.ReplaySource {
+  const { identity, ...rest } = kafkaLimits(options);
+  if (isCursor(identity)) return withCursor(rest, identity, range.replayKafka);
+  return range.replayKafka(withFormat<range.ReplayKafkaOptions>({ ...rest, identity }));
+}

@@ -19,6 +19,7 @@ import { platformaticPath } from "../services/platformatic.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { until } from "../support/wait.ts";
 import { request, silent } from "./support.ts";
+import { replay, replayKafka } from "../../src/replay.ts";
 
 async function relayTo(t: TestContext, { store }: TestStore, out: Destination): Promise<void> {
   const relay = createRelay({ store, destinations: { out }, logger: silent });
@@ -142,6 +143,32 @@ test("platformatic sends in order, refuses a record that is too large, and reads
     { value: "4", headers: { ce_specversion: "1.0", ce_id: "4", ce_source: "shop", ce_type: "t" } },
   ]);
   assert.deepEqual(await byId.applied(4), ["1", "2", "3", "4"]);
+});
+
+test("a replay of Kafka takes cursor() as its identity", async (t) => {
+  const at = await testTopic(t);
+  if (at === undefined) return;
+  const { pool, schema } = await testStore(t);
+  const { admin, groupId, topic, brokers } = at;
+  await at.publish([{ value: "1" }, { value: "2" }]);
+  const client = await kafkajsClient(t, { brokers, sessionTimeoutMs: 60_000, pollIntervalMs: 120_000 });
+  const source = replayKafka({
+    client,
+    admin,
+    groupId,
+    topics: [topic],
+    identity: cursor({ topicIds: { [topic]: "id" }, clusterId: "c" }),
+  });
+  const policy = { kind: "projection", name: "view", version: 1 } as const;
+  const { counts } = await replay(pool, {
+    schema,
+    policy,
+    source,
+    by: "ann",
+    why: "new",
+    handler: () => undefined,
+  }).finished;
+  assert.equal(counts.applied, 2);
 });
 
 test("in strict order, a Kafka source applies nothing once another process has taken its partition", async (t) => {

@@ -205,7 +205,7 @@ test("functions that took a pool still do, with its schema", async (t) => {
     maxDigests: 10,
     marginMs: 0,
   });
-  assert.equal(report.differences.missing, 0);
+  assert.deepEqual([report.differences.missing, report.differences.pending], [0, 0]);
   const pair = { schema, consumer: "a", successor: "b" };
   assert.equal((await caughtUp(pool, pair)).applied, 1);
   assert.equal((await retire(pool, { ...pair, ...ann })).pending, 0);

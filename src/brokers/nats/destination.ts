@@ -13,7 +13,7 @@ import { warnOfNames } from "../../known-options.ts";
 
 export interface NatsDestinationOptions<Headers extends NatsHeaders = NatsHeaders> extends DeliveryOptions {
   /** `jetstream(connection)` of `@nats-io/jetstream`. You close the connection yourself. */
-  readonly jetstream: NatsPublishClient<Headers>;
+  readonly jetstream: NatsPublishClient<NoInfer<Headers>>;
   /** The function `headers` of the package that you connect with, such as `@nats-io/transport-node`. */
   readonly headers: () => Headers;
   /** The subject to publish to. A stream must store it. */
