@@ -11,7 +11,8 @@ export function printMigrations(
   try {
     text = migrationScript(options);
   } catch (error) {
-    return Promise.reject(error as Error) as Promise<string> & string;
+    return Promise.reject(error instanceof Error ? error : new Error(String(error))) as Promise<string> &
+      string;
   }
   const members = Object.getOwnPropertyNames(String.prototype)
     .filter((name) => name !== "constructor")

@@ -24,7 +24,8 @@ const conditions: Readonly<Record<StoredPart, string>> = {
 };
 
 function include(parts: readonly StoredPart[]): object {
-  if (!Array.isArray(parts as unknown) || !parts.every((part) => storedParts.includes(part)))
+  const given: unknown = parts;
+  if (!Array.isArray(given) || !parts.every((part) => storedParts.includes(part)))
     refuseOption(`include must be a list of ${storedParts.join(", ")}`, parts);
   if (parts.includes("retried") || parts.includes("repaired"))
     warnOfOption(

@@ -36,7 +36,7 @@ async function consume(t: TestContext, { store, pool }: TestStore, source: Sourc
   );
   onTestEnd(t, async () => void (await run.stop()));
   const bodies = async (): Promise<string[]> =>
-    (await pool.query("select body from got order by n")).rows.map(({ body }) => body);
+    (await pool.query<{ body: string }>("select body from got order by n")).rows.map(({ body }) => body);
   return {
     run,
     applied: (count: number) => Promise.race([run.finished, until(bodies, ({ length }) => length >= count)]),
@@ -114,7 +114,7 @@ test("platformatic sends in order, refuses a record that is too large, and reads
   const path = platformaticPath(t);
   const at = path && (await testTopic(t, { configEntries: [{ name: "max.message.bytes", value: "10000" }] }));
   if (!at) return;
-  const { Consumer, Producer } = await import(path);
+  const { Consumer, Producer } = (await import(path)) as Record<"Consumer" | "Producer", new () => object>;
   const config = { clientId: "test", bootstrapBrokers: at.brokers };
   const place = await testStore(t);
   await relayTo(

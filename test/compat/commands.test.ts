@@ -14,13 +14,20 @@ import { runHere } from "../cli/in-process.ts";
 import { ann, consumer, entryId, put } from "../quarantine/support.ts";
 import { refuse, request } from "./support.ts";
 
+/** A printed object, with those of its fields that hold more. */
+type Printed = Record<string, unknown> &
+  Record<"repair" | "pending" | "history" | "effect" | "cleanup", Record<string, unknown>> & {
+    id: string;
+    durationMs: number;
+  };
+
 /** Runs a command with `--json`, and checks its exit code. */
 const jsonOf =
   (desk: TestDesk) =>
-  async (line: string, expected = 0): Promise<any[]> => {
+  async (line: string, expected = 0): Promise<[Printed, ...Printed[]]> => {
     const { code, stdout, stderr } = await desk.inbox(...line.split(" "), "--json");
     assert.equal(code, expected, `${line}: ${stderr}`);
-    return objects(stdout);
+    return objects(stdout) as [Printed];
   };
 
 test("createQuarantine never touches an effect, and createOutboxConsole never a message", async (t) => {

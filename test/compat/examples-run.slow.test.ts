@@ -24,7 +24,7 @@ import { releasedExamples, type Example } from "./released-examples.ts";
 const root = resolve(import.meta.dirname, "../..");
 const unique = `examples_${randomBytes(8).toString("hex")}`;
 const folder = join(root, ".cache", unique);
-const load = (name: string): Promise<any> => import(pathToFileURL(join(folder, `${name}.mjs`)).href);
+const load = (name: string): Promise<unknown> => import(pathToFileURL(join(folder, `${name}.mjs`)).href);
 
 test("the examples in the documents of both releases run", async (t) => {
   const platformatic = platformaticPath(t);
@@ -102,6 +102,15 @@ async function buildAll(
   });
 }
 
+type Closable = Partial<Record<"stop" | "shutdown" | "end" | "destroy" | "close", () => Promise<void>>>;
+
+/** The variables of an example. */
+interface Declared extends Partial<Record<"relay" | "worker" | "sdk" | "sql" | "orm" | "knex", Closable>> {
+  readonly [name: string]: unknown;
+  readonly inbox?: Library.Inbox;
+  readonly source?: Library.Source;
+}
+
 interface World {
   readonly pool: pg.Pool;
   readonly library: typeof Library;
@@ -133,7 +142,7 @@ async function run(
     if (/inbox\.(run|work)\(/.test(text)) await Promise.race([failing, paid(pool)]);
     for (const listener of signalled()) await (listener as () => unknown)();
   }
-  const { declared, default: exported } = await loading;
+  const { declared, default: exported } = (await loading) as { declared: Declared; default: unknown };
   for (const part of [declared.relay, declared.worker]) await part?.stop?.();
 
   if (prints !== undefined) assert.match(printed.join("\n"), prints);
@@ -144,7 +153,7 @@ async function run(
     );
   else if (!text.includes("SIGTERM")) await useDeclared({ ...declared, exported }, world);
   assert.deepEqual((await pool.query("select error from inbox.quarantine where status = 'open'")).rows, []);
-  await declared.sdk?.shutdown();
+  await declared.sdk?.shutdown?.();
   await declared.sql?.end?.();
   const orm = declared.orm ?? declared.knex;
   await (orm?.destroy ?? orm?.close)?.call(orm);
@@ -152,19 +161,25 @@ async function run(
 
 async function paid(pool: pg.Pool): Promise<void> {
   assert.equal(
-    await until(async () => (await pool.query("select balance::int from account")).rows[0].balance),
+    await until(
+      async () =>
+        (await pool.query<{ balance: number }>("select balance::int from account")).rows[0]?.balance,
+    ),
     5,
   );
 }
 
 /** Uses the handlers and the Kafka sources that an example only defines. */
-async function useDeclared(declared: Record<string, any>, { pool, library }: World): Promise<void> {
+async function useDeclared(declared: Declared, { pool, library }: World): Promise<void> {
   const inbox: Library.Inbox =
     declared["inbox"] ?? library.createInbox({ store: library.postgres(pool), consumer: "accounting" });
   for (const id of ["credit", "creditAll", "creditOpenAccount", "handler", "exported"].filter(
     (name) => declared[name],
   )) {
-    const [processed] = await inbox.processBatch([{ producer: "shop", id, payload: payment }], declared[id]);
+    const [processed] = await inbox.processBatch(
+      [{ producer: "shop", id, payload: payment }],
+      declared[id] as Library.Handler,
+    );
     assert.equal(processed?.outcome, "applied", id);
   }
   if (!declared["source"]?.name.startsWith("kafka")) return;

@@ -2,11 +2,14 @@ import assert from "node:assert/strict";
 import { text } from "node:stream/consumers";
 import test from "node:test";
 import { createInbox, createQuarantine } from "../../src/index.ts";
+import type * as Library from "../../src/index.ts";
 import { objects, testDesk } from "../cli/desk.ts";
 import { ann, consumer, entryId, put, testStore } from "../quarantine/support.ts";
 import { importReleased } from "../releases/build-release.ts";
 import { testDatabase } from "../support/postgres.ts";
 
+const importFirstRelease = (): Promise<typeof Library> =>
+  importReleased("1416288", ["src/index.ts"]) as Promise<never>;
 const key = { id: "k", key: Buffer.alloc(32, 1) };
 const keys = { current: () => key, byId: () => key };
 
@@ -16,7 +19,7 @@ for (const [by, payloadKeys] of [
   ["json", keys],
 ] as const)
   test(`an export of the first release is imported and applied once: by ${by}${payloadKeys ? ", encrypted" : ""}`, async (t) => {
-    const old = await importReleased("1416288", ["src/index.ts"]);
+    const old = await importFirstRelease();
     const { pool, schema } = await testDatabase(t);
     await old.migrate(pool, { schema });
     const from = { store: old.postgres(pool, { schema, payloadKeys }) };

@@ -34,9 +34,15 @@ import { request, silent } from "./support.ts";
 const message = (id: string) => ({ producer: "shop", id, payload: "{}" });
 const nothing = async (): Promise<void> => undefined;
 
-function hear(t: TestContext, name: string): any[] {
-  const heard: unknown[] = [];
-  const listener = (facts: unknown): void => void heard.push(facts);
+interface Heard {
+  readonly outcome: string;
+  readonly message: string;
+  readonly effect: Effect;
+}
+
+function hear(t: TestContext, name: string): Heard[] {
+  const heard: Heard[] = [];
+  const listener = (facts: unknown): void => void heard.push(facts as Heard);
   subscribe(`transactional-inbox:${name}`, listener);
   onTestEnd(t, () => void unsubscribe(`transactional-inbox:${name}`, listener));
   return heard;
@@ -63,7 +69,7 @@ test("old options of an inbox set its delays and its window, and the old channel
     outcomes.map(({ outcome }) => outcome),
     ["failed", "failed", "failed"],
   );
-  assert.match(warnings[0].message, /no/);
+  assert.match(warnings[0]!.message, /no/);
   await inbox.caughtUp("orders");
   const { windows, sources } = await admin.retention();
   assert.equal(windows[0]?.windowMs, 7_776_000_000);
@@ -183,7 +189,9 @@ test("old options of a receiver, a file, a format and the management API take ef
   ]);
   await inbox.run(ndjson({ from, identity: { idPath: "order.id", producer: "shop" }, maxBatch: 1 }), nothing)
     .finished;
-  const { rows } = await pool.query("select producer || ' ' || message_id as name from ledger");
+  const { rows } = await pool.query<{ name: string }>(
+    "select producer || ' ' || message_id as name from ledger",
+  );
   assert.deepEqual(rows.map(({ name }) => name).sort(), ["/hook h", "shop 1.50", "shop 9007199254740993"]);
   assert.equal(
     formats.debeziumChange({ heartbeatPrefix: "beat" }).read({ channel: "beat.shop", body: "x" })[0]?.kind,
