@@ -12,7 +12,7 @@ import { runHere } from "./in-process.ts";
 /** Escape sequences in 7 and 8 bits, a carriage return, DEL, a new line of Unicode, and a text that runs backwards. */
 const steering = "\u001b]0;owned\u0007\u001b[31m\u009b31m\u202e\r\b\u007f\u0085\u2028";
 const raw = /[\u0000-\u0009\u000b-\u001f\u007f-\u009f\u2028-\u202e]/;
-const hostile = (name: string): string => name + steering;
+const hostile = (name: string): string => `${name}${steering}.`;
 
 test("text from producers, handlers, destinations and people cannot steer the terminal, whatever a command prints", async (t) => {
   const desk = await testDesk(t);

@@ -1,5 +1,6 @@
 import {
   fixedSegment,
+  isLineBreak,
   maxEnvelopeSegment,
   segmentElements,
   segmentEnd,
@@ -90,7 +91,7 @@ function readInterchange(file: Uint8Array, start: number): { interchange: Interc
   if (headerEnd === -1) return broken("its UNB never ends", file.length);
   if (headerEnd - at > maxEnvelopeSegment) return broken("its UNB is too long", file.length);
   const header = readHeader(file, at, headerEnd, syntax);
-  const former = file.subarray(at, headerEnd).includes(0x0a)
+  const former = file.subarray(at, headerEnd).some(isLineBreak)
     ? readHeader(file, at, headerEnd, { ...syntax, keepsLineBreaks: true })
     : undefined;
 

@@ -132,10 +132,12 @@ test("other line breaks stay in an interchange, and are not a conflict", () => {
 });
 
 test("a wrapped interchange knows how release 0.1.0 stored it", () => {
-  const body = wrap(edifactInvoice(), 33);
-  const message = readOne(edifact(), { body });
-  assert.equal(formerIdentityOf(message)?.producer, "MI+LL|14|BAK\r\nERY|14");
-  assert.ok(hasPayload(message, computeFingerprint("j", body)));
+  for (const end of ["\r\n", "\n", "\r"]) {
+    const body = wrap(edifactInvoice(), 33, end);
+    const message = readOne(edifact(), { body });
+    assert.equal(formerIdentityOf(message)?.producer, `MI+LL|14|BAK${end}ERY|14`);
+    assert.ok(hasPayload(message, computeFingerprint("j", body)));
+  }
 });
 
 const as4Message = (header: string, body: string): formats.RawDelivery => ({
