@@ -153,9 +153,7 @@ function makeInbox(
     async processBatch(messages, handler, callOptions) {
       // All messages are checked before the first one begins.
       const received = messages.map((message) => given(message, "processBatch"));
-      return handle(received, callOf(handler as Handler, callOptions), (item) =>
-        lanes.submit(item),
-      ) as Promise<never[]>;
+      return handle(received, callOf(handler, callOptions), (item) => lanes.submit(item)) as Promise<never[]>;
     },
     async processInTransaction(tx, message, work, callOptions) {
       const source = namedSource(callOptions) ?? handlers.called(work);

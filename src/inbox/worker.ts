@@ -194,7 +194,7 @@ export function createWorker({
 
   async function work(batch: Batch, lane: Lane): Promise<Batch> {
     let left: Batch = [];
-    if (!context.pause.isOn || (await context.pause.over(stopping.signal)))
+    if (paused.length === 0 && (!context.pause.isOn || (await context.pause.over(stopping.signal))))
       left = (await workGuarded(guard, inLane, { batch, lane })) ?? [];
     else paused.push(...batch.filter(({ pending }) => pending === undefined));
     for (const item of batch) if (!left.includes(item)) feed.done(item);

@@ -40,6 +40,7 @@ with recent as (
 )
 select n.consumer, coalesce(w.alive, false) as "isAlive",
        coalesce(r.at > greatest(w.ended_at, statement_timestamp() - interval '1 minute'), false) as "isCalled",
+       coalesce(w.ended_at >= r.at, false) as "hasEnded",
        abs(extract(epoch from statement_timestamp() - a.at) * 1000)::float8 as "lastAppliedMs",
        round(coalesce(r.applied, 0))::float8 as "perMinute", coalesce(r.failed, 0)::float8 as failed,
        coalesce(r.failed_since, 0)::float8 as "failedSince",
@@ -61,6 +62,8 @@ select n.consumer, coalesce(w.alive, false) as "isAlive",
 interface StateRow extends Pick<ConsumerState, "consumer" | "lastAppliedMs" | "perMinute"> {
   readonly isAlive: boolean;
   readonly isCalled: boolean;
+  /** Whether nothing has happened since its last worker. */
+  readonly hasEnded: boolean;
   /** Failures within the last 60 seconds, unless they have ended. */
   readonly failed: number;
   /** Failures within five minutes, after the last minute in which a message was applied. */
@@ -93,12 +96,14 @@ export async function consumerStates(store: StoreCore): Promise<readonly Consume
 function stateOf({
   isAlive,
   isCalled,
+  hasEnded,
   perMinute,
   failed,
   failedSince,
   hasSpared,
 }: StateRow): ConsumerState["state"] {
-  if (!isAlive && !isCalled) return "stopped";
+  // A sender may wait for minutes before it calls a failing receiver again.
+  if (!isAlive && !isCalled) return !hasEnded && failedSince >= leastFailures ? "failing" : "stopped";
   if (hasSpared || failedSince >= leastFailures || (failed >= leastFailures && failed >= 9 * perMinute))
     return "failing";
   return isAlive ? "running" : "receiving";
