@@ -42,7 +42,7 @@ export function replay(first: unknown, old?: OldReplayOptions): current.Replay {
   if (typeof old !== "object") return current.replay(first as current.ReplayOptions);
   const [store, options] = storeOf(first, old);
   const { protect } = tuned(options.source, { protect: options.inbox?.protect });
-  return current.replay({ ...options, store, inbox: inboxOptions({ ...options.inbox, protect }) });
+  return current.replay({ ...options, store, inbox: { ...inboxOptions(options.inbox ?? {}), protect } });
 }
 
 type ListOptions = NonNullable<Parameters<typeof runs.listReplays>[1]>;
