@@ -180,7 +180,7 @@ export async function* streamDeliveries(
   input: CommandInput,
   { channel, maxBytes }: { readonly channel: string; readonly maxBytes: number },
   { whole, format }: FileIdentity,
-): AsyncGenerator<readonly RawDelivery[]> {
+): AsyncGenerator<readonly RawDelivery[], void, void> {
   if (whole) return yield capturedDeliveries(await input.whole(maxBytes), channel, format);
   const splitter = createLineSplitter({ start: 0, maxLineBytes: maxBytes, keptBytes: 0 });
   const deliveriesOf = ({ number, bytes, tooLong }: Line): readonly RawDelivery[] => {

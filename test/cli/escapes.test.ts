@@ -51,7 +51,7 @@ test("text from producers, handlers, destinations and people cannot steer the te
     assert.doesNotMatch(ran.stdout, raw, name);
     assert.doesNotMatch(ran.stderr, raw, name);
     if (!args.includes("--payload")) assert.doesNotMatch(ran.stdout + ran.stderr, /^forged line/m, name);
-    assert.match(ran.stdout + ran.stderr, /\\u001b/, `${name} shows nothing of what was sent`);
+    assert.match(ran.stdout + ran.stderr, /\\u001b|\\x1b/, `${name} shows nothing of what was sent`);
     if (args.includes("--json")) for (const line of ran.stdout.trim().split("\n")) JSON.parse(line);
   };
   const why = ["--why", hostile("why"), "--by", hostile("by")];

@@ -92,7 +92,10 @@ function readOne(
   });
   const { former } = interchange;
   if (former !== undefined && items[0]?.kind === "message")
-    withFormerIdentity(items[0].received, { producer: producerOf(former, periodOf(former, options)) });
+    withFormerIdentity(items[0].received, {
+      producer: producerOf(former, periodOf(former, options)),
+      id: former.reference ?? reference,
+    });
   return noted(items, { otherPayloads: () => layoutsOf(bytes) });
 }
 

@@ -46,7 +46,7 @@ export async function* tableRecords(
   chunks: AsyncIterable<Uint8Array>,
   { delimiter, line: from, aligned }: Table,
   columns: SentColumns,
-): AsyncGenerator<ListRecord> {
+): AsyncGenerator<ListRecord, void, void> {
   const { parse, CsvError } = await import("csv-parse");
   const parser = parse({
     delimiter,

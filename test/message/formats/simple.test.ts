@@ -142,12 +142,12 @@ test("a format whose messages do not name their producer takes the topic, and sa
     properties: { messageId: "1", MessageId: "1" },
   };
   const makers: readonly ((options: object) => Format)[] = [
-    (options) => debeziumOutbox(options as never),
-    (options) => header({ idHeader: "id", ...options } as never),
-    (options) => json({ idPath: "/id", ...options } as never),
-    (options) => nats(options as never),
-    (options) => rabbitmq(options as never),
-    (options) => sqs(options as never),
+    (options) => debeziumOutbox(options),
+    (options) => header({ idHeader: "id", ...options }),
+    (options) => json({ idPath: "/id", ...options }),
+    (options) => nats(options),
+    (options) => rabbitmq(options),
+    (options) => sqs(options),
   ];
   for (const make of makers) {
     warn.mock.resetCalls();
