@@ -173,11 +173,11 @@ test("the instrumentation names the package's version, and stops when it is disa
   const { version } = JSON.parse(readFileSync("package.json", "utf8")) as { version: string };
   const instrumentation = new InboxInstrumentation();
   assert.equal(instrumentation.instrumentationVersion, version);
-  assert.deepEqual([listened("outcome"), instrumentation.getConfig().enabled], [false, false]);
+  assert.deepEqual([listened("failed"), instrumentation.getConfig().enabled], [false, false]);
   instrumentation.enable();
-  assert.deepEqual([listened("outcome"), instrumentation.getConfig().enabled], [true, true]);
+  assert.deepEqual([listened("failed"), instrumentation.getConfig().enabled], [true, true]);
   instrumentation.disable();
-  assert.equal(listened("outcome"), false);
+  assert.equal(listened("failed"), false);
 });
 
 test("without the database, the page has the numbers of the process, and one line in the log", async (t) => {
