@@ -35,7 +35,8 @@ const drizzleUses: readonly ((db: NodePgDatabase) => unknown)[] = [
   (db) => is(db, PgTransaction),
   (db) => db.$count(account),
   (db) => db.select().from(account).orderBy(account.id).prepare("accounts").execute(),
-  (db) => db.execute(kinds).then((answer) => (Array.isArray(answer) ? Array.from(answer) : answer.rows)),
+  (db) =>
+    db.execute(kinds).then((answer) => (Array.isArray(answer) ? Array.from<unknown>(answer) : answer.rows)),
   (db) => db.transaction((inner) => inner.execute(tooMuch)).catch(() => db.$count(account)),
 ];
 

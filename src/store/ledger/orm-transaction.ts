@@ -31,7 +31,7 @@ export function storeWith(store: Store, orm: Orm | undefined): Store {
     if (driver?.pool !== pool)
       driver =
         pool === store.driver.pool ? store.driver : leaveGoneServers(driverFor(pool, { prepare: false }));
-    return (driver === store.driver ? store : driver!).connect(timeoutMs);
+    return (driver === store.driver ? store : driver).connect(timeoutMs);
   }
 
   return {
