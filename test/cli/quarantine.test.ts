@@ -76,7 +76,7 @@ test("list --bodies prints what inbox run reads: in another database each messag
   const { rows } = await to.pool.query("select id, key, type, payload from got order by n");
   assert.deepEqual(rows, [
     { id: "order/1", key: "k", type: "order.created", payload: "00ff0a0d" },
-    { id: "order/2", key: "k", type: "message", payload: null },
+    { id: "order/2", key: "k", type: null, payload: null },
   ]);
   // The fingerprint is that of the same bytes, so the broker's own delivery is a duplicate there.
   const inbox = createInbox({ store: to.store, consumer });
