@@ -2,8 +2,8 @@ import { performance } from "node:perf_hooks";
 import Table from "cli-table3";
 import type pg from "pg";
 import { createInbox, migrate, postgres } from "../src/index.ts";
-import { usualPace, type Pace } from "../src/inbox/cleanup/effort.ts";
-import { createCleanup } from "../src/inbox/cleanup/cleanup.ts";
+import { usualPace, type Pace } from "../src/inbox/maintenance/effort.ts";
+import { createCleanup } from "../src/inbox/maintenance/cleanup.ts";
 import { createLog } from "../src/observe/log.ts";
 import { setWindow } from "../src/store/retention/set-window.ts";
 import {

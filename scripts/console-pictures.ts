@@ -6,7 +6,7 @@ import { badNight } from "../test/console/shop.ts";
 import { migrate } from "../src/store/schema/install.ts";
 import { createAdmin } from "../src/operate/admin.ts";
 import { postgres } from "../src/store/postgres.ts";
-import { entryId } from "../test/quarantine/support.ts";
+import { entryId } from "../test/operate/quarantine/support.ts";
 import { testPool } from "../test/support/postgres.ts";
 import { startTestServer } from "../test/support/server.ts";
 

@@ -44,7 +44,7 @@ async function worker(): Promise<void> {
 function fuzz(name: string): Promise<string | undefined> {
   const pattern = `^${name.replace(/[.*+?^${}()|[\]\\]/g, "\\$&")}:`;
   const args = [`--max-old-space-size=${memoryMiB}`, "--import", "tsx", "--test-reporter=tap"];
-  const file = "test/message/formats/fuzz.test.ts";
+  const file = "test/message/formats/fuzz.slow.test.ts";
   // A runner's own context would make the child report to that runner.
   const { NODE_TEST_CONTEXT: _context, ...env } = process.env;
   return new Promise((done) => {

@@ -20,7 +20,7 @@ trap 'rm -rf "$work"' EXIT
 
 kafka=$kept/kafka
 if [ ! -d "$kafka" ]; then
-  mvn -q -B -f test/services/kafka.xml dependency:copy-dependencies -DincludeScope=runtime -DoutputDirectory="$work/kafka"
+  mvn -q -B -f test/support/services/kafka.xml dependency:copy-dependencies -DincludeScope=runtime -DoutputDirectory="$work/kafka"
   mv "$work/kafka" "$kafka"
 fi
 

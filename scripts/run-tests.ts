@@ -2,7 +2,7 @@ import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { run } from "node:test";
 import { spec, type TestEvent } from "node:test/reporters";
-import { endSignal } from "../test/services/confluent.ts";
+import { endSignal } from "../test/support/services/confluent.ts";
 import { markers } from "./test-process.ts";
 
 /** The slowest file takes two minutes on a quiet machine. */

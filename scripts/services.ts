@@ -1,5 +1,5 @@
 // `npm run services -- [NAME...]`: starts the brokers of the tests, prints lines for a shell, and ends them at Ctrl-C.
-import { services, type ServiceName } from "../test/services/service.ts";
+import { services, type ServiceName } from "../test/support/services/service.ts";
 
 const names = Object.keys(services) as ServiceName[];
 const chosen = process.argv.length > 2 ? (process.argv.slice(2) as ServiceName[]) : names;

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { shareServices } from "../test/services/share.ts";
+import { shareServices } from "../test/support/services/share.ts";
 import { testSeed } from "../test/support/seed.ts";
 import { startTestServer } from "../test/support/server.ts";
 import { bundleTests } from "./bundle-tests.ts";

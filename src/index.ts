@@ -15,13 +15,19 @@ export type { Origin } from "./message/origin.ts";
 export type { IdTime } from "./message/id-time.ts";
 export * as formats from "./compat/formats.ts";
 export type { Given } from "./inbox/create-inbox.ts";
-export type { Answer, Answers, RequestMark } from "./inbox/answers.ts";
-export type { Around, AroundContext } from "./inbox/around.ts";
-export { byType, type ByTypeOptions, type TypeHandler } from "./inbox/by-type.ts";
+export type { Answer, Answers, RequestMark } from "./inbox/calls/answers.ts";
+export type { Around, AroundContext } from "./inbox/handlers/around.ts";
+export { byType, type ByTypeOptions, type TypeHandler } from "./inbox/handlers/by-type.ts";
 export { batch, quarantine, retryIn } from "./inbox/handler.ts";
 export type { BatchHandler, Handler, HandlerContext, HandlerTx, MessageHandler } from "./inbox/handler.ts";
-export type { ErrorClass, ErrorClassifier } from "./inbox/classify-error.ts";
-export type { DryRun, DryRunAnswer, DryRunEffect, DryRunOptions, DryRunStatement } from "./inbox/dry-run.ts";
+export type { ErrorClass, ErrorClassifier } from "./inbox/failure/classify-error.ts";
+export type {
+  DryRun,
+  DryRunAnswer,
+  DryRunEffect,
+  DryRunOptions,
+  DryRunStatement,
+} from "./inbox/calls/dry-run.ts";
 export type { Order } from "./inbox/options.ts";
 export { idempotent, ids, offsets, versions } from "./inbox/protection.ts";
 export type {
@@ -36,14 +42,14 @@ export type {
 export type { ConsumerState } from "./store/consumer-states.ts";
 export type { CallOptions } from "./inbox/routing/known-handlers.ts";
 export type { Outcome, Processed } from "./inbox/outcome.ts";
-export type { JoinedResult } from "./inbox/joined-result.ts";
+export type { JoinedResult } from "./inbox/calls/joined-result.ts";
 export type { TransactionsHealth } from "./inbox/sharing/sharing.ts";
-export type { Health } from "./inbox/health.ts";
-export type { PendingStats, Run, RunHealth, RunStats } from "./inbox/run.ts";
-export type { OutcomeCounts } from "./inbox/outcome-counts.ts";
-export type { Work, WorkHealth, WorkOptions, WorkStats } from "./inbox/work.ts";
-export type { WorkerOptions } from "./inbox/worker.ts";
-export type { HandlerEffect, HandlerOutbox, OutboxSettings } from "./inbox/handler-outbox.ts";
+export type { Health } from "./inbox/report/health.ts";
+export type { PendingStats, Run, RunHealth, RunStats } from "./inbox/run/run.ts";
+export type { OutcomeCounts } from "./inbox/report/outcome-counts.ts";
+export type { Work, WorkHealth, WorkOptions, WorkStats } from "./inbox/run/work.ts";
+export type { WorkerOptions } from "./inbox/worker/worker.ts";
+export type { HandlerEffect, HandlerOutbox, OutboxSettings } from "./inbox/handlers/handler-outbox.ts";
 export { createOutbox, type Outbox, type OutboxOptions } from "./outbox/outbox.ts";
 export type { EffectInput, SentEffect } from "./outbox/effect.ts";
 export { effectIdOf, effectResults, type EffectName, type EffectResult } from "./operate/effect-results.ts";
@@ -92,7 +98,7 @@ export type { Store } from "./store/store.ts";
 export type { IsolationLevel } from "./store/ledger/lane-transaction.ts";
 export type { PayloadKey, PayloadKeys } from "./store/sealer.ts";
 export { postgres, type ManySchemasOptions, type PostgresOptions } from "./store/postgres.ts";
-export type { SchemaOf, SchemaStores, SchemaSubject } from "./store/schemas/schema-stores.ts";
+export type { SchemaOf, SchemaStores, SchemaSubject } from "./store/many-schemas/schema-stores.ts";
 export { migrate, type MigrateOptions, type MigrateResult } from "./store/schema/install.ts";
 export type { Delivery, Intake, RunFacts, Settlement, Source } from "./inbox/source.ts";
 export type { NdjsonProgress, NdjsonSource } from "./brokers/files/ndjson.ts";

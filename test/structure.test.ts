@@ -17,44 +17,28 @@ interface Import {
 }
 
 /** Small helpers that every layer may import. */
-const ground = [
-  "known-options",
-  "errors",
-  "whole-number",
-  "back-off",
-  "within",
-  "permits",
-  "duration",
-  "import-package",
-  "tuning",
-];
+const ground = ["errors", "util", "options"];
 
 /** What each layer of `src/` may import, besides itself and the ground. A layer may use what stands above it here. */
 const arrows: Readonly<Record<string, readonly string[]>> = {
   errors: [],
-  "whole-number": [],
-  "back-off": [],
-  within: [],
-  permits: [],
-  tuning: [],
-  duration: [],
-  "import-package": [],
+  util: [],
   message: [],
   orm: [],
   store: ["orm", "message"],
   outbox: ["store", "message"],
   // An event carries an outcome: only its type is used.
   observe: ["message", "inbox/outcome"],
-  "known-options": ["message"],
-  queue: ["known-options", "store", "message"],
+  options: ["message"],
+  queue: ["options", "store", "message"],
   doctor: ["store", "message", "observe"],
-  inbox: ["orm", "known-options", "queue", "outbox", "doctor", "store", "message", "observe"],
-  relay: ["known-options", "queue", "outbox", "doctor", "store", "message", "observe"],
+  inbox: ["orm", "options", "queue", "outbox", "doctor", "store", "message", "observe"],
+  relay: ["options", "queue", "outbox", "doctor", "store", "message", "observe"],
   brokers: ["relay", "inbox", "message", "observe"],
   telemetry: ["relay", "inbox", "store", "message", "observe"],
-  operate: ["known-options", "brokers", "inbox", "outbox", "store", "message", "observe"],
+  operate: ["options", "brokers", "inbox", "outbox", "store", "message", "observe"],
   console: [
-    "known-options",
+    "options",
     "operate",
     "doctor",
     "brokers/http/node-listener",
@@ -66,7 +50,7 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
     "observe",
   ],
   "local-postgres": [],
-  testing: ["known-options", "local-postgres", "inbox", "orm", "store", "message"],
+  testing: ["options", "local-postgres", "inbox", "orm", "store", "message"],
   nestjs: ["inbox", "orm", "outbox", "message", "observe"],
   compat: ["*"],
   "entry point": ["*"],
@@ -175,7 +159,7 @@ test("imports between layers point one way", () => {
   const wrong = imports.filter(({ from, to }) => {
     const [here, there] = [layerOf(from), layerOf(to)];
     if (there === "compat" && takeOldCalls.includes(nameOf(from))) return false;
-    if (here === there || ground.includes(there)) return false;
+    if (here === there || ground.includes(there) || ground.includes(nameOf(to))) return false;
     const allowed = arrows[here];
     assert.ok(allowed !== undefined, `src/${here} is a layer that test/structure.test.ts does not know`);
     return !allowed.some((name) => name === "*" || name === there || name === nameOf(to));
@@ -355,7 +339,7 @@ test("no file of the project names a registry's host or a path of one machine", 
   ].map((pattern) => new RegExp(pattern));
   const wrong: string[] = [];
   for (const file of listed.toString("utf8").split("\0")) {
-    if (file === "" || file.startsWith("test/samples/")) continue;
+    if (file === "" || file.startsWith("test/support/samples/")) continue;
     let text: string;
     try {
       text = readFileSync(join(root, file), "utf8");

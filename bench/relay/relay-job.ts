@@ -3,7 +3,7 @@ import { createRelay, httpDestination, inboxDestination, sent, type Destination 
 import { confluentProducer } from "../../src/brokers/kafka/confluent-producer.ts";
 import type { ConfluentModule } from "../../src/brokers/kafka/confluent-shapes.ts";
 import { kafkaDestination } from "../../src/brokers/kafka/destination.ts";
-import { loadConfluent } from "../../test/services/confluent.ts";
+import { loadConfluent } from "../../test/support/services/confluent.ts";
 import { benchPool } from "../setup.ts";
 import { parentOf, processorMs } from "./cpu.ts";
 import { destination, jobFrom, type RelayJob, type RelayTimes } from "./job.ts";

@@ -1,5 +1,5 @@
-import { loadConfluent } from "../../test/services/confluent.ts";
-import { services } from "../../test/services/service.ts";
+import { loadConfluent } from "../../test/support/services/confluent.ts";
+import { services } from "../../test/support/services/service.ts";
 import type { BrokerName } from "./fill.ts";
 import type { ClientName } from "./job.ts";
 

@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { loadConfluent } from "../../test/services/confluent.ts";
+import { loadConfluent } from "../../test/support/services/confluent.ts";
 import { byHand } from "./account.ts";
 import { stopwatch, type Job, type Result } from "./job.ts";
 

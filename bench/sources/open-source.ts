@@ -8,7 +8,7 @@ import {
 } from "../../src/brokers/kafka/kafka.ts";
 import { rabbitmq } from "../../src/brokers/rabbitmq/rabbitmq.ts";
 import type { Source } from "../../src/inbox/source.ts";
-import { loadConfluent } from "../../test/services/confluent.ts";
+import { loadConfluent } from "../../test/support/services/confluent.ts";
 import { memorySource } from "../contenders/memory-source.ts";
 import type { Job } from "./job.ts";
 import { lists, publications } from "./messages.ts";

@@ -1,4 +1,4 @@
-import { longestTimerMs } from "../back-off.ts";
+import { longestTimerMs } from "../util/back-off.ts";
 
 /** Keeps entries in memory until their delay is over, for brokers that cannot delay a redelivery themselves. */
 export class DelayedEntries<Entry> {

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { delayAfter } from "../back-off.ts";
+import { delayAfter } from "../util/back-off.ts";
 import { ignore } from "../errors.ts";
-import { tuned } from "../tuning.ts";
+import { tuned } from "../util/tuning.ts";
 
 const delays = { delayMs: 100, factor: 2, maxDelayMs: 10_000, jitter: 0.5 };
 

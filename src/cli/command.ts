@@ -4,7 +4,7 @@ import type { Pool } from "pg";
 import { createAdmin, type Admin } from "../operate/admin.ts";
 import { postgres } from "../store/postgres.ts";
 import type { Decider } from "../store/quarantine/decision.ts";
-import type { SchemaStores } from "../store/schemas/schema-stores.ts";
+import type { SchemaStores } from "../store/many-schemas/schema-stores.ts";
 import type { Store } from "../store/store.ts";
 import { loadConfig, type Config } from "./config.ts";
 import { openDatabase, type OpenOptions } from "./database.ts";

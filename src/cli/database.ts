@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type * as Pg from "pg";
-import { importPackage } from "../import-package.ts";
+import { importPackage } from "../util/import-package.ts";
 import { joinLocalPostgres } from "../local-postgres/local-postgres.ts";
 import type { Io } from "./io.ts";
 import { UsageError } from "./exit-codes.ts";

@@ -1,7 +1,7 @@
 import type * as Pg from "pg";
 import { driverFor } from "../store/drivers/detect.ts";
 import { quoteSchema } from "../store/schema/schema-name.ts";
-import { findSchemas } from "../store/schemas/find-schemas.ts";
+import { findSchemas } from "../store/many-schemas/find-schemas.ts";
 import { openDatabase } from "./database.ts";
 import { exitCodes, UsageError, type ExitCode } from "./exit-codes.ts";
 import type { Io } from "./io.ts";

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { ignore } from "../errors.ts";
 import { errorToLog } from "../message/error-text.ts";
-import { within } from "../within.ts";
+import { within } from "../util/within.ts";
 import { UsageError } from "./exit-codes.ts";
 import type { Io } from "./io.ts";
 import { onStopSignals } from "./stop-signals.ts";

@@ -1,5 +1,5 @@
 import { InvalidArgumentError, Option } from "commander";
-import { parseDuration } from "../duration.ts";
+import { parseDuration } from "../util/duration.ts";
 import { InboxError } from "../errors.ts";
 import { idTimeReader, type IdTime } from "../message/id-time.ts";
 import { readTime } from "../message/read-time.ts";

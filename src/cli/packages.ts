@@ -1,6 +1,6 @@
 import type * as Kafkajs from "kafkajs";
 import { InboxError } from "../errors.ts";
-import { importPackage } from "../import-package.ts";
+import { importPackage } from "../util/import-package.ts";
 import { UsageError } from "./exit-codes.ts";
 import type { Io } from "./io.ts";
 

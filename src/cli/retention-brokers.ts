@@ -7,7 +7,7 @@ import { askRabbitmq } from "../brokers/rabbitmq/kept.ts";
 import { askSqs } from "../brokers/sqs/kept.ts";
 import type { BrokerFacts } from "../brokers/broker-facts.ts";
 import type { Io } from "./io.ts";
-import { importPackage } from "../import-package.ts";
+import { importPackage } from "../util/import-package.ts";
 import { connectKafka, variable } from "./packages.ts";
 import { UsageError } from "./exit-codes.ts";
 

@@ -1,5 +1,5 @@
 import { printable } from "../message/show-value.ts";
-import { forDuration, showDuration } from "../duration.ts";
+import { forDuration, showDuration } from "../util/duration.ts";
 import type { RetentionPlan } from "../operate/retention/plan.ts";
 import type { LedgerCost } from "../store/retention/measure-ledger.ts";
 import type { Io } from "./io.ts";

@@ -1,4 +1,4 @@
-import { showDuration } from "../duration.ts";
+import { showDuration } from "../util/duration.ts";
 import { describeOverdue, isOverdue, whyKept } from "../store/retention/overdue.ts";
 import type { RetentionStatus } from "../operate/retention/retention-status.ts";
 import type { RetentionRow } from "../store/retention/list-retention.ts";

@@ -1,5 +1,5 @@
 import type { Outcome } from "../inbox/outcome.ts";
-import type { RunStats } from "../inbox/run.ts";
+import type { RunStats } from "../inbox/run/run.ts";
 import { counted, countsOf } from "./table.ts";
 
 /** What `inbox run` prints at its end, in this order. */

@@ -1,4 +1,4 @@
-import { showDuration } from "../duration.ts";
+import { showDuration } from "../util/duration.ts";
 import { printable } from "../message/show-value.ts";
 import type { Io } from "./io.ts";
 

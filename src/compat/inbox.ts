@@ -2,16 +2,16 @@ import "./channels.ts";
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { invalidOption } from "../errors.ts";
 import * as current from "../inbox/create-inbox.ts";
-import type { DryRun, DryRunOptions } from "../inbox/dry-run.ts";
+import type { DryRun, DryRunOptions } from "../inbox/calls/dry-run.ts";
 import type { Handler } from "../inbox/handler.ts";
 import type { DataOf } from "../inbox/inbox.ts";
 import type { InboxOptions as CurrentOptions } from "../inbox/options.ts";
-import type { Run, RunOptions as CurrentRunOptions } from "../inbox/run.ts";
+import type { Run, RunOptions as CurrentRunOptions } from "../inbox/run/run.ts";
 import type { Source } from "../inbox/source.ts";
 import type { DbOf } from "../orm/db-of.ts";
 import type { RetryOptions as CurrentRetryOptions } from "../queue/retry.ts";
-import { isSchemaStores } from "../store/schemas/schema-stores.ts";
-import { tuned } from "../tuning.ts";
+import { isSchemaStores } from "../store/many-schemas/schema-stores.ts";
+import { tuned } from "../util/tuning.ts";
 import {
   adapt,
   between,

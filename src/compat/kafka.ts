@@ -2,9 +2,9 @@ import type { KafkaClient } from "../brokers/kafka/kafka-client.ts";
 import type { KafkaOptions as CurrentOptions } from "../brokers/kafka/kafka-options.ts";
 import * as current from "../brokers/kafka/source.ts";
 import { offsets, type OffsetsOptions } from "../inbox/protection.ts";
-import { oneOf } from "../known-options.ts";
+import { oneOf } from "../options/known-options.ts";
 import { refuseOption } from "../message/refuse-option.ts";
-import { tuning } from "../tuning.ts";
+import { tuning } from "../util/tuning.ts";
 import { withFormat, type WithNames } from "./named-formats.ts";
 import { adapt, whole, type OptionsOf } from "./old-options.ts";
 

@@ -1,10 +1,10 @@
 import { invalidOption } from "../errors.ts";
 import { refuseOption } from "../message/refuse-option.ts";
-import { isSchemaStores } from "../store/schemas/schema-stores.ts";
+import { isSchemaStores } from "../store/many-schemas/schema-stores.ts";
 import { postgres, type PostgresOptions } from "../store/postgres.ts";
 import type { Store } from "../store/store.ts";
-import { tuning } from "../tuning.ts";
-import { wholeNumber } from "../whole-number.ts";
+import { tuning } from "../util/tuning.ts";
+import { wholeNumber } from "../options/whole-number.ts";
 
 /** Checks the value of an old option, and returns the constants that it replaces. */
 export type Rule<Value> = (value: Value, name: string) => object;

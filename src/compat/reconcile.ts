@@ -2,7 +2,7 @@ import * as current from "../operate/reconcile/reconcile.ts";
 import * as lists from "../operate/reconcile/sent-query.ts";
 import type { SentSource } from "../operate/reconcile/sent.ts";
 import type { Store } from "../store/store.ts";
-import { wholeNumber } from "../whole-number.ts";
+import { wholeNumber } from "../options/whole-number.ts";
 import { adapt, milliseconds, storeOf, type PoolOptions } from "./old-options.ts";
 import type { Difference, DifferenceKind } from "../operate/reconcile/difference.ts";
 

@@ -16,7 +16,7 @@ import { inboxOptions, type InboxOptions } from "./inbox.ts";
 import { isCursor, kafkaLimits, withCursor, type CursorStrategy, type KafkaLimits } from "./kafka.ts";
 import { withFormat, type WithNames } from "./named-formats.ts";
 import { storeOf, type PoolOptions } from "./old-options.ts";
-import { tuned } from "../tuning.ts";
+import { tuned } from "../util/tuning.ts";
 
 type OldPlanOptions = Omit<plans.ReplayPlanOptions, "store"> & PoolOptions;
 

@@ -1,6 +1,6 @@
 import type { BrokerFacts } from "../brokers/broker-facts.ts";
 import * as rabbitmq from "../brokers/rabbitmq/kept.ts";
-import { showDuration } from "../duration.ts";
+import { showDuration } from "../util/duration.ts";
 import { InboxError } from "../errors.ts";
 import { createAdmin, type Admin } from "../operate/admin.ts";
 import { windowFaults, type RetentionPlan } from "../operate/retention/plan.ts";

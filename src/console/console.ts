@@ -2,7 +2,7 @@
 import { Refusal } from "../brokers/http/problem.ts";
 import { readBody } from "../brokers/http/read-body.ts";
 import { invalidOption, InboxError } from "../errors.ts";
-import { checkNames } from "../known-options.ts";
+import { checkNames } from "../options/known-options.ts";
 import { errorToLog } from "../message/error-text.ts";
 import { showValue } from "../message/show-value.ts";
 import { createLog, type Logger } from "../observe/log.ts";
@@ -11,7 +11,7 @@ import type { RedactionOptions } from "../operate/redact.ts";
 import { checkStore } from "../store/check-store.ts";
 import { queueStatus } from "../store/queue/queue-status.ts";
 import { databaseTime } from "../store/replay/find-records.ts";
-import { isSchemaStores, type SchemaStores } from "../store/schemas/schema-stores.ts";
+import { isSchemaStores, type SchemaStores } from "../store/many-schemas/schema-stores.ts";
 import type { Store } from "../store/store.ts";
 import { isOwnForm, operatorOf, type Who } from "./access.ts";
 import { decideGroup } from "./decide-many.ts";

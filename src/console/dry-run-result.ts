@@ -1,4 +1,4 @@
-import type { DryRun, DryRunAnswer, DryRunStatement } from "../inbox/dry-run.ts";
+import type { DryRun, DryRunAnswer, DryRunStatement } from "../inbox/calls/dry-run.ts";
 import { html, type Html } from "./html.ts";
 import { bar, is } from "./page.ts";
 import { duration, short } from "./show.ts";

@@ -1,4 +1,4 @@
-import type { DryRun } from "../inbox/dry-run.ts";
+import type { DryRun } from "../inbox/calls/dry-run.ts";
 import type { ShownEntry } from "../operate/show-entry.ts";
 import { countBehind } from "../store/queue/count-behind.ts";
 import { commandLine, longCommand } from "./command-line.ts";

@@ -1,4 +1,4 @@
-import { showDuration } from "../duration.ts";
+import { showDuration } from "../util/duration.ts";
 import { showBytes } from "../message/show-value.ts";
 import type { RetentionRow } from "../store/retention/list-retention.ts";
 import { isOverdue, whyKept } from "../store/retention/overdue.ts";

@@ -1,8 +1,8 @@
 import { InboxError } from "../errors.ts";
-import { Permits } from "../permits.ts";
+import { Permits } from "../util/permits.ts";
 import { queueStatus } from "../store/queue/queue-status.ts";
-import type { SchemaStores } from "../store/schemas/schema-stores.ts";
-import { within } from "../within.ts";
+import type { SchemaStores } from "../store/many-schemas/schema-stores.ts";
+import { within } from "../util/within.ts";
 import { html, type Html } from "./html.ts";
 import { bar, empty, frame, is } from "./page.ts";
 import { count, counted, duration, mostCounted } from "./show.ts";

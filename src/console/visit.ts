@@ -1,4 +1,4 @@
-import type { DryRun } from "../inbox/dry-run.ts";
+import type { DryRun } from "../inbox/calls/dry-run.ts";
 import type { Message } from "../message/message.ts";
 import type { Admin } from "../operate/admin.ts";
 import type { QueueFilter } from "../store/queue/queue-name.ts";

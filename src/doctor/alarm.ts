@@ -13,7 +13,7 @@ import {
 import { quarantineProblems, type QuarantineProblem } from "../store/doctor/quarantine-problems.ts";
 import { giveTask, takeTask } from "../store/retention/task-lease.ts";
 import type { Store } from "../store/store.ts";
-import { within } from "../within.ts";
+import { within } from "../util/within.ts";
 import { doctor, findingOf, type Finding, type FindingCode } from "./doctor.ts";
 
 /**

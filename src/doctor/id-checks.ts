@@ -1,4 +1,4 @@
-import { showDuration } from "../duration.ts";
+import { showDuration } from "../util/duration.ts";
 import { showValue } from "../message/show-value.ts";
 import type { IdFault } from "../observe/id-watch.ts";
 import type { FaultyIds } from "../store/doctor/id-faults.ts";

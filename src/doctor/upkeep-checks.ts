@@ -1,4 +1,4 @@
-import { showDuration } from "../duration.ts";
+import { showDuration } from "../util/duration.ts";
 import { printable, showBytes, showValue } from "../message/show-value.ts";
 import { isOverdue } from "../store/retention/overdue.ts";
 import { ifAny, type Check, type Part } from "./check.ts";

@@ -1,4 +1,4 @@
-import { showDuration } from "../duration.ts";
+import { showDuration } from "../util/duration.ts";
 import { shellWord, showValue } from "../message/show-value.ts";
 import type { QueueStatus } from "../store/queue/queue-status.ts";
 import { ifAny, type Check, type Part } from "./check.ts";

@@ -1,4 +1,4 @@
-import type { HandlerOutbox } from "./handler-outbox.ts";
+import type { HandlerOutbox } from "./handlers/handler-outbox.ts";
 import type { Message } from "../message/message.ts";
 import { refuseOption } from "../message/refuse-option.ts";
 import { InboxError } from "../errors.ts";

@@ -1,14 +1,14 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import type { Message, MessageInput, Received } from "../message/message.ts";
 import type { Log } from "../observe/log.ts";
-import type { Answers } from "./answers.ts";
-import type { DryRun, DryRunOptions } from "./dry-run.ts";
+import type { Answers } from "./calls/answers.ts";
+import type { DryRun, DryRunOptions } from "./calls/dry-run.ts";
 import type { Handler, MessageHandler } from "./handler.ts";
-import type { JoinedResult } from "./joined-result.ts";
+import type { JoinedResult } from "./calls/joined-result.ts";
 import type { Processed } from "./outcome.ts";
-import type { Run, RunOptions } from "./run.ts";
+import type { Run, RunOptions } from "./run/run.ts";
 import type { Source } from "./source.ts";
-import type { Work, WorkOptions } from "./work.ts";
+import type { Work, WorkOptions } from "./run/work.ts";
 import type { CallOptions } from "./routing/known-handlers.ts";
 
 /** A message that you pass to the inbox: its parts, or what `createMessage` or a source made. */

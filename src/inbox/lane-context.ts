@@ -1,6 +1,6 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { alarmFrom } from "../doctor/alarm.ts";
-import { trueOrFalse } from "../known-options.ts";
+import { trueOrFalse } from "../options/known-options.ts";
 import { fingerprintMode } from "../message/fingerprint.ts";
 import type { RejectedMessage } from "../message/message.ts";
 import { createGate } from "../queue/gate.ts";
@@ -10,23 +10,23 @@ import { checkStore } from "../store/check-store.ts";
 import { storeWith } from "../store/ledger/orm-transaction.ts";
 import type { ConsumerName, Store } from "../store/store.ts";
 import type { Witness } from "../store/witness.ts";
-import { Upkeep } from "./cleanup/upkeep.ts";
+import { Upkeep } from "./maintenance/upkeep.ts";
 import { answerCaller } from "./failure/answer-caller.ts";
 import type { FailurePolicy } from "./failure/failure-policy.ts";
 import { Suspects } from "./failure/suspects.ts";
-import { createHandlerUsage, type HandlerUsage } from "./handler-usage.ts";
+import { createHandlerUsage, type HandlerUsage } from "./handlers/handler-usage.ts";
 import { createIdentify, type Identify } from "./identify.ts";
 import { InFlight } from "./in-flight.ts";
 import type { Limits } from "./limits.ts";
 import { protectionFrom, settingsFrom, type InboxOptions, type InboxSettings } from "./options.ts";
 import type { Processed } from "./outcome.ts";
-import { OutcomeTally } from "./outcome-tally.ts";
-import { Pace } from "./pace.ts";
+import { OutcomeTally } from "./report/outcome-tally.ts";
+import { Pace } from "./worker/pace.ts";
 import type { Protection } from "./protection.ts";
 import { Sharing } from "./sharing/sharing.ts";
-import { watchIds } from "./watch-ids.ts";
+import { watchIds } from "./report/watch-ids.ts";
 import { HandlerBreakers } from "./failure/handler-breaker.ts";
-import { Pause } from "./pause.ts";
+import { Pause } from "./worker/pause.ts";
 import { noSource } from "./routing/source-names.ts";
 
 /**

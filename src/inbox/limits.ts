@@ -1,5 +1,5 @@
 import type { RetryLimits } from "../queue/retry.ts";
-import { usualPace, type Pace } from "./cleanup/effort.ts";
+import { usualPace, type Pace } from "./maintenance/effort.ts";
 
 /** Limits that fit every consumer, so they are not options. Tests shorten the times. */
 export interface Limits extends RetryLimits {

@@ -2,7 +2,7 @@ import { notesOf, withKey } from "../message/create-message.ts";
 import type { Message } from "../message/message.ts";
 import { createItem, type Item, type ItemOrigin } from "./item.ts";
 import type { LaneContext } from "./lane-context.ts";
-import { readEntity } from "./read-version.ts";
+import { readEntity } from "./claim/read-version.ts";
 
 /** Makes an item of a message that has just arrived. */
 export function newItem(

@@ -1,8 +1,8 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
-import { parseDuration } from "../duration.ts";
+import { parseDuration } from "../util/duration.ts";
 import type { OnProblem } from "../doctor/alarm.ts";
 import { invalidOption } from "../errors.ts";
-import { checkNames, oneOf, trueOrFalse, warnOfNames, type OptionNames } from "../known-options.ts";
+import { checkNames, oneOf, trueOrFalse, warnOfNames, type OptionNames } from "../options/known-options.ts";
 import { checkConsumer, checkName, refuseInvisible } from "../message/check-name.ts";
 import type { FingerprintOptions } from "../message/fingerprint.ts";
 import { idTimeReader, type IdTime, type ReadIdTime } from "../message/id-time.ts";
@@ -13,15 +13,15 @@ import { ormFrom, type Orm } from "../orm/orm.ts";
 import { retryPolicies, type RetryOptions, type RetryPolicies } from "../queue/retry.ts";
 import { checkStore } from "../store/check-store.ts";
 import type { BeginOptions, IsolationLevel } from "../store/ledger/lane-transaction.ts";
-import type { SchemaStores } from "../store/schemas/schema-stores.ts";
+import type { SchemaStores } from "../store/many-schemas/schema-stores.ts";
 import type { Store } from "../store/store.ts";
-import { wholeNumber } from "../whole-number.ts";
-import { aroundFrom, type Around } from "./around.ts";
-import type { ErrorClassifier } from "./classify-error.ts";
-import type { OutboxSettings } from "./handler-outbox.ts";
+import { wholeNumber } from "../options/whole-number.ts";
+import { aroundFrom, type Around } from "./handlers/around.ts";
+import type { ErrorClassifier } from "./failure/classify-error.ts";
+import type { OutboxSettings } from "./handlers/handler-outbox.ts";
 import type { Limits } from "./limits.ts";
 import { checkProtection, type Protection } from "./protection.ts";
-import { tuned } from "../tuning.ts";
+import { tuned } from "../util/tuning.ts";
 
 export interface InboxOptions<
   Schema extends StandardSchemaV1 | undefined = undefined,

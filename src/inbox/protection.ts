@@ -1,5 +1,5 @@
 import { invalidOption } from "../errors.ts";
-import { checkNames, trueOrFalse } from "../known-options.ts";
+import { checkNames, trueOrFalse } from "../options/known-options.ts";
 import type { Message } from "../message/message.ts";
 import { refuseOption } from "../message/refuse-option.ts";
 

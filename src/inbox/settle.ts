@@ -1,4 +1,4 @@
-import { announce } from "./announce.ts";
+import { announce } from "./report/announce.ts";
 import type { Item } from "./item.ts";
 import type { LaneContext } from "./lane-context.ts";
 import type { Processed } from "./outcome.ts";

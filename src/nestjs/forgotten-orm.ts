@@ -1,6 +1,6 @@
 import type { DiscoveryService } from "@nestjs/core";
 import { InboxError } from "../errors.ts";
-import { SealedTx } from "../inbox/attempt/sealed-tx.ts";
+import { SealedTx } from "../inbox/handlers/sealed-tx.ts";
 import { isRetryIn, statementsOf, type MessageHandler } from "../inbox/handler.ts";
 import { errorToLog } from "../message/error-text.ts";
 import type { Log } from "../observe/log.ts";

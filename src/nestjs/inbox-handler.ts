@@ -4,7 +4,7 @@ import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { invalidOption } from "../errors.ts";
 import type { MessageHandler } from "../inbox/handler.ts";
 import type { InboxOptions } from "../inbox/options.ts";
-import type { RunOptions } from "../inbox/run.ts";
+import type { RunOptions } from "../inbox/run/run.ts";
 import { joinMethods } from "./join-methods.ts";
 
 /** Who handles messages, and from where. Other options of `createInbox` replace those of the module. */

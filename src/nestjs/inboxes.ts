@@ -1,10 +1,10 @@
 import { Logger as NestLogger, type OnApplicationBootstrap, type OnModuleDestroy } from "@nestjs/common";
 import { setTimeout } from "node:timers/promises";
-import { delayAfter } from "../back-off.ts";
+import { delayAfter } from "../util/back-off.ts";
 import { invalidOption } from "../errors.ts";
 import { createInbox, type Inbox } from "../inbox/create-inbox.ts";
-import type { Health } from "../inbox/health.ts";
-import type { Run } from "../inbox/run.ts";
+import type { Health } from "../inbox/report/health.ts";
+import type { Run } from "../inbox/run/run.ts";
 import { errorToLog } from "../message/error-text.ts";
 import type { Logger } from "../observe/log.ts";
 import { createOutbox, type Outbox, type OutboxOptions } from "../outbox/outbox.ts";

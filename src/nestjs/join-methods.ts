@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { invalidOption } from "../errors.ts";
-import { byType, type TypeHandler } from "../inbox/by-type.ts";
+import { byType, type TypeHandler } from "../inbox/handlers/by-type.ts";
 import type { FoundHandler, InboxHandlerOptions } from "./inbox-handler.ts";
 
 /** Makes one handler of the methods of a consumer. Throws `invalid-option` if they contradict each other. */

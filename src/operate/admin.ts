@@ -30,7 +30,7 @@ import { queueStatus, type QueueStatus } from "../store/queue/queue-status.ts";
 import { erase, type Erased, type ErasedEffect } from "../store/retention/erase.ts";
 import { countOlder, setWindow, type RetentionScope } from "../store/retention/set-window.ts";
 import { retireSource } from "../store/sources/retire-source.ts";
-import { wholeNumber } from "../whole-number.ts";
+import { wholeNumber } from "../options/whole-number.ts";
 import { checkedDecider } from "./decider.ts";
 import { explain, type Explanation, type ExplainRequest } from "./explain.ts";
 import { find, type Found } from "./find.ts";
@@ -40,7 +40,7 @@ import { bodyOf, entryMissing, repairedMessage, repairOf, type RepairInput } fro
 import { showEntry, showRepair, type RepairPreview, type ShownEntry } from "./show-entry.ts";
 import { consumerStates, type ConsumerState } from "../store/consumer-states.ts";
 import { pauseConsumer } from "./pause-consumer.ts";
-import { warnOfNames } from "../known-options.ts";
+import { warnOfNames } from "../options/known-options.ts";
 
 export interface AdminOptions extends RedactionOptions {
   readonly store: Store;

@@ -4,7 +4,7 @@ import type { StoreCore } from "../store/connection.ts";
 import type { Decider } from "../store/quarantine/decision.ts";
 import { knownConsumers, recordPause } from "../store/queue/pauses.ts";
 import { checkedDecider } from "./decider.ts";
-import { findSchemas } from "../store/schemas/find-schemas.ts";
+import { findSchemas } from "../store/many-schemas/find-schemas.ts";
 
 /** Throws `invalid-option` for a name that no process has used, because a typing error would pause nothing. */
 export async function checkConsumer(store: StoreCore, consumer: string): Promise<void> {

@@ -8,7 +8,7 @@ import { sendEffects } from "../store/effects/send.ts";
 import type { Store } from "../store/store.ts";
 import { checkEffect } from "./check-effect.ts";
 import type { EffectInput, SentEffect } from "./effect.ts";
-import { warnOfNames } from "../known-options.ts";
+import { warnOfNames } from "../options/known-options.ts";
 
 export interface OutboxOptions {
   readonly store: Store;

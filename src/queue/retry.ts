@@ -1,8 +1,8 @@
-import { delayAfter, type Delays } from "../back-off.ts";
-import { checkNames, type OptionNames } from "../known-options.ts";
+import { delayAfter, type Delays } from "../util/back-off.ts";
+import { checkNames, type OptionNames } from "../options/known-options.ts";
 import type { AttemptCount } from "../store/queue/attempts.ts";
-import { wholeNumber } from "../whole-number.ts";
-import { tuned } from "../tuning.ts";
+import { wholeNumber } from "../options/whole-number.ts";
+import { tuned } from "../util/tuning.ts";
 
 /** When a failed message or effect is tried again. */
 export interface RetryOptions {

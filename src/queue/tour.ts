@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { ignore } from "../errors.ts";
-import type { SchemaStores } from "../store/schemas/schema-stores.ts";
-import { within } from "../within.ts";
+import type { SchemaStores } from "../store/many-schemas/schema-stores.ts";
+import { within } from "../util/within.ts";
 
 export interface TourParts {
   readonly stores: SchemaStores;

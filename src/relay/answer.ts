@@ -1,4 +1,4 @@
-import { wholeNumber } from "../whole-number.ts";
+import { wholeNumber } from "../options/whole-number.ts";
 
 // The same for every copy of this package in a process, so that their answers are recognized.
 const mark: unique symbol = Symbol.for("transactional-inbox.destination-answer") as never;

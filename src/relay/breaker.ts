@@ -1,4 +1,4 @@
-import { delayAfter } from "../back-off.ts";
+import { delayAfter } from "../util/back-off.ts";
 
 /** What a destination may get now: everything, one effect to try it with, or nothing for some time. */
 export type Allowance =

@@ -6,10 +6,10 @@ import { CrashGuard } from "../queue/crash-guard.ts";
 import { checkStore } from "../store/check-store.ts";
 import { destinationQueue, relayQueue } from "../store/queue/queue-name.ts";
 import { openSlots } from "../store/queue/slots.ts";
-import { isSchemaStores, type SchemaStores } from "../store/schemas/schema-stores.ts";
+import { isSchemaStores, type SchemaStores } from "../store/many-schemas/schema-stores.ts";
 import type { Store } from "../store/store.ts";
-import { checkNames, type OptionNames } from "../known-options.ts";
-import { wholeNumber } from "../whole-number.ts";
+import { checkNames, type OptionNames } from "../options/known-options.ts";
+import { wholeNumber } from "../options/whole-number.ts";
 import { reportHealth, withProblem, type DestinationHealth } from "./destination-health.ts";
 import { destinationSettings } from "./destination-settings.ts";
 import { DestinationWorker } from "./destination-worker.ts";
@@ -19,7 +19,7 @@ import { pollForWork } from "./poll.ts";
 import type { RelayContext } from "./relay-context.ts";
 import { relaySchemas } from "./relay-schemas.ts";
 import { StoreWatch } from "./store-watch.ts";
-import { tuned } from "../tuning.ts";
+import { tuned } from "../util/tuning.ts";
 
 export interface RelayOptions {
   /** Where the effects are requested: `postgres(pool)`. For many schemas, see docs/many-schemas.md. */

@@ -1,7 +1,7 @@
 import { InboxError } from "../errors.ts";
 import { showValue } from "../message/show-value.ts";
 import { retryPolicies, type RetryPolicies } from "../queue/retry.ts";
-import { wholeNumber } from "../whole-number.ts";
+import { wholeNumber } from "../options/whole-number.ts";
 import { isAnswer, sent } from "./answer.ts";
 import type { DeliverFunction, Destination } from "./destination.ts";
 

@@ -1,8 +1,8 @@
-import { delayAfter, type Delays } from "../back-off.ts";
+import { delayAfter, type Delays } from "../util/back-off.ts";
 import { setTimeout as sleep } from "node:timers/promises";
 import { publish } from "../observe/events.ts";
 import { SlotLeases } from "../queue/slot-leases.ts";
-import { Wake } from "../queue/wake.ts";
+import { Wake } from "../util/wake.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
 import { Breaker, firstPauseMs } from "./breaker.ts";
@@ -15,7 +15,7 @@ import { Sender } from "./sender.ts";
 import { Settler } from "./settler.ts";
 import { TrackRecord } from "./track-record.ts";
 import { crashed } from "./verdict.ts";
-import { tuned } from "../tuning.ts";
+import { tuned } from "../util/tuning.ts";
 
 const maxBytesInHand = 64 * 1024 * 1024;
 const longestPauseMs = 60_000;

@@ -12,9 +12,9 @@ import type { Store } from "../store/store.ts";
 import { again, refused, sent, type Answer } from "./answer.ts";
 import type { DeliveryOptions, Destination } from "./destination.ts";
 import type { Effect } from "./effect.ts";
-import { tuned } from "../tuning.ts";
+import { tuned } from "../util/tuning.ts";
 import { destinationNames } from "./destination-names.ts";
-import { warnOfNames } from "../known-options.ts";
+import { warnOfNames } from "../options/known-options.ts";
 
 export interface InboxDestinationOptions extends DeliveryOptions {
   /** The store of the receiving inbox: another schema, or another database. */

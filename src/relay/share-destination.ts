@@ -1,4 +1,4 @@
-import { Permits } from "../permits.ts";
+import { Permits } from "../util/permits.ts";
 import { destinationSettings } from "./destination-settings.ts";
 import type { DeliverFunction, DeliveryContext, Destination } from "./destination.ts";
 

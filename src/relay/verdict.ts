@@ -1,4 +1,4 @@
-import { delayAfter } from "../back-off.ts";
+import { delayAfter } from "../util/back-off.ts";
 import { errorToStore } from "../message/error-text.ts";
 import type { Verdict } from "../store/effects/settle.ts";
 import type { TakenMessage } from "../store/queue/take.ts";

@@ -1,5 +1,5 @@
 import { invalidOption } from "../errors.ts";
-import { isSchemaStores } from "./schemas/schema-stores.ts";
+import { isSchemaStores } from "./many-schemas/schema-stores.ts";
 import type { Store } from "./store.ts";
 
 /** Throws `invalid-option` unless the value is a store of one schema. */

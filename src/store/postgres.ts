@@ -8,10 +8,10 @@ import { raiseSequences } from "./raise-sequences.ts";
 import { createSealer, type PayloadKeys } from "./sealer.ts";
 import { checkSchema } from "./schema/install.ts";
 import { quoteSchema } from "./schema/schema-name.ts";
-import { beginInTime } from "./schemas/in-time.ts";
-import { schemaStores, type SchemaOf, type SchemaStores } from "./schemas/schema-stores.ts";
+import { beginInTime } from "./many-schemas/in-time.ts";
+import { schemaStores, type SchemaOf, type SchemaStores } from "./many-schemas/schema-stores.ts";
 import type { Store } from "./store.ts";
-import { warnOfNames } from "../known-options.ts";
+import { warnOfNames } from "../options/known-options.ts";
 
 /** How the inbox uses a pool. */
 export interface PostgresOptions {

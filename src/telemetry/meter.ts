@@ -5,7 +5,7 @@ import { metrics, type Metric } from "../observe/metrics.ts";
 import { Tally, type OnValue, type Series } from "../observe/tally.ts";
 import { checkStore } from "../store/check-store.ts";
 import type { Store } from "../store/store.ts";
-import { within } from "../within.ts";
+import { within } from "../util/within.ts";
 import { measureStore } from "./measure-store.ts";
 import { sampleLockWaits } from "./sample-lock-waits.ts";
 

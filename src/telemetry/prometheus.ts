@@ -1,7 +1,7 @@
 import { metrics, storeMetrics, type Metric } from "../observe/metrics.ts";
 import type { Series } from "../observe/tally.ts";
 import { Meter, type MeterOptions, type Reading } from "./meter.ts";
-import { warnOfNames } from "../known-options.ts";
+import { warnOfNames } from "../options/known-options.ts";
 
 export type { MeterOptions } from "./meter.ts";
 

@@ -1,6 +1,6 @@
 import type * as Pg from "pg";
 import { hasCode, ignore, invalidOption } from "../errors.ts";
-import { importPackage } from "../import-package.ts";
+import { importPackage } from "../util/import-package.ts";
 import { createInbox } from "../inbox/create-inbox.ts";
 import type { Handler } from "../inbox/handler.ts";
 import type { Inbox } from "../inbox/inbox.ts";
@@ -11,7 +11,7 @@ import type { MessageInput } from "../message/message.ts";
 import { ormFrom } from "../orm/orm.ts";
 import { postgres } from "../store/postgres.ts";
 import { migrate } from "../store/schema/install.ts";
-import { within } from "../within.ts";
+import { within } from "../util/within.ts";
 import { createOutsideCalls, type OutsideCall } from "./outside-calls.ts";
 
 /** Messages to deliver. */

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import type * as Pg from "pg";
 import { hasCode, ignore, invalidOption } from "../errors.ts";
-import { importPackage } from "../import-package.ts";
+import { importPackage } from "../util/import-package.ts";
 import { startFaultProxy, type FaultProxy } from "./fault-proxy.ts";
 import { startTestServer } from "./server.ts";
 

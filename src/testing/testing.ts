@@ -4,7 +4,7 @@ import { invalidOption } from "../errors.ts";
 import { checkHandler, type Handler } from "../inbox/handler.ts";
 import type { DataOf } from "../inbox/inbox.ts";
 import type { InboxOptions } from "../inbox/options.ts";
-import { checkNames } from "../known-options.ts";
+import { checkNames } from "../options/known-options.ts";
 import { createMessage } from "../message/create-message.ts";
 import type { MessageInput } from "../message/message.ts";
 import type { DbOf } from "../orm/db-of.ts";

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { processIo } from "../../src/cli/io.ts";
 import { runProgram } from "../../src/cli/program.ts";
 import { redactFor } from "../../src/cli/redact.ts";
-import { put } from "../quarantine/support.ts";
+import { put } from "../operate/quarantine/support.ts";
 import { until } from "../support/wait.ts";
 import { testDesk } from "./desk.ts";
 

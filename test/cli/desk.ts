@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
-import { testStore, type TestStore } from "../quarantine/support.ts";
+import { testStore, type TestStore } from "../operate/quarantine/support.ts";
 import type { PostgresOptions } from "../../src/store/postgres.ts";
 import { runHere } from "./in-process.ts";
 import type { RunResult } from "./run-inbox.ts";

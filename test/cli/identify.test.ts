@@ -5,7 +5,7 @@ import test from "node:test";
 import { runHere } from "./in-process.ts";
 import { runInbox } from "./run-inbox.ts";
 
-const samples = join(import.meta.dirname, "../samples");
+const samples = join(import.meta.dirname, "../support/samples");
 const sample = (name: string): string => join(samples, name);
 
 test("identify shows every sample in one command, and ends with 3 as some would go to quarantine", async () => {

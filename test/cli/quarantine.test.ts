@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { userInfo } from "node:os";
 import test from "node:test";
 import { createInbox } from "../../src/inbox/create-inbox.ts";
-import { consumer, entryId, put } from "../quarantine/support.ts";
+import { consumer, entryId, put } from "../operate/quarantine/support.ts";
 import { testDatabase } from "../support/postgres.ts";
 import { objects, testDesk } from "./desk.ts";
 import { runInbox } from "./run-inbox.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { createInbox } from "../../src/inbox/create-inbox.ts";
-import { consumer } from "../quarantine/support.ts";
-import { caughtUp } from "../retention/cleanup-case.ts";
+import { consumer } from "../operate/quarantine/support.ts";
+import { caughtUp } from "../operate/retention/cleanup-case.ts";
 import { objects, testDesk } from "./desk.ts";
 
 const why = ["--by", "ann", "--why", "brokers keep 7d"];

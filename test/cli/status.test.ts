@@ -6,8 +6,8 @@ import { processIo, type Io } from "../../src/cli/io.ts";
 import { showLive } from "../../src/cli/live-page.ts";
 import { runProgram } from "../../src/cli/program.ts";
 import { redactFor } from "../../src/cli/redact.ts";
-import { listSource } from "../pending/support.ts";
-import { consumer } from "../quarantine/support.ts";
+import { listSource } from "../inbox/waiting/support.ts";
+import { consumer } from "../operate/quarantine/support.ts";
 import { keepLog } from "../support/log.ts";
 import { objects, testDesk, type TestDesk } from "./desk.ts";
 

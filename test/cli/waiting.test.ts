@@ -7,7 +7,7 @@ import { putOffMessage } from "../../src/store/queue/put-off.ts";
 import type { Store } from "../../src/store/store.ts";
 import { heartbeat } from "../../src/store/workers/heartbeat.ts";
 import { inTransaction } from "../outbox/support.ts";
-import { consumer, put, storedMessage } from "../quarantine/support.ts";
+import { consumer, put, storedMessage } from "../operate/quarantine/support.ts";
 import { effect } from "../relay/support.ts";
 import { objects, testDesk } from "./desk.ts";
 

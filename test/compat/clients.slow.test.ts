@@ -14,8 +14,8 @@ import {
 import { kafkajsClient } from "../brokers/kafka/kafkajs-client.ts";
 import { assertCommitted, identity, testTopic } from "../brokers/kafka/support.ts";
 import { testQueue } from "../brokers/rabbitmq/support.ts";
-import { testStore, type TestStore } from "../quarantine/support.ts";
-import { platformaticPath } from "../services/platformatic.ts";
+import { testStore, type TestStore } from "../operate/quarantine/support.ts";
+import { platformaticPath } from "../support/services/platformatic.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { until } from "../support/wait.ts";
 import { request, silent } from "./support.ts";

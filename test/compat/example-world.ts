@@ -7,7 +7,7 @@ import { testTopic } from "../brokers/kafka/support.ts";
 import { streamAt } from "../brokers/nats/support.ts";
 import { testQueue as rabbitQueue } from "../brokers/rabbitmq/support.ts";
 import { testQueue as sqsQueue } from "../brokers/sqs/support.ts";
-import { service } from "../services/service.ts";
+import { service } from "../support/services/service.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 
 /** A payload that suits the handlers of all examples. */

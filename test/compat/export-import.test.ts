@@ -4,7 +4,7 @@ import test from "node:test";
 import { createInbox, createQuarantine } from "../../src/index.ts";
 import type * as Library from "../../src/index.ts";
 import { objects, testDesk } from "../cli/desk.ts";
-import { ann, consumer, entryId, put, testStore } from "../quarantine/support.ts";
+import { ann, consumer, entryId, put, testStore } from "../operate/quarantine/support.ts";
 import { importReleased } from "../releases/build-release.ts";
 import { testDatabase } from "../support/postgres.ts";
 

@@ -25,7 +25,7 @@ import {
   type StoredPart,
 } from "../../src/replay.ts";
 import { askRabbitmq } from "../../src/retention.ts";
-import { ann, consumer, put, testStore } from "../quarantine/support.ts";
+import { ann, consumer, put, testStore } from "../operate/quarantine/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { testDatabase } from "../support/postgres.ts";
 import { gate, until } from "../support/wait.ts";

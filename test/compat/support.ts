@@ -1,7 +1,7 @@
 import { ignore } from "../../src/errors.ts";
 import { createOutbox, type EffectInput, type Logger } from "../../src/index.ts";
 import { createRelay, refused } from "../../src/relay.ts";
-import type { TestStore } from "../quarantine/support.ts";
+import type { TestStore } from "../operate/quarantine/support.ts";
 import { until } from "../support/wait.ts";
 
 export const silent: Logger = { debug: ignore, info: ignore, warn: ignore, error: ignore };

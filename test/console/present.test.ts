@@ -4,7 +4,7 @@ import { inboxConsole } from "../../src/console/console.ts";
 import { doctor } from "../../src/doctor/doctor.ts";
 import { groupHistory } from "../../src/store/quarantine/group-history.ts";
 import { addToTally } from "../../src/store/tally.ts";
-import { entryId, put, testStore, type TestStore } from "../quarantine/support.ts";
+import { entryId, put, testStore, type TestStore } from "../operate/quarantine/support.ts";
 import { failMany } from "./shop.ts";
 
 function pages({ store }: TestStore, may: "read" | "decide" = "decide") {

@@ -4,7 +4,7 @@ import pg from "pg";
 import { inboxConsole, type ConsoleOptions } from "../../src/console/console.ts";
 import { doctor } from "../../src/doctor/doctor.ts";
 import { postgres } from "../../src/store/postgres.ts";
-import { entryId, put, testStore, type TestStore } from "../quarantine/support.ts";
+import { entryId, put, testStore, type TestStore } from "../operate/quarantine/support.ts";
 import { until } from "../support/wait.ts";
 import { failMany } from "./shop.ts";
 import { keepLog } from "../support/log.ts";

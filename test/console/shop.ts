@@ -3,7 +3,7 @@ import { createInbox } from "../../src/inbox/create-inbox.ts";
 import type { MessageHandler } from "../../src/inbox/handler.ts";
 import { createOutbox } from "../../src/outbox/outbox.ts";
 import { errorShape } from "../../src/store/error-shape.ts";
-import { entryId, put, type TestStore } from "../quarantine/support.ts";
+import { entryId, put, type TestStore } from "../operate/quarantine/support.ts";
 import { keepLog } from "../support/log.ts";
 
 export const code = "handler-rejected";

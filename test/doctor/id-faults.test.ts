@@ -5,8 +5,8 @@ import { doctor, sql, type Finding, type MessageInput, type Store } from "../../
 import { noteStoppedDuplicates } from "../../src/store/doctor/id-faults.ts";
 import { prometheus } from "../../src/telemetry/prometheus.ts";
 import { testInbox } from "../inbox/support.ts";
-import { listSource } from "../pending/support.ts";
-import { testStore } from "../quarantine/support.ts";
+import { listSource } from "../inbox/waiting/support.ts";
+import { testStore } from "../operate/quarantine/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 
 /** The server of the tests is not safe in a crash. */

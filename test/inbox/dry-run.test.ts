@@ -5,7 +5,7 @@ import { z } from "zod";
 import { PermanentError } from "../../src/errors.ts";
 import { batch, quarantine, retryIn, type MessageHandler } from "../../src/inbox/handler.ts";
 import { holdsSeveral, sqlOutline } from "../../src/orm/sql-outline.ts";
-import { controlsTransaction } from "../../src/inbox/transaction-control.ts";
+import { controlsTransaction } from "../../src/inbox/handlers/transaction-control.ts";
 import { sql } from "../../src/store/statement.ts";
 import { message, recordEffect, testInbox, type TestInbox } from "./support.ts";
 

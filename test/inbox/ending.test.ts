@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createEnding } from "../../src/inbox/ending.ts";
+import { createEnding } from "../../src/inbox/run/ending.ts";
 import { createLog } from "../../src/observe/log.ts";
 import { keepLog } from "../support/log.ts";
 import { testInbox } from "./support.ts";

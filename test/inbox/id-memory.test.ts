@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { IdMemory } from "../../src/inbox/cleanup/id-memory.ts";
+import { IdMemory } from "../../src/inbox/maintenance/id-memory.ts";
 import { createMessage } from "../../src/index.ts";
 import { IdWatch } from "../../src/observe/id-watch.ts";
 import { createLog } from "../../src/observe/log.ts";

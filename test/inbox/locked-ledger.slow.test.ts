@@ -3,7 +3,7 @@ import test, { describe, type TestContext } from "node:test";
 import type pg from "pg";
 import { createInbox, postgres, sql, type MessageHandler } from "../../src/index.ts";
 import { createRelay } from "../../src/relay.ts";
-import { addTenant, memoryBroker, payment, tenantDatabase } from "../schemas/support.ts";
+import { addTenant, memoryBroker, payment, tenantDatabase } from "./many-schemas/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";
 import { until } from "../support/wait.ts";

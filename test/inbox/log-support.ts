@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type test from "node:test";
 import { createInbox, createMessage, postgres, type InboxOptions } from "../../src/index.ts";
-import type { RunOptions } from "../../src/inbox/run.ts";
+import type { RunOptions } from "../../src/inbox/run/run.ts";
 import type {
   Delivery,
   Intake,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { createProgress, type DeliveryCounts, type ProgressRecords } from "../../src/inbox/progress.ts";
+import { createProgress, type DeliveryCounts, type ProgressRecords } from "../../src/inbox/run/progress.ts";
 import { createLog } from "../../src/observe/log.ts";
 import type { ProgressReport } from "../../src/store/sources/progress.ts";
 

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type pg from "pg";
 import { PermanentError, type MessageHandler } from "../../src/index.ts";
-import { createCleanup } from "../../src/inbox/cleanup/cleanup.ts";
-import { watchDuplicates } from "../../src/inbox/watch-ids.ts";
+import { createCleanup } from "../../src/inbox/maintenance/cleanup.ts";
+import { watchDuplicates } from "../../src/inbox/report/watch-ids.ts";
 import { createLog } from "../../src/observe/log.ts";
 import { recentActivity } from "../../src/store/tally.ts";
-import { listSource } from "../pending/support.ts";
+import { listSource } from "./waiting/support.ts";
 import { keepLog } from "../support/log.ts";
 import { message, testInbox } from "./support.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { statement } from "../../src/index.ts";
-import { controlsTransaction } from "../../src/inbox/transaction-control.ts";
+import { controlsTransaction } from "../../src/inbox/handlers/transaction-control.ts";
 import { cpuTimeMs } from "../support/cpu-time.ts";
 import { message, testInbox } from "./support.ts";
 

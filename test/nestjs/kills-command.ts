@@ -1,7 +1,7 @@
 // `npm run nestjs-kills`. Uses the servers of DATABASE_URL and AMQP_URL, or starts its own.
 import { Command, InvalidArgumentError } from "commander";
 import { queueAt } from "../brokers/rabbitmq/support.ts";
-import { startRabbitmq } from "../services/rabbitmq.ts";
+import { startRabbitmq } from "../support/services/rabbitmq.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
 import { playKills } from "./play-kills.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { collectEffects, type HandlerOutbox } from "../../src/inbox/handler-outbox.ts";
+import { collectEffects, type HandlerOutbox } from "../../src/inbox/handlers/handler-outbox.ts";
 import { batch, type Handler, type MessageHandler } from "../../src/inbox/handler.ts";
 import { identityDigest } from "../../src/message/identity.ts";
 import { sql } from "../../src/store/statement.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { tour } from "../../src/queue/tour.ts";
-import type { SchemaStores } from "../../src/store/schemas/schema-stores.ts";
+import type { SchemaStores } from "../../src/store/many-schemas/schema-stores.ts";
 import { gate, inTime } from "../support/wait.ts";
 
 test("a tour goes on past a schema that does not answer, and ends although none answers any more", async () => {

@@ -1,4 +1,4 @@
-// A relay process whose function kills it, for test/relay/crash-loop.test.ts.
+// A relay process whose function kills it, for test/relay/crash-loop.slow.test.ts.
 import pg from "pg";
 import { createRelay, sent, type Effect } from "../../src/relay.ts";
 import { postgres } from "../../src/store/postgres.ts";

@@ -1,4 +1,4 @@
-// A relay process that dies where its plan says, for test/relay/process-dies.test.ts.
+// A relay process that dies where its plan says, for test/relay/process-dies.slow.test.ts.
 import pg from "pg";
 import { httpDestination } from "../../src/brokers/http/destination.ts";
 import { inboxDestination } from "../../src/relay/inbox-destination.ts";

@@ -14,7 +14,7 @@ import { accept } from "../../src/store/queue/accept.ts";
 import { putOffMessage } from "../../src/store/queue/put-off.ts";
 import type { StoredMessage } from "../../src/store/queue/stored-message.ts";
 import type { Store } from "../../src/store/store.ts";
-import { codeOf, putMany } from "../quarantine/support.ts";
+import { codeOf, putMany } from "../operate/quarantine/support.ts";
 import {
   entryOf,
   failed,

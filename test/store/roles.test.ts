@@ -9,7 +9,7 @@ import { rotateLedger } from "../../src/store/retention/rotate-ledger.ts";
 import { setWindow } from "../../src/store/retention/set-window.ts";
 import { grantRights } from "../../src/store/schema/rights.ts";
 import { runHere } from "../cli/in-process.ts";
-import { consumer, entryId, put, testStore } from "../quarantine/support.ts";
+import { consumer, entryId, put, testStore } from "../operate/quarantine/support.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
 import { inTime } from "../support/wait.ts";
 import { testPool } from "../support/postgres.ts";

@@ -11,7 +11,7 @@ import {
 } from "../../src/index.ts";
 import { createRelay, refused } from "../../src/relay.ts";
 import { message, type TestInbox } from "../inbox/support.ts";
-import { listSource } from "../pending/support.ts";
+import { listSource } from "../inbox/waiting/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { until } from "../support/wait.ts";
 

@@ -6,12 +6,12 @@ import { toFormat, type FormatChoice } from "../../message/formats/formats.ts";
 import { withOrigin } from "../../message/create-message.ts";
 import { isRejected, type Received } from "../../message/message.ts";
 import { rejectMessage } from "../../message/reject-message.ts";
-import { wholeNumber } from "../../whole-number.ts";
+import { wholeNumber } from "../../options/whole-number.ts";
 import { HandedOver } from "../handed-over.ts";
 import { createItemReader, type ItemReader } from "../read-items.ts";
 import { readingMark, type CheckpointStore } from "./checkpoint.ts";
 import { documentPaths, readDocument, type DocumentFile } from "./document-files.ts";
-import { warnOfNames } from "../../known-options.ts";
+import { warnOfNames } from "../../options/known-options.ts";
 import { refuseInvisible } from "../../message/check-name.ts";
 import { restoreExported } from "../../message/formats/exported.ts";
 

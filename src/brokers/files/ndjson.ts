@@ -2,13 +2,13 @@ import { basename } from "node:path";
 import type { Readable } from "node:stream";
 import type { Source } from "../../inbox/source.ts";
 import { toFormat, type FormatChoice } from "../../message/formats/formats.ts";
-import { wholeNumber } from "../../whole-number.ts";
+import { wholeNumber } from "../../options/whole-number.ts";
 import { FileMarks, readingMark, resumeFrom, type CheckpointStore } from "./checkpoint.ts";
 import { openFile, refuseForeign, streamInput } from "./input.ts";
 import { NdjsonSession, type NdjsonLimits } from "./ndjson-session.ts";
 import { createLineReader } from "./read-line.ts";
-import { tuned } from "../../tuning.ts";
-import { warnOfNames } from "../../known-options.ts";
+import { tuned } from "../../util/tuning.ts";
+import { warnOfNames } from "../../options/known-options.ts";
 import { refuseInvisible } from "../../message/check-name.ts";
 
 export interface NdjsonOptions {

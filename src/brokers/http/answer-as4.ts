@@ -1,4 +1,4 @@
-import type { Answer } from "../../inbox/answers.ts";
+import type { Answer } from "../../inbox/calls/answers.ts";
 import { openAs4 } from "../../message/formats/as4.ts";
 import { decodeXml } from "../../message/formats/as4-envelope.ts";
 import type { Message } from "../../message/message.ts";

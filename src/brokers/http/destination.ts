@@ -2,7 +2,7 @@ import { InboxError, invalidOption } from "../../errors.ts";
 import { again, refused, type Answer } from "../../relay/answer.ts";
 import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
-import { wholeNumber } from "../../whole-number.ts";
+import { wholeNumber } from "../../options/whole-number.ts";
 import { PrivateAddressError } from "./private-address.ts";
 import { readStatus } from "./read-status.ts";
 import { requestHeaders, signatureHeaders, signingKey } from "./request-headers.ts";
@@ -13,9 +13,9 @@ import {
   type HttpClientOptions,
   type OutgoingRequest,
 } from "./send-request.ts";
-import { tuned } from "../../tuning.ts";
+import { tuned } from "../../util/tuning.ts";
 import { destinationNames } from "../../relay/destination-names.ts";
-import { warnOfNames } from "../../known-options.ts";
+import { warnOfNames } from "../../options/known-options.ts";
 
 export interface HttpDestinationOptions extends DeliveryOptions {
   /**

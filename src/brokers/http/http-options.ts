@@ -5,7 +5,7 @@ import type { Processed } from "../../inbox/outcome.ts";
 import type { Format, RawDelivery } from "../../message/formats/format.ts";
 import { toFormat, type FormatChoice } from "../../message/formats/formats.ts";
 import type { Message, Received } from "../../message/message.ts";
-import { wholeNumber } from "../../whole-number.ts";
+import { wholeNumber } from "../../options/whole-number.ts";
 import type { Principal } from "./idempotency-key.ts";
 import { schemes, type SignedRequest } from "./signature-schemes.ts";
 import { createVerify, type Verify, type VerifyOption } from "./verify.ts";

@@ -1,4 +1,4 @@
-import type { Answer, RequestMark } from "../../inbox/answers.ts";
+import type { Answer, RequestMark } from "../../inbox/calls/answers.ts";
 import { statementsOf, type MessageHandler } from "../../inbox/handler.ts";
 import type { Processed } from "../../inbox/outcome.ts";
 import type { Message } from "../../message/message.ts";

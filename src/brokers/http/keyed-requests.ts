@@ -1,4 +1,4 @@
-import type { Answer, RequestMark } from "../../inbox/answers.ts";
+import type { Answer, RequestMark } from "../../inbox/calls/answers.ts";
 import type { Message } from "../../message/message.ts";
 import type { VerifiedRequest } from "./http-options.ts";
 import { processKeeping } from "./keep-answer.ts";

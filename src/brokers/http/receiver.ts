@@ -1,5 +1,5 @@
 import type { Inbox } from "../../inbox/create-inbox.ts";
-import type { Work, WorkOptions } from "../../inbox/work.ts";
+import type { Work, WorkOptions } from "../../inbox/run/work.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import type { RawDelivery } from "../../message/formats/format.ts";
 import { decodeAll } from "../../message/formats/undecoded.ts";
@@ -17,8 +17,8 @@ import { problemResponse, Refusal } from "./problem.ts";
 import { readBody } from "./read-body.ts";
 import type { SignedRequest } from "./signature-schemes.ts";
 import { WaitingRequests } from "./waiting-requests.ts";
-import { tuned } from "../../tuning.ts";
-import { warnOfNames } from "../../known-options.ts";
+import { tuned } from "../../util/tuning.ts";
+import { warnOfNames } from "../../options/known-options.ts";
 
 // The sender waits until all of them are settled.
 const maxMessagesPerRequest = 1_000;

@@ -1,5 +1,5 @@
 import { InboxError } from "../../errors.ts";
-import type { Answer } from "../../inbox/answers.ts";
+import type { Answer } from "../../inbox/calls/answers.ts";
 
 // Headers that are still true when the request is repeated. Cookies, dates and headers of the connection are not.
 const keptHeaders = [

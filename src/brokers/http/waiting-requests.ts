@@ -1,11 +1,11 @@
 import { invalidOption, PermanentError } from "../../errors.ts";
 import type { MessageHandler } from "../../inbox/handler.ts";
 import type { Processed } from "../../inbox/outcome.ts";
-import type { Work, WorkOptions } from "../../inbox/work.ts";
+import type { Work, WorkOptions } from "../../inbox/run/work.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import { isRejected, type Message, type Received } from "../../message/message.ts";
 import { showValue } from "../../message/show-value.ts";
-import { within } from "../../within.ts";
+import { within } from "../../util/within.ts";
 import type { HttpReceiverOptions, ReceiverSettings } from "./http-options.ts";
 import { isResponse, storedResponse } from "./stored-response.ts";
 

@@ -1,4 +1,4 @@
-import { within } from "../../within.ts";
+import { within } from "../../util/within.ts";
 import type { CursorPartitions } from "./cursor-partitions.ts";
 import { nameOf, type Assignment, type TopicPartition } from "./kafka-client.ts";
 import type { KafkaRun } from "./kafka-run.ts";

@@ -1,4 +1,4 @@
-import { within } from "../../within.ts";
+import { within } from "../../util/within.ts";
 import type { Position } from "./kafka-client.ts";
 import type { OwnedPartition } from "./owned-partition.ts";
 

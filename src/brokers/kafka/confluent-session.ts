@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { ignore, InboxError } from "../../errors.ts";
-import { within } from "../../within.ts";
+import { within } from "../../util/within.ts";
 import { ConfluentCommits } from "./confluent-commits.ts";
 import { ConfluentPauses } from "./confluent-pauses.ts";
 import { ConfluentRebalance } from "./confluent-rebalance.ts";

@@ -1,5 +1,5 @@
 import { refuseOption } from "../../message/refuse-option.ts";
-import { wholeNumber } from "../../whole-number.ts";
+import { wholeNumber } from "../../options/whole-number.ts";
 import { ConfluentSession } from "./confluent-session.ts";
 import type { ConfluentConfig, ConfluentModule } from "./confluent-shapes.ts";
 import type { KafkaClient } from "./kafka-client.ts";

@@ -5,13 +5,13 @@ import { again, refused, sent, type Answer } from "../../relay/answer.ts";
 import { binaryEvent, type SourceOption } from "../../relay/cloud-event.ts";
 import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
-import { answerWithin, within } from "../../within.ts";
+import { answerWithin, within } from "../../util/within.ts";
 import { isTopic } from "./kafka-options.ts";
 import type { KafkaProducer, OutgoingRecord, SendFailure } from "./kafka-producer.ts";
 import { sendInOrder, type Outgoing } from "./send-in-order.ts";
-import { tuned } from "../../tuning.ts";
+import { tuned } from "../../util/tuning.ts";
 import { destinationNames } from "../../relay/destination-names.ts";
-import { warnOfNames } from "../../known-options.ts";
+import { warnOfNames } from "../../options/known-options.ts";
 
 export interface KafkaDestinationOptions extends SourceOption, DeliveryOptions {
   /** `confluentProducer(...)` or `kafkajsProducer(...)`. Use one for each destination. */

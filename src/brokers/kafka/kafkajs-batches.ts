@@ -1,6 +1,6 @@
 import type { Batch, ConsumerStartBatchProcessEvent, EachBatchPayload } from "kafkajs";
-import { within } from "../../within.ts";
-import { groupBy } from "../group-by.ts";
+import { within } from "../../util/within.ts";
+import { groupBy } from "../../util/group-by.ts";
 import { nameOf, type Position, type TopicPartition } from "./kafka-client.ts";
 import {
   memberAt,

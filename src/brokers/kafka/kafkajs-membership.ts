@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Admin, Consumer } from "kafkajs";
-import { delayAfter, type Delays } from "../../back-off.ts";
+import { delayAfter, type Delays } from "../../util/back-off.ts";
 import { nameOf, type Assignment, type ClientEvents, type TopicPartition } from "./kafka-client.ts";
 import type { KafkajsWatermarks } from "./kafkajs-watermarks.ts";
 

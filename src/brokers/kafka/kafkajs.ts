@@ -1,8 +1,8 @@
 import type { ISocketFactory, Kafka as KafkaClass } from "kafkajs";
 import { ignore } from "../../errors.ts";
 import { refuseOption } from "../../message/refuse-option.ts";
-import { wholeNumber } from "../../whole-number.ts";
-import { answerWithin, within } from "../../within.ts";
+import { wholeNumber } from "../../options/whole-number.ts";
+import { answerWithin, within } from "../../util/within.ts";
 import {
   checkTopics,
   gaveUp,
@@ -19,7 +19,7 @@ import type { KafkajsKafka } from "./kafkajs-shapes.ts";
 import { createKafkajsSockets } from "./kafkajs-sockets.ts";
 import { createKafkajsWatermarks } from "./kafkajs-watermarks.ts";
 import { topicConfigOf } from "./kept.ts";
-import { warnOfNames } from "../../known-options.ts";
+import { warnOfNames } from "../../options/known-options.ts";
 
 /** The configuration for `new Kafka(...)`: `brokers`, `clientId`, `ssl`, `sasl`, … */
 export type KafkajsConfig = Readonly<Record<string, unknown>>;

@@ -1,5 +1,5 @@
 import type { Effect } from "../../relay/effect.ts";
-import { groupBy } from "../group-by.ts";
+import { groupBy } from "../../util/group-by.ts";
 import type { KafkaProducer, OutgoingRecord, SendFailure } from "./kafka-producer.ts";
 
 /** An effect, and the record to send for it. */

@@ -2,8 +2,8 @@ import type { Source } from "../../inbox/source.ts";
 import { createItemReader } from "../read-items.ts";
 import { GroupConsumer } from "./group-consumer.ts";
 import { kafkaSettings, type KafkaOptions, type KafkaSettings } from "./kafka-options.ts";
-import { tuned } from "../../tuning.ts";
-import { warnOfNames } from "../../known-options.ts";
+import { tuned } from "../../util/tuning.ts";
+import { warnOfNames } from "../../options/known-options.ts";
 import { refuseInvisible } from "../../message/check-name.ts";
 
 /** How far the source has come in a partition. */

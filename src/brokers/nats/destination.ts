@@ -7,9 +7,9 @@ import type { Effect } from "../../relay/effect.ts";
 import { digestId } from "../../relay/wire-id.ts";
 import type { NatsHeaders, NatsPublishClient, NatsPublished } from "./jetstream.ts";
 import { checkName } from "./nats-options.ts";
-import { tuned } from "../../tuning.ts";
+import { tuned } from "../../util/tuning.ts";
 import { destinationNames } from "../../relay/destination-names.ts";
-import { warnOfNames } from "../../known-options.ts";
+import { warnOfNames } from "../../options/known-options.ts";
 
 export interface NatsDestinationOptions<Headers extends NatsHeaders = NatsHeaders> extends DeliveryOptions {
   /** `jetstream(connection)` of `@nats-io/jetstream`. You close the connection yourself. */

@@ -2,14 +2,14 @@ import { InboxError } from "../../errors.ts";
 import type { Delivery, Intake, KnownLogs, SettledNote, Settlement } from "../../inbox/source.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import type { RawDelivery } from "../../message/formats/format.ts";
-import { within } from "../../within.ts";
+import { within } from "../../util/within.ts";
 import { readKey } from "../message-key.ts";
 import { pauseAfterFailure } from "../pause-after-failure.ts";
 import type { ItemReader } from "../read-items.ts";
 import type { NatsConsumer, NatsMessage } from "./jetstream.ts";
 import type { NatsSettings } from "./nats-options.ts";
 import { openSecondReading, stateOfReading, type LostRange } from "./second-reading.ts";
-import { tuned } from "../../tuning.ts";
+import { tuned } from "../../util/tuning.ts";
 
 /** A message that is not settled. */
 interface MessageInHand {

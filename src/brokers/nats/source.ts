@@ -7,8 +7,8 @@ import type { NatsConsumer, NatsConsumerInfo } from "./jetstream.ts";
 import { ackWaitsMs, reportKept } from "./kept.ts";
 import { natsSettings, type NatsOptions, type NatsSettings } from "./nats-options.ts";
 import { NatsSession } from "./nats-session.ts";
-import { tuned } from "../../tuning.ts";
-import { warnOfNames } from "../../known-options.ts";
+import { tuned } from "../../util/tuning.ts";
+import { warnOfNames } from "../../options/known-options.ts";
 import { refuseInvisible } from "../../message/check-name.ts";
 
 /** What a source has in hand, and what happened so far. */

@@ -1,7 +1,7 @@
 import { codeOf, ignore } from "../../errors.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import { refuseOption } from "../../message/refuse-option.ts";
-import { answerWithin } from "../../within.ts";
+import { answerWithin } from "../../util/within.ts";
 import type { AmqplibClosable, AmqplibConnection, RabbitmqClient } from "./amqplib.ts";
 
 export interface OpenChannel<Channel> {

@@ -4,14 +4,14 @@ import { refused } from "../../relay/answer.ts";
 import type { SourceOption } from "../../relay/cloud-event.ts";
 import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
-import { within } from "../../within.ts";
+import { within } from "../../util/within.ts";
 import type { RabbitmqClient } from "./amqplib.ts";
 import { checkClient, RabbitmqConnection } from "./connection.ts";
 import { outgoingMessage, type OutgoingMessage } from "./outgoing-message.ts";
 import { Publisher } from "./publisher.ts";
-import { tuned } from "../../tuning.ts";
+import { tuned } from "../../util/tuning.ts";
 import { destinationNames } from "../../relay/destination-names.ts";
-import { warnOfNames } from "../../known-options.ts";
+import { warnOfNames } from "../../options/known-options.ts";
 
 type Target = string | ((effect: Effect) => string);
 

@@ -1,6 +1,6 @@
 import { InboxError } from "../../errors.ts";
 import { property, propertyText } from "../../message/property.ts";
-import { tuned } from "../../tuning.ts";
+import { tuned } from "../../util/tuning.ts";
 
 /** Where RabbitMQ's management plugin listens. */
 export interface Management {

@@ -1,14 +1,14 @@
 import type { Format } from "../../message/formats/format.ts";
 import { sourceFormat, type SourceIdentity } from "../../message/formats/formats.ts";
 import { refuseOption } from "../../message/refuse-option.ts";
-import { wholeNumber } from "../../whole-number.ts";
+import { wholeNumber } from "../../options/whole-number.ts";
 import { checkKeyOption, type KeyOption } from "../message-key.ts";
 import type { RabbitmqClient } from "./amqplib.ts";
 import type { AmqpMessage } from "./incoming-message.ts";
 import { checkClient } from "./connection.ts";
 import { checkManagement, type Management } from "./management.ts";
 import type { QueueFacts } from "./queue-facts.ts";
-import { tuned } from "../../tuning.ts";
+import { tuned } from "../../util/tuning.ts";
 
 /** With `producer`, the id of a message is its property `message_id`. Any other way to find the id is an `identity`. */
 export type RabbitmqOptions = SourceIdentity & {

@@ -2,7 +2,7 @@ import { InboxError } from "../../errors.ts";
 import type { Delivery, Intake, Settlement } from "../../inbox/source.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import type { Received } from "../../message/message.ts";
-import { within } from "../../within.ts";
+import { within } from "../../util/within.ts";
 import { DelayedEntries } from "../delayed-entries.ts";
 import { DeliveryQueue } from "../delivery-queue.ts";
 import type { ItemReader } from "../read-items.ts";

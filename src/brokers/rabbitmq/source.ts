@@ -4,7 +4,7 @@ import { createItemReader } from "../read-items.ts";
 import { findQueueFacts } from "./queue-facts.ts";
 import { RabbitmqSession, streamRefused } from "./rabbitmq-session.ts";
 import { rabbitmqSettings, type RabbitmqOptions, type RabbitmqTiming } from "./rabbitmq-options.ts";
-import { warnOfNames } from "../../known-options.ts";
+import { warnOfNames } from "../../options/known-options.ts";
 import { refuseInvisible } from "../../message/check-name.ts";
 
 /** What a source has in hand, and what happened so far. */

@@ -1,13 +1,13 @@
 import { ignore, InboxError } from "../../errors.ts";
 import { errorToLog } from "../../message/error-text.ts";
-import { answerWithin, within } from "../../within.ts";
+import { answerWithin, within } from "../../util/within.ts";
 import { pauseAfterFailure } from "../pause-after-failure.ts";
 import { AckTracker, type UnackedMessage } from "./ack-tracker.ts";
 import type { AmqplibChannel } from "./amqplib.ts";
 import type { OpenChannel, RabbitmqConnection } from "./connection.ts";
 import { amqpMessage, type AmqpMessage } from "./incoming-message.ts";
 import type { RabbitmqSettings } from "./rabbitmq-options.ts";
-import { tuned } from "../../tuning.ts";
+import { tuned } from "../../util/tuning.ts";
 
 export interface SubscriptionEvents {
   /** The prefetch to ask for. */

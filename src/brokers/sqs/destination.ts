@@ -7,9 +7,9 @@ import { errorName, isNetwork } from "./sdk-error.ts";
 import { connectSqs, notAnswered, type SentEntry, type SqsApi, type SqsClient } from "./sqs-api.ts";
 import { sqsEntry, type SizedEntry } from "./sqs-entry.ts";
 import { checkQueue } from "./sqs-options.ts";
-import { tuned } from "../../tuning.ts";
+import { tuned } from "../../util/tuning.ts";
 import { destinationNames } from "../../relay/destination-names.ts";
-import { warnOfNames } from "../../known-options.ts";
+import { warnOfNames } from "../../options/known-options.ts";
 
 export interface SqsDestinationOptions extends DeliveryOptions {
   /** An `SQSClient` of `@aws-sdk/client-sqs`. You close it yourself. */

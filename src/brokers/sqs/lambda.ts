@@ -1,4 +1,4 @@
-import { longestTimerMs } from "../../back-off.ts";
+import { longestTimerMs } from "../../util/back-off.ts";
 import { codeOf, InboxError } from "../../errors.ts";
 import type { Inbox } from "../../inbox/create-inbox.ts";
 import type { BatchHandler, Handler, MessageHandler } from "../../inbox/handler.ts";
@@ -8,10 +8,10 @@ import { errorToLog } from "../../message/error-text.ts";
 import { alsoInsideSns } from "../../message/formats/sns-envelope.ts";
 import { decodeAll } from "../../message/formats/undecoded.ts";
 import type { Received } from "../../message/message.ts";
-import { within } from "../../within.ts";
-import { groupBy } from "../group-by.ts";
+import { within } from "../../util/within.ts";
+import { groupBy } from "../../util/group-by.ts";
 import { createItemReader } from "../read-items.ts";
-import { chunksOf } from "./in-parallel.ts";
+import { chunksOf } from "../../util/in-parallel.ts";
 import { withDeadline } from "./lambda-deadline.ts";
 import {
   queueOf,
@@ -22,8 +22,8 @@ import {
   type SqsRecord,
 } from "./lambda-event.ts";
 import { isFifoName, readRaw, type ReadContext } from "./raw-message.ts";
-import { tuned } from "../../tuning.ts";
-import { warnOfNames } from "../../known-options.ts";
+import { tuned } from "../../util/tuning.ts";
+import { warnOfNames } from "../../options/known-options.ts";
 import { refuseInvisible } from "../../message/check-name.ts";
 
 /** `producer` and `identity` are the same as for `sqs(...)`. */

@@ -1,4 +1,4 @@
-import { within } from "../../within.ts";
+import { within } from "../../util/within.ts";
 import { pauseAfterFailure } from "../pause-after-failure.ts";
 import type { RawMessage } from "./raw-message.ts";
 import { errorName } from "./sdk-error.ts";

@@ -1,6 +1,6 @@
-import { delayAfter, type Delays } from "../../back-off.ts";
+import { delayAfter, type Delays } from "../../util/back-off.ts";
 import { DelayedEntries } from "../delayed-entries.ts";
-import { chunksOf, inParallel } from "./in-parallel.ts";
+import { chunksOf, inParallel } from "../../util/in-parallel.ts";
 import { errorName } from "./sdk-error.ts";
 import type { SqsApi } from "./sqs-api.ts";
 

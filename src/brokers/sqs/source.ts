@@ -7,8 +7,8 @@ import { errorAdvice, errorName, isDenied } from "./sdk-error.ts";
 import { connectSqs, type SqsApi } from "./sqs-api.ts";
 import { sqsSettings, type SqsSourceOptions } from "./sqs-options.ts";
 import { SqsSession } from "./sqs-session.ts";
-import { tuned } from "../../tuning.ts";
-import { warnOfNames } from "../../known-options.ts";
+import { tuned } from "../../util/tuning.ts";
+import { warnOfNames } from "../../options/known-options.ts";
 import { refuseInvisible } from "../../message/check-name.ts";
 
 export interface SqsSource extends Source {

@@ -12,7 +12,7 @@ import { Settler, type VisibilityChange } from "./settler.ts";
 import type { SqsApi } from "./sqs-api.ts";
 import type { SqsSettings } from "./sqs-options.ts";
 import { createExtender, retrySeconds } from "./visibility.ts";
-import { tuned } from "../../tuning.ts";
+import { tuned } from "../../util/tuning.ts";
 
 export interface SessionParts {
   readonly settings: SqsSettings;

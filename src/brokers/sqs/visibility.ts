@@ -1,4 +1,4 @@
-import { chunksOf, inParallel } from "./in-parallel.ts";
+import { chunksOf, inParallel } from "../../util/in-parallel.ts";
 import type { MessageInHand } from "./messages-in-hand.ts";
 import { errorName } from "./sdk-error.ts";
 import type { SqsApi } from "./sqs-api.ts";

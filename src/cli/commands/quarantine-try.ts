@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { createInbox } from "../../inbox/create-inbox.ts";
-import type { DryRun, DryRunAnswer } from "../../inbox/dry-run.ts";
+import type { DryRun, DryRunAnswer } from "../../inbox/calls/dry-run.ts";
 import { printable } from "../../message/show-value.ts";
 import { entryMissing, repairedMessage } from "../../operate/repair-message.ts";
 import { storeCommand, withStore, type StoreOptions } from "../command.ts";

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
-import { showDuration } from "../../duration.ts";
-import { createCleanup } from "../../inbox/cleanup/cleanup.ts";
-import type { Cleaned } from "../../inbox/cleanup/run-cleanup.ts";
+import { showDuration } from "../../util/duration.ts";
+import { createCleanup } from "../../inbox/maintenance/cleanup.ts";
+import type { Cleaned } from "../../inbox/maintenance/run-cleanup.ts";
 import { createLog } from "../../observe/log.ts";
 import { needsAttention } from "../../operate/retention/retention-status.ts";
 import { rotate, type Rotated } from "../../operate/retention/rotate.ts";

@@ -1,5 +1,5 @@
 import { Argument, type Command } from "commander";
-import { forDuration } from "../../duration.ts";
+import { forDuration } from "../../util/duration.ts";
 import type { RetentionScope } from "../../store/retention/set-window.ts";
 import { deciderOf, decisionCommand, withStore, type DecisionOptions } from "../command.ts";
 import { UsageError } from "../exit-codes.ts";

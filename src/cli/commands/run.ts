@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import type { CheckpointStore } from "../../brokers/files/checkpoint.ts";
 import { createInbox } from "../../inbox/create-inbox.ts";
-import type { RunStats } from "../../inbox/run.ts";
+import type { RunStats } from "../../inbox/run/run.ts";
 import type { IdTime } from "../../message/id-time.ts";
 import { printable } from "../../message/show-value.ts";
 import { driverFor } from "../../store/drivers/detect.ts";

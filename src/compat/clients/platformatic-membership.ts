@@ -12,7 +12,7 @@ import {
   type PlatformaticAssignment,
   type PlatformaticConsumer,
 } from "./platformatic-shapes.ts";
-import { within } from "../../within.ts";
+import { within } from "../../util/within.ts";
 
 /** As whom offsets are committed. */
 export interface Member {

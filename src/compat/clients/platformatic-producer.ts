@@ -3,7 +3,7 @@ import {
   type KafkaProducer,
   type SendFailure,
 } from "../../brokers/kafka/kafka-producer.ts";
-import { answerWithin } from "../../within.ts";
+import { answerWithin } from "../../util/within.ts";
 import type { PlatformaticConfig, PlatformaticProducerClass } from "./platformatic.ts";
 
 interface Producer {

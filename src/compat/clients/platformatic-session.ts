@@ -14,7 +14,7 @@ import {
   type PlatformaticConsumer,
   type PlatformaticConsumerClass,
 } from "./platformatic-shapes.ts";
-import { within } from "../../within.ts";
+import { within } from "../../util/within.ts";
 
 /** The checked arguments of `platformatic`. */
 export interface Settings {

@@ -2,7 +2,7 @@ import type { KafkaClient } from "../../brokers/kafka/kafka-client.ts";
 import { checkConfig } from "../../brokers/kafka/kafka-options.ts";
 import type { KafkaProducer } from "../../brokers/kafka/kafka-producer.ts";
 import { refuseOption } from "../../message/refuse-option.ts";
-import { wholeNumber } from "../../whole-number.ts";
+import { wholeNumber } from "../../options/whole-number.ts";
 
 /** @deprecated The class `Consumer` of the client. */
 export type PlatformaticConsumerClass = new (options: never) => object;

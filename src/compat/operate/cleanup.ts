@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
 import { ignore } from "../../errors.ts";
-import { runCleanup, type Cleaned } from "../../inbox/cleanup/run-cleanup.ts";
+import { runCleanup, type Cleaned } from "../../inbox/maintenance/run-cleanup.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import { createLog } from "../../observe/log.ts";
 import { rotate, type Rotated } from "../../operate/retention/rotate.ts";
@@ -10,7 +10,7 @@ import { listRetention, type RetentionRow } from "../../store/retention/list-ret
 import { describeOverdue, isOverdue } from "../../store/retention/overdue.ts";
 import { setWindow } from "../../store/retention/set-window.ts";
 import type { Store } from "../../store/store.ts";
-import { wholeNumber } from "../../whole-number.ts";
+import { wholeNumber } from "../../options/whole-number.ts";
 import { warnOfOption } from "../old-options.ts";
 import {
   cleanupStatus,

@@ -1,4 +1,4 @@
-import { oneOf } from "../../known-options.ts";
+import { oneOf } from "../../options/known-options.ts";
 import type { AdminOptions } from "../../operate/admin.ts";
 import { createRedaction, type Redaction } from "../../operate/redact.ts";
 import { showPayload } from "../../operate/shown-body.ts";

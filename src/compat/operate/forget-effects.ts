@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { InboxError } from "../../errors.ts";
-import { createEffort } from "../../inbox/cleanup/effort.ts";
-import { runJob } from "../../inbox/cleanup/run-job.ts";
+import { createEffort } from "../../inbox/maintenance/effort.ts";
+import { runJob } from "../../inbox/maintenance/run-job.ts";
 import { showValue } from "../../message/show-value.ts";
 import { purge } from "../../store/quarantine/purge.ts";
 import { listRetention } from "../../store/retention/list-retention.ts";
@@ -9,7 +9,7 @@ import { oldEffects } from "../../store/retention/old-effects.ts";
 import { effectsWindow, setWindow } from "../../store/retention/set-window.ts";
 import { giveTask, takeTask } from "../../store/retention/task-lease.ts";
 import type { Store } from "../../store/store.ts";
-import { wholeNumber } from "../../whole-number.ts";
+import { wholeNumber } from "../../options/whole-number.ts";
 import { longestWindowMs, paceOf, type PaceOptions } from "./pace.ts";
 import { Side } from "./side.ts";
 

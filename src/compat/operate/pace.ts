@@ -1,5 +1,5 @@
-import { usualPace, type Pace } from "../../inbox/cleanup/effort.ts";
-import { tuned } from "../../tuning.ts";
+import { usualPace, type Pace } from "../../inbox/maintenance/effort.ts";
+import { tuned } from "../../util/tuning.ts";
 import { adapt, whole, type OptionsOf } from "../old-options.ts";
 
 const rules = {

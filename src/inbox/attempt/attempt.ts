@@ -5,17 +5,17 @@ import { leaveQueue } from "../failure/leave-queue.ts";
 import { quarantineDoubtful } from "../failure/quarantine-doubtful.ts";
 import { quarantineItem } from "../failure/quarantine-item.ts";
 import { storeAway } from "../failure/store-away.ts";
-import { hasFormerIdentity, takeFormerIdentities } from "../former-identities.ts";
+import { hasFormerIdentity, takeFormerIdentities } from "../claim/former-identities.ts";
 import type { Batch } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import type { Lane } from "../lanes.ts";
+import type { Lane } from "../worker/lanes.ts";
 import { settle } from "../settle.ts";
 import type { Way } from "../sharing/sharing.ts";
-import { runAfterCommit } from "./after-commit.ts";
-import { claimingFor, type Claimed } from "./claiming.ts";
+import { runAfterCommit } from "../handlers/after-commit.ts";
+import { claimingFor, type Claimed } from "../claim/claiming.ts";
 import { checkShared, commit } from "./commit.ts";
 import { handle } from "./handle.ts";
-import { answerKnown } from "./known.ts";
+import { answerKnown } from "../claim/known.ts";
 import type { Work } from "./work.ts";
 
 /** How and where a batch is tried. `lane`: `undefined` if nothing follows on the same connection. */

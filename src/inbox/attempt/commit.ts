@@ -2,9 +2,9 @@ import { hasCode, ignore } from "../../errors.ts";
 import type { LaneTransaction } from "../../store/ledger/lane-transaction.ts";
 import { unexpectedRows } from "../../store/statement.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { Blame } from "./blame.ts";
-import type { Ran, SentStatement, Stage } from "./run-handlers.ts";
-import { OutOfTurn } from "./turns.ts";
+import { Blame } from "../failure/blame.ts";
+import type { Ran, SentStatement, Stage } from "../handlers/run-handlers.ts";
+import { OutOfTurn } from "../handlers/turns.ts";
 
 export interface Committing {
   /** The statement that marks the messages as done. */

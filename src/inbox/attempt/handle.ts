@@ -1,10 +1,10 @@
 import { publish } from "../../observe/events.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { Blame, blameOf } from "./blame.ts";
-import type { Claimed } from "./claiming.ts";
-import { createInterrupt } from "./interrupt.ts";
+import { Blame, blameOf } from "../failure/blame.ts";
+import type { Claimed } from "../claim/claiming.ts";
+import { createInterrupt } from "../handlers/interrupt.ts";
 import { readPayloads } from "./read-payloads.ts";
-import { runHandlers, type Stage } from "./run-handlers.ts";
+import { runHandlers, type Stage } from "../handlers/run-handlers.ts";
 import { workOf, type Work } from "./work.ts";
 
 /**

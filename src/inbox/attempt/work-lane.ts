@@ -2,7 +2,7 @@ import { besideWitness } from "../failure/lost-connection.ts";
 import { withoutWithdrawn } from "../failure/withdrawn.ts";
 import type { Batch } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import type { Lane } from "../lanes.ts";
+import type { Lane } from "../worker/lanes.ts";
 import { attempt } from "./attempt.ts";
 
 /**

@@ -1,7 +1,7 @@
 import type { Batch, Item } from "../item.ts";
-import type { Claimed } from "./claiming.ts";
+import type { Claimed } from "../claim/claiming.ts";
 import type { Readable, Unreadable } from "./read-payloads.ts";
-import type { Ran } from "./run-handlers.ts";
+import type { Ran } from "../handlers/run-handlers.ts";
 
 /** What a transaction did with the messages that it claimed. */
 export interface Work extends Ran {

@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { hasCode } from "../../errors.ts";
 import { isOutOfDate } from "../../store/drivers/pg-kept-statements.ts";
-import { blameOf } from "../attempt/blame.ts";
-import { OutOfTurn } from "../attempt/turns.ts";
-import { classifyError, isStoreAway } from "../classify-error.ts";
+import { blameOf } from "./blame.ts";
+import { OutOfTurn } from "../handlers/turns.ts";
+import { classifyError, isStoreAway } from "./classify-error.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { failedAlone } from "./failed-alone.ts";

@@ -1,6 +1,6 @@
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import type { Stash } from "../stash.ts";
+import type { Stash } from "./stash.ts";
 
 /** Leaves a message in the waiting queue, together with the later messages of its key that were taken with it. */
 export function leave(context: LaneContext, item: Item): void {

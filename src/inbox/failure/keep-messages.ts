@@ -2,7 +2,7 @@ import { hasCode } from "../../errors.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { settle } from "../settle.ts";
-import type { Stash } from "../stash.ts";
+import type { Stash } from "./stash.ts";
 import { leave, withoutBlocked } from "./blocked-keys.ts";
 import type { FailurePolicy, TryLater } from "./failure-policy.ts";
 import { putOff } from "./put-off.ts";

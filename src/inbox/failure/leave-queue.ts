@@ -1,5 +1,5 @@
 import type { LaneTransaction } from "../../store/ledger/lane-transaction.ts";
-import { isDone, type Known } from "../attempt/known.ts";
+import { isDone, type Known } from "../claim/known.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { settle } from "../settle.ts";

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { hasCode } from "../../errors.ts";
 import { openWitness } from "../../store/witness.ts";
-import type { Blame } from "../attempt/blame.ts";
+import type { Blame } from "./blame.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { failedAlone } from "./failed-alone.ts";

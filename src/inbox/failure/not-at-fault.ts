@@ -1,9 +1,9 @@
 import { InboxError } from "../../errors.ts";
-import { logConflicts } from "../announce.ts";
+import { logConflicts } from "../report/announce.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { firstDelay } from "../../queue/retry.ts";
-import { asError } from "../classify-error.ts";
+import { asError } from "./classify-error.ts";
 
 /** For messages that failed through no fault of their own: they are tried again, and no attempt is used up. */
 export function failUncounted(context: LaneContext, batch: Batch, thrown: unknown): void {

@@ -2,7 +2,7 @@ import { InboxError, type ErrorCode } from "../../errors.ts";
 import { errorToStore } from "../../message/error-text.ts";
 import { originText } from "../../message/origin.ts";
 import { quarantineMessage } from "../../store/quarantine/quarantine-message.ts";
-import { isStoreAway } from "../classify-error.ts";
+import { isStoreAway } from "./classify-error.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { settle } from "../settle.ts";

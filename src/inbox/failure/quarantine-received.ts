@@ -4,8 +4,8 @@ import type { RejectedMessage } from "../../message/message.ts";
 import { originText } from "../../message/origin.ts";
 import { firstDelay } from "../../queue/retry.ts";
 import { quarantineMessage } from "../../store/quarantine/quarantine-message.ts";
-import { announce } from "../announce.ts";
-import { asError } from "../classify-error.ts";
+import { announce } from "../report/announce.ts";
+import { asError } from "./classify-error.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Processed } from "../outcome.ts";
 

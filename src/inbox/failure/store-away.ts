@@ -1,7 +1,7 @@
 import { causes, InboxError } from "../../errors.ts";
 import { ping } from "../../store/ping.ts";
 import type { Store } from "../../store/store.ts";
-import { isStoreAway } from "../classify-error.ts";
+import { isStoreAway } from "./classify-error.ts";
 import type { Batch } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { failUncounted } from "./not-at-fault.ts";

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { delayAfter, type Delays } from "../../back-off.ts";
+import { delayAfter, type Delays } from "../../util/back-off.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import { publish } from "../../observe/events.ts";
 import type { LaneContext } from "../lane-context.ts";

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { longestTimerMs } from "../../back-off.ts";
+import { longestTimerMs } from "../../util/back-off.ts";
 import { nextDelay } from "../../queue/retry.ts";
-import { announce } from "../announce.ts";
+import { announce } from "../report/announce.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { leave } from "./blocked-keys.ts";

@@ -1,4 +1,4 @@
-import { notBegun } from "../acknowledgements.ts";
+import { notBegun } from "../run/acknowledgements.ts";
 import type { Batch } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { settle } from "../settle.ts";

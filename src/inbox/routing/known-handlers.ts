@@ -1,4 +1,4 @@
-import { checkNames } from "../../known-options.ts";
+import { checkNames } from "../../options/known-options.ts";
 import { showValue } from "../../message/show-value.ts";
 import type { Log } from "../../observe/log.ts";
 import { callerSource, checkedSource } from "./source-names.ts";

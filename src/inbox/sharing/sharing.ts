@@ -5,8 +5,8 @@ import type { Handler } from "../handler.ts";
 import { keyOf, type Batch, type Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { InboxSettings } from "../options.ts";
-import type { Pace } from "../pace.ts";
-import type { LanePlan } from "../take-batch.ts";
+import type { Pace } from "../worker/pace.ts";
+import type { LanePlan } from "../worker/take-batch.ts";
 import { Habit } from "./habit.ts";
 
 /** Whether the messages of a run have transactions of their own, and why. */

@@ -2,7 +2,7 @@ import { promisify } from "node:util";
 import { gunzip, gunzipSync, type ZlibOptions } from "node:zlib";
 import type { Fault } from "../check-message.ts";
 import { storeText } from "../create-message.ts";
-import { warnOfNames } from "../../known-options.ts";
+import { warnOfNames } from "../../options/known-options.ts";
 import { refuseOption } from "../refuse-option.ts";
 import { readEnvelope, type PartInfo, type TypedName, type UserMessage } from "./as4-envelope.ts";
 import { fault, ignored, malformed, refused } from "./format.ts";

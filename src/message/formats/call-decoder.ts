@@ -1,5 +1,5 @@
 import { causes, codeOf, InboxError, isPermanent } from "../../errors.ts";
-import { within } from "../../within.ts";
+import { within } from "../../util/within.ts";
 import { printable } from "../show-value.ts";
 import { malformed, type RawDelivery, type ReadItem } from "./format.ts";
 

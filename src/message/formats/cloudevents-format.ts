@@ -1,4 +1,4 @@
-import { warnOfNames } from "../../known-options.ts";
+import { warnOfNames } from "../../options/known-options.ts";
 import { isRejected } from "../message.ts";
 import { readJson } from "../json-document.ts";
 import { maxMessagesPerDelivery } from "../limits.ts";

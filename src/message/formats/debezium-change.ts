@@ -1,4 +1,4 @@
-import { warnOfNames } from "../../known-options.ts";
+import { warnOfNames } from "../../options/known-options.ts";
 import { canonicalJson } from "../canonical-json.ts";
 import { readJson, type JsonDocument } from "../json-document.ts";
 import { maxIdBytes } from "../limits.ts";

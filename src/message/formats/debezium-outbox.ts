@@ -1,4 +1,4 @@
-import { oneOf, warnOfNames } from "../../known-options.ts";
+import { oneOf, warnOfNames } from "../../options/known-options.ts";
 import { producerReader, type NamedProducer } from "./producer.ts";
 import { ignored, isFault, readAs, refused, type Format, type RawDelivery, type Why } from "./format.ts";
 import { headerTexts, headerValue, keyText, optionalHeader, type IdRule } from "./header-value.ts";

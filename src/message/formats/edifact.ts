@@ -1,4 +1,4 @@
-import { oneOf, orWarn, warnOfNames } from "../../known-options.ts";
+import { oneOf, orWarn, warnOfNames } from "../../options/known-options.ts";
 import { collectItems, ignored, malformed, partsOf, readAs, refused } from "./format.ts";
 import type { Format, RawDelivery, ReadItem, Why } from "./format.ts";
 import { readInterchanges, type EdiParty, type Header, type Interchange } from "./edifact-interchange.ts";

@@ -1,4 +1,4 @@
-import { warnOfNames } from "../../known-options.ts";
+import { warnOfNames } from "../../options/known-options.ts";
 import { readJson } from "../json-document.ts";
 import { isFault, malformed, refused, type Format, type Why } from "./format.ts";
 import { joinName } from "./join-name.ts";

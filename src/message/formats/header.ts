@@ -5,7 +5,7 @@ import { headerTexts, headerValue, type IdRule } from "./header-value.ts";
 import { headerNames, noId } from "./no-id.ts";
 import { partitionKey } from "./partition-key.ts";
 import { producerReader, type NamedProducer } from "./producer.ts";
-import { oneOf, warnOfNames } from "../../known-options.ts";
+import { oneOf, warnOfNames } from "../../options/known-options.ts";
 
 export interface HeaderOptions extends NamedProducer {
   /** The header that holds the id, in any case. */

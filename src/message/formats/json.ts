@@ -1,4 +1,4 @@
-import { warnOfNames, warnOfOption } from "../../known-options.ts";
+import { warnOfNames, warnOfOption } from "../../options/known-options.ts";
 import type { Fault } from "../check-message.ts";
 import { readJson, type JsonDocument } from "../json-document.ts";
 import { parsePointer } from "../json-pointer.ts";

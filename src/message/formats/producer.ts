@@ -1,4 +1,4 @@
-import { warnOfNames } from "../../known-options.ts";
+import { warnOfNames } from "../../options/known-options.ts";
 import { invalidOption } from "../../errors.ts";
 import { checkIdentity } from "../check-message.ts";
 import { printable, showValue } from "../show-value.ts";

@@ -1,4 +1,4 @@
-import { warnOfNames } from "../../known-options.ts";
+import { warnOfNames } from "../../options/known-options.ts";
 import { isDate } from "node:util/types";
 import { valueText } from "./header-value.ts";
 import { fieldNames, noId } from "./no-id.ts";

@@ -1,4 +1,4 @@
-import { warnOfNames } from "../../known-options.ts";
+import { warnOfNames } from "../../options/known-options.ts";
 import { withFormerIdentity } from "../former-identity.ts";
 import { readJson } from "../json-document.ts";
 import { maxIdBytes, maxMessagesPerDelivery } from "../limits.ts";

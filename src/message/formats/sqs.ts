@@ -1,4 +1,4 @@
-import { warnOfNames } from "../../known-options.ts";
+import { warnOfNames } from "../../options/known-options.ts";
 import { parsePointer } from "../json-pointer.ts";
 import { readJson } from "../json-document.ts";
 import { parseRfc3339 } from "../rfc3339.ts";

@@ -1,4 +1,4 @@
-import { oneOf, warnOfNames } from "../../known-options.ts";
+import { oneOf, warnOfNames } from "../../options/known-options.ts";
 import {
   fixedSegment,
   segmentElements,

@@ -6,12 +6,12 @@ import { bucketCount, sameBucket } from "../../store/reconcile/bucket-sums.ts";
 import { sumApplied } from "../../store/reconcile/read-applied.ts";
 import { databaseTime } from "../../store/replay/find-records.ts";
 import type { Store } from "../../store/store.ts";
-import { wholeNumber } from "../../whole-number.ts";
+import { wholeNumber } from "../../options/whole-number.ts";
 import type { Difference, DifferenceKind } from "./difference.ts";
 import { compareSent, findExtra, noDifferences, type Found } from "./find-differences.ts";
 import { isWithin, shift, surveyList, type Span } from "./read-list.ts";
 import type { SentSource } from "./sent.ts";
-import { warnOfNames } from "../../known-options.ts";
+import { warnOfNames } from "../../options/known-options.ts";
 
 export interface ReconcileOptions {
   /** `postgres(pool)` with the tables of the consumer. */

@@ -1,7 +1,7 @@
 import { open, stat, type FileHandle } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
 import { foreignFormat } from "../../brokers/files/input.ts";
-import { checkNames, oneOf, orWarn, warnOfNames, type OptionNames } from "../../known-options.ts";
+import { checkNames, oneOf, orWarn, warnOfNames, type OptionNames } from "../../options/known-options.ts";
 import { fingerprintMode, type FingerprintOptions } from "../../message/fingerprint.ts";
 import { jsonSyntaxError } from "../../message/json-syntax.ts";
 import { showValue } from "../../message/show-value.ts";

@@ -8,8 +8,8 @@ import { readCursor } from "../../store/read-cursor.ts";
 import type { Store } from "../../store/store.ts";
 import { refused, sentMessage, type SentFields } from "./sent-fields.ts";
 import type { SentDefaults, SentMessage, SentReading, SentSource, TimeRange } from "./sent.ts";
-import { tuned } from "../../tuning.ts";
-import { warnOfNames } from "../../known-options.ts";
+import { tuned } from "../../util/tuning.ts";
+import { warnOfNames } from "../../options/known-options.ts";
 
 export interface SentQueryOptions extends SentDefaults {
   /** The name of the list in errors and reports. Default `query`. */

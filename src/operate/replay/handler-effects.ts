@@ -1,6 +1,6 @@
 import { ignore, InboxError } from "../../errors.ts";
 import type { BatchHandler, HandlerContext, MessageHandler } from "../../inbox/handler.ts";
-import type { HandlerOutbox } from "../../inbox/handler-outbox.ts";
+import type { HandlerOutbox } from "../../inbox/handlers/handler-outbox.ts";
 import { identityDigest } from "../../message/identity.ts";
 import type { Identity, Message } from "../../message/message.ts";
 import { showValue } from "../../message/show-value.ts";

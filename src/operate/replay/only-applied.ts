@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { isRejected, type Message } from "../../message/message.ts";
-import { decodingSource } from "../../inbox/decoding-source.ts";
+import { decodingSource } from "../../inbox/run/decoding-source.ts";
 import type { Delivery, Intake, Source } from "../../inbox/source.ts";
 import type { StoreCore } from "../../store/connection.ts";
 import { findRecordsOf, type LedgerRecord } from "../../store/replay/find-records.ts";

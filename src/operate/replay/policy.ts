@@ -1,10 +1,10 @@
 import { InboxError } from "../../errors.ts";
-import { oneOf } from "../../known-options.ts";
+import { oneOf } from "../../options/known-options.ts";
 import { checkConsumer, checkName } from "../../message/check-name.ts";
 import { maxConsumerBytes } from "../../message/limits.ts";
 import { refuseOption } from "../../message/refuse-option.ts";
 import { showValue } from "../../message/show-value.ts";
-import { wholeNumber } from "../../whole-number.ts";
+import { wholeNumber } from "../../options/whole-number.ts";
 
 /** What happens to effects that the handler requests. `refuse`: the replay ends at the first one. `drop`: they are counted and not sent. */
 export type ReplayEffects = "refuse" | "drop" | "send";

@@ -3,7 +3,7 @@ import { ndjson, type NdjsonOptions } from "../../brokers/files/ndjson.ts";
 import type { CheckpointStore } from "../../brokers/files/checkpoint.ts";
 import type { Source } from "../../inbox/source.ts";
 import { storedBodies, type StoredBodiesOptions } from "./stored-bodies.ts";
-import { warnOfNames } from "../../known-options.ts";
+import { warnOfNames } from "../../options/known-options.ts";
 
 /** How the source of a replay is read. */
 export interface ReplayPlace {

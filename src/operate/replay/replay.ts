@@ -1,9 +1,9 @@
 import type { CheckpointStore } from "../../brokers/files/checkpoint.ts";
 import { InboxError } from "../../errors.ts";
-import { classifyError } from "../../inbox/classify-error.ts";
+import { classifyError } from "../../inbox/failure/classify-error.ts";
 import { createInbox, type Inbox } from "../../inbox/create-inbox.ts";
 import type { InboxOptions } from "../../inbox/options.ts";
-import type { Run, RunStats } from "../../inbox/run.ts";
+import type { Run, RunStats } from "../../inbox/run/run.ts";
 import type { Source } from "../../inbox/source.ts";
 import { errorToStore } from "../../message/error-text.ts";
 import { showValue } from "../../message/show-value.ts";
@@ -11,7 +11,7 @@ import type { Decider } from "../../store/quarantine/decision.ts";
 import { isNameUsed, noteReplay, startReplay } from "../../store/replay/runs.ts";
 import { loadBookmark, saveBookmark } from "../../store/sources/bookmark.ts";
 import type { Store } from "../../store/store.ts";
-import { wholeNumber } from "../../whole-number.ts";
+import { wholeNumber } from "../../options/whole-number.ts";
 import { checkedDecider } from "../decider.ts";
 import { handlerUnder, type ReplayHandler } from "./handler-effects.ts";
 import { onlyApplied, type SkipReason } from "./only-applied.ts";
@@ -19,7 +19,7 @@ import { paced } from "./paced.ts";
 import { replayTarget, type ReplayPolicy, type ReplayTarget } from "./policy.ts";
 import type { ReplaySource } from "./replay-source.ts";
 import { wrappedSource } from "./wrapped-source.ts";
-import { warnOfNames } from "../../known-options.ts";
+import { warnOfNames } from "../../options/known-options.ts";
 
 export interface ReplayOptions extends Decider {
   /** `postgres(pool)`. */

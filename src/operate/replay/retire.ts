@@ -9,7 +9,7 @@ import {
   type Succession,
 } from "../../store/replay/retire-consumer.ts";
 import type { Store } from "../../store/store.ts";
-import { wholeNumber } from "../../whole-number.ts";
+import { wholeNumber } from "../../options/whole-number.ts";
 import { checkedDecider } from "../decider.ts";
 
 export interface RetireOptions extends Decider {

@@ -3,7 +3,7 @@ import type { Intake, Source } from "../../inbox/source.ts";
 import { ping } from "../../store/ping.ts";
 import { readBodies } from "../../store/queue/read-bodies.ts";
 import type { Store } from "../../store/store.ts";
-import { tuned } from "../../tuning.ts";
+import { tuned } from "../../util/tuning.ts";
 
 export interface StoredBodiesOptions {
   /** The inbox that stores the messages: this one, or another one's. */

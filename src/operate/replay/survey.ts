@@ -1,6 +1,6 @@
 import { isRejected, type Message } from "../../message/message.ts";
 import { InboxError } from "../../errors.ts";
-import { decodingSource } from "../../inbox/decoding-source.ts";
+import { decodingSource } from "../../inbox/run/decoding-source.ts";
 import type { Delivery, Intake, Source } from "../../inbox/source.ts";
 
 /** Gets what a source delivers. */

@@ -1,6 +1,6 @@
 import { invalidOption } from "../../errors.ts";
 import type { BrokerFacts } from "../../brokers/broker-facts.ts";
-import { forDuration, maxDurationMs, showDuration } from "../../duration.ts";
+import { forDuration, maxDurationMs, showDuration } from "../../util/duration.ts";
 import type { LedgerCost } from "../../store/retention/measure-ledger.ts";
 import { scenariosOf, type DeclaredFacts, type Scenario } from "./scenarios.ts";
 

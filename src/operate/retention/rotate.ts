@@ -4,8 +4,8 @@ import { listRetention, type RetentionRow } from "../../store/retention/list-ret
 import { consumersWithoutWindow, rotateLedger } from "../../store/retention/rotate-ledger.ts";
 import type { Store } from "../../store/store.ts";
 import { obstacleOf } from "../../store/retention/overdue.ts";
-import { usualPace, type Pace } from "../../inbox/cleanup/effort.ts";
-import { runCleanup } from "../../inbox/cleanup/run-cleanup.ts";
+import { usualPace, type Pace } from "../../inbox/maintenance/effort.ts";
+import { runCleanup } from "../../inbox/maintenance/run-cleanup.ts";
 
 /** What a rotation did, or what it waits for. */
 export interface Rotated {

@@ -1,5 +1,5 @@
 import type { BrokerFacts } from "../../brokers/broker-facts.ts";
-import { forDuration, showDuration } from "../../duration.ts";
+import { forDuration, showDuration } from "../../util/duration.ts";
 
 /** What only you know, in milliseconds. What you leave out is listed as not declared, and does not count. */
 export interface DeclaredFacts {

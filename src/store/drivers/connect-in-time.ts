@@ -1,4 +1,4 @@
-import { longestTimerMs } from "../../back-off.ts";
+import { longestTimerMs } from "../../util/back-off.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import { storeUnavailable } from "./pending.ts";
 

@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
-import { longestTimerMs } from "../../back-off.ts";
+import { longestTimerMs } from "../../util/back-off.ts";
 import { ignore, InboxError } from "../../errors.ts";
 import { errorToLog } from "../../message/error-text.ts";
-import { within } from "../../within.ts";
+import { within } from "../../util/within.ts";
 import type { QueryResult } from "../statement.ts";
 import type { Driver, DriverConnection, TransactionStatus } from "./driver.ts";
 import { connectInTime } from "./connect-in-time.ts";

@@ -1,6 +1,6 @@
-import { longestTimerMs } from "../../back-off.ts";
+import { longestTimerMs } from "../../util/back-off.ts";
 import { ignore, InboxError, invalidOption } from "../../errors.ts";
-import { within } from "../../within.ts";
+import { within } from "../../util/within.ts";
 import type { QueryResult, RowFormat } from "../statement.ts";
 import type { Driver, DriverConnection } from "./driver.ts";
 import { connectInTime } from "./connect-in-time.ts";

@@ -1,5 +1,5 @@
 import { codeOf, causes, ignore } from "../../errors.ts";
-import { within } from "../../within.ts";
+import { within } from "../../util/within.ts";
 import type { Driver, DriverConnection } from "./driver.ts";
 
 /** What one server process is doing. */

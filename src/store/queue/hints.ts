@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { delayAfter, type Delays } from "../../back-off.ts";
+import { delayAfter, type Delays } from "../../util/back-off.ts";
 import { ignore } from "../../errors.ts";
 import { query, type StoreCore } from "../connection.ts";
 

@@ -1,4 +1,4 @@
-import { showDuration } from "../../duration.ts";
+import { showDuration } from "../../util/duration.ts";
 import type { RetentionRow } from "./list-retention.ts";
 
 /** How often processes look for old ids, in milliseconds. */

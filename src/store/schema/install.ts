@@ -8,7 +8,7 @@ import { isOlder, thisRelease, type Release } from "./release.ts";
 import { carryRights, explainRights, grantRights, noteRights } from "./rights.ts";
 import { quoteSchema } from "./schema-name.ts";
 import { migrationScript } from "./script.ts";
-import { warnOfNames } from "../../known-options.ts";
+import { warnOfNames } from "../../options/known-options.ts";
 
 /** Where to install, and for whom. */
 export interface MigrateOptions {

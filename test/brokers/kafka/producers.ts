@@ -4,7 +4,7 @@ import { confluentProducer } from "../../../src/brokers/kafka/confluent-producer
 import type { ConfluentModule } from "../../../src/brokers/kafka/confluent-shapes.ts";
 import { kafkajsProducer } from "../../../src/brokers/kafka/kafkajs-producer.ts";
 import type { KafkaProducer } from "../../../src/brokers/kafka/kafka-producer.ts";
-import { confluentFor } from "../../services/confluent.ts";
+import { confluentFor } from "../../support/services/confluent.ts";
 
 /** The clients, each as a user would make it; `undefined`: it is not here, and the test was skipped. */
 export const producers: Readonly<

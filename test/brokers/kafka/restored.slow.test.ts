@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test, { describe, type TestContext } from "node:test";
 import type { KafkaClient } from "../../../src/brokers/kafka/kafka.ts";
-import { backUp } from "../../failover/backup.ts";
+import { backUp } from "../../system/failover/backup.ts";
 import { recordEffect, testInbox } from "../../inbox/support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { until } from "../../support/wait.ts";

@@ -13,8 +13,8 @@ import {
   type KafkaSettings,
 } from "../../../src/brokers/kafka/kafka-options.ts";
 import type { Delivery, Intake, RunFacts, Settlement } from "../../../src/inbox/source.ts";
-import { confluentFor } from "../../services/confluent.ts";
-import { service } from "../../services/service.ts";
+import { confluentFor } from "../../support/services/confluent.ts";
+import { service } from "../../support/services/service.ts";
 import { onTestEnd, type Scope } from "../../support/cleanup.ts";
 import { testIntake } from "../../support/intake.ts";
 import { connectKafka } from "./connect.ts";

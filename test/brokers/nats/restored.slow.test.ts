@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { nats } from "../../../src/brokers/nats/nats.ts";
 import { formats } from "../../../src/index.ts";
-import { backUp } from "../../failover/backup.ts";
+import { backUp } from "../../system/failover/backup.ts";
 import { recordEffect, testInbox } from "../../inbox/support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { until } from "../../support/wait.ts";

@@ -7,8 +7,8 @@ import { isRejected } from "../../../src/message/message.ts";
 import type { NatsOptions, NatsSource } from "../../../src/brokers/nats/nats.ts";
 import { createNatsSource } from "../../../src/brokers/nats/source.ts";
 import type { Delivery, Intake, RunFacts, Settlement } from "../../../src/inbox/source.ts";
-import type { NatsFacts } from "../../services/service.ts";
-import { service } from "../../services/service.ts";
+import type { NatsFacts } from "../../support/services/service.ts";
+import { service } from "../../support/services/service.ts";
 import { onTestEnd, type Scope } from "../../support/cleanup.ts";
 import { testIntake } from "../../support/intake.ts";
 

@@ -7,7 +7,7 @@ import type { Delivery, Intake, RunFacts, Settlement } from "../../../src/inbox/
 import type { RabbitmqClient, RabbitmqSource } from "../../../src/brokers/rabbitmq/rabbitmq.ts";
 import type { RabbitmqOptions, RabbitmqTiming } from "../../../src/brokers/rabbitmq/rabbitmq-options.ts";
 import { createRabbitmqSource } from "../../../src/brokers/rabbitmq/source.ts";
-import { service } from "../../services/service.ts";
+import { service } from "../../support/services/service.ts";
 import { onTestEnd, type Scope } from "../../support/cleanup.ts";
 import { testIntake } from "../../support/intake.ts";
 

@@ -7,8 +7,8 @@ import {
   SendMessageBatchCommand,
   SQSClient,
 } from "@aws-sdk/client-sqs";
-import type { SqsFacts } from "../../services/service.ts";
-import { service } from "../../services/service.ts";
+import type { SqsFacts } from "../../support/services/service.ts";
+import { service } from "../../support/services/service.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { until } from "../../support/wait.ts";
 

@@ -21,7 +21,7 @@ import { endSource } from "../../../src/store/sources/retire-source.ts";
 import { activityHistory, addToTally, recentActivity } from "../../../src/store/tally.ts";
 import { nextWaiting } from "../../../src/store/queue/next-waiting.ts";
 import { countBehind } from "../../../src/store/queue/count-behind.ts";
-import { cleanupOf, fastPace } from "../../retention/cleanup-case.ts";
+import { cleanupOf, fastPace } from "../../operate/retention/cleanup-case.ts";
 import { keepLog } from "../../support/log.ts";
 import { randomWorker } from "../support.ts";
 import { lines, pay, payment, work, type Operations } from "./message-operations.ts";

@@ -9,7 +9,7 @@ const literal = new RegExp(`"[^"\\n]*"|\`(?:[^\`$]|\\$(?!\\{)|${inserted.source}
 /** Of each statement that a file of src/store holds, the longest part without a variable. */
 export function statementsInStore(): readonly string[] {
   const files = readdirSync(folder, { recursive: true, encoding: "utf8" }).filter((path) =>
-    /^(?!schema).*\.ts$/.test(path),
+    /^(?!many-schemas|schema).*\.ts$/.test(path),
   );
   return files.flatMap((path) => {
     const code = readFileSync(join(folder, path), "utf8").replace(/\/\*\*.*?\*\//gs, "");

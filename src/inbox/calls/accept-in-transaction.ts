@@ -1,0 +1,79 @@
+import { InboxError } from "../../errors.ts";
+import { isRejected, type Received } from "../../message/message.ts";
+import type { NotNew } from "../../store/ledger/claim.ts";
+import { announce } from "../report/announce.ts";
+import { judge } from "../claim/known.ts";
+import { storedMessage } from "../failure/put-off.ts";
+import { quarantineDoubtful } from "../failure/quarantine-doubtful.ts";
+import { quarantineReceived } from "../failure/quarantine-received.ts";
+import { hasFormerIdentity, takeFormerIdentities } from "../claim/former-identities.ts";
+import type { Item } from "../item.ts";
+import { join, knownResult, orBusy, quarantinedResult, type JoinedResult } from "./joined-result.ts";
+import type { LaneContext } from "../lane-context.ts";
+import { itemFor } from "./process-in-transaction.ts";
+
+/**
+ * Stores messages inside the caller's transaction. Messages that cannot be read or are in conflict go to
+ * quarantine on another connection, so they stay there even if the caller rolls back.
+ */
+export async function acceptInTransaction(
+  context: LaneContext,
+  tx: unknown,
+  list: readonly Received[],
+): Promise<JoinedResult<never>[]> {
+  const joined = await join(context, tx, "acceptInTransaction");
+  const items = list.map((received) => (isRejected(received) ? received : itemFor(context, received)));
+  const readable = items.filter((item) => "digest" in item);
+  if (readable.some(hasFormerIdentity)) await takeFormerIdentities(context, readable, joined);
+  const first = new Map<string, Item>();
+  for (const item of readable) if (!first.has(item.digest)) first.set(item.digest, item);
+  const stored = [...first.values()].map(storedMessage);
+  const notNew = stored.length === 0 ? [] : await orBusy(joined.accept(stored));
+  const seen = new Map(notNew.map((one) => [one.digest, one]));
+
+  const results: JoinedResult<never>[] = [];
+  for (const item of items) {
+    if ("digest" in item) {
+      const met = seen.get(item.digest) ?? storedJustNow(first.get(item.digest)!);
+      results.push(await resultOf(context, item, { met, isNew: !seen.has(item.digest) }));
+    } else results.push(quarantinedResult(await quarantineReceived(context, item)));
+  }
+  return results;
+}
+
+async function resultOf(
+  context: LaneContext,
+  item: Item,
+  { met, isNew }: { readonly met: NotNew; readonly isNew: boolean },
+): Promise<JoinedResult<never>> {
+  const { known, doubtful } = judge([item], [met]);
+  if (doubtful[0] !== undefined) {
+    if (isNew) throw twoPayloads(item);
+    await quarantineDoubtful(context, doubtful[0]);
+    return quarantinedResult(item.processed);
+  }
+  const result = knownResult<never>(known[0]!);
+  announce(context, item, result);
+  return result;
+}
+
+/** What the ledger says about a message that this call has stored. */
+const storedJustNow = ({ digest, tenant, producer, id, fingerprint }: Item): NotNew => ({
+  digest,
+  late: false,
+  seen: {
+    tenant,
+    producer,
+    id,
+    fingerprint: fingerprint.digest,
+    fingerprintMode: fingerprint.mode,
+    processed: false,
+  },
+});
+
+/** Quarantine would wait for the caller's own transaction. */
+const twoPayloads = ({ id }: Item): InboxError =>
+  new InboxError(
+    "payload-conflict",
+    `Two messages of one call have the id ${JSON.stringify(id)} and different payloads. Roll back.`,
+  );

@@ -1,0 +1,157 @@
+import { codeOf, InboxError } from "../../errors.ts";
+import { errorToStore } from "../../message/error-text.ts";
+import { isRejected } from "../../message/message.ts";
+import type { LaneTransaction } from "../../store/ledger/lane-transaction.ts";
+import { blameOf } from "../failure/blame.ts";
+import { firstFailed } from "../attempt/commit.ts";
+import { createInterrupt } from "../handlers/interrupt.ts";
+import { readPayloads } from "../attempt/read-payloads.ts";
+import { runHandlers, type Stage } from "../handlers/run-handlers.ts";
+import { classifyError, isStoreAway, type ErrorClass } from "../failure/classify-error.ts";
+import { recordTransaction } from "./dry-run-recording.ts";
+import { isQuarantine, isRetryIn, type Handler } from "../handler.ts";
+import type { Given } from "../inbox.ts";
+import type { Item } from "../item.ts";
+import type { LaneContext } from "../lane-context.ts";
+import { newItem } from "../new-item.ts";
+import { receive } from "./receive.ts";
+
+export interface DryRunOptions {
+  /** Whether to show values as they are, instead of their kinds and lengths. Default `false`. */
+  readonly values?: boolean | undefined;
+}
+
+/** What a handler did with a message. All of it was rolled back. */
+export interface DryRun {
+  readonly answer: DryRunAnswer;
+  /**
+   * The statements that the handler ran or returned, in the order they were sent. Without those that Prisma, TypeORM, MikroORM or
+   * Sequelize sent through `db`: these are rolled back too, but the inbox does not see them.
+   */
+  readonly statements: readonly DryRunStatement[];
+  /** The effects that it asked its outbox for. None of them is sent. */
+  readonly effects: readonly DryRunEffect[];
+}
+
+/** How the handler would have ended. `failed`: `code` is the error's code or SQLSTATE, or `""` if it has none. */
+export type DryRunAnswer =
+  | { readonly kind: "done"; readonly result?: unknown }
+  | { readonly kind: "retry-in"; readonly afterMs: number }
+  | { readonly kind: "quarantine"; readonly reason: string }
+  | { readonly kind: "failed"; readonly code: string; readonly class: ErrorClass; readonly error: string };
+
+export interface DryRunStatement {
+  readonly text: string;
+  /** For people: kinds and lengths, or the values themselves with `values: true`. */
+  readonly values: readonly string[];
+  /** The first word of the command tag, such as `INSERT`. `undefined` if the statement failed or was not answered. */
+  readonly command?: string | undefined;
+  readonly rowCount?: number | null | undefined;
+  readonly error?: string | undefined;
+}
+
+export interface DryRunEffect {
+  readonly destination: string;
+  readonly id: string;
+  readonly key?: string | undefined;
+  readonly type?: string | undefined;
+  /** For people: the length, or the payload itself with `values: true`. */
+  readonly payload: string;
+}
+
+/** How long a statement may wait for a lock of running work, in milliseconds. */
+const lockTimeoutMs = 2_000;
+
+/**
+ * Runs a handler for one message in a transaction that is always rolled back. Nothing is claimed, and
+ * deferred constraints are checked. A statement that could end the transaction is refused. What the handler
+ * does outside of `tx` is real. Rejects with `decision-needs` for a message without an id, and if
+ * the database is away.
+ */
+export async function dryRun(
+  context: LaneContext,
+  { given, handler }: { readonly given: Given; readonly handler: Handler },
+  options: DryRunOptions = {},
+): Promise<DryRun> {
+  const item = itemOf(context, given, handler);
+  const { transaction } = context.settings;
+  const tx = await context.store.begin(context.name, { ...transaction, workLockTimeoutMs: lockTimeoutMs });
+  const interrupt = createInterrupt(context, tx, [item]);
+  const recording = recordTransaction(tx, options.values === true);
+  const { statements, effects } = recording;
+  const end = (answer: DryRunAnswer): DryRun => ({ answer, statements, effects });
+  try {
+    await tx.query({ text: `set local lock_timeout = ${lockTimeoutMs}` });
+    const mark = await transactionMark(tx);
+    const tried = await tryHandler(context, { tx: recording.transaction, interrupt }, item);
+    const failure = recording.refused() ?? tried.failure ?? (await checkConstraints(tx));
+    if ((await transactionMark(tx).catch(() => mark)) !== mark) {
+      const text = "The handler left its transaction: what it did may be committed.";
+      return end(failed(context, new InboxError("invalid-handler", text)));
+    }
+    if (failure !== undefined) return end(answerOf(context, failure));
+    return end(tried.result === undefined ? { kind: "done" } : { kind: "done", result: tried.result });
+  } catch (error) {
+    if (isStoreAway(error)) throw error;
+    return end(failed(context, error));
+  } finally {
+    interrupt.close();
+    await tx.rollback();
+  }
+}
+
+function itemOf(context: LaneContext, given: Given, handler: Handler): Item {
+  const message = receive(given);
+  if (isRejected(message)) throw new InboxError("decision-needs", message.rejected.text);
+  return newItem(context, message, { handler, onSettled: () => undefined });
+}
+
+/** Runs the handler. `failure`: what would keep its work from being committed. */
+async function tryHandler(
+  context: LaneContext,
+  stage: Pick<Stage, "tx" | "interrupt">,
+  item: Item,
+): Promise<{ readonly result?: unknown; readonly failure?: unknown }> {
+  // A dry run must not count as a handler that ignores its transaction.
+  const trying: LaneContext = { ...context, usage: { settled: () => undefined } };
+  const readable = await readPayloads(trying, [item]);
+  const [unreadable] = readable.unreadable;
+  if (unreadable !== undefined) return { failure: unreadable.error };
+  try {
+    const { results, statements } = await runHandlers(trying, stage, readable);
+    return { result: results[0], failure: (await firstFailed(statements))?.failure };
+  } catch (error) {
+    return { failure: blameOf(error).failure };
+  }
+}
+
+function answerOf(context: LaneContext, failure: unknown): DryRunAnswer {
+  if (isRetryIn(failure)) return { kind: "retry-in", afterMs: failure.afterMs };
+  if (isQuarantine(failure)) return { kind: "quarantine", reason: failure.reason };
+  return failed(context, failure);
+}
+
+const failed = (context: LaneContext, failure: unknown): DryRunAnswer => ({
+  kind: "failed",
+  code: codeOf(failure),
+  class: classifyError(failure, context.settings.classifyError),
+  error: errorToStore(failure),
+});
+
+/** Two statements of one transaction get the same mark. */
+async function transactionMark(tx: LaneTransaction): Promise<string> {
+  const { rows } = await tx.query<{ mark: string }>({
+    text: "select transaction_timestamp()::text || ' ' || txid_current()::text as mark",
+  });
+  return rows[0]?.mark ?? "";
+}
+
+/** Returns the error that deferred constraints would cause at COMMIT. */
+async function checkConstraints(tx: LaneTransaction): Promise<unknown> {
+  try {
+    await tx.query({ text: "set constraints all immediate" });
+    return undefined;
+  } catch (error) {
+    return error;
+  }
+}

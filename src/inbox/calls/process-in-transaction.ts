@@ -1,0 +1,75 @@
+import { withData } from "../../message/create-message.ts";
+import { isRejected, type Message, type Received } from "../../message/message.ts";
+import { validateData } from "../../message/schema.ts";
+import { announce } from "../report/announce.ts";
+import { joinedClaiming } from "../claim/claiming.ts";
+import { quarantineDoubtful } from "../failure/quarantine-doubtful.ts";
+import { quarantineItem } from "../failure/quarantine-item.ts";
+import { quarantineReceived } from "../failure/quarantine-received.ts";
+import { hasFormerIdentity, takeFormerIdentities } from "../claim/former-identities.ts";
+import type { Item } from "../item.ts";
+import { join, knownResult, orBusy, quarantinedResult, type JoinedResult } from "./joined-result.ts";
+import { resultJson } from "../claim/kept-results.ts";
+import type { LaneContext } from "../lane-context.ts";
+import { newItem } from "../new-item.ts";
+
+/** A message, and what to do if it is new. */
+export interface JoinedWork<Result> {
+  readonly received: Received;
+  readonly work: (message: Message) => Promise<Result> | Result;
+}
+
+/**
+ * Claims a message inside the caller's transaction, and runs the work if the message is new. Nothing is
+ * retried, because the transaction is the caller's. Quarantine uses another connection, so its entries stay
+ * even if the caller rolls back.
+ */
+export async function processInTransaction<Result>(
+  context: LaneContext,
+  tx: unknown,
+  { received, work }: JoinedWork<Result>,
+): Promise<JoinedResult<Result>> {
+  const joined = await join(context, tx, "processInTransaction");
+  await context.pause.refreshWith((schema) => joined.isPaused(schema));
+  if (context.pause.isOn) throw context.pause.answer.error;
+  if (isRejected(received)) return quarantinedResult(await quarantineReceived(context, received));
+
+  const item = itemFor(context, received);
+  if (hasFormerIdentity(item)) await takeFormerIdentities(context, [item], joined);
+  let message = received;
+  if (context.payloadSchema !== undefined) {
+    const validation = await validateData(context.payloadSchema, received);
+    if (!validation.ok) {
+      const { error } = validation;
+      await quarantineItem(context, item, { code: error.code, error, attempts: 1 });
+      return quarantinedResult(item.processed);
+    }
+    message = withData(received, validation.data);
+  }
+
+  const claiming = joinedClaiming(context);
+  const { behind, known, doubtful } = await orBusy(claiming.claim(context, joined, [item]));
+  if (doubtful[0] !== undefined) {
+    await quarantineDoubtful(context, doubtful[0]);
+    return quarantinedResult(item.processed);
+  }
+  let result: JoinedResult<Result>;
+  if (known[0] !== undefined) result = knownResult(known[0]);
+  else if (behind.has(item)) {
+    await claiming.release(joined, { behind: [item], left: [], unreadable: [] });
+    result = { outcome: "stored" };
+  } else {
+    const value = await work(message);
+    if (context.settings.keepResults && value !== undefined)
+      await joined.keepResults([{ digest: item.digest, json: resultJson(value) }]);
+    await claiming.finish(joined, { ran: [item], done: [item] });
+    claiming.committed?.(context, { ran: [item] });
+    result = { outcome: "applied", result: value };
+  }
+  announce(context, item, result);
+  return result;
+}
+
+/** An item without a handler: the caller has the work. */
+export const itemFor = (context: LaneContext, message: Message): Item =>
+  newItem(context, message, { source: context.source, handler: () => undefined, onSettled: () => undefined });

@@ -1,0 +1,57 @@
+import type { ClaimTransaction, LaneTransaction } from "../../store/ledger/lane-transaction.ts";
+import type { Doubtful } from "../failure/quarantine-doubtful.ts";
+import type { Batch, Item } from "../item.ts";
+import type { LaneContext } from "../lane-context.ts";
+import { claimById } from "./claim-by-id.ts";
+import { claimByOffset } from "./claim-by-offset.ts";
+import { claimByVersion } from "./claim-by-version.ts";
+import { claimFromQueue } from "./claim-from-queue.ts";
+import { claimNothing } from "./claim-nothing.ts";
+import type { Known } from "./known.ts";
+import type { Work } from "../attempt/work.ts";
+import { claimOwned } from "./claim-owned.ts";
+
+/** What a claim found out about a batch. */
+export interface Claimed {
+  /** The messages that are this transaction's to handle or to store, in order. */
+  readonly open: Batch;
+  /** Those of them whose key is blocked by an earlier message: they are stored behind it, and not handled. */
+  readonly behind: ReadonlySet<Item>;
+  /** Those of them that can only be judged after this transaction: they are claimed again in the next one. */
+  readonly later?: ReadonlySet<Item> | undefined;
+  /** Messages that need no work here. */
+  readonly known: readonly Known[];
+  /** Messages that must not run until someone has decided about them. */
+  readonly doubtful: readonly Doubtful[];
+}
+
+/** How a transaction tells new messages from known ones, and how it marks them as done. */
+export interface Claiming<Tx = LaneTransaction> {
+  /** Finds the new messages, and locks them until the transaction ends. Gives no message its outcome. */
+  claim(context: LaneContext, tx: Tx, batch: Batch): Promise<Claimed>;
+  /** Stores what must wait behind its key, and gives back what was claimed and did not run. */
+  release(tx: Tx, work: Pick<Work, "behind" | "left" | "unreadable">): Promise<void>;
+  /** Marks the messages as done. It is sent right before COMMIT, which does not wait for the answer. */
+  finish(tx: Tx, work: Pick<Work, "ran" | "done">): Promise<void> | undefined;
+  /** Called after the commit. */
+  committed?(context: LaneContext, work: Pick<Work, "ran">): void;
+}
+
+/** Chooses how a message is claimed in a transaction of the caller. */
+export const joinedClaiming = ({ settings: { protect } }: LaneContext): Claiming<ClaimTransaction> =>
+  protect.kind === "versions" ? claimByVersion(protect, claimNothing()) : claimById;
+
+/** Chooses how a batch is claimed. Lanes never mix messages of the queue, records of a log and others. */
+export function claimingFor(context: LaneContext, batch: Batch): Claiming {
+  const claiming = byProtection(context, batch);
+  return batch.some(({ owner }) => owner !== undefined) ? claimOwned(claiming) : claiming;
+}
+
+function byProtection({ settings: { protect } }: LaneContext, [first]: Batch): Claiming {
+  const fromQueue = first?.pending !== undefined;
+  if (protect.kind === "versions")
+    return claimByVersion(protect, fromQueue ? claimFromQueue : claimNothing());
+  if (fromQueue) return claimFromQueue;
+  if (first?.position !== undefined) return claimByOffset;
+  return protect.kind === "idempotent" ? claimNothing() : claimById;
+}

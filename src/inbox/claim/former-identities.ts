@@ -1,0 +1,37 @@
+import { formerIdentityOf } from "../../message/former-identity.ts";
+import { identityDigest } from "../../message/identity.ts";
+import { query } from "../../store/connection.ts";
+import { findKnown } from "../../store/ledger/find-known.ts";
+import type { Batch, Item } from "../item.ts";
+import type { LaneContext } from "../lane-context.ts";
+
+/** Whether an earlier release may have stored the message under another identity. */
+export const hasFormerIdentity = ({ message }: Item): boolean => formerIdentityOf(message) !== undefined;
+
+/**
+ * Gives items their former identities where the ledger has these. The claim then finds a duplicate, a stored message or a conflict
+ * as usual. Call it before the claim. `joined`: the caller's transaction, which may have the pool's only connection.
+ * Resolves with whether two items have the same identity now. They cannot be claimed together.
+ */
+export async function takeFormerIdentities(
+  { store, name, settings, inFlight }: LaneContext,
+  batch: Batch,
+  joined?: { findKnown(digests: readonly string[]): Promise<ReadonlySet<string>> },
+): Promise<{ readonly merged: boolean }> {
+  if (settings.protect.kind !== "ids") return { merged: false };
+  const formers = batch.flatMap((item) => {
+    const identity = formerIdentityOf(item.message);
+    return identity === undefined
+      ? []
+      : [{ item, identity, digest: identityDigest(name.consumer, identity) }];
+  });
+  const digests = formers.map(({ digest }) => digest);
+  const known = await (joined?.findKnown(digests) ??
+    findKnown({ rows: (sql, values) => query(store, sql, values) }, digests));
+  for (const { item, identity, digest } of formers) {
+    if (!known.has(digest) || item.digest === digest) continue;
+    inFlight.keepPlace(item);
+    Object.assign(item, identity, { digest });
+  }
+  return { merged: new Set(batch.map(({ digest }) => digest)).size < batch.length };
+}

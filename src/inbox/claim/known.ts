@@ -1,0 +1,66 @@
+import { InboxError } from "../../errors.ts";
+import type { NotNew } from "../../store/ledger/claim.ts";
+import { leave } from "../failure/blocked-keys.ts";
+import { busy, failUncounted } from "../failure/not-at-fault.ts";
+import type { Doubtful } from "../failure/quarantine-doubtful.ts";
+import type { Batch, Item } from "../item.ts";
+import { judgeSeen } from "./judge-seen.ts";
+import type { LaneContext } from "../lane-context.ts";
+import { settle } from "../settle.ts";
+
+/**
+ * A message that a transaction does not handle. `duplicate`: applied before. `superseded`: a newer version was
+ * applied. `stored`: its body waits in the queue or in quarantine. `gone`: its claim was taken back just now.
+ * `not-held`: it is in the queue, and another worker has it. `log-lost`: another process reads its log.
+ * `log-gap`: the record before it is not done.
+ */
+export interface Known {
+  readonly item: Item;
+  readonly as: "duplicate" | "superseded" | "stored" | "gone" | "not-held" | "log-lost" | "log-gap";
+  /** What the handler returned for the first copy of a duplicate, if the consumer keeps results. */
+  readonly result?: unknown;
+}
+
+/** Sorts a batch by what the ledger says about it. */
+export function judge(
+  batch: Batch,
+  notNew: readonly NotNew[],
+): { readonly fresh: Batch; readonly known: readonly Known[]; readonly doubtful: readonly Doubtful[] } {
+  if (notNew.length === 0) return { fresh: batch, known: [], doubtful: [] };
+  const seen = new Map(notNew.map((one) => [one.digest, one]));
+  const fresh: Item[] = [];
+  const known: Known[] = [];
+  const doubtful: Doubtful[] = [];
+  for (const item of batch) {
+    const met = seen.get(item.digest);
+    const judgement = met === undefined ? "new" : judgeSeen(item, met);
+    if (judgement === "new") fresh.push(item);
+    else if (judgement === "conflict" || judgement === "late") doubtful.push({ item, doubt: judgement });
+    else known.push({ item, as: judgement });
+  }
+  return { fresh, known, doubtful };
+}
+
+/** Gives messages their outcomes that need no work. */
+export function answerKnown(context: LaneContext, known: readonly Known[]): void {
+  for (const { item, as, result } of known) {
+    if (as === "stored") settle(context, item, { outcome: as, settle: "ack" });
+    else if (isDone(as)) {
+      // `leaveQueue` settles messages of the queue.
+      const outcome = { outcome: as, settle: "ack" } as const;
+      if (item.pending === undefined)
+        settle(context, item, result === undefined ? outcome : { ...outcome, result });
+    } else if (as === "gone") busy(context, item);
+    else if (as === "not-held") leave(context, item);
+    else failUncounted(context, [item], new InboxError(as, logTexts[as]));
+  }
+}
+
+/** Whether a message needs no work any more. */
+export const isDone = (as: Known["as"]): as is "duplicate" | "superseded" =>
+  as === "duplicate" || as === "superseded";
+
+const logTexts = {
+  "log-lost": "Another process reads this message's partition now. It applies the message.",
+  "log-gap": "The record before this one is not done. This one waits for it.",
+} as const;

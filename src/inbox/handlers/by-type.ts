@@ -1,0 +1,88 @@
+import type { StandardSchemaV1 } from "@standard-schema/spec";
+import { invalidOption } from "../../errors.ts";
+import { withData } from "../../message/create-message.ts";
+import type { Message } from "../../message/message.ts";
+import { refuseOption } from "../../message/refuse-option.ts";
+import { validateData, type Validation } from "../../message/schema.ts";
+import { showValue } from "../../message/show-value.ts";
+import { quarantine, type HandlerContext } from "../handler.ts";
+import type { DataOf } from "../inbox.ts";
+
+type Handle<Data, Context> = (message: Message<Data>, context: Context) => unknown;
+
+/** The handler of one type of message: a function, or a function with the schema of its payloads. */
+export type TypeHandler<Schema = unknown, Context = HandlerContext> =
+  | Handle<unknown, Context>
+  | {
+      /** A Standard Schema for the payload's JSON; `message.data` is the result. */
+      readonly schema?: Schema;
+      readonly handle: Handle<DataOf<Schema>, Context>;
+    };
+
+export interface ByTypeOptions<Context = HandlerContext> {
+  /**
+   * What happens to messages of other types. `ignore`: they count as applied. `quarantine`: they stay there until someone
+   * retries or discards them. A function handles them, and also messages without a type.
+   */
+  readonly others: "ignore" | "quarantine" | Handle<unknown, Context>;
+}
+
+/**
+ * Makes one handler of several, and chooses by `message.type`. A payload that does not fit the schema of its type goes to
+ * quarantine. Throws `invalid-option` for wrong arguments.
+ */
+export function byType<Schemas, Context = HandlerContext>(
+  handlers: { readonly [Type in keyof Schemas]: TypeHandler<Schemas[Type], Context> },
+  options: ByTypeOptions<Context>,
+  // eslint-disable-next-line @typescript-eslint/no-explicit-any -- it must also fit where a handler returns a Response
+): (message: Message, context: Context) => any {
+  const given =
+    typeof handlers === "object" && !Array.isArray(handlers) ? Object.entries(handlers ?? {}) : [];
+  if (given.length === 0)
+    throw invalidOption(
+      'byType needs an object with at least one type: { "invoice.paid": { schema, handle } }.',
+    );
+  const known = new Map(
+    given.map(([type, one]) => [type, handlerOf(type, one as TypeHandler<unknown, Context>)]),
+  );
+  const other = othersHandler<Context>(options?.others);
+  return (message, context) =>
+    ((message.type === undefined ? undefined : known.get(message.type)) ?? other)(message, context);
+}
+
+function handlerOf<Context>(type: string, given: TypeHandler<unknown, Context>): Handle<unknown, Context> {
+  if (typeof given === "function") return given;
+  const name = showValue(type);
+  // A misspelled `schema` would let every payload through.
+  if (typeof given?.handle !== "function" || (!("schema" in given) && Object.keys(given).length > 1))
+    throw invalidOption(
+      `The handler of type ${name} must be a function or { schema, handle }. It cannot be batch(…).`,
+    );
+  const schema = given.schema as StandardSchemaV1 | undefined;
+  if (schema === undefined) return (message, context) => given.handle(message, context);
+  if (typeof schema?.["~standard"]?.validate !== "function")
+    refuseOption(`The schema of type ${name} must be a Standard Schema, such as one of Zod`, schema);
+  return (message, context) => {
+    const handle = (validation: Validation<unknown>): unknown => {
+      if (!validation.ok) throw validation.error;
+      return given.handle(withData(message, validation.data), context);
+    };
+    const validation = validateData(schema, message);
+    return "then" in validation ? validation.then(handle) : handle(validation);
+  };
+}
+
+function othersHandler<Context>(others: ByTypeOptions<Context>["others"]): Handle<unknown, Context> {
+  if (typeof others === "function") return others;
+  if (others !== "ignore" && others !== "quarantine")
+    refuseOption('others must say what happens to other types: "ignore", "quarantine" or a function', others);
+  return ({ type }) => {
+    // If the format is not told where the type is, no message has one. Ignoring them would lose all.
+    if (type === undefined || type === "")
+      return quarantine(
+        "The message has no type. Tell its format where the type is, with typeHeader or typePath.",
+      );
+    // An empty list of statements says that the handler does nothing on purpose.
+    return others === "ignore" ? [] : quarantine(`No handler takes the type ${showValue(type)}.`);
+  };
+}

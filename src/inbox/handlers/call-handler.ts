@@ -1,0 +1,112 @@
+import { InboxError } from "../../errors.ts";
+import type { Message } from "../../message/message.ts";
+import type { BuiltStatement } from "../../store/statement.ts";
+import { callAround } from "./around.ts";
+import type { SealedOutbox } from "./handler-outbox.ts";
+import { isQuarantine, isRetryIn, statementsOf, type HandlerContext } from "../handler.ts";
+import type { Item } from "../item.ts";
+import type { LaneContext } from "../lane-context.ts";
+import { controlsTransaction, endsTransaction } from "./transaction-control.ts";
+import { commitCallback } from "./after-commit.ts";
+import { Blame } from "../failure/blame.ts";
+import type { Stage } from "./run-handlers.ts";
+import { SealedTx } from "./sealed-tx.ts";
+import { OutOfTurn } from "./turns.ts";
+
+/** One call of a handler, with a message or a list of them. */
+export interface HandlerCall<Subject> {
+  readonly handler: (subject: Subject, context: HandlerContext) => unknown;
+  readonly subject: Subject;
+  /** The message at fault if the handler fails. `undefined` if it handles many. */
+  readonly item: Item | undefined;
+  readonly outbox: SealedOutbox;
+  /** The position of the handler in the transaction. */
+  readonly turn: number;
+}
+
+/**
+ * Runs a handler to its end, and seals its `tx` and its outbox. Sends the statements that it returns without
+ * waiting for their answers; resolves with any other result. Throws a `Blame` if the work cannot be
+ * committed.
+ */
+export async function callHandler<Subject>(
+  context: LaneContext,
+  { tx, interrupt, statements, turns, callbacks, way, habit }: Stage,
+  { handler, subject, item, outbox, turn }: HandlerCall<Subject>,
+): Promise<unknown> {
+  const sealed = new SealedTx({ transaction: tx, log: context.settings.log, turns, turn });
+  const { orm, around } = context.settings;
+  let value: unknown;
+  let running: number;
+  const afterCommit = (call: () => unknown): void =>
+    void callbacks.push(commitCallback(call, item, sealed.ended));
+  const run = (db: unknown): unknown => {
+    // All are plain properties: an object with a getter of its own takes 2 kB.
+    const given: HandlerContext = { tx: sealed, db, outbox, signal: interrupt.signal, afterCommit };
+    if (around === undefined) return handler(subject, given);
+    const messages = (Array.isArray(subject) ? subject : [subject]) as readonly Message[];
+    return callAround(around, { ...given, messages }, () => handler(subject, given));
+  };
+  try {
+    let db: object | undefined;
+    if (orm !== undefined)
+      db = tx.db === undefined ? await orm.on?.(sealed, afterCommit) : orm.forHandler(tx.db, sealed);
+    value = orm === undefined ? run(db) : orm.call(sealed, db!, run);
+    if (isThenable(value)) {
+      sealed.watch();
+      value = await interrupt.race(value);
+    }
+    if (orm?.flush !== undefined) await interrupt.race(orm.call(sealed, db!, orm.flush));
+  } catch (thrown) {
+    throw new Blame(sealed.outOfDate ?? thrown ?? new Error("The handler threw nothing at all."), item);
+  } finally {
+    running = sealed.seal();
+    outbox.seal();
+  }
+  if (sealed.outOfDate !== undefined) throw new Blame(sealed.outOfDate, item);
+  if (isRetryIn(value) || isQuarantine(value)) throw new Blame(value, item);
+  if (running > 0) throw new Blame(floatingQuery(running), item);
+  if (sealed.fault !== undefined) throw new Blame(sealed.fault, item);
+  const returned = returnedStatements(value, item);
+  const byOrm = tx.db !== undefined;
+  context.usage.settled(sealed.used || outbox.used || returned !== undefined, sealed.touched);
+  // What a handler does through such an ORM is not seen here, so it never runs beside others.
+  if (item !== undefined && !byOrm) habit.noted(sealed.atOnce);
+  if ((byOrm || sealed.used) && !(await tx.healthy(byOrm || sealed.failed !== undefined)))
+    throw new Blame(swallowedError(sealed.failed), item);
+  if (returned === undefined) return value;
+  for (const statement of returned) {
+    if (!turns.take(turn, statement)) throw new Blame(new OutOfTurn(), item);
+    // Only a shared transaction waits for these answers before it commits.
+    statements.push({ statement, answer: tx.query(statement, way.shared), atFault: item });
+  }
+  return undefined;
+}
+
+function returnedStatements(value: unknown, item: Item | undefined): readonly BuiltStatement[] | undefined {
+  let statements: readonly BuiltStatement[] | undefined;
+  try {
+    statements = statementsOf(value);
+  } catch (error) {
+    throw new Blame(error, item);
+  }
+  if (statements?.some(({ text }) => controlsTransaction(text)) === true)
+    throw new Blame(new InboxError("invalid-handler", endsTransaction), item);
+  return statements;
+}
+
+const floatingQuery = (running: number): InboxError =>
+  new InboxError(
+    "floating-query",
+    `The handler settled while ${running} of its statements were still running. Await every query.`,
+  );
+
+const swallowedError = (cause: unknown): InboxError =>
+  new InboxError(
+    "swallowed-error",
+    "The handler caught the error of a statement, but that error had aborted the transaction. Use a savepoint, or do not catch it.",
+    { cause },
+  );
+
+const isThenable = (value: unknown): value is PromiseLike<unknown> =>
+  typeof value === "object" && value !== null && "then" in value && typeof value.then === "function";

@@ -1,0 +1,178 @@
+import { InboxError } from "../../errors.ts";
+import { showValue } from "../../message/show-value.ts";
+import { newEffect, readEffect } from "../../outbox/check-effect.ts";
+import { derivedEffectId, isDerivedEffectId } from "../../outbox/effect-id.ts";
+import type { EffectInput } from "../../outbox/effect.ts";
+import type { AskedEffect, NewEffect } from "../../store/effects/effect.ts";
+
+/** An effect that a handler asks for. */
+export interface HandlerEffect extends Omit<EffectInput, "id"> {
+  /**
+   * Default: an id made from the message's id and the position among the handler's effects without an id. A
+   * handler that leaves ids out must therefore ask for its effects in the same order each time. A batch
+   * handler must give ids.
+   */
+  readonly id?: string | undefined;
+}
+
+/** The outbox in a handler. Its effects are committed with the claim and the handler's work, or not at all. */
+export interface HandlerOutbox {
+  /**
+   * Asks for an effect and returns its id. Throws `invalid-effect`. If the id was used before with another
+   * payload, the message is rejected (`effect-conflict`).
+   */
+  send(effect: HandlerEffect): string;
+}
+
+/** What all effects of a consumer have in common. */
+export interface OutboxSettings {
+  readonly producer: string;
+  readonly headers: (() => Readonly<Record<string, string>>) | undefined;
+}
+
+/** The outbox of one handler. It works until it is sealed. */
+export interface SealedOutbox extends HandlerOutbox {
+  readonly used: boolean;
+  seal(): void;
+}
+
+/** The effects of one transaction. */
+export interface CollectedEffects {
+  /**
+   * `index`: the position of the handler in the transaction. `digest`: of its message, or `undefined` for a
+   * batch.
+   */
+  open(index: number, digest: string | undefined): SealedOutbox;
+  any(): boolean;
+  /** Returns what to store, each effect once. `bundles`: whether effects may be stored in bundles. */
+  toStore(bundles: boolean): EffectsToStore;
+  /** The first handler that asked for an effect which is stored on its own. */
+  indexOf(digest: string): number | undefined;
+}
+
+export interface EffectsToStore {
+  /** Each has one destination and fits into a row. In the order they were asked for. */
+  readonly bundles: readonly (readonly AskedEffect[])[];
+  /** In the order they were asked for. */
+  readonly single: readonly NewEffect[];
+}
+
+interface Asked {
+  readonly index: number;
+  readonly effect: AskedEffect;
+  /** Whether its id was made from the message's. */
+  readonly derived: boolean;
+}
+
+/** From this number on, one row is less work than many, for the handler and the relay together. */
+const bundleFrom = 16;
+const bundleTo = 1_024;
+const bundleBytes = 4 * 1024 * 1024;
+
+export function collectEffects({ producer, headers }: OutboxSettings): CollectedEffects {
+  const asked: Asked[] = [];
+  const named = new Map<string, { readonly index: number; readonly effect: NewEffect }>();
+  // Ids made from messages can only be equal if someone wrote such an id by hand.
+  let handWritten = false;
+
+  /** Returns false if the same effect was asked for before. Throws `effect-conflict`. */
+  function name(index: number, effect: NewEffect): boolean {
+    const known = named.get(effect.digest);
+    if (known !== undefined && known.effect.fingerprint !== effect.fingerprint) throw effectConflict(effect);
+    if (known === undefined) named.set(effect.digest, { index, effect });
+    return known === undefined;
+  }
+
+  function add(one: Asked): void {
+    if (!one.derived && !handWritten && isDerivedEffectId(one.effect.id)) {
+      handWritten = true;
+      for (const { index, effect, derived } of asked) if (derived) name(index, newEffect(effect));
+    }
+    if (!one.derived || handWritten) {
+      const effect = newEffect(one.effect);
+      if (!name(one.index, effect)) return;
+      asked.push({ ...one, effect });
+    } else asked.push(one);
+  }
+
+  return {
+    open(index, digest) {
+      let sealed = false;
+      let unnamed = 0;
+      const own = {
+        used: false,
+        seal: () => void (sealed = true),
+        send(given: HandlerEffect): string {
+          if (sealed) {
+            throw new InboxError("transaction-sealed", "This outbox is over: its handler has settled.");
+          }
+          const givenId = given?.id;
+          const id = givenId ?? (digest === undefined ? undefined : derivedEffectId(digest, unnamed++));
+          if (id === undefined) {
+            throw new InboxError("invalid-effect", "A batch handler must give each effect an id.");
+          }
+          const effect = readEffect(producer, id, given, headers?.());
+          add({ index, effect, derived: givenId === undefined || givenId === null });
+          own.used = true;
+          return id;
+        },
+      };
+      return own;
+    },
+    any: () => asked.length > 0,
+    toStore(mayBundle) {
+      // Handlers that ran at the same time may have asked in another order.
+      asked.sort((a, b) => a.index - b.index);
+      const singles = new Set(mayBundle && !handWritten ? singleDestinations(asked) : destinationsOf(asked));
+      const single: NewEffect[] = [];
+      const bundles: AskedEffect[][] = [];
+      /** The last bundle of each destination. */
+      const last = new Map<string, { readonly effects: AskedEffect[]; bytes: number }>();
+      for (const { index, effect } of asked) {
+        const { destination, payload } = effect;
+        if (singles.has(destination)) {
+          const whole = isNamed(effect) ? effect : newEffect(effect);
+          if (!isNamed(effect)) name(index, whole);
+          single.push(whole);
+          continue;
+        }
+        const size = 64 + effect.id.length + (payload?.length ?? 0);
+        let bundle = last.get(destination);
+        if (bundle === undefined || bundle.effects.length >= bundleTo || bundle.bytes + size > bundleBytes) {
+          bundle = { effects: [], bytes: 0 };
+          last.set(destination, bundle);
+          bundles.push(bundle.effects);
+        }
+        bundle.effects.push(effect);
+        bundle.bytes += size;
+      }
+      return { bundles, single };
+    },
+    indexOf: (digest) => named.get(digest)?.index,
+  };
+}
+
+const isNamed = (effect: AskedEffect): effect is NewEffect => "digest" in effect;
+
+const destinationsOf = (asked: readonly Asked[]): readonly string[] =>
+  asked.map(({ effect }) => effect.destination);
+
+/**
+ * Destinations whose effects are stored one by one: one of them cannot be in a bundle, or there are too few.
+ * To keep their order, all effects of a destination are stored the same way.
+ */
+function singleDestinations(asked: readonly Asked[]): readonly string[] {
+  const sizes = new Map<string, number>();
+  for (const { effect, derived } of asked) {
+    const { destination, delayMs, lifetimeMs } = effect;
+    const bundled = derived && delayMs === undefined && lifetimeMs === undefined;
+    sizes.set(destination, bundled ? (sizes.get(destination) ?? 0) + 1 : Number.NEGATIVE_INFINITY);
+  }
+  return [...sizes].filter(([, size]) => size < bundleFrom).map(([destination]) => destination);
+}
+
+const effectConflict = ({ id, destination }: NewEffect): InboxError =>
+  new InboxError(
+    "effect-conflict",
+    `The effect ${showValue(id)} to ${showValue(destination)} was asked for before with another payload.`,
+  );

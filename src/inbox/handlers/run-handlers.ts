@@ -1,0 +1,173 @@
+import { hasCode } from "../../errors.ts";
+import type { LaneTransaction } from "../../store/ledger/lane-transaction.ts";
+import type { BuiltStatement, QueryResult } from "../../store/statement.ts";
+import { collectEffects, type CollectedEffects } from "./handler-outbox.ts";
+import type { BatchHandler, MessageHandler } from "../handler.ts";
+import type { Batch, Item } from "../item.ts";
+import type { LaneContext } from "../lane-context.ts";
+import type { Habit } from "../sharing/habit.ts";
+import { overlappingParts } from "../sharing/overlap.ts";
+import { ownWay, type Way } from "../sharing/sharing.ts";
+import type { CommitCallback } from "./after-commit.ts";
+import { callHandler } from "./call-handler.ts";
+import { firstFailed } from "../attempt/commit.ts";
+import type { Interrupt } from "./interrupt.ts";
+import type { Readable } from "../attempt/read-payloads.ts";
+import { sendEffects } from "./send-effects.ts";
+import { sendResults } from "./send-results.ts";
+import { OutOfTurn, Turns } from "./turns.ts";
+
+/** What the handlers of one transaction did. */
+export interface Ran {
+  /** The messages whose handlers ran, in that order. Not all of them if time ran out before the rest. */
+  readonly ran: Batch;
+  /** What the handlers returned, in the same order. */
+  readonly results: readonly unknown[];
+  /** Statements that the handlers returned, and their effects. The answers may still be on the way. */
+  readonly statements: readonly SentStatement[];
+  /** What the handlers gave to `afterCommit`. */
+  readonly callbacks: readonly CommitCallback[];
+  /** When the first handler began, by `performance.now()`. */
+  readonly startedAt: number;
+  /** How long the handlers took, in milliseconds. */
+  readonly workMs: number;
+}
+
+export interface SentStatement {
+  readonly statement: BuiltStatement;
+  readonly answer: Promise<QueryResult>;
+  /** Tells which message is at fault if the statement fails, as far as that is known. */
+  readonly atFault: Item | undefined | (() => Item | undefined);
+}
+
+/** Where handlers run. */
+export interface Stage {
+  readonly tx: LaneTransaction;
+  readonly interrupt: Interrupt;
+  readonly effects: CollectedEffects;
+  /** What was sent for the handlers so far. */
+  readonly statements: SentStatement[];
+  readonly callbacks: CommitCallback[];
+  readonly turns: Turns;
+  readonly way: Way;
+  readonly habit: Habit;
+}
+
+/** Runs the handlers of a batch. Throws a `Blame` for the first that fails. */
+export async function runHandlers(
+  context: LaneContext,
+  { tx, interrupt, way = ownWay }: Pick<Stage, "tx" | "interrupt"> & { readonly way?: Way },
+  readable: Readable,
+): Promise<Ran> {
+  const statements: SentStatement[] = [];
+  const callbacks: CommitCallback[] = [];
+  const effects = collectEffects(context.settings.outbox);
+  const { items, messages } = readable;
+  const handler = items[0]?.handler;
+  const startedAt = performance.now();
+  if (handler === undefined) return { ran: [], results: [], statements, callbacks, startedAt, workMs: 0 };
+  const habit = context.sharing.habitOf(handler);
+  const stage: Stage = {
+    tx,
+    interrupt,
+    effects,
+    statements,
+    callbacks,
+    turns: new Turns(habit, way.plain),
+    way,
+    habit,
+  };
+  try {
+    const done =
+      typeof handler === "function"
+        ? await runEach(context, stage, { items, messages, handler })
+        : await runBatch(context, stage, { items, messages, handler });
+    // The handler may have caught the error of the statement that was refused.
+    if (stage.turns.broken) throw new OutOfTurn();
+    if (effects.any()) await sendEffects(stage, done.ran);
+    if (context.settings.keepResults) await sendResults(stage, done);
+    return {
+      ran: done.ran,
+      results: done.results,
+      statements,
+      callbacks,
+      startedAt,
+      workMs: performance.now() - startedAt,
+    };
+  } catch (failure) {
+    if (stage.turns.broken) throw new OutOfTurn();
+    // A statement that was sent before may be the real reason. After the first failure, all others fail too.
+    const earlier = await firstFailed(statements);
+    throw earlier === undefined || hasCode(earlier.failure, "25P02") ? failure : earlier;
+  }
+}
+
+type Done = Pick<Ran, "ran" | "results">;
+
+/**
+ * Runs the handlers one after another, or several at the same time if they send their statements at once.
+ * Two that read, compute and write in one transaction at the same time would lose an update, and no isolation
+ * level notices. `Turns` keeps that from happening.
+ */
+async function runEach(
+  context: LaneContext,
+  stage: Stage,
+  { items, messages, handler }: Omit<Readable, "unreadable"> & { readonly handler: MessageHandler },
+): Promise<Done> {
+  const { maxTransactionMs, lanes } = context.settings;
+  const startedAt = performance.now();
+  const ran: Item[] = [];
+  const results: unknown[] = [];
+  const run = (at: number): Promise<unknown> => {
+    const item = items[at]!;
+    const turn = ran.push(item) - 1;
+    const outbox = stage.effects.open(turn, item.digest);
+    return callHandler(context, stage, { handler, subject: messages[at]!, item, outbox, turn });
+  };
+  // Otherwise a lane would make many HTTP calls at a time where its user expects one.
+  const overlap = items.length > 1 && stage.habit.atOnce;
+  const parts = overlap ? overlappingParts(items, lanes === 1) : items.map((_, at) => [at]);
+  for (const [index, part] of parts.entries()) {
+    // Handlers may become slower from one message to the next. The rest then runs in another transaction.
+    const look = index > 0 && (part.length > 1 || index % 8 === 0);
+    if (look && performance.now() - startedAt > maxTransactionMs) break;
+    if (part.length === 1) results.push(await run(part[0]!));
+    else results.push(...(await together(stage, ran.length, part.map(run))));
+  }
+  return { ran, results };
+}
+
+/**
+ * Waits until handlers that run at the same time have settled. Throws the `Blame` of the one at fault.
+ * `firstTurn`: the turn of the first one.
+ */
+async function together(
+  { turns }: Stage,
+  firstTurn: number,
+  handlers: readonly Promise<unknown>[],
+): Promise<readonly unknown[]> {
+  try {
+    return await Promise.all(handlers);
+  } catch {
+    await Promise.allSettled(handlers);
+    // It may have recovered from its failure.
+    if (turns.atFault !== undefined) await handlers[turns.atFault - firstTurn];
+    // If several have failed, this rejects with the first in order.
+    return Promise.all(handlers);
+  }
+}
+
+async function runBatch(
+  context: LaneContext,
+  stage: Stage,
+  { items, messages, handler }: Omit<Readable, "unreadable"> & { readonly handler: BatchHandler },
+): Promise<Done> {
+  await callHandler(context, stage, {
+    handler: (list: typeof messages, given) => handler.handleBatch(list, given),
+    subject: messages,
+    item: items.length === 1 ? items[0] : undefined,
+    outbox: stage.effects.open(0, undefined),
+    turn: 0,
+  });
+  return { ran: items, results: messages.map(() => undefined) };
+}

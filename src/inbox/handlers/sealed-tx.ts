@@ -1,0 +1,220 @@
+import { hasCode, ignore, InboxError } from "../../errors.ts";
+import type { HandlerWatch } from "../../orm/handler-scope.ts";
+import { changesData } from "../../orm/statement-kind.ts";
+import type { Log } from "../../observe/log.ts";
+import { isOutOfDate } from "../../store/drivers/pg-kept-statements.ts";
+import type { LaneTransaction } from "../../store/ledger/lane-transaction.ts";
+import { unexpectedRows, type QueryResult, type Statement } from "../../store/statement.ts";
+import type { HandlerTx } from "../handler.ts";
+import {
+  controlsTransaction,
+  endsTransaction,
+  savepointUse,
+  type SavepointUse,
+} from "./transaction-control.ts";
+import { OutOfTurn, type Turns } from "./turns.ts";
+import { toChannel } from "../../observe/to-channel.ts";
+
+export interface SealedTxParts {
+  readonly transaction: LaneTransaction;
+  readonly log: Log;
+  readonly turns: Turns;
+  /** The position of the handler in the transaction. */
+  readonly turn: number;
+}
+
+/** A handler's `tx`, which notes how it is used. */
+export class SealedTx implements HandlerTx, HandlerWatch {
+  readonly #parts: SealedTxParts;
+  #sealed = false;
+  #running = 0;
+  #failed: unknown;
+  #outOfDate: unknown;
+  #fault: InboxError | undefined;
+  #used = false;
+  #touched = false;
+  #atOnce = true;
+  /** How many savepoints the handler has made and not released. */
+  #savepoints = 0;
+
+  constructor(parts: SealedTxParts) {
+    this.#parts = parts;
+  }
+
+  query<Row = Record<string, unknown>>(
+    text: string | Statement,
+    values?: readonly unknown[],
+  ): Promise<QueryResult<Row>> {
+    const { transaction, turns, turn } = this.#parts;
+    const statement = typeof text !== "string" && values === undefined ? text : queryObject(text, values);
+    let use: SavepointUse | undefined;
+    try {
+      use = this.#allow(statement.text);
+    } catch (error) {
+      return rejected(error as InboxError);
+    }
+    if (!turns.take(turn, statement)) return rejected(new OutOfTurn());
+    if (this.#used && this.#running === 0) this.#atOnce = false;
+    this.#used = true;
+    this.#running++;
+    const answer = transaction.query<Row>(statement, true);
+    if (use !== undefined) this.#countSavepoints(use, answer);
+    // This comes first, so that a handler cannot settle between the answer and the count.
+    const result = statement.expectRows === undefined ? answer : this.#counted(statement, answer);
+    // This also marks the driver's promise as handled, in case the handler does not await it.
+    answer.then(
+      () => {
+        this.#running--;
+        this.watch();
+      },
+      (error: unknown) => {
+        this.#running--;
+        this.#failed ??= error;
+        if (isOutOfDate(error)) this.#outOfDate ??= error;
+        turns.failed(turn);
+      },
+    );
+    return result;
+  }
+
+  /** Throws if the handler must not run this statement. Returns what the statement does with savepoints. */
+  #allow(text: string): SavepointUse | undefined {
+    if (this.#sealed) {
+      // The handler may not await this call, and then only the log says that its statement did not run.
+      this.#parts.log.repeated("warn", "sealed tx", usedTooLate);
+      toChannel("transactional-inbox:sealed", {});
+      throw new InboxError(
+        "transaction-sealed",
+        "This transaction is over: its handler has settled. Await every query in the handler.",
+      );
+    }
+    if (controlsTransaction(text)) throw this.#refused(endsTransaction);
+    const use = savepointUse(text);
+    // Handlers often give their savepoints the same name. A transaction that an earlier message has aborted would
+    // work again from that message's savepoint, and everything since then would be lost.
+    if (use !== undefined && use.rollback > 0 && this.#savepoints + use.savepoint === 0)
+      throw new InboxError("swallowed-error", noSavepoint);
+    return use;
+  }
+
+  /** Also fails the message if the handler never sees this error: Knex's `rollback()` resolves. */
+  #refused(reason: string): InboxError {
+    return (this.#fault ??= new InboxError("invalid-handler", reason));
+  }
+
+  touches(): void {
+    this.#touched = true;
+  }
+
+  sends(text: string): void {
+    const use = this.#allow(text);
+    this.#used = true;
+    if (use !== undefined) this.#savepoints += use.savepoint - use.release;
+  }
+
+  leaves(): never {
+    throw this.#refused(leavesTransaction);
+  }
+
+  strays(text: string): void {
+    if (changesData(text)) this.leaves();
+    this.#parts.log.repeated("warn", "outside read", readsOutside);
+  }
+
+  #countSavepoints({ savepoint, release }: SavepointUse, answer: Promise<unknown>): void {
+    answer.then(
+      () => (this.#savepoints += savepoint - release),
+      // Of several statements in a text, a later one may have failed. In an aborted transaction, none ran.
+      (error: unknown) => (this.#savepoints += hasCode(error, "25P02") ? 0 : savepoint),
+    );
+  }
+
+  /**
+   * Rejects if the statement changed an unexpected number of rows. Remembers it in case the handler does not
+   * await the statement.
+   */
+  #counted<Row>(statement: Statement, answer: Promise<QueryResult<Row>>): Promise<QueryResult<Row>> {
+    const counted = answer.then((result) => {
+      const error = unexpectedRows(statement, result);
+      if (error === undefined) return result;
+      this.#fault ??= error;
+      throw error;
+    });
+    counted.catch(ignore);
+    return counted;
+  }
+
+  /**
+   * Notes whether the handler waits for something else than its statements. If not, it settles or sends the next
+   * one before the event loop turns.
+   */
+  watch(): void {
+    if (!this.#atOnce || this.#running > 0) return;
+    process.nextTick(() => {
+      if (!this.#sealed && this.#running === 0) this.#atOnce = false;
+    });
+  }
+
+  /** Called when the handler has settled. Returns how many of its statements are still running. */
+  seal(): number {
+    this.#sealed = true;
+    return this.#running;
+  }
+
+  get ended(): boolean {
+    return this.#sealed;
+  }
+
+  /** Whether the handler called its `db`, as far as that is noticed. */
+  get touched(): boolean {
+    return this.#touched;
+  }
+
+  /** Whether the handler ran a statement. */
+  get used(): boolean {
+    return this.#used;
+  }
+
+  /** The error of a prepared statement that was out of date. Whatever the handler made of it does not count. */
+  get outOfDate(): unknown {
+    return this.#outOfDate;
+  }
+
+  /** Whether it sent all of its statements at once, and then waited for nothing but their answers. */
+  get atOnce(): boolean {
+    return this.#atOnce;
+  }
+
+  /** An error that fails the message even if the handler has caught it. */
+  get fault(): InboxError | undefined {
+    return this.#fault;
+  }
+
+  /** The first error of a statement. The handler may have caught it. */
+  get failed(): unknown {
+    return this.#failed;
+  }
+}
+
+/** ORMs give the values of a query object beside it. */
+const queryObject = (text: string | Statement, values: readonly unknown[] | undefined): Statement =>
+  typeof text === "string" ? { text, values } : { ...text, values };
+
+const noSavepoint =
+  "The handler rolls back to a savepoint, but it has none: the savepoint failed, was released, or belongs to another message.";
+
+const usedTooLate =
+  "A handler used its transaction after it had settled or was interrupted. That statement was not run.";
+
+const readsOutside =
+  "A handler ran a query through the ORM outside its transaction. It does not see the handler's changes, and is not rolled back with them. Use the db that the handler gets.";
+
+const leavesTransaction =
+  "A handler used the ORM outside its transaction. Such a change would stay if the handler runs again. Use the db that the handler gets.";
+
+/** Rejects the call. If nothing awaits it, the process does not end. */
+function rejected(error: InboxError): Promise<never> {
+  const rejection = Promise.reject(error);
+  rejection.catch(ignore);
+  return rejection;
+}

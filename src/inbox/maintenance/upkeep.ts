@@ -1,0 +1,173 @@
+import type { Alarm } from "../../doctor/alarm.ts";
+import { lockLookMs, LockWatch } from "../../doctor/lock-watch.ts";
+import type { IdWatch } from "../../observe/id-watch.ts";
+import type { Log } from "../../observe/log.ts";
+import type { StoreCore } from "../../store/connection.ts";
+import type { LostTime } from "../../store/retention/report-use.ts";
+import { within } from "../../util/within.ts";
+import type { OutcomeTally } from "../report/outcome-tally.ts";
+import type { Kept } from "../source.ts";
+import { BackgroundCleanup } from "./background-cleanup.ts";
+import type { CleanupHealth } from "./cleanup.ts";
+import type { Pace } from "./effort.ts";
+import { FailoverWatch } from "./failover-watch.ts";
+import { IdMemory } from "./id-memory.ts";
+import { RetentionWindow } from "./retention-window.ts";
+
+export interface UpkeepParts {
+  readonly store: StoreCore;
+  readonly consumer: string;
+  /** How long ids are kept at least, in milliseconds. `Infinity`: forever. */
+  readonly retentionMs: number;
+  readonly pace: Pace;
+  /** How often callers look whether another database server has taken over, in milliseconds. */
+  readonly lookEveryMs: number;
+  readonly log: Log;
+  readonly tally: OutcomeTally;
+  readonly ids: IdWatch;
+  /** Tells someone about problems. */
+  readonly alarm: Alarm | undefined;
+}
+
+/**
+ * Schedules the background jobs of a consumer: the looks for failovers and locks, the cleanup, the counts and the alerts. Calls such as `process` leave
+ * no timer behind, so a process that is frozen between requests loses nothing.
+ */
+export class Upkeep {
+  readonly #parts: UpkeepParts;
+  readonly #window: RetentionWindow;
+  readonly #failover: FailoverWatch;
+  readonly #cleanup: BackgroundCleanup;
+  readonly #locks: LockWatch;
+  readonly #idMemory: IdMemory;
+  #recordedAt = -Infinity;
+  #busyAt: number | undefined;
+  #cleanedAt: number | undefined;
+  /** Whether the last report reached the database. */
+  #answers = false;
+  #runs = 0;
+  #timers: readonly NodeJS.Timeout[] = [];
+
+  constructor(parts: UpkeepParts) {
+    const { store, consumer, log, retentionMs } = parts;
+    this.#parts = parts;
+    this.#window = new RetentionWindow(consumer, retentionMs, log);
+    this.#failover = new FailoverWatch(store, consumer, log);
+    this.#cleanup = new BackgroundCleanup(parts);
+    this.#locks = new LockWatch(store, log);
+    this.#idMemory = new IdMemory(parts);
+  }
+
+  /** Keeps ids at least as long as brokers keep their messages. */
+  keepAsLongAs(kept: readonly Kept[]): void {
+    this.#window.keepAsLongAs(kept);
+  }
+
+  /** Keeps ids as long as another schema of the consumer does, because their messages come from the same source. */
+  keepLike(other: Upkeep): void {
+    this.#window.keepAtLeast(other.#window.ms);
+    this.#failover.fromQueue ||= other.#failover.fromQueue;
+  }
+
+  /** Call it after each call of a user. Now and then it takes a moment, and otherwise it returns at once. */
+  called(): Promise<void> | undefined {
+    this.#failover.fromQueue = true;
+    return this.used();
+  }
+
+  /** The same for messages that have another source. */
+  used(): Promise<void> | undefined {
+    const { pace, lookEveryMs, tally, alarm } = this.#parts;
+    const now = performance.now();
+    // A process that only lives for a moment does not clean. If there is a run, its timers do it.
+    const cleans = this.#runs === 0 && now - (this.#cleanedAt ??= now) >= pace.everyMs;
+    let recorded: Promise<void> | undefined;
+    if (cleans) recorded = this.#tick();
+    else if (now - this.#recordedAt >= lookEveryMs) recorded = this.record();
+    if (this.#runs > 0) return recorded;
+    alarm?.called();
+    const written = tally.isDue() ? tally.write() : undefined;
+    return written === undefined ? recorded : written.then(() => recorded).then(() => this.#syncIds());
+  }
+
+  /** The consumer reads a queue. */
+  readsQueue(): void {
+    this.#failover.fromQueue = true;
+  }
+
+  /** The database was away, so another server may have taken over. The next call looks. */
+  storeWasAway(): void {
+    this.#recordedAt = -Infinity;
+  }
+
+  /** Finds out whether another server has taken over that lacks messages of a queue. Never rejects. */
+  async lookForLost(): Promise<void> {
+    if (this.#failover.fromQueue) await this.record();
+  }
+
+  /** When messages were applied that a failover may have lost, until someone has dealt with it. */
+  lost(): LostTime | undefined {
+    return this.#failover.lost;
+  }
+
+  /** A claim has met a lock. If that goes on, a process without a run looks whether a table is locked. */
+  metLock(): void {
+    const now = performance.now();
+    if (this.#runs > 0 || now - (this.#busyAt ??= now) < lockLookMs) return;
+    this.#busyAt = now;
+    void this.#locks.look();
+  }
+
+  /** Describes a table that stays locked, if there is one. */
+  locked(): string | undefined {
+    return this.#locks.problem;
+  }
+
+  /** A run begins. Until `end` is called as often, this goes on by itself. */
+  begin(): void {
+    this.#runs++;
+    this.#parts.tally.start();
+    this.#parts.alarm?.start();
+    if (this.#runs > 1) return;
+    this.#timers = [
+      setInterval(() => void this.#tick(), this.#parts.pace.everyMs).unref(),
+      setInterval(() => void this.#locks.look(), lockLookMs).unref(),
+      setInterval(() => void this.#idMemory.sync(), this.#parts.lookEveryMs).unref(),
+    ];
+  }
+
+  async end(): Promise<void> {
+    const written = within(
+      this.#parts.tally.write().then(() => this.#syncIds()),
+      1_000,
+    );
+    if (--this.#runs > 0) return void (await written);
+    this.#parts.tally.stop();
+    for (const timer of this.#timers) clearInterval(timer);
+    await this.#cleanup.stop();
+    await written;
+    await this.#parts.alarm?.stop();
+  }
+
+  /** Records that the consumer is in use, and how long its ids are kept. Never rejects. */
+  async record(): Promise<void> {
+    this.#recordedAt = performance.now();
+    this.#answers = await this.#failover.report(this.#window.ms);
+    await this.#syncIds();
+  }
+
+  health(): CleanupHealth {
+    return this.#cleanup.health();
+  }
+
+  /** Not during an outage: a caller would wait for one more connection. */
+  async #syncIds(): Promise<void> {
+    if (this.#answers) await this.#idMemory.sync();
+  }
+
+  async #tick(): Promise<void> {
+    this.#cleanedAt = performance.now();
+    await this.record();
+    this.#cleanup.start();
+  }
+}

@@ -1,0 +1,170 @@
+import type { StandardSchemaV1 } from "@standard-schema/spec";
+import { InboxError, invalidOption } from "../../errors.ts";
+import type { Identity, Received } from "../../message/message.ts";
+import { createLog, namedLogger } from "../../observe/log.ts";
+import { ormFrom } from "../../orm/orm.ts";
+import type { SchemaStores, SchemaSubject } from "../../store/many-schemas/schema-stores.ts";
+import type { Answers } from "../calls/answers.ts";
+import type { Handler } from "../handler.ts";
+import type { Given, Inbox } from "../inbox.ts";
+import type { JoinedResult } from "../calls/joined-result.ts";
+import type { Limits } from "../limits.ts";
+import type { InboxOptions } from "../options.ts";
+import { idempotent, type Protection } from "../protection.ts";
+import { receive } from "../calls/receive.ts";
+import type { CreateWorker } from "../worker/worker.ts";
+import { AllSchemas } from "./all-schemas.ts";
+import type { SchemaInbox } from "./schemas-run.ts";
+import { missingSchema, strayHandler } from "./stray.ts";
+import { namedSource, type CallOptions } from "../routing/known-handlers.ts";
+
+type AnyOptions = InboxOptions<StandardSchemaV1 | undefined>;
+type Make = (limits: Limits, options: AnyOptions, createWorker?: CreateWorker) => SchemaInbox;
+
+/** Many schemas may wait for the connections of one pool. */
+const patientMs = 30_000;
+// With the suffix that names a schema, it must fit where names of consumers do.
+const maxConsumerBytes = 64;
+const longestHandlerMs = 86_400_000;
+const longHandOverMs = 5_000;
+
+/**
+ * An inbox over many schemas: an ordinary one for each, chosen by the message. `make` makes an ordinary inbox. Messages without a schema
+ * go to that of `home`.
+ */
+export function schemasInbox(
+  limits: Limits,
+  options: AnyOptions & { readonly store: SchemaStores },
+  make: Make,
+): Inbox {
+  const { store: stores, consumer, retry, retention, logger } = options;
+  const inboxes = new Map<string, SchemaInbox>();
+
+  function inboxOf(schema: string): SchemaInbox {
+    const known = inboxes.get(schema);
+    if (known !== undefined) return known;
+    const made = make(limits, {
+      ...options,
+      store: stores.storeOf(schema),
+      // One schema that is busy leaves lanes to the others.
+      lanes: Math.ceil(home.context.settings.lanes / 2),
+      connectTimeoutMs: options.connectTimeoutMs ?? patientMs,
+      logger: namedLogger(createLog(logger), schema),
+    });
+    made.context.pause.follow(home.context.pause);
+    inboxes.set(schema, made);
+    return made;
+  }
+
+  const detourOf = (name: string): Inbox => {
+    const own = { consumer: name, store: stores.home, protect: idempotent(), lanes: 1 };
+    // Its handler waits for the handlers of the schema. With less time, it would give them one message after another.
+    const patience = { handlerTimeoutMs: longestHandlerMs, maxTransactionMs: longHandOverMs };
+    return make(limits, { ...own, ...patience, retry, retention, logger }).inbox;
+  };
+
+  // Each schema has the progress of the source, so it is told less often.
+  const home = make(
+    { ...limits, progressEveryMs: 4 * limits.progressEveryMs },
+    { ...options, store: stores.home },
+    (parts) => {
+      checkProtect(parts.context.settings.protect);
+      return new AllSchemas({ stores, inboxOf, detourOf }, parts);
+    },
+  );
+  checkProtect(home.context.settings.protect);
+  if (Buffer.byteLength(consumer) > maxConsumerBytes)
+    throw invalidOption(`With many schemas, consumer may have ${maxConsumerBytes} bytes at most.`);
+  if (options.orm !== undefined && ormFrom(options.orm, stores.driver.name).on === undefined)
+    throw invalidOption(
+      "With many schemas, orm must be Drizzle, Kysely, Knex or a Pool of pg: others open transactions of their own.",
+    );
+
+  /** The inbox of a message. Rejects if the schema is missing, or the message has none. */
+  async function find(message: Received | SchemaSubject): Promise<Inbox> {
+    if ("rejected" in message) return home.inbox;
+    const schema = stores.schemaOf(message);
+    if (!(await stores.has(schema))) throw new InboxError("schema-missing", missingSchema(schema));
+    return inboxOf(schema).inbox;
+  }
+
+  /** Gives each inbox its share of the messages, with the handler for them. Resolves with the answers in the order of the messages. */
+  async function divide<Answer>(
+    list: readonly Given[],
+    handler: Handler,
+    call: (inbox: Inbox, share: readonly Received[], handler: Handler) => Promise<readonly Answer[]>,
+  ): Promise<Answer[]> {
+    const messages = list.map(receive);
+    const inboxes = await Promise.all(messages.map((message) => find(message).catch(() => home.inbox)));
+    const answers: Answer[] = [];
+    const share = async (inbox: Inbox): Promise<void> => {
+      const places = messages.flatMap((_, i) => (inboxes[i] === inbox ? [i] : []));
+      const own = places.map((i) => messages[i]!);
+      const all = await call(inbox, own, inbox === home.inbox ? stray : handler);
+      for (const [at, i] of places.entries()) answers[i] = all[at]!;
+    };
+    await Promise.all([...new Set(inboxes)].map(share));
+    return answers;
+  }
+
+  /** Only the inbox of `home` knows the runs. */
+  const sourced = (handler: object, call: CallOptions | undefined): CallOptions => ({
+    source: namedSource(call) ?? home.handlers.called(handler),
+  });
+
+  const stray = strayHandler(stores, () => Promise.resolve(false));
+  return {
+    ...home.inbox,
+    answers: answersOf(home.inbox.answers, find),
+    async process(message, handler, call) {
+      const [answer] = await divide([message], handler, async (own, [one], its) => [
+        await own.process(one!, its as typeof handler, sourced(handler, call)),
+      ]);
+      return answer!;
+    },
+    processBatch: (messages, handler, call) =>
+      divide(messages, handler, (own, share, its) =>
+        own.processBatch(share, its as typeof handler, sourced(handler, call)),
+      ),
+    async processInTransaction(tx, given, work, call) {
+      const message = receive(given);
+      return (await find(message)).processInTransaction(tx, message, work, sourced(work, call));
+    },
+    accept: (async (given: Given | readonly Given[], call: CallOptions = {}) => {
+      const answers = await divide(listOf(given), stray, (own, share) => own.accept(share, call));
+      return isList(given) ? answers : answers[0];
+    }) as Inbox["accept"],
+    acceptInTransaction: (async (tx: unknown, given: Given | readonly Given[], call?: CallOptions) => {
+      const answers: JoinedResult<never>[] = [];
+      for (const message of listOf(given).map(receive))
+        answers.push(await (await find(message)).acceptInTransaction(tx, message, call));
+      return isList(given) ? answers : answers[0];
+    }) as Inbox["acceptInTransaction"],
+    async dryRun(given, handler, dryRunOptions) {
+      return (await find(receive(given))).dryRun(given, handler, dryRunOptions);
+    },
+  };
+}
+
+function checkProtect({ kind }: Protection): void {
+  if (kind === "offsets")
+    throw invalidOption(
+      "protect: offsets() remembers one position for a whole partition, so it does not work with many schemas. Use ids() or versions().",
+    );
+}
+
+/** The responses of each schema are in it. */
+const answersOf = (usual: Answers, find: (message: SchemaSubject) => Promise<Inbox>): Answers => {
+  const of = async (message: Identity & { readonly key?: string | undefined }): Promise<Answers> =>
+    (await find({ ...message, key: message.key })).answers;
+  return {
+    ...usual,
+    keep: async (message, answer) => (await of(message)).keep(message, answer),
+    keepNow: async (message, answer) => (await of(message)).keepNow(message, answer),
+    find: async (message) => (await of(message)).find(message),
+  };
+};
+
+const isList = (given: Given | readonly Given[]): given is readonly Given[] => Array.isArray(given);
+
+const listOf = (given: Given | readonly Given[]): readonly Given[] => (isList(given) ? given : [given]);

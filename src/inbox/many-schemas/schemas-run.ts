@@ -1,0 +1,64 @@
+import type { InboxError } from "../../errors.ts";
+import type { Permits } from "../../util/permits.ts";
+import { tableLocks } from "../../store/locks.ts";
+import { ping } from "../../store/ping.ts";
+import { inTime } from "../../store/many-schemas/in-time.ts";
+import type { SchemaStores } from "../../store/many-schemas/schema-stores.ts";
+import type { Store } from "../../store/store.ts";
+import { within } from "../../util/within.ts";
+import type { Inbox } from "../inbox.ts";
+import type { LaneContext } from "../lane-context.ts";
+import type { Wakers } from "../worker/wakers.ts";
+import type { WorkerParts } from "../worker/worker.ts";
+import type { KnownHandlers } from "../routing/known-handlers.ts";
+
+/** The ordinary inbox of one schema. */
+export interface SchemaInbox {
+  readonly inbox: Inbox;
+  readonly context: LaneContext;
+  readonly wakers: Wakers;
+  readonly handlers: KnownHandlers;
+}
+
+export interface SchemaInboxes {
+  readonly stores: SchemaStores;
+  readonly inboxOf: (schema: string) => SchemaInbox;
+  /** Makes the inbox of a consumer in `home`, for messages of a schema that is away. */
+  readonly detourOf: (consumer: string) => Inbox;
+}
+
+/** What the schemas of one run share. */
+export interface SchemasRun extends SchemaInboxes {
+  readonly run: WorkerParts;
+  readonly stopping: AbortSignal;
+  /** For transactions. */
+  readonly lanes: Permits;
+  /** For schemas that get back what was kept for them. */
+  readonly returns: Permits;
+  /** Called when all messages of a schema that does not exist are kept in `home`. */
+  readonly onMissing: (schema: string) => void;
+  /** Called if another consumer took over from this one. */
+  readonly onRetired: (error: InboxError) => void;
+}
+
+const answerMs = 2_000;
+const handOverMs = 10_000;
+
+/** Whether a schema answers soon. */
+export const answers = (store: Store): Promise<boolean> =>
+  within(ping(inTime(store)), answerMs).catch(() => false);
+
+/** Whether a schema is locked or does not answer, although `home` does. Otherwise the whole database is away, or the pool is full. */
+export async function isAway({ stores }: SchemaInboxes, schema: string): Promise<boolean> {
+  const [own, home] = await Promise.all([answers(stores.storeOf(schema)), answers(stores.home)]);
+  if (!own || !home) return home;
+  const locks = await tableLocks(stores.storeOf(schema)).catch(() => []);
+  return locks.length > 0;
+}
+
+/** The consumer under which the messages of a schema wait in `home` while the schema is away. */
+export const detourName = (consumer: string, schema: string): string => `${consumer}@${schema}`;
+
+/** Whether a schema has taken messages by now. Whoever waits for that has a connection in hand, which the schema may need. */
+export const soon = async (taken: Promise<boolean>): Promise<boolean> =>
+  (await within(taken, handOverMs, { ref: false })) && taken;

@@ -1,0 +1,134 @@
+import { causes, codeOf, InboxError } from "../../errors.ts";
+import { errorToStore } from "../../message/error-text.ts";
+import type { Message } from "../../message/message.ts";
+import { printable, showValue } from "../../message/show-value.ts";
+import { errorShape } from "../../store/error-shape.ts";
+import { listened, publish } from "../../observe/events.ts";
+import { placeOf } from "../../observe/place-of.ts";
+import { classOf, isCode } from "../../observe/reason.ts";
+import type { Item } from "../item.ts";
+import type { LaneContext } from "../lane-context.ts";
+import type { Processed } from "../outcome.ts";
+import { printedCommand } from "../../message/printed-command.ts";
+
+type Announced = Pick<Processed, "outcome" | "error">;
+
+const maxErrorCharacters = 500;
+// These are part of normal work: the handler asked to wait, the process is stopping, or another process has
+// the message.
+const ordinary: ReadonlySet<string> = new Set([
+  "busy",
+  "handler-deferred",
+  "interrupted",
+  "log-lost",
+  "transaction-conflict",
+]);
+const withoutId: ReadonlySet<string> = new Set(["no-identity", "invalid-identity", "identity-too-long"]);
+
+/**
+ * Reports what happened to a message: to event listeners, to the log, and to the consumer's health. `item`
+ * is `undefined` if the message has no id.
+ */
+export function announce(context: LaneContext, item: Item | undefined, announced: Announced): void {
+  const { outcome, error } = announced;
+  const message = item?.message;
+  const { consumer } = context.name;
+  const hasFailed = error !== undefined && !ordinary.has(codeOf(error));
+  // A message that failed is stored for its next attempt. The tally is for people, who look for failures.
+  context.tally.add(message?.producer ?? "unknown", outcome === "stored" && hasFailed ? "failed" : outcome);
+  // Those from the queue were seen when they came. Only `ids()` depends on ids.
+  if (item?.pending === undefined && context.settings.protect.kind === "ids") {
+    if (item !== undefined) context.ids.saw(item, outcome);
+    else if (withoutId.has(codeOf(error))) context.ids.sawNoId();
+  }
+  if (listened("outcome")) publish("outcome", { consumer, message, outcome, error });
+  if (outcome === "applied") {
+    if (item !== undefined) context.breakers.of(item.source).applied(item.digest);
+    if (context.recent.applied(message))
+      context.settings.log.warn(
+        `Consumer ${showValue(consumer)} is no longer failing: messages are applied again.`,
+      );
+  } else if (outcome === "duplicate" || outcome === "superseded") logSkipped(context, message, outcome);
+  else if (hasFailed) logFailure(context, message, outcome, error);
+}
+
+function logSkipped(
+  { name, settings: { log } }: LaneContext,
+  message: Message | undefined,
+  outcome: "duplicate" | "superseded",
+): void {
+  if (!log.detailed) return;
+  const which = outcome === "duplicate" ? "the duplicate" : "the superseded message";
+  log.debug(`Consumer ${showValue(name.consumer)} skipped ${which} ${showValue(message?.id, 200)}.`);
+}
+
+function logFailure(
+  context: LaneContext,
+  message: Message | undefined,
+  outcome: Processed["outcome"],
+  error: Error,
+): void {
+  const { log } = context.settings;
+  const consumer = `Consumer ${showValue(context.name.consumer)}`;
+  const which = message === undefined ? "a message without an id" : `message ${showValue(message.id, 200)}`;
+  const text = failureText(context, error);
+  const place = context.store.sealer.seals ? undefined : placeOf(error);
+  const what = place === undefined ? text : `${text} (at ${place})`;
+  // Without an id, the text quotes what a sender wrote. A flood of different texts must not hide other kinds
+  // of errors.
+  const code = codeOf(error);
+  const kind = message === undefined ? code : `${errorShape(code, textOf(error)).group} ${place}`;
+  if (outcome === "failed" || outcome === "stored")
+    log.repeated("warn", kind, `${consumer} failed on ${which}: ${what}`);
+  else {
+    const line = `${consumer} put ${which} into quarantine: ${what.replace(/\.$/, "")}`;
+    log.repeated(
+      "error",
+      kind,
+      `${line}. See: ${printedCommand(context.store.schema, "quarantine list --groups")}`,
+    );
+  }
+  // A conflict is a second message with the id of one that may be applied.
+  if (context.recent.failed(outcome === "conflict" ? undefined : message, error))
+    log.error(
+      `${consumer} is failing: nearly every recent message fails or goes to quarantine. Last error: ${text}`,
+    );
+}
+
+// The inbox's own errors contain the text of their cause.
+const textOf = (error: Error): string => (error instanceof InboxError ? error.message : errorToStore(error));
+
+/**
+ * An error as one short line. Its text may quote a payload, so if the store seals payloads this only names
+ * the error.
+ */
+export function failureText({ store }: LaneContext, error: Error): string {
+  if (!store.sealer.seals) return printable(textOf(error).slice(0, maxErrorCharacters));
+  return `${[...causes(error)].map(nameOf).join(": ")} (the text may quote a payload; inbox explain shows it)`;
+}
+
+/**
+ * The code of the inbox's own errors. For others, the class and the code, unless the code could be a word
+ * from a payload.
+ */
+function nameOf(link: unknown): string {
+  const code = codeOf(link);
+  if (link instanceof InboxError) return code;
+  const name = link instanceof Error ? classOf(link) : typeof link;
+  return isCode(code) ? `${name} ${code}` : name;
+}
+
+/**
+ * Logs that a message meets the locks of others again and again. Otherwise a table that stays locked would go
+ * unnoticed.
+ */
+export function logConflicts(context: LaneContext, { id, conflicts }: Item, cause: unknown): void {
+  context.recent.hindered();
+  const which = `Consumer ${showValue(context.name.consumer)} could not finish message ${showValue(id, 200)}`;
+  const why = cause instanceof Error ? `: ${failureText(context, cause)}` : ".";
+  context.settings.log.repeated(
+    "warn",
+    "conflicts",
+    `${which}: other transactions were in the way ${conflicts} times${why}`,
+  );
+}

@@ -1,0 +1,84 @@
+import { errorToLog } from "../../message/error-text.ts";
+import type { LostTime } from "../../store/retention/report-use.ts";
+import { failureText } from "./announce.ts";
+import type { CleanupHealth } from "../maintenance/cleanup.ts";
+import type { LaneContext } from "../lane-context.ts";
+import type { TransactionsHealth } from "../sharing/sharing.ts";
+
+/** What `run` and `work` tell a health check. */
+export interface Health {
+  /**
+   * `ok`: messages are processed, or there are none. `failing`: at most one in ten of the consumer's last 100
+   * messages was applied; the others failed or went to quarantine. `stalled`: messages wait, and none was
+   * settled for `stalledAfterMs`. `store-away`: the database does not answer, or a table stays locked. `ended`: the run is over.
+   */
+  readonly status: "ok" | "failing" | "stalled" | "store-away" | "ended";
+  /** Whether someone has paused the consumer. `status` stays `ok` then, so that nothing restarts the process. */
+  readonly paused: boolean;
+  /** While `failing`, the last error. If the run `ended` with an error, that one. */
+  readonly lastError: string | undefined;
+  /** Milliseconds since a message had its outcome, or since the start. */
+  readonly idleMs: number;
+  /**
+   * With many schemas: those in which messages are not applied, and why, 100 at most. `status` speaks of all schemas together: it is
+   * `failing` or `store-away` only if more than half of those that had messages are in trouble.
+   */
+  readonly schemas: Trouble["schemas"];
+  /** Messages in hand, from the source and from the waiting queue. */
+  readonly inHand: number;
+  /**
+   * When messages were applied that a failover may have lost, in milliseconds since 1970, until someone has dealt
+   * with it. `inbox doctor` tells how.
+   */
+  readonly lost: LostTime | undefined;
+  /** Whether old ids are deleted in time, and how many this process has deleted. */
+  readonly cleanup: CleanupHealth;
+  /** Whether each message has a transaction of its own, and why. Missing if no handler runs. With many schemas, it speaks of one of them. */
+  readonly transactions?: TransactionsHealth | undefined;
+}
+
+/** What keeps messages from being applied. */
+export interface Trouble extends Pick<Health, "transactions"> {
+  readonly status: "ok" | "failing" | "store-away";
+  readonly lastError?: string | undefined;
+  readonly schemas?: Readonly<Record<string, "failing" | "store-away">> | undefined;
+}
+
+export function troubleIn(context: LaneContext, isStoreAway: boolean): Trouble {
+  if (isStoreAway) return { status: "store-away" };
+  const locked = context.upkeep.locked();
+  if (locked !== undefined) return { status: "store-away", lastError: locked };
+  const error = context.recent.failing();
+  return error === undefined
+    ? { status: "ok" }
+    : { status: "failing", lastError: failureText(context, error) };
+}
+
+interface Facts extends Pick<Health, "idleMs" | "inHand"> {
+  readonly over: boolean;
+  readonly endedWith: unknown;
+  readonly trouble: Trouble;
+  /** Whether messages wait, in hand or at the broker. */
+  readonly waits: boolean;
+  readonly stalledAfterMs: number | undefined;
+}
+
+export function healthOf(context: LaneContext, facts: Facts): Health {
+  const { idleMs, inHand, endedWith, trouble } = facts;
+  const health = (status: Health["status"], lastError?: string): Health => ({
+    status,
+    paused: context.pause.isOn,
+    lastError,
+    schemas: trouble.schemas,
+    transactions: trouble.transactions,
+    idleMs,
+    inHand,
+    lost: context.upkeep.lost(),
+    cleanup: context.upkeep.health(),
+  });
+  if (facts.over) return health("ended", endedWith === undefined ? undefined : errorToLog(endedWith));
+  if (context.pause.isOn && trouble.status !== "store-away") return health("ok");
+  if (trouble.status !== "ok") return health(trouble.status, trouble.lastError);
+  const waits = facts.waits || context.recent.isHindered();
+  return health(waits && idleMs >= (facts.stalledAfterMs ?? 60_000) ? "stalled" : "ok");
+}

@@ -1,0 +1,175 @@
+import { errorToLog } from "../../message/error-text.ts";
+import { publish } from "../../observe/events.ts";
+import type { Log } from "../../observe/log.ts";
+import type { ProgressReport } from "../../store/sources/progress.ts";
+import { answerWithin } from "../../util/within.ts";
+import { isStoreAway } from "../failure/classify-error.ts";
+import type { Source } from "../source.ts";
+
+/** What a run has done with its deliveries. */
+export interface DeliveryCounts {
+  /** How many the source has handed over. */
+  readonly taken: number;
+  /** How many were acknowledged. */
+  readonly acknowledged: number;
+  /** The number of the oldest one without an outcome, counted from 1. `undefined` if all have theirs. */
+  readonly oldestInHand: number | undefined;
+}
+
+/** Records how far a source has come. Ids grow older, and are deleted, only while sources make progress. */
+export interface Progress {
+  start(): void;
+  /** A delivery goes back to its broker, so what should be settled by now is not. */
+  retried(): void;
+  /**
+   * Stops reporting. `atItsEnd`: the source is exhausted, so cleanup no longer waits for it. Never rejects,
+   * and may be called twice.
+   */
+  stop(atItsEnd: boolean): Promise<void>;
+}
+
+/** Stores what one worker reports about its source. */
+export interface ProgressRecords {
+  report(report: ProgressReport): Promise<void>;
+  /** The worker no longer counts for its source. */
+  leave(): Promise<void>;
+  /** The source has ended. */
+  end(): Promise<unknown>;
+}
+
+export interface ProgressParts {
+  readonly consumer: string;
+  readonly source: Pick<Source, "name" | "lag">;
+  readonly records: ProgressRecords;
+  readonly everyMs: number;
+  /** Stores how far the source's logs are settled. */
+  readonly noteLogs: () => Promise<void>;
+  readonly counts: () => DeliveryCounts;
+  readonly log: Log;
+}
+
+/** A moment, and how much must be settled until everything of that moment is. */
+interface Mark {
+  readonly at: number;
+  readonly taken: number;
+  readonly acknowledged: number;
+}
+
+const answerMs = 10_000;
+// Enough for an hour. After that, new marks are set when the first ones are reached.
+const maxMarks = 240;
+/** The database counts a source as stopped after so many reports without progress. */
+const patience = 4;
+
+/** How many messages wait at the broker. Rejects if it does not answer. */
+export const askLag = async (source: Pick<Source, "lag">): Promise<number | undefined> =>
+  source.lag && answerWithin(source.lag(), answerMs, "how many messages wait");
+
+/**
+ * A source has come as far as the last moment from which everything is settled: as many deliveries were
+ * acknowledged since as waited then, and none is in hand that was in hand then. For a source that cannot tell
+ * its lag: everything it had handed over by then is settled, and it has had some time to begin.
+ */
+export function createProgress(parts: ProgressParts): Progress {
+  const { consumer, source, records, everyMs, noteLogs, counts, log } = parts;
+  const startedAt = performance.now();
+  let marks: Mark[] = [];
+  let reachedAt: number | undefined;
+  let timer: NodeJS.Timeout | undefined;
+  let first: NodeJS.Timeout | undefined;
+  let reporting: Promise<void> | undefined;
+  let reported = false;
+  let stopped = false;
+
+  async function lookAround(): Promise<"reached" | "unknown" | "no say"> {
+    const at = performance.now();
+    const before = counts();
+    if (source.lag === undefined) {
+      if (at - startedAt >= patience * everyMs) note({ at, taken: before.taken, acknowledged: 0 });
+      return "reached";
+    }
+    let lag: number | undefined;
+    try {
+      lag = await askLag(source);
+    } catch {
+      return "unknown";
+    }
+    publish("lag", { consumer, source: source.name, messages: lag });
+    if (lag === undefined) return "no say";
+    // Messages acknowledged while the broker was asked may be counted twice. That only makes the mark later.
+    const waits = lag === 0 ? 0 : counts().acknowledged + lag;
+    note({ at, taken: before.taken, acknowledged: waits });
+    if (lag === 0 && counts().oldestInHand === undefined) marks = [{ at, taken: 0, acknowledged: 0 }];
+    return "reached";
+  }
+
+  function note(mark: Mark): void {
+    if (marks.length < maxMarks) marks.push(mark);
+  }
+
+  function advance(): void {
+    const { acknowledged, oldestInHand } = counts();
+    const done = (mark: Mark): boolean =>
+      acknowledged >= mark.acknowledged && (oldestInHand === undefined || oldestInHand > mark.taken);
+    for (let first = marks[0]; first !== undefined && done(first); first = marks[0]) {
+      reachedAt = first.at;
+      marks.shift();
+    }
+  }
+
+  async function report(): Promise<void> {
+    await noteLogs();
+    const seen = await lookAround();
+    if (seen === "no say") {
+      if (reported) await records.leave();
+      reported = false;
+      marks = [];
+      reachedAt = undefined;
+      return;
+    }
+    advance();
+    const behindMs = reachedAt === undefined ? undefined : Math.max(0, performance.now() - reachedAt);
+    reported = true;
+    await records.report({ behindMs, everyMs });
+  }
+
+  const tick = (): void => {
+    // A slow broker or database is asked once, not once an interval.
+    reporting ??= report()
+      .catch((error: unknown) => {
+        // Without a report, ids are kept longer. Nothing is lost. If the database is away, the run logs that.
+        if (isStoreAway(error)) return;
+        log.repeated(
+          "warn",
+          "progress",
+          `The progress of ${source.name} was not reported: ${errorToLog(error)}`,
+        );
+      })
+      .finally(() => (reporting = undefined));
+  };
+
+  return {
+    start() {
+      timer = setInterval(tick, everyMs);
+      timer.unref();
+      // Soon, so that a source does not look abandoned after a restart.
+      first = setTimeout(tick, everyMs / 15);
+      first.unref();
+    },
+    retried: () => void (marks = []),
+    async stop(atItsEnd) {
+      clearInterval(timer);
+      clearTimeout(first);
+      await reporting;
+      if (!stopped) {
+        if (source.lag !== undefined) publish("lag", { consumer, source: source.name, messages: undefined });
+        await noteLogs().catch(() => undefined);
+      }
+      stopped = true;
+      if (!reported) return;
+      reported = false;
+      // If this fails, the database ignores the source after four intervals.
+      await (atItsEnd ? records.end() : records.leave()).catch(() => undefined);
+    },
+  };
+}

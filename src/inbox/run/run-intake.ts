@@ -1,0 +1,100 @@
+import { isRejected, type RejectedMessage } from "../../message/message.ts";
+import { markEnd, takeLog } from "../../store/logs/take-log.ts";
+import { notBegun, type Acknowledgements } from "./acknowledgements.ts";
+import { quarantineReceived } from "../failure/quarantine-received.ts";
+import type { Handler } from "../handler.ts";
+import type { InHand } from "./in-hand.ts";
+import type { Item } from "../item.ts";
+import type { LaneContext } from "../lane-context.ts";
+import { newItem } from "../new-item.ts";
+import type { Processed } from "../outcome.ts";
+import { settle } from "../settle.ts";
+import type { Delivery, Intake } from "../source.ts";
+import { ownLog } from "../../store/logs/own-log.ts";
+
+export interface RunIntakeParts {
+  readonly context: LaneContext;
+  readonly handler: Handler;
+  readonly inHand: InHand;
+  readonly acknowledgements: Acknowledgements;
+  /** Puts a message into its lane. */
+  readonly begin: (item: Item) => void;
+  /** Called when a delivery goes back to the broker. */
+  readonly onRetried: () => void;
+}
+
+/** Takes the deliveries of a run in, and makes sure that each is acknowledged exactly once. */
+export class RunIntake {
+  readonly #parts: RunIntakeParts;
+  #unreadable: Promise<unknown> = Promise.resolve();
+
+  constructor(parts: RunIntakeParts) {
+    this.#parts = parts;
+  }
+
+  /** What the source gets from the run. */
+  forSource(own: Pick<Intake, "kept" | "warn" | "end" | "knownLogs">): Intake {
+    const { context, inHand } = this.#parts;
+    const { settings, store, name } = context;
+    return {
+      ...own,
+      offsets: settings.protect.kind === "offsets" ? settings.protect : undefined,
+      facts: {
+        consumer: name.consumer,
+        lanes: settings.lanes,
+        maxInHand: inHand.most.deliveries,
+        maxInHandBytes: inHand.most.bytes,
+        handlerTimeoutMs: settings.handlerTimeoutMs,
+        extendEveryMs: settings.limits.extendEveryMs,
+      },
+      deliver: async (deliveries) => {
+        for (const delivery of deliveries) this.#take(delivery);
+        await inHand.room();
+      },
+      takeLog: (log) => ownLog(store, name.consumer, log),
+      takeCursor: (log, ask) => takeLog(store, name.consumer, log, ask),
+      markEnd: (position, part, end) => markEnd(store, name.consumer, position, part, end),
+    };
+  }
+
+  /** Gives back messages that no lane has begun. */
+  release(items: readonly Item[]): void {
+    for (const item of items) settle(this.#parts.context, item, notBegun);
+  }
+
+  /** Resolves when all unreadable deliveries so far are in quarantine. */
+  async quarantined(): Promise<void> {
+    await this.#unreadable;
+  }
+
+  /** The message of a delivery goes to its lane, unless a copy of it is being handled. */
+  #take(delivery: Delivery): void {
+    const { context, handler, inHand, begin } = this.#parts;
+    const { received } = delivery;
+    inHand.add(delivery);
+    if (isRejected(received)) return this.#quarantine(delivery, received);
+    const onSettled = this.#onSettled;
+    context.inFlight.enter(
+      newItem(context, received, { handler, source: context.source, delivery, onSettled }),
+      begin,
+    );
+  }
+
+  /** One after another, so that a flood of unreadable deliveries does not take every connection. */
+  #quarantine(delivery: Delivery, received: RejectedMessage): void {
+    this.#unreadable = this.#unreadable
+      .then(() => quarantineReceived(this.#parts.context, received))
+      .then((processed) => this.#acknowledge(delivery, processed));
+  }
+
+  readonly #onSettled = (processed: Processed, { delivery }: Item): void => {
+    if (delivery !== undefined) this.#acknowledge(delivery, processed);
+  };
+
+  #acknowledge(delivery: Delivery, processed: Processed): void {
+    const { inHand, acknowledgements, onRetried } = this.#parts;
+    inHand.remove(delivery);
+    const { kind } = acknowledgements.add(delivery, processed);
+    if (kind !== "ack") onRetried();
+  }
+}

@@ -1,0 +1,300 @@
+import { randomUUID } from "node:crypto";
+import { ignore, InboxError } from "../../errors.ts";
+import { showValue } from "../../message/show-value.ts";
+import { LogNotes } from "../../store/logs/settled-records.ts";
+import { isStoreAway } from "../../store/outage.ts";
+import { leaveSource, reportProgress } from "../../store/sources/progress.ts";
+import { endSource } from "../../store/sources/retire-source.ts";
+import { within } from "../../util/within.ts";
+import { Acknowledgements } from "./acknowledgements.ts";
+import { decodingSource } from "./decoding-source.ts";
+import { createEnding, type Ending } from "./ending.ts";
+import type { Handler } from "../handler.ts";
+import { healthOf } from "../report/health.ts";
+import { InHand } from "./in-hand.ts";
+import type { LaneContext } from "../lane-context.ts";
+import { noteLogs } from "./note-logs.ts";
+import { OutcomeCounter } from "../report/outcome-counts.ts";
+import { askLag, createProgress, type Progress } from "./progress.ts";
+import { RunIntake } from "./run-intake.ts";
+import type { Run, RunHealth, RunOptions, RunStats } from "./run.ts";
+import type { Kept, Source } from "../source.ts";
+import type { Wakers } from "../worker/wakers.ts";
+import type { CreateWorker, Worker, WorkerMode } from "../worker/worker.ts";
+import { changeRoutes, forgetRoute } from "../../store/queue/routes.ts";
+import type { KnownHandlers } from "../routing/known-handlers.ts";
+import { Router } from "../routing/router.ts";
+
+const firstLookMs = 1_000;
+
+export interface RunParts {
+  readonly context: LaneContext;
+  readonly source: Source;
+  readonly handler: Handler;
+  readonly mode: WorkerMode;
+  readonly options: RunOptions;
+  readonly wakers: Wakers;
+  readonly handlers: KnownHandlers;
+  readonly createWorker: CreateWorker;
+}
+
+/** Runs a source: starts it, takes its deliveries until it ends or `stop` is called, and finishes what is in hand. */
+export class SourceRun implements Run {
+  readonly #parts: RunParts;
+  readonly #router: Router;
+  readonly #worker: Worker;
+  readonly #inHand: InHand;
+  readonly #notes: LogNotes;
+  #looking: Promise<void> = Promise.resolve();
+  #nextLook: Promise<void> | undefined;
+  readonly #acknowledgements: Acknowledgements;
+  readonly #intake: RunIntake;
+  readonly #pending = new OutcomeCounter();
+  readonly #progress: Progress;
+  readonly #startedAt = performance.now();
+  readonly #sourceEnded: Promise<Error | undefined>;
+  readonly #ending: Ending<RunStats>;
+  #endSource: (error?: Error) => void = () => undefined;
+  #over = false;
+  #isExhausted = false;
+  /** How long the broker keeps messages. */
+  #keptMs: number | undefined;
+
+  constructor(given: RunParts) {
+    const parts = { ...given, source: decodingSource(given.source) };
+    const { context, source, handler, mode, options, wakers } = parts;
+    const { settings, name } = context;
+    this.#parts = parts;
+    this.#notes = new LogNotes(context.store, name.consumer);
+    this.#sourceEnded = new Promise((resolve) => (this.#endSource = resolve));
+    const most = {
+      deliveries: options.maxInHand ?? settings.lanes * settings.maxBatch * 2,
+      bytes: options.maxInHandBytes ?? 64 * 1024 * 1024,
+    };
+    const sources =
+      mode === "store-only" ? [context.source] : parts.handlers.begins(context.source, handler, settings.log);
+    this.#router = new Router(context, { kind: mode, sources }, parts.handlers.routers);
+    this.#worker = parts.createWorker({
+      context: {
+        ...context,
+        afterOutage: () =>
+          this.#look().then(
+            () => true,
+            (error: unknown) => !isStoreAway(error),
+          ),
+      },
+      handler,
+      options: { ...options, listen: options.listen ?? mode !== "inline" },
+      mode,
+      wakers,
+      router: this.#router,
+      isEnding: () => source.temporary === true || this.#isExhausted,
+      maxInHand: most.deliveries,
+      onPendingSettled: ({ outcome }) => this.#pending.add(outcome),
+      onRetired: () => this.#endSource(),
+    });
+    const { stopping } = this.#worker;
+    this.#inHand = new InHand(most, stopping);
+    this.#acknowledgements = new Acknowledgements(source, settings.log);
+    this.#intake = new RunIntake({
+      context: this.#worker.context,
+      handler,
+      inHand: this.#inHand,
+      acknowledgements: this.#acknowledgements,
+      begin: (item) => this.#worker.submit(item),
+      onRetried: () => this.#progress.retried(),
+    });
+    this.#progress = this.#createProgress();
+    const what = `The run of ${source.name} for consumer ${showValue(name.consumer)}`;
+    this.#ending = createEnding(what, this.#run(), settings.log);
+  }
+
+  get finished(): Promise<RunStats> {
+    return this.#ending.ask();
+  }
+
+  stop(): Promise<RunStats> {
+    this.#endNow();
+    return this.#ending.ask();
+  }
+
+  stats(): RunStats {
+    const { outcomes, stored } = this.#acknowledgements;
+    const { size, taken } = this.#inHand;
+    return {
+      deliveries: taken,
+      settled: taken - size,
+      inHand: size,
+      outcomes: outcomes.counts(),
+      pending: { stored, inHand: this.#worker.pendingInHand(), outcomes: this.#pending.counts() },
+      idleMs: Math.min(outcomes.idleMs(), this.#pending.idleMs()),
+      durationMs: performance.now() - this.#startedAt,
+    };
+  }
+
+  async health(): Promise<RunHealth> {
+    const { context, options } = this.#parts;
+    const lag = this.#over ? undefined : await this.#lag();
+    const { idleMs, inHand, pending } = this.stats();
+    const open = inHand + pending.inHand;
+    const health = healthOf(context, {
+      over: this.#over,
+      endedWith: this.#ending.error(),
+      trouble: this.#worker.trouble(),
+      waits: open > 0 || (lag !== undefined && lag > 0),
+      stalledAfterMs: options.stalledAfterMs,
+      idleMs,
+      inHand: open,
+    });
+    return { ...health, lag };
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.stop();
+  }
+
+  async #lag(): Promise<number | undefined> {
+    try {
+      return await askLag(this.#parts.source);
+    } catch {
+      return undefined;
+    }
+  }
+
+  async #run(): Promise<RunStats> {
+    const { context, source } = this.#parts;
+    let extending: NodeJS.Timeout | undefined;
+    let firstLook: NodeJS.Timeout | undefined;
+    let recorded: Promise<void> | undefined;
+    try {
+      await this.#worker.start();
+      await this.#startSource();
+      // Not awaited here: a stop must not wait for it.
+      recorded = context.upkeep.record();
+      this.#progress.start();
+      // A new consumer has no note yet, which is what a failover is survived by.
+      firstLook = setTimeout(() => void this.#look().catch(() => undefined), firstLookMs);
+      if (source.extend !== undefined)
+        extending = setInterval(() => this.#extend(), context.settings.limits.extendEveryMs);
+      await this.#finish(await this.#sourceEnded);
+      return this.stats();
+    } finally {
+      this.#over = true;
+      this.#router.end();
+      this.#parts.handlers.ended(context.source, this.#parts.handler);
+      await this.#progress.stop(false);
+      clearInterval(extending);
+      clearTimeout(firstLook);
+      await this.#inTime("close", source.close()).catch(() => undefined);
+      await recorded;
+      await this.#worker.close();
+    }
+  }
+
+  async #startSource(): Promise<void> {
+    const { context, source, options } = this.#parts;
+    const warn = (text: string): void =>
+      context.settings.log.repeated("warn", text, `${source.name}: ${text}`);
+    const kept = (list: readonly Kept[]): void => {
+      if (list.some(({ kind }) => kind === "queue")) context.upkeep.readsQueue();
+      context.upkeep.keepAsLongAs(list);
+      const shortestMs = Math.min(...list.map(({ retentionMs }) => retentionMs));
+      this.#keptMs = Number.isFinite(shortestMs) ? shortestMs : undefined;
+    };
+    if (options.kept !== undefined) kept([await options.kept()].flat());
+    const asked = options.kept === undefined ? kept : undefined;
+    const knownLogs: LogNotes["known"] = (logs, begins) => this.#notes.known(logs, begins);
+    await source.start(this.#intake.forSource({ kept: asked, warn, knownLogs, end: this.#endSource }));
+    if (source.readAgain === undefined) context.upkeep.readsQueue();
+  }
+
+  /**
+   * Notes how far the source has come, and finds out whether another database server has taken over. A look that has begun may have
+   * asked the old server, so another one follows it.
+   */
+  #look(): Promise<void> {
+    const { context, source } = this.#parts;
+    const next = (this.#nextLook ??= this.#looking.then(async () => {
+      this.#nextLook = undefined;
+      await noteLogs(this.#notes, source);
+      await context.upkeep.lookForLost();
+    }));
+    this.#looking = next.catch(ignore);
+    return next;
+  }
+
+  #extend(): void {
+    void this.#parts.source.extend?.(this.#inHand.deliveries()).catch(() => undefined);
+  }
+
+  /**
+   * Finishes what is in hand. If the source ended without an error, also what is in the waiting queue. A stop
+   * cuts this short.
+   */
+  async #finish(error: Error | undefined): Promise<void> {
+    const { source, mode } = this.#parts;
+    const { stopping } = this.#worker;
+    // A source that has read everything may wait for room first.
+    await (error === undefined && !stopping.aborted ? source.stop() : this.#inTime("stop", source.stop()));
+    const atItsEnd = error === undefined && !stopping.aborted;
+    this.#isExhausted = atItsEnd;
+    await this.#inHand.empty();
+    if (error === undefined && mode !== "store-only" && !stopping.aborted) await this.#worker.drained();
+    this.#worker.stop();
+    const release: RunIntake["release"] = (items) => this.#intake.release(items);
+    await Promise.all([this.#worker.finish(release), this.#intake.quarantined()]);
+    await this.#inTime("send its acknowledgements", this.#acknowledgements.sent());
+    if (error !== undefined)
+      throw new InboxError("source-failed", `${source.name} ended: ${error.message}`, { cause: error });
+    await this.#progress.stop(atItsEnd);
+    if (atItsEnd && source.temporary === true) await this.#unbind();
+    const retired = this.#worker.retired();
+    if (retired !== undefined) throw retired;
+  }
+
+  /** Leaves what is left of a temporary source to other handlers. If this fails, `inbox doctor` names such messages. */
+  async #unbind(): Promise<void> {
+    const { store, name, source } = this.#parts.context;
+    await changeRoutes(store, name.consumer, { change: "unbind", sources: [source] }).catch(ignore);
+    if (this.#worker.hasOneStore) await forgetRoute(store, name.consumer, source).catch(ignore);
+  }
+
+  /** A client that waits for its broker forever must not hold up the end of the run. */
+  async #inTime(what: string, done: Promise<void>): Promise<void> {
+    const { context, source } = this.#parts;
+    const { limits, log } = context.settings;
+    if (await within(done, limits.sourceEndMs)) return;
+    log.warn(`${source.name} did not ${what} within ${limits.sourceEndMs} ms. The run ends without that.`);
+  }
+
+  /** Ends the run without waiting for messages that no lane has begun. */
+  #endNow(): void {
+    this.#worker.stop();
+    this.#endSource();
+  }
+
+  #createProgress(): Progress {
+    const { context, source } = this.#parts;
+    const { consumer } = context.name;
+    const tell: Worker["tellStores"] = (what) => this.#worker.tellStores(what);
+    const reader = { consumer, source: source.name, workerId: randomUUID() };
+    return createProgress({
+      consumer,
+      source,
+      records: {
+        report: (report) =>
+          tell((store) => reportProgress(store, reader, { ...report, keptMs: this.#keptMs })),
+        leave: () => tell((store) => leaveSource(store, reader)),
+        end: () => tell((store) => endSource(store, consumer, source.name)),
+      },
+      everyMs: context.settings.limits.progressEveryMs,
+      noteLogs: () => this.#look(),
+      counts: () => ({
+        taken: this.#inHand.taken,
+        acknowledged: this.#acknowledgements.acknowledged,
+        oldestInHand: this.#inHand.oldest,
+      }),
+      log: context.settings.log,
+    });
+  }
+}

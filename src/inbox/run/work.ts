@@ -1,0 +1,147 @@
+import { showValue } from "../../message/show-value.ts";
+import { createEnding } from "./ending.ts";
+import type { Handler } from "../handler.ts";
+import { healthOf, type Health } from "../report/health.ts";
+import type { LaneContext } from "../lane-context.ts";
+import { OutcomeCounter, type OutcomeCounts } from "../report/outcome-counts.ts";
+import type { Wakers } from "../worker/wakers.ts";
+import type { CreateWorker, WorkerOptions } from "../worker/worker.ts";
+import { Router, type Role } from "../routing/router.ts";
+import { checkedSources } from "../routing/source-names.ts";
+import type { KnownHandlers } from "../routing/known-handlers.ts";
+
+/** How `inbox.work` handles messages from the waiting queue. */
+export interface WorkOptions extends WorkerOptions {
+  /**
+   * Takes only the messages of these sources, such as `kafka:payments`. Set it if the consumer has several handlers. Default: all
+   * messages, except those whose own handler is running.
+   */
+  readonly sources?: readonly string[] | undefined;
+  /** Whether to end when every message is done or waits for a decision. Default: work until `stop` is called. */
+  readonly untilDrained?: boolean | undefined;
+  /**
+   * `health` says `stalled` if messages are in hand and none was settled for this long, in milliseconds.
+   * Default 60,000.
+   */
+  readonly stalledAfterMs?: number | undefined;
+}
+
+/** What a worker has done so far. */
+export interface WorkStats {
+  readonly inHand: number;
+  /** The outcomes. A message that failed and is tried again is `stored`, and counts each time. */
+  readonly outcomes: OutcomeCounts;
+  /** Milliseconds since a message had its outcome, or since the start. */
+  readonly idleMs: number;
+  readonly durationMs: number;
+}
+
+/** Whether a worker makes progress. */
+export interface WorkHealth extends Health {
+  /** Whether the notifications of other processes arrive. Without them, their messages are found within a second. */
+  readonly listening: boolean;
+}
+
+/** A running worker. */
+export interface Work extends AsyncDisposable {
+  /**
+   * Resolves after `stop`, or with `untilDrained` when nothing is left. Rejects if the start failed or the
+   * consumer is retired.
+   */
+  readonly finished: Promise<WorkStats>;
+  /** Takes no more messages, finishes what has begun, and gives back the rest. May be called twice. */
+  stop(): Promise<WorkStats>;
+  stats(): WorkStats;
+  health(): WorkHealth;
+}
+
+export interface WorkParts {
+  readonly context: LaneContext;
+  readonly handler: Handler;
+  readonly options: WorkOptions;
+  readonly wakers: Wakers;
+  readonly handlers: KnownHandlers;
+  readonly createWorker: CreateWorker;
+}
+
+/** Handles the messages of one consumer that are in the waiting queue. */
+export function workPending({ context, handler, options, wakers, handlers, createWorker }: WorkParts): Work {
+  const { name, settings, upkeep } = context;
+  const outcomes = new OutcomeCounter();
+  const startedAt = performance.now();
+  let over = false;
+  const role: Role =
+    options.sources === undefined
+      ? { kind: "rest", sources: [] }
+      : { kind: "named", sources: checkedSources(options.sources) };
+  const router = new Router(context, role, handlers.routers);
+  const worker = createWorker({
+    context,
+    handler,
+    options: { ...options, listen: options.listen ?? true },
+    mode: "inline",
+    wakers,
+    router,
+    isEnding: () => options.untilDrained === true,
+    onPendingSettled: ({ outcome }) => outcomes.add(outcome),
+  });
+
+  const stats = (): WorkStats => ({
+    inHand: worker.pendingInHand(),
+    outcomes: outcomes.counts(),
+    idleMs: outcomes.idleMs(),
+    durationMs: performance.now() - startedAt,
+  });
+
+  async function main(): Promise<WorkStats> {
+    try {
+      await worker.start();
+      await upkeep.record();
+      await (options.untilDrained === true ? worker.drained() : aborted(worker.stopping));
+      worker.stop();
+      await worker.finish(() => undefined);
+      const retired = worker.retired();
+      if (retired !== undefined) throw retired;
+      return stats();
+    } finally {
+      over = true;
+      router.end();
+      await worker.close();
+    }
+  }
+
+  const ending = createEnding(`The work of consumer ${showValue(name.consumer)}`, main(), settings.log);
+  const stop = (): Promise<WorkStats> => {
+    worker.stop();
+    return ending.ask();
+  };
+  return {
+    get finished() {
+      return ending.ask();
+    },
+    stop,
+    stats,
+    health() {
+      const { inHand, idleMs } = stats();
+      const health = healthOf(context, {
+        over,
+        endedWith: ending.error(),
+        trouble: worker.trouble(),
+        waits: inHand > 0,
+        stalledAfterMs: options.stalledAfterMs,
+        idleMs,
+        inHand,
+      });
+      return { ...health, listening: worker.listening() };
+    },
+    async [Symbol.asyncDispose]() {
+      await stop();
+    },
+  };
+}
+
+const aborted = (signal: AbortSignal): Promise<void> =>
+  new Promise((resolve) => {
+    if (signal.aborted) resolve();
+    else signal.addEventListener("abort", () => resolve(), { once: true });
+  });

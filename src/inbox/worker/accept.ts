@@ -1,0 +1,101 @@
+import { acceptRecords, type AcceptedRecord } from "../../store/logs/accept-records.ts";
+import { accept } from "../../store/queue/accept.ts";
+import { answerKnown, judge, type Known } from "../claim/known.ts";
+import { classifyError, isStoreAway } from "../failure/classify-error.ts";
+import { busy, failUncounted } from "../failure/not-at-fault.ts";
+import { storedMessage } from "../failure/put-off.ts";
+import { quarantineDoubtful } from "../failure/quarantine-doubtful.ts";
+import { partsOf } from "../failure/split.ts";
+import { withoutWithdrawn } from "../failure/withdrawn.ts";
+import { hasFormerIdentity, takeFormerIdentities } from "../claim/former-identities.ts";
+import type { Batch, Item } from "../item.ts";
+import type { LaneContext } from "../lane-context.ts";
+import { createLanes, type Lanes } from "./lanes.ts";
+import { settle } from "../settle.ts";
+
+/** Lanes that store messages in the waiting queue instead of handling them. `onStored` is called after each batch. */
+export const createAcceptLanes = (context: LaneContext, onStored: () => void): Lanes => {
+  const { lanes, maxBatch } = context.settings;
+  const plan = { lanes, batches: lanes, size: maxBatch, distinctKeys: false };
+  return createLanes(
+    () => plan,
+    (batch) => acceptBatch(context, batch).then(onStored),
+  );
+};
+
+/**
+ * Stores the ids and bodies of a batch, and settles it. If that fails, halves of the batch are tried, in
+ * order. After a crash the messages are delivered again, and those that were stored are recognised. Never
+ * rejects.
+ */
+async function acceptBatch(context: LaneContext, batch: Batch): Promise<void> {
+  const next: Batch[] = [batch];
+  for (let part = next.shift(); part !== undefined; part = next.shift()) {
+    const ready = context.failures.ready(withoutWithdrawn(context, part));
+    if (ready.length === 0) continue;
+    try {
+      if (ready[0]?.position === undefined) await acceptById(context, ready);
+      else next.unshift(await acceptByOffset(context, ready));
+    } catch (error) {
+      next.unshift(...(await notStored(context, ready, error)));
+    }
+  }
+}
+
+async function acceptById(context: LaneContext, batch: Batch): Promise<void> {
+  const { store, name, settings } = context;
+  const { claimLockTimeoutMs } = settings.transaction;
+  if (batch.some(hasFormerIdentity) && (await takeFormerIdentities(context, batch)).merged) {
+    for (const item of batch) await acceptById(context, [item]);
+    return;
+  }
+  const notNew = await accept(store, name, claimLockTimeoutMs, batch.map(storedMessage));
+  const { fresh, known, doubtful } = judge(batch, notNew);
+  for (const item of fresh) settleStored(context, item);
+  answerKnown(context, known);
+  for (const one of doubtful) await quarantineDoubtful(context, one);
+}
+
+/**
+ * Stores records of logs and moves their offsets. Does that for all or for none; returns those that can be
+ * stored.
+ */
+async function acceptByOffset(context: LaneContext, batch: Batch): Promise<Batch> {
+  const { store, name, settings } = context;
+  const { claimLockTimeoutMs } = settings.transaction;
+  const records = batch.flatMap((item) =>
+    item.position === undefined ? [] : [{ message: storedMessage(item), position: item.position }],
+  );
+  const answers = await acceptRecords(store, name, claimLockTimeoutMs, records);
+  const fresh = batch.filter((_, i) => answers[i] === "stored");
+  if (fresh.length === batch.length) {
+    for (const item of fresh) settleStored(context, item);
+    return [];
+  }
+  const known = batch.flatMap((item, i): readonly Known[] => {
+    const as = knownAs[answers[i]!];
+    return as === undefined ? [] : [{ item, as }];
+  });
+  answerKnown(context, known);
+  return fresh;
+}
+
+const knownAs: Readonly<Record<AcceptedRecord, Known["as"] | undefined>> = {
+  stored: undefined,
+  passed: "duplicate",
+  lost: "log-lost",
+  gap: "log-gap",
+};
+
+const settleStored = (context: LaneContext, item: Item): void =>
+  settle(context, item, { outcome: "stored", settle: "ack", waitsFor: "worker" });
+
+/** Decides what to try after a batch was not stored. */
+async function notStored(context: LaneContext, batch: Batch, error: unknown): Promise<readonly Batch[]> {
+  const away = isStoreAway(error);
+  if (away && (await context.waitForStore(error))) return [batch];
+  if (batch.length > 1 && !away) return partsOf(batch, undefined);
+  if (!away && classifyError(error) === "conflict") busy(context, batch[0] as Item, error);
+  else failUncounted(context, batch, error);
+  return [];
+}

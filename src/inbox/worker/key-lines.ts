@@ -1,0 +1,109 @@
+import type { Item } from "../item.ts";
+
+/** A message, and its place among all that have arrived. */
+export interface Queued {
+  readonly item: Item;
+  readonly place: number;
+  readonly line: Line;
+}
+
+/** The queued messages of one key, or one message without a key. */
+export interface Line {
+  readonly key: string | undefined;
+  queue: Queued[];
+  /** Called when no message of the line runs, for messages that go first. */
+  readonly again: (() => readonly Item[])[];
+  /** `free`: among the lines that a lane may take. `taken`: a lane has it. */
+  state: "new" | "free" | "taken" | "forgotten";
+  /** The place of its first message when it became free. */
+  place: number;
+}
+
+/** Queues messages by key. A line has one lane at a time, and the free line with the oldest message comes first. */
+export class KeyLines {
+  readonly #byKey = new Map<string, Line>();
+  /** A binary heap, by place. */
+  #free: Line[] = [];
+  #arrived = 0;
+  #size = 0;
+
+  /** How many lines there are, free or taken. */
+  get size(): number {
+    return this.#size;
+  }
+
+  /** The first message of the line that `take` returns next. */
+  get next(): Queued | undefined {
+    return this.#free[0]?.queue[0];
+  }
+
+  add(item: Item): void {
+    const line = this.#lineOf(item.order);
+    line.queue.push({ item, place: ++this.#arrived, line });
+    if (line.state === "new") this.free(line);
+  }
+
+  /** See `Lanes.again`. */
+  again(key: string, take: () => readonly Item[]): void {
+    const line = this.#lineOf(key);
+    line.again.push(take);
+    if (line.state !== "taken") this.free(line);
+  }
+
+  /** Takes the first free line. There must be one. */
+  take(): Line {
+    const heap = this.#free;
+    const first = heap[0]!;
+    const last = heap.pop()!;
+    let at = 0;
+    for (let child = 1; child < heap.length; child = 2 * at + 1) {
+      if (child + 1 < heap.length && heap[child + 1]!.place < heap[child]!.place) child++;
+      if (last.place <= heap[child]!.place) break;
+      heap[at] = heap[child]!;
+      at = child;
+    }
+    if (last !== first) heap[at] = last;
+    first.state = "taken";
+    return first;
+  }
+
+  /** Lets a lane take the line, or forgets it if it is empty. */
+  free(line: Line): void {
+    if (line.again.length > 0) {
+      const first = line.again.splice(0).flatMap((take) => take());
+      line.queue = [...first.map((item) => ({ item, place: 0, line })), ...line.queue];
+    }
+    if (line.state === "free") return;
+    if (line.queue.length === 0) return this.#forget(line);
+    line.state = "free";
+    line.place = line.queue[0]!.place;
+    const heap = this.#free;
+    let at = heap.length;
+    for (; at > 0 && heap[(at - 1) >> 1]!.place > line.place; at = (at - 1) >> 1)
+      heap[at] = heap[(at - 1) >> 1]!;
+    heap[at] = line;
+  }
+
+  /** Takes out all queued messages, in order. */
+  clear(): Item[] {
+    const queued = [...this.#free, ...this.#byKey.values()].flatMap((line) => line.queue.splice(0));
+    for (const line of this.#free) this.#forget(line);
+    this.#free = [];
+    return queued.sort((a, b) => a.place - b.place).map(({ item }) => item);
+  }
+
+  #lineOf(key: string | undefined): Line {
+    const known = key === undefined ? undefined : this.#byKey.get(key);
+    if (known !== undefined) return known;
+    const line: Line = { key, queue: [], again: [], state: "new", place: 0 };
+    if (key !== undefined) this.#byKey.set(key, line);
+    this.#size++;
+    return line;
+  }
+
+  #forget(line: Line): void {
+    line.state = "forgotten";
+    if (line.key !== undefined) this.#byKey.delete(line.key);
+    this.#size--;
+  }
+}

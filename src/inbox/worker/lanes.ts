@@ -1,0 +1,121 @@
+import { Chain } from "../../store/ledger/chain.ts";
+import type { Batch, Item } from "../item.ts";
+import { KeyLines } from "./key-lines.ts";
+import { takeBatch, type LanePlan } from "./take-batch.ts";
+
+/** Works through messages, in several transactions at a time. The messages of a key run one after another. */
+export interface Lanes {
+  /** Queues a message behind those with its key. */
+  submit(item: Item): void;
+  /**
+   * Puts messages of a key in front of all others with that key. `take` is called while none of them runs, so no
+   * message of the key can get in between.
+   */
+  again(key: string, take: () => readonly Item[]): void;
+  /** Takes out all messages that no lane has begun, in order. */
+  takeUnstarted(): Item[];
+  /** Resolves when nothing is queued and nothing is being worked on. */
+  idle(): Promise<void>;
+}
+
+/** The lane in which a batch runs. */
+export interface Lane {
+  /** Gives its transactions their connections. */
+  chain: Chain;
+  /** Called when the batch only waits for its COMMIT. Lets the next one begin on the same connection, if there is one. */
+  passOn(): void;
+  /** Called when there is more to do after all. */
+  resume(): void;
+}
+
+/** Works through a batch. Resolves with messages that it has not begun: they are queued again, in their old places. Never rejects. */
+export type LaneWork = (batch: Batch, lane: Lane) => Promise<Batch | void>;
+
+/**
+ * A free lane takes the oldest message whose key is free, so a slow key holds up no other. It takes more if `planFor` allows it. It never
+ * waits for more, so at a low rate a transaction has one message. `count`: where the lanes count their connections.
+ */
+export function createLanes(
+  planFor: (first: Item) => LanePlan,
+  work: LaneWork,
+  count: { connections: number } = { connections: 0 },
+): Lanes {
+  const lines = new KeyLines();
+  const waiting: (() => void)[] = [];
+  let busy = 0;
+  let batches = 0;
+  let scheduled = false;
+
+  /** Starts a lane if there is a message and room for it. */
+  function start(chain?: Chain): boolean {
+    const first = lines.next?.item;
+    if (first === undefined) return false;
+    const plan = planFor(first);
+    if (busy >= plan.lanes || (plan.size > 1 && batches >= plan.batches)) return false;
+    void run(plan, chain ?? new Chain(count));
+    return true;
+  }
+
+  function startAll(): void {
+    scheduled = false;
+    while (start());
+    if (lines.size === 0) for (const resolve of waiting.splice(0)) resolve();
+  }
+
+  /** Messages that arrive in the same turn can share a transaction. */
+  function startSoon(): void {
+    if (!scheduled) queueMicrotask(startAll);
+    scheduled = true;
+  }
+
+  async function run(plan: LanePlan, chain: Chain): Promise<void> {
+    const taken = takeBatch(lines, plan);
+    const several = taken.length > 1;
+    let passedOn = false;
+    const lane: Lane = {
+      chain,
+      passOn() {
+        // A single lane keeps the order of all messages, also if this COMMIT fails.
+        if (several || passedOn || plan.lanes === 1 || !lane.chain.open) return;
+        busy--;
+        passedOn = start(lane.chain);
+        if (passedOn) lane.chain = new Chain(count);
+        else busy++;
+      },
+      resume() {
+        if (passedOn) busy++;
+        passedOn = false;
+      },
+    };
+    busy++;
+    if (several) batches++;
+    const left = await work(
+      taken.map(({ item }) => item),
+      lane,
+    );
+    if (!passedOn) busy--;
+    if (several) batches--;
+    if (left !== undefined && left.length > 0) {
+      const back = new Set(left);
+      for (const queued of taken.toReversed()) if (back.has(queued.item)) queued.line.queue.unshift(queued);
+    }
+    for (const { line } of taken) if (line.state === "taken") lines.free(line);
+    startAll();
+  }
+
+  return {
+    submit(item) {
+      lines.add(item);
+      startSoon();
+    },
+    again(key, take) {
+      lines.again(key, take);
+      startSoon();
+    },
+    takeUnstarted() {
+      startSoon();
+      return lines.clear();
+    },
+    idle: () => (lines.size === 0 ? Promise.resolve() : new Promise((resolve) => void waiting.push(resolve))),
+  };
+}

@@ -1,0 +1,66 @@
+import type { LanePool } from "../../store/store.ts";
+
+/** Those who work on each pool now. */
+const sharesOfPools = new WeakMap<object, Set<PoolShare>>();
+
+/** How long a connection stays free after someone else has needed it, in milliseconds. */
+const rememberMs = 50;
+
+/**
+ * Decides how many lanes a run may use: at least `lanes`, and up to `mostLanes` while the pool has connections that neither the application
+ * nor another run needs. One connection always stays free.
+ */
+export class PoolShare {
+  /** How many connections its lanes have, or have asked for. */
+  connections = 0;
+  readonly #driver: LanePool;
+  readonly #least: number;
+  readonly #most: number;
+  readonly #shares: Set<PoolShare>;
+  #users = 0;
+  #allowed = 0;
+  #allowedAt = -Infinity;
+
+  constructor(
+    driver: LanePool,
+    { lanes, mostLanes }: { readonly lanes: number; readonly mostLanes: number },
+  ) {
+    this.#driver = driver;
+    this.#least = lanes;
+    this.#most = mostLanes;
+    const pool = driver.pool ?? driver;
+    this.#shares = sharesOfPools.get(pool) ?? new Set();
+    sharesOfPools.set(pool, this.#shares);
+  }
+
+  /** Makes other runs leave room for this one, until the returned function is called. */
+  reserve(): () => void {
+    let reserved = true;
+    this.#users++;
+    this.#shares.add(this);
+    return () => {
+      if (reserved && --this.#users === 0) this.#shares.delete(this);
+      reserved = false;
+    };
+  }
+
+  lanes(): number {
+    if (this.#most === this.#least) return this.#least;
+    let ofLanes = this.connections;
+    let reserved = 0;
+    for (const other of this.#shares) {
+      if (other === this) continue;
+      ofLanes += other.connections;
+      reserved += Math.max(other.#least, other.connections);
+    }
+    // If the driver does not tell, the application gets one more.
+    const ofApplication = Math.max(0, (this.#driver.demand?.() ?? ofLanes + 1) - ofLanes);
+    const room = (this.#driver.maxConnections ?? 0) - 1 - reserved - ofApplication;
+    const now = performance.now();
+    if (room <= this.#allowed || now - this.#allowedAt > rememberMs) {
+      this.#allowed = room;
+      this.#allowedAt = now;
+    }
+    return Math.max(this.#least, Math.min(this.#most, this.#allowed));
+  }
+}

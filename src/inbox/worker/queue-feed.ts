@@ -1,0 +1,257 @@
+import { ignore, InboxError } from "../../errors.ts";
+import { receiveMessage, withOrigin } from "../../message/create-message.ts";
+import { errorToLog } from "../../message/error-text.ts";
+import { isRejected } from "../../message/message.ts";
+import { readOrigin } from "../../message/origin.ts";
+import { showValue } from "../../message/show-value.ts";
+import { publish } from "../../observe/events.ts";
+import { SlotLeases, type HeldSlot } from "../../queue/slot-leases.ts";
+import { Wake } from "../../util/wake.ts";
+import type { TakenMessage } from "../../store/queue/take.ts";
+import { isStoreAway } from "../failure/classify-error.ts";
+import { Drain } from "./drain.ts";
+import { leaveFollowers } from "../failure/blocked-keys.ts";
+import { putOff } from "../failure/put-off.ts";
+import { quarantineItem } from "../failure/quarantine-item.ts";
+import type { Handler } from "../handler.ts";
+import { createItem, type Item } from "../item.ts";
+import type { LaneContext } from "../lane-context.ts";
+import type { Lanes } from "./lanes.ts";
+import type { Processed } from "../outcome.ts";
+import { Prober } from "../failure/prober.ts";
+import { RouteReport } from "../routing/route-report.ts";
+import type { Router } from "../routing/router.ts";
+import { sourceOfTaken } from "../routing/source-names.ts";
+
+export interface QueueFeedParts {
+  readonly context: LaneContext;
+  readonly handler: Handler;
+  readonly lanes: Lanes;
+  readonly router: Router;
+  /** Whether the worker ends when its messages are done. */
+  readonly isEnding: () => boolean;
+  /** Tells the other workers of the consumer to look. */
+  readonly wakeOthers: () => void;
+  readonly workerId: string;
+  readonly leaseMs: number;
+  readonly onSettled: (processed: Processed) => void;
+}
+
+const shortestIdleMs = 50;
+/** A quarter of all slots, so that other workers find some. */
+const maxSlots = 16;
+const maxBytesInHand = 64 * 1024 * 1024;
+
+/**
+ * Feeds the lanes with messages from the waiting queue while there is room. If it finds nothing, it looks again after a pause that
+ * grows to a second. A wake-up is only a hint. Looking guarantees that nothing is missed.
+ */
+export class QueueFeed {
+  readonly #parts: QueueFeedParts;
+  readonly #slots: SlotLeases;
+  readonly #drain: Drain;
+  readonly #report: RouteReport;
+  readonly #prober: Prober;
+  readonly #wake = new Wake();
+  readonly #timers = new Set<NodeJS.Timeout>();
+  readonly #longestIdleMs: number;
+  #feeding: Promise<void> = Promise.resolve();
+  #stopped = false;
+  #inHand = 0;
+  #bytesInHand = 0;
+
+  constructor(parts: QueueFeedParts) {
+    const { context, workerId, leaseMs } = parts;
+    const { store, name, settings } = context;
+    this.#parts = parts;
+    this.#longestIdleMs = settings.limits.lookEveryMs;
+    this.#drain = new Drain(store, parts.router);
+    this.#report = new RouteReport(context, workerId);
+    this.#prober = new Prober(context);
+    this.#slots = new SlotLeases({
+      store,
+      queue: name.consumer,
+      workerId,
+      leaseMs,
+      maxSlots,
+      onFree: () => this.#wake.wake(),
+      onError: (error) =>
+        settings.log.repeated("warn", "leases", `Leases were not renewed: ${errorToLog(error)}`),
+    });
+  }
+
+  /** Messages from the queue that are being handled, or wait for a lane. */
+  get inHand(): number {
+    return this.#inHand;
+  }
+
+  async start(): Promise<void> {
+    await this.#report.update(this.#parts.router.taker);
+    this.#feeding = this.#feed();
+  }
+
+  /** There may be something to take now. */
+  wake(): void {
+    this.#wake.wake();
+  }
+
+  /** There will be something to take in so many milliseconds. */
+  soon(delayMs: number): void {
+    // The next look finds what is due later.
+    if (this.#stopped || delayMs > this.#longestIdleMs) return;
+    const timer = setTimeout(() => {
+      this.#timers.delete(timer);
+      this.wake();
+    }, delayMs + 1);
+    this.#timers.add(timer);
+  }
+
+  /** A lane is done with a message, whatever became of it. */
+  done({ pending, message }: Item): void {
+    if (pending !== undefined) this.#release(pending.grant, message.bytes);
+  }
+
+  /** Resolves when every message that is stored by now is done or waits for a decision, or when the feed stops. */
+  async drained(): Promise<void> {
+    // Nothing looks at the queue after a stop.
+    if (this.#stopped) return;
+    this.wake();
+    await this.#drain.wait();
+    if (!this.#stopped && this.#parts.router.isRun) await this.#report.warnOfUnrouted().catch(ignore);
+  }
+
+  /** Takes nothing more. */
+  stop(): void {
+    this.#stopped = true;
+    for (const timer of this.#timers) clearTimeout(timer);
+    this.#wake.wake();
+    this.#drain.end();
+  }
+
+  /** Gives back all slots. Call it when no lane is working any more. Never rejects. */
+  async close(): Promise<void> {
+    await this.#feeding;
+    this.#slots.stop();
+    const done = this.#slots.finished();
+    if (done.length === 0) return;
+    try {
+      await this.#slots.take({ maxMessages: 0, maxBytes: 0, done });
+    } catch (error) {
+      // The leases run out. The next worker then takes this one for dead: it is careful, and loses nothing.
+      this.#parts.context.settings.log.warn(`Slots were not given back: ${errorToLog(error)}`);
+    }
+  }
+
+  async #feed(): Promise<void> {
+    let idleMs = shortestIdleMs;
+    while (!this.#stopped) {
+      await this.#parts.context.pause.refresh();
+      const most = this.#mostInHand();
+      if (this.#inHand > most / 2 || this.#bytesInHand > maxBytesInHand / 2) {
+        await this.#wake.wait(this.#longestIdleMs);
+        continue;
+      }
+      const mayHaveMore = await this.#take(most);
+      const woken = mayHaveMore || (await this.#wake.wait(idleMs));
+      idleMs = woken ? shortestIdleMs : Math.min(this.#longestIdleMs, idleMs * 2);
+    }
+  }
+
+  #mostInHand(): number {
+    const { settings, pace } = this.#parts.context;
+    return Math.max(
+      settings.lanes * pace.fitting,
+      settings.mostLanes > settings.lanes ? 2 * settings.mostLanes : 0,
+    );
+  }
+
+  /** Resolves with true if there may be more to take. */
+  async #take(maxMessages: number): Promise<boolean> {
+    const { context, router, isEnding, wakeOthers } = this.#parts;
+    try {
+      await router.refresh();
+      await this.#report.update(router.taker);
+      const sources = await router.sourcesIn(context.store, context.name.consumer);
+      const isPaused = context.pause.isOn;
+      if (!isPaused) await this.#prober.probe(sources, isEnding());
+      const done = this.#slots.finished();
+      const maxBytes = maxBytesInHand - this.#bytesInHand;
+      const { messages, more } = await this.#slots.take({
+        maxMessages: isPaused ? 0 : maxMessages,
+        maxBytes,
+        done,
+        sources,
+      });
+      if (done.length > 0 && router.hasNeighbours) wakeOthers();
+      if (messages.length > 0) publish("taken", { consumer: context.name.consumer, size: messages.length });
+      const foreign = messages.find(({ source = "" }) => router.standsInFor(source));
+      if (foreign !== undefined) this.#report.standsIn(foreign.source);
+      for (const message of messages) this.#submit(message);
+      await this.#drain.check();
+      return messages.length > 0 || more;
+    } catch (error) {
+      if (isStoreAway(error)) await context.waitForStore(error);
+      else context.settings.log.repeated("warn", "take", `No messages were taken: ${errorToLog(error)}`);
+      return false;
+    }
+  }
+
+  #submit(taken: TakenMessage): void {
+    this.#inHand++;
+    this.#bytesInHand += taken.payload?.byteLength ?? 0;
+    const slot = this.#slots.of(taken.lease);
+    const item = slot === undefined || this.#stopped ? undefined : this.#itemOf(taken, slot);
+    if (item === undefined) this.#release(taken.lease, taken.payload);
+    else if (taken.sealed === undefined) this.#parts.lanes.submit(item);
+    else void this.#keepSealed(item, taken.sealed);
+  }
+
+  #itemOf(taken: TakenMessage, grant: HeldSlot): Item | undefined {
+    const { context, handler, onSettled } = this.#parts;
+    const { tenant, producer, id, key, type, time, headers, payload, origin = "" } = taken;
+    const received = receiveMessage({ tenant, producer, id, key, type, time, headers, payload });
+    const message = withOrigin(received, readOrigin(origin));
+    if (isRejected(message)) {
+      const text = `The stored message ${showValue(id)} cannot be read: ${message.rejected.text}`;
+      context.settings.log.repeated("warn", "unreadable", text);
+      grant.hindered = true;
+      return undefined;
+    }
+    const { position, attempts, deferrals, suspect, source } = taken;
+    if (source !== undefined) sourceOfTaken.set(message, source);
+    const pending = {
+      grant,
+      position,
+      attempts,
+      deferrals,
+      wasSpared: taken.lastCode === "consumer-failing",
+    };
+    return createItem(message, taken, { handler, onSettled, pending, suspect, source });
+  }
+
+  /** For a message whose body cannot be decrypted: if its key is missing, it waits for the key. */
+  async #keepSealed(item: Item, error: Error): Promise<void> {
+    const { context } = this.#parts;
+    const code = error instanceof InboxError ? error.code : "payload-key-missing";
+    // At once: later messages with its key were taken together with it.
+    leaveFollowers(context, item);
+    try {
+      const failure = { error, code, counts: false, permanent: false, afterMs: undefined };
+      if (code === "payload-damaged" || (await putOff(context, item, failure)).kind === "exhausted")
+        await quarantineItem(context, item, { code, error, attempts: item.pending?.attempts ?? 0 });
+    } catch (cause) {
+      const text = `A message was not postponed: ${errorToLog(cause)}`;
+      context.settings.log.repeated("warn", "put off", text);
+    } finally {
+      this.done(item);
+    }
+  }
+
+  #release(lease: TakenMessage["lease"], payload: Uint8Array | null): void {
+    this.#inHand--;
+    this.#bytesInHand -= payload?.byteLength ?? 0;
+    this.#slots.done(lease);
+    // There may be room for more, in other slots.
+    this.#wake.wake();
+  }
+}

@@ -1,0 +1,64 @@
+import type { CrashGuard, SuspectHandling } from "../../queue/crash-guard.ts";
+import { settleKnown } from "../claim/settle-known.ts";
+import { workLane } from "../attempt/work-lane.ts";
+import { busy, failUncounted } from "../failure/not-at-fault.ts";
+import { quarantineItem } from "../failure/quarantine-item.ts";
+import type { Batch, Item } from "../item.ts";
+import type { LaneContext } from "../lane-context.ts";
+import type { Lane } from "./lanes.ts";
+
+/** A slot that was not given back shows that its worker died. A broker can have other reasons to deliver again. */
+const needsCare = (guard: CrashGuard, item: Item): boolean =>
+  item.redelivered && (item.pending !== undefined || guard.othersDied);
+
+/** Whether the guard runs this message in a group. Its lane then takes many, even if each has a transaction of its own. */
+export const runsInGroup = (guard: CrashGuard, item: Item): boolean =>
+  guard.suspectsKill && needsCare(guard, item);
+
+/**
+ * Works through messages that a lane took. If two workers died while they had them in hand, they run in groups while nothing else
+ * runs, so that a message that ends its process is found.
+ */
+export async function workGuarded(
+  guard: CrashGuard,
+  context: LaneContext,
+  { batch, lane }: { readonly batch: Batch; readonly lane: Lane },
+): Promise<Batch | void> {
+  const { gate } = guard;
+  const [first] = batch;
+  const fromQueue = first?.pending !== undefined;
+  if (!needsCare(guard, first!)) return gate.together(() => workLane(context, batch, lane));
+  while (!guard.suspectsKill) {
+    try {
+      return await guard.runTogether(() => workLane(context, batch, lane));
+    } catch (error) {
+      if (!(await context.waitForStore(error))) return failUncounted(context, batch, error);
+    }
+  }
+  // Most redelivered messages were applied before the death. They need no care.
+  let suspects = fromQueue ? batch : await gate.together(() => settleKnown(context, batch));
+  for (;;) {
+    // A message whose key is blocked is not even quarantined before its turn.
+    suspects = context.failures.ready(suspects);
+    if (suspects.length === 0) return;
+    try {
+      suspects = await guard.run(suspects, handlingOf(context));
+    } catch (error) {
+      if (!(await context.waitForStore(error))) return failUncounted(context, suspects, error);
+    }
+  }
+}
+
+function handlingOf(context: LaneContext): SuspectHandling<Item> {
+  return {
+    async run(group, aside) {
+      await workLane({ ...context, alone: (work) => work(), aside }, group);
+      return group.filter(({ processed }) => processed?.settle === "ack");
+    },
+    crashed: (item, error, attempts) => quarantineItem(context, item, { code: "crashed", error, attempts }),
+    busy(item) {
+      item.conflicts++;
+      busy(context, item);
+    },
+  };
+}

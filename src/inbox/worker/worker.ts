@@ -1,0 +1,263 @@
+import { setMaxListeners } from "node:events";
+import { hasCode, ignore, type InboxError } from "../../errors.ts";
+import { errorToLog } from "../../message/error-text.ts";
+import { CrashGuard } from "../../queue/crash-guard.ts";
+import { ping } from "../../store/ping.ts";
+import { listen, type Hints } from "../../store/queue/hints.ts";
+import { openSlots } from "../../store/queue/slots.ts";
+import type { Store } from "../../store/store.ts";
+import { wholeNumber } from "../../options/whole-number.ts";
+import { within } from "../../util/within.ts";
+import { isStoreAway } from "../failure/classify-error.ts";
+import { keepMessages } from "../failure/keep-messages.ts";
+import { ServerGate } from "../failure/server-gate.ts";
+import { createStoreWatch } from "../failure/store-watch.ts";
+import type { Handler } from "../handler.ts";
+import { troubleIn, type Trouble } from "../report/health.ts";
+import type { Batch, Item } from "../item.ts";
+import type { LaneContext } from "../lane-context.ts";
+import { createLanes, type Lane, type Lanes } from "./lanes.ts";
+import type { Processed } from "../outcome.ts";
+import { PoolShare } from "./pool-share.ts";
+import type { Protection } from "../protection.ts";
+import { QueueFeed } from "./queue-feed.ts";
+import { createSourceAcceptor, type SourceAcceptor } from "./source-acceptor.ts";
+import { createStash } from "../failure/stash.ts";
+import type { LanePlan } from "./take-batch.ts";
+import type { Wakers } from "./wakers.ts";
+import { runsInGroup, workGuarded } from "./work-guarded.ts";
+import type { Router } from "../routing/router.ts";
+
+/** How `run` and `work` handle messages from the waiting queue. */
+export interface WorkerOptions {
+  /**
+   * How to tell new messages from old ones, if not as `createInbox` says. Give the same to all workers that take the messages of one
+   * source.
+   */
+  readonly protect?: Protection | undefined;
+  /** How long `stop` waits for handlers before it interrupts them, in milliseconds. Default 10,000. */
+  readonly stopTimeoutMs?: number | undefined;
+  /**
+   * How long a worker may be silent before it counts as dead, in milliseconds. Its messages then go to other
+   * workers. Default 10,000.
+   */
+  readonly workerLeaseMs?: number | undefined;
+  /**
+   * Whether to listen (NOTIFY) for messages that other processes store, on a connection beside the pool.
+   * Without it, or if a pooler blocks it, an idle worker looks once a second. Default: true for `work` and
+   * `store-first`, false for a run that handles inline.
+   */
+  readonly listen?: boolean | undefined;
+}
+
+/** The part that `run` and `work` share: lanes that are fed from the waiting queue, and survive crashes and outages. */
+export interface Worker {
+  readonly context: LaneContext;
+  /** Whether all of its messages are in the store of `context`. */
+  readonly hasOneStore: boolean;
+  /** Aborted when the worker begins to stop. */
+  readonly stopping: AbortSignal;
+  /** Rejects if the database is away or its schema does not fit. */
+  start(): Promise<void>;
+  /** Takes a message of a source, to handle it or to store it. */
+  submit(item: Item): void;
+  /** There may be new messages in the waiting queue. */
+  wake(): void;
+  /** Messages from the waiting queue that are in hand. */
+  pendingInHand(): number;
+  /** What keeps messages from being applied. */
+  trouble(): Trouble;
+  /** Whether notifications of other processes arrive. */
+  listening(): boolean;
+  /** Resolves when every message that is stored by now is done or waits for a decision, or when the worker stops. */
+  drained(): Promise<void>;
+  /** Tells something to each store that has messages of the source. */
+  tellStores(tell: (store: Store) => Promise<unknown>): Promise<void>;
+  /** Set if the worker stops because another consumer took over from this one. */
+  retired(): InboxError | undefined;
+  /** Takes no more messages from the queue. May be called twice. */
+  stop(): void;
+  /** After `stop`: finishes what has begun and gives back the rest. Messages of a source go to `giveBack`. */
+  finish(giveBack: (items: readonly Item[]) => void): Promise<void>;
+  /** Gives back everything the worker holds. Never rejects. */
+  close(): Promise<void>;
+}
+
+/**
+ * What a worker does with messages of a source. `inline`: handles them. `store-first`: stores them, and then handles them. `store-only`:
+ * stores them for other processes.
+ */
+export type WorkerMode = "inline" | "store-first" | "store-only";
+
+export interface WorkerParts {
+  readonly context: LaneContext;
+  readonly handler: Handler;
+  readonly options: WorkerOptions;
+  readonly mode: WorkerMode;
+  readonly wakers: Wakers;
+  /** Decides which waiting messages are for this handler. */
+  readonly router: Router;
+  /** Whether the worker ends when its messages are done. */
+  readonly isEnding: () => boolean;
+  /** The most messages of the source in hand. */
+  readonly maxInHand?: number | undefined;
+  /** Called with the outcome of each message from the queue. */
+  readonly onPendingSettled: (processed: Processed) => void;
+  /** Called when the worker stops because the consumer is retired. */
+  readonly onRetired?: (() => void) | undefined;
+}
+
+export type CreateWorker = (parts: WorkerParts) => Worker;
+
+export function createWorker({
+  context,
+  handler,
+  options,
+  mode,
+  wakers,
+  router,
+  isEnding,
+  ...told
+}: WorkerParts): Worker {
+  const { settings, store, name } = context;
+  const leaseMs = wholeNumber("workerLeaseMs", options.workerLeaseMs, 10_000, 100, 86_400_000);
+  const stopTimeoutMs = wholeNumber("stopTimeoutMs", options.stopTimeoutMs, 10_000, 0, 86_400_000);
+  const stopping = new AbortController();
+  const interrupting = new AbortController();
+  // Every lane listens while it works, so more than ten listeners are not a leak.
+  setMaxListeners(0, stopping.signal, interrupting.signal);
+  const servers = new ServerGate(store);
+  const watch = createStoreWatch({ ...context, store: servers.learning() }, stopping.signal);
+  const stash = createStash((key, take) => lanes.again(key, take), stopping.signal);
+  const running: LaneContext = {
+    ...context,
+    signal: interrupting.signal,
+    waitForStore: (error) => watch.wait(error),
+    failures: keepMessages({
+      stopping: stopping.signal,
+      stash,
+      isEnding,
+      soon: (delayMs) => feed.soon(delayMs),
+    }),
+  };
+  let hints: Hints | undefined;
+  let forget: () => void = ignore;
+  let retired: InboxError | undefined;
+  const guard = new CrashGuard({
+    store,
+    queue: name.consumer,
+    leaseMs,
+    maxCrashes: settings.maxCrashes,
+    onError(error) {
+      if (hasCode(error, "consumer-retired")) return retire(error as InboxError);
+      // If the database is away, the lanes log that.
+      if (isStoreAway(error)) return;
+      settings.log.repeated("warn", "worker", `The worker's own row was not updated: ${errorToLog(error)}`);
+    },
+  });
+  const { gate } = guard;
+  const inLane: LaneContext = {
+    ...running,
+    store: servers.forHandling(watch),
+    aside: gate.aside,
+    alone: (work) => gate.aside(() => gate.alone(work)),
+  };
+  /** Messages of the source that lanes had taken when the worker stopped during a pause. */
+  const paused: Item[] = [];
+  const share = new PoolShare(store.lanePool ?? store.driver, settings);
+  let leavePool: () => void = ignore;
+  const lanes: Lanes = createLanes(planFor, work, share);
+  const feed = new QueueFeed({
+    context: running,
+    handler,
+    lanes,
+    router,
+    isEnding,
+    wakeOthers: wakers.wakeAll,
+    workerId: guard.workerId,
+    leaseMs,
+    onSettled: told.onPendingSettled,
+  });
+  const acceptor: SourceAcceptor | undefined =
+    mode === "inline"
+      ? undefined
+      : createSourceAcceptor(
+          { ...running, store: servers.forStoring(watch) },
+          stopping.signal,
+          wakers.wakeAll,
+        );
+
+  function planFor(first: Item): LanePlan {
+    const plan = context.sharing.planFor(first, share.lanes());
+    return runsInGroup(guard, first) ? { ...plan, size: context.pace.fitting } : plan;
+  }
+
+  async function work(batch: Batch, lane: Lane): Promise<Batch> {
+    let left: Batch = [];
+    if (paused.length === 0 && (!context.pause.isOn || (await context.pause.over(stopping.signal))))
+      left = (await workGuarded(guard, inLane, { batch, lane })) ?? [];
+    else paused.push(...batch.filter(({ pending }) => pending === undefined));
+    for (const item of batch) if (!left.includes(item)) feed.done(item);
+    return left;
+  }
+
+  function retire(error: InboxError): void {
+    retired = error;
+    stop();
+    told.onRetired?.();
+  }
+
+  function stop(): void {
+    stopping.abort();
+    feed.stop();
+  }
+
+  return {
+    context: running,
+    hasOneStore: true,
+    stopping: stopping.signal,
+    async start() {
+      forget = wakers.add(() => feed.wake());
+      leavePool = share.reserve();
+      context.upkeep.begin();
+      await router.start();
+      if (mode === "store-only") return ping(servers.learning());
+      await guard.start();
+      await openSlots(servers.learning(), [name.consumer]);
+      await context.pause.load(store);
+      await feed.start();
+      if (options.listen === true) hints = listen(store, name.consumer, () => feed.wake());
+    },
+    submit: (item) => (acceptor ?? lanes).submit(item),
+    wake: () => feed.wake(),
+    pendingInHand: () => feed.inHand,
+    trouble: () => ({
+      ...troubleIn(context, watch.away()),
+      transactions: mode === "store-only" ? undefined : context.sharing.health(handler),
+    }),
+    listening: () => hints?.heard() === true,
+    drained: () => feed.drained(),
+    tellStores: async (tell) => void (await tell(store)),
+    retired: () => retired,
+    stop,
+    async finish(giveBack) {
+      const stored = acceptor?.finish(giveBack);
+      const done = lanes.idle();
+      const unstarted = lanes.takeUnstarted();
+      for (const item of unstarted) feed.done(item);
+      if (!(await within(done, stopTimeoutMs))) interrupting.abort();
+      await Promise.all([done, stored]);
+      // Not earlier: what is in hand may still fail, and nobody may get a later message with its key before that.
+      giveBack([...stash.takeAll(), ...paused, ...unstarted.filter(({ pending }) => pending === undefined)]);
+    },
+    async close() {
+      stop();
+      forget();
+      leavePool();
+      hints?.close();
+      await context.upkeep.end();
+      await feed.close();
+      await guard.stop();
+    },
+  };
+}

@@ -1,0 +1,141 @@
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { test } from "node:test";
+import axe, { type AxeResults } from "axe-core";
+import type { Browser, BrowserContextOptions, Page } from "playwright-core";
+import { createInbox } from "../../src/inbox/create-inbox.ts";
+import { entryId, put, testStore } from "../operate/quarantine/support.ts";
+import { keepLog } from "../support/log.ts";
+import { until } from "../support/wait.ts";
+import { requireOrSkip } from "../support/require-or-skip.ts";
+import { chromiumPath, looks, openBrowser, pagesOf, serveConsole } from "./browser.ts";
+import { badNight, failMany } from "./shop.ts";
+
+/** Opens a page in a window of its own, and fails if the browser complains about it. */
+async function visit(
+  browser: Browser,
+  url: string,
+  options: BrowserContextOptions,
+  work: (page: Page) => Promise<void>,
+): Promise<void> {
+  const context = await browser.newContext(options);
+  try {
+    const page = await context.newPage();
+    const complaints: string[] = [];
+    page.on("pageerror", (error) => complaints.push(error.message));
+    page.on("console", (line) => {
+      // A refusal is an answer, too.
+      if (line.type() === "error" && !line.text().includes("409")) complaints.push(line.text());
+    });
+    await page.goto(url);
+    await work(page);
+    assert.deepEqual(complaints, [], url);
+  } finally {
+    await context.close();
+  }
+}
+
+// One browser and one database, because both take seconds to start.
+test("the console in a browser", async (t) => {
+  if (!requireOrSkip(t, existsSync(chromiumPath), `there is no ${chromiumPath}`)) return;
+  const database = await testStore(t);
+  const { store, admin, pool } = database;
+  await badNight(database);
+  const browser = await openBrowser(t);
+  const inbox = createInbox({ store, consumer: "accounting", logger: keepLog().logger });
+  const url = await serveConsole(t, {
+    store,
+    basePath: "/ops/inbox",
+    title: "shop",
+    redact: ["/card/number"],
+    who: () => ({ name: "ann", may: "decide" }),
+    dryRun: {
+      accounting: (message) => inbox.dryRun(message, (_message, { tx }) => tx.query("select 1 as one")),
+    },
+  });
+  const conflict = await entryId(store, "pay-9");
+
+  for (const [look, options] of Object.entries(looks)) {
+    await t.test(`every page is accessible and fits: ${look}`, async () => {
+      await visit(browser, `${url}/`, options, async (page) => {
+        for (const path of Object.values(pagesOf(conflict))) {
+          await page.goto(url + path);
+          await page.evaluate(axe.source);
+          // The other looks differ in colours only.
+          const rules = look === "light" ? {} : { runOnly: ["color-contrast"] };
+          const run = (given: typeof rules): Promise<AxeResults> =>
+            (globalThis as unknown as { axe: typeof axe }).axe.run(given);
+          const { violations } = await page.evaluate(run, rules);
+          const found = violations.map(
+            ({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join(" ")}`,
+          );
+          assert.deepEqual(found, [], path);
+          const tooWide = await page.evaluate("document.documentElement.scrollWidth - innerWidth");
+          assert.ok(Number(tooWide) <= 0, `${path} is ${String(tooWide)} pixels too wide`);
+        }
+      });
+    });
+  }
+
+  for (const javaScriptEnabled of [true, false]) {
+    const way = javaScriptEnabled ? "with JavaScript" : "without JavaScript";
+
+    await t.test(`an operator retries a whole group, ${way}`, async () => {
+      await failMany(pool, { failed: 600, error: `timeout ${way}`, name: way });
+      await visit(browser, `${url}/`, { javaScriptEnabled }, async (page) => {
+        await page.getByRole("link", { name: /^Problems/ }).click();
+        await page.getByRole("link", { name: `timeout ${way}` }).click();
+        await page.getByLabel(/^Reason/).fill("the network is back");
+        await page.getByRole("button", { name: "Retry all 600" }).click();
+        const done = page.getByText("ann retried 600 messages.");
+        await until(async () => {
+          // The page says how far it is. Without a script, people look again.
+          if (!javaScriptEnabled) await page.getByRole("link", { name: "Refresh" }).click();
+          return done.isVisible();
+        });
+      });
+    });
+
+    await t.test(`an operator mends a payload, sees the difference, and retries it, ${way}`, async () => {
+      const id = `mend ${way}`;
+      await put(store, id, { payload: '{"amount":"x12","card":{"number":"4111"}}' });
+      await visit(
+        browser,
+        `${url}/entry/${await entryId(store, id)}`,
+        { javaScriptEnabled },
+        async (page) => {
+          const payload = page.getByLabel("Payload to retry with");
+          await payload.fill((await payload.inputValue()).replace('"x12"', "12"));
+          await page.getByRole("button", { name: "Dry run" }).click();
+          await page.getByText("It would be applied").waitFor();
+          await page.locator("ins", { hasText: '"amount": 12' }).waitFor();
+          await page.getByLabel(/^Reason/).fill("x12 is 12");
+          await page.getByRole("button", { name: "Retry" }).click();
+          await page.getByText("ann repaired it").waitFor();
+        },
+      );
+      const repaired = (await admin.entry(await entryId(store, id)))?.repairedBody?.payload;
+      assert.deepEqual(JSON.parse(Buffer.from(repaired!).toString()), {
+        amount: 12,
+        card: { number: "4111" },
+      });
+    });
+  }
+
+  await t.test("numbers refresh by themselves, and a form that someone fills in stays", async () => {
+    await visit(browser, `${url}/problems`, {}, async (page) => {
+      await page.clock.install();
+      await page.reload();
+      await page.getByLabel(/^Reason/).fill("half a");
+      const number = page.locator("nav b");
+      const before = await number.textContent();
+      await put(store, "one more");
+      await page.clock.runFor(11_000);
+      await until(
+        () => number.textContent(),
+        (text) => text !== before,
+      );
+      assert.equal(await page.getByLabel(/^Reason/).inputValue(), "half a");
+    });
+  });
+});

@@ -1,0 +1,271 @@
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { test, type TestContext } from "node:test";
+import {
+  createInbox,
+  createOutbox,
+  doctor,
+  migrate,
+  postgres,
+  type Finding,
+  type FindingCode,
+} from "../../src/index.ts";
+import { checks } from "../../src/doctor/doctor.ts";
+import { reportUse } from "../../src/store/retention/report-use.ts";
+import { leaveSource, reportProgress } from "../../src/store/sources/progress.ts";
+import { reportDestinations } from "../../src/store/workers/report.ts";
+import type { Store } from "../../src/store/store.ts";
+import { runHere } from "../cli/in-process.ts";
+import { consumer, put, putMany } from "../operate/quarantine/support.ts";
+import { onTestEnd } from "../support/cleanup.ts";
+import { pgbouncerPath, startPgbouncer } from "../support/pgbouncer.ts";
+import { installInbox, ownServer, testDatabase, testPool, type TestDatabase } from "../support/postgres.ts";
+import { requireOrSkip } from "../support/require-or-skip.ts";
+import { gate, until } from "../support/wait.ts";
+import { recordPause } from "../../src/store/queue/pauses.ts";
+
+interface Given extends TestDatabase {
+  readonly t: TestContext;
+  readonly store: Store;
+  /** The store as a session with this setting sees it. */
+  readonly withSetting: (setting: string) => Promise<Store>;
+}
+
+interface Planted {
+  /** Where the doctor looks. Default: the store that it was given. */
+  readonly store?: Store;
+  /** What else is found. */
+  readonly also?: readonly FindingCode[];
+  /** How far this machine's clock is wrong. */
+  readonly aheadMs?: number;
+  /** Default: an hour. */
+  readonly oldMs?: number;
+}
+
+const message = (id: string) => ({ producer: "shop", id, payload: "{}" });
+
+async function requestEffect({ store, pool }: Pick<Given, "store" | "pool">): Promise<void> {
+  const client = await pool.connect();
+  await client.query("begin");
+  await createOutbox({ store, producer: "orders" }).send(client, {
+    destination: "email",
+    id: "1",
+    payload: "x",
+  });
+  await client.query("commit");
+  client.release();
+}
+
+/** What processes have counted a minute ago. */
+const count =
+  (outcome: string, ago = "1 minute") =>
+  async ({ pool }: Given): Promise<void> => {
+    const row = "select now() - $1::interval, $2, 'shop', $3, 20";
+    await pool.query(`insert into tally ${row}`, [ago, consumer, outcome]);
+  };
+
+const dayMs = 86_400_000;
+const reader = { consumer, source: "kafka:payments", workerId: randomUUID() };
+const progress = { behindMs: 0, everyMs: 15_000 };
+
+/** Plants each fault in a healthy system. */
+const faults: Record<FindingCode, (given: Given) => Promise<Planted | "skipped" | void>> = {
+  "read-only": async ({ withSetting }) => ({ store: await withSetting("default_transaction_read_only=on") }),
+  "pooler-mode": async ({ t, url, schema }) => {
+    if (!requireOrSkip(t, pgbouncerPath() !== undefined, "pgbouncer is not installed")) return "skipped";
+    const pool = await testPool(t, { url: await startPgbouncer(t, url, "statement"), max: 1 });
+    return { store: postgres(pool, { schema }) };
+  },
+  "rights-missing": async ({ t, url, pool, schema }) => {
+    const role = `${schema}_app`;
+    await pool.query(`create role ${role} login password 'test'`);
+    onTestEnd(t, () => pool.query(`drop owned by ${role}; drop role ${role}`).then(() => undefined));
+    await migrate(pool, { schema, role });
+    await pool.query(`revoke select on waiting from ${role}`);
+    const own = Object.assign(new URL(url), { username: role, password: "test" });
+    return { store: postgres(await testPool(t, { url: own.href }), { schema }) };
+  },
+  "commits-lost": async ({ withSetting }) => ({ store: await withSetting("synchronous_commit=off") }),
+  "messages-lost": async ({ store, pool }) => {
+    await reportUse(store, consumer, { retentionMs: Infinity, fromQueue: true });
+    await pool.query("update source set lost = tstzrange(now() - interval '5 s', now())");
+  },
+  "consumer-failing": count("failed"),
+  "consumer-paused": async ({ store }) =>
+    void (await recordPause(store, { kind: "pause", consumer }, { by: "ann", why: "wrong rates" })),
+  "handler-missing": async ({ store, pool }) => {
+    await createInbox({ store, consumer }).accept(message("1"), { source: "refunds" });
+    await pool.query(
+      "insert into worker (id, queue, lease_until, report) values (gen_random_uuid(), $1, now() + interval '1 hour', $2)",
+      [consumer, { owns: ["payments"], takes: ["payments"] }],
+    );
+  },
+  "consumer-stopped": async ({ store }) => void (await createInbox({ store, consumer }).accept(message("1"))),
+  "source-stalled": async ({ store, pool }) => {
+    await reportProgress(store, reader, progress);
+    await pool.query("update source set advanced_at = now() - interval '1 hour'");
+  },
+  "messages-expire": ({ store }) =>
+    reportProgress(store, reader, { ...progress, behindMs: 5 * dayMs, keptMs: 7 * dayMs }),
+  "relay-stopped": requestEffect,
+  "destination-paused": async (given) => {
+    await requestEffect(given);
+    const counts = { sent: 0, failed: 1, inHand: 0, lastSentMs: undefined, lastError: "no answer" };
+    const report = { destination: "email", pausedForMs: 60_000, ...counts };
+    await reportDestinations(given.store, randomUUID(), [report], false);
+  },
+  "quarantine-open": ({ store }) => put(store, "1"),
+  "keys-blocked": async ({ pool }) => {
+    await putMany(pool, 3, 1);
+    return { also: ["quarantine-open"] };
+  },
+  "ids-changing": count("ids-changing"),
+  "duplicates-stopped": count("duplicates-stopped"),
+  "ids-from-payload": count("ids-from-payload"),
+  "ids-from-offset": count("ids-from-offset"),
+  "ids-from-time": count("ids-from-time"),
+  "ids-missing": count("ids-missing"),
+  "likely-rename": async ({ pool }) => {
+    const rows =
+      "select now() - n * interval '1 minute', $1, case when n > 30 then 'shop' else 'store' end, 'applied', 5";
+    await pool.query(`insert into tally ${rows} from generate_series(1, 180) n`, [consumer]);
+  },
+  "old-transaction": async ({ t, pool }) => {
+    const client = await pool.connect();
+    onTestEnd(t, () => client.release(true));
+    await client.query("begin; insert into bookmark values ('a', 'b', 'c')");
+    return { oldMs: 0 };
+  },
+  "autovacuum-off": ({ pool }) =>
+    pool.query("alter table waiting set (autovacuum_enabled = off)").then(() => undefined),
+  "dead-rows": async ({ pool }) => {
+    await pool.query("insert into bookmark select 'a', i, '' from generate_series(1, 100001) i");
+    await pool.query("delete from bookmark");
+    // The server counts them a moment later.
+    const counted =
+      "select from pg_stat_user_tables where relid = 'bookmark'::regclass and n_dead_tup > 100000";
+    await until(async () => (await pool.query(counted)).rowCount === 1);
+    return { oldMs: 0 };
+  },
+  "invalid-index": ({ pool }) =>
+    assert.rejects(pool.query("create unique index concurrently broken on housekeeping ((1))"), {
+      code: "23505",
+    }),
+  "cleanup-late": async ({ store, pool }) => {
+    await reportProgress(store, reader, progress);
+    await pool.query("update source set since = now() - interval '9 days'");
+    await pool.query("insert into retention (consumer, producer, window_ms) values ($1, '', 86400000)", [
+      consumer,
+    ]);
+    await pool.query("insert into ledger_stretch values (0, $1, now() - interval '5 days')", [consumer]);
+  },
+  "window-too-short": async ({ store, pool }) => {
+    await reportProgress(store, reader, { ...progress, keptMs: 14 * dayMs });
+    await pool.query("insert into retention (consumer, producer, window_ms) values ($1, 'shop', $2)", [
+      consumer,
+      7 * dayMs,
+    ]);
+  },
+  "ledger-outgrows-memory": async (given) => {
+    await given.pool.query("update pg_class set reltuples = 200000 where oid = 'message'::regclass");
+    await count("applied", "3 days")(given);
+    return { store: await given.withSetting("effective_cache_size=8kB") };
+  },
+  "collation-version": async ({ t, url, schema }) => {
+    const admin = await testPool(t, { url });
+    const { rows } = await admin.query("select from pg_attribute where attname = 'datcollversion'");
+    if (rows.length === 0) {
+      t.skip("PostgreSQL 14 does not record the version");
+      return "skipped";
+    }
+    await admin.query(
+      "create database sorted template template0 locale_provider icu icu_locale 'und' encoding 'UTF8'",
+    );
+    await admin.query("update pg_database set datcollversion = '1' where datname = 'sorted'");
+    const other = Object.assign(new URL(url), { pathname: "/sorted" });
+    const pool = await testPool(t, { url: other.href });
+    await migrate(pool, { schema });
+    return { store: postgres(pool, { schema }) };
+  },
+  clock: async () => ({ aheadMs: -3_600_000 }),
+  isolation: async ({ withSetting }) => ({
+    store: await withSetting("default_transaction_isolation=serializable"),
+  }),
+};
+
+test("the doctor finds each planted fault, and nothing else", { timeout: 120_000 }, async (t) => {
+  // Its commits are safe, and no other test leaves transactions open.
+  const { url } = await ownServer(t, { fsync: "on" });
+  for (const [code, plant] of Object.entries(faults)) {
+    await t.test(code, async (t) => {
+      const database = await testDatabase(t, { url });
+      await installInbox(database);
+      const { pool, schema } = database;
+      const store = postgres(pool, { schema });
+      assert.deepEqual(await doctor(store), []);
+      const withSetting = async (setting: string): Promise<Store> =>
+        postgres(await testPool(t, { url, options: `-c ${setting}` }), { schema });
+      const planted = (await plant({ ...database, t, store, withSetting })) ?? {};
+      if (planted === "skipped") return;
+      const { aheadMs = 0, oldMs = 3_600_000, also = [] } = planted;
+      const found = await doctor(planted.store ?? store, { now: () => Date.now() + aheadMs, oldMs });
+      assert.deepEqual(
+        found.map((one) => one.code),
+        [...also, code],
+      );
+    });
+  }
+
+  await t.test(
+    "inbox doctor says one line while everything works, and prints findings otherwise",
+    async (t) => {
+      const database = await testDatabase(t, { url });
+      await installInbox(database);
+      const { pool, schema } = database;
+      const store = postgres(pool, { schema });
+      const inbox = createInbox({ store, consumer });
+      const run = (...args: string[]) =>
+        runHere(["doctor", "--schema", schema, ...args], { env: { DATABASE_URL: url } });
+      await inbox.process(message("1"), () => undefined);
+      await inbox.accept(message("2"));
+      const [begun, goOn] = [gate(), gate()];
+      const work = inbox.work(() => {
+        begun.open();
+        return goOn.opened;
+      });
+      await begun.opened;
+      // A process that was just started again has not reported yet.
+      await reportProgress(store, reader, progress);
+      await leaveSource(store, reader);
+      const healthy = await run();
+      assert.deepEqual([healthy.code, healthy.stdout], [0, ""]);
+      assert.match(healthy.stderr, /^Nothing wrong with 127\.0\.0\.1:\d+\/postgres\. Checked: .+\.\n$/);
+      assert.equal((await run("--json")).stdout, "[]\n");
+      goOn.open();
+      await work.stop();
+
+      await inbox.accept(message("3"));
+      const { code, stdout } = await run("--json");
+      const [finding] = JSON.parse(stdout) as Finding[];
+      assert.deepEqual([code, finding?.code, finding?.commands], [3, "consumer-stopped", []]);
+      assert.match(
+        (await run()).stdout,
+        /^consumer-stopped: No process is running for "accounting" \(1 message\)\.\n  \w/,
+      );
+
+      // Too few effects for relays to pause the destination.
+      await requestEffect({ store, pool });
+      await pool.query(
+        "update waiting set state = 'scheduled', due_at = now(), last_failed_at = now() where queue = '>email'",
+      );
+      const counts = { sent: 0, failed: 1, inHand: 0, lastSentMs: undefined, lastError: "no answer" };
+      const report = { destination: "email", pausedForMs: undefined, ...counts };
+      await reportDestinations(store, randomUUID(), [report], false);
+      assert.match((await run()).stdout, /Relays cannot send to "email" \(1 effect\)/);
+    },
+  );
+});
+
+test("every finding has a planted fault", () => {
+  assert.deepEqual(Object.keys(faults), Object.keys(checks));
+});

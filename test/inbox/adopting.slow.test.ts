@@ -1,0 +1,114 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { transform } from "esbuild";
+import { doctor, sql, type Inbox, type MessageHandler, type MessageInput } from "../../src/index.ts";
+import { listSource } from "./waiting/support.ts";
+import { compileErrors } from "../support/compile-examples.ts";
+import { examplesOf } from "../support/run-example.ts";
+import { message, testInbox, type TestInbox } from "./support.ts";
+
+const recipes = examplesOf("docs/adopting.md");
+const { code } = await transform(recipes.join("\n"), { loader: "ts" });
+const { withOldTable, withOldConsumer, withOldProducer } = (await import(
+  `data:text/javascript,${encodeURIComponent(code)}`
+)) as {
+  withOldTable(handler: MessageHandler): MessageHandler;
+  withOldConsumer(old: Inbox, handler: MessageHandler): MessageHandler;
+  withOldProducer(inbox: Inbox, handler: MessageHandler): MessageHandler;
+};
+const page = readFileSync(new URL("../../docs/adopting.md", import.meta.url), "utf8");
+const [fillOldTable = "", appliedTwice = ""] = [...page.matchAll(/^```sql\n([^]*?)^```/gm)].map(
+  ([, text = ""]) => text.replace("inbox.", ""),
+);
+
+const messages = Array.from({ length: 90 }, (_, i) => message(`m${i}`, { key: `k${i % 7}` }));
+const eachOnce = Object.fromEntries(messages.map(({ id }) => [id, 1]));
+const pay: MessageHandler = ({ id }) => sql`insert into applied (message_id) values (${id})`;
+
+/** Fails once for every tenth message, so that some wait while the other code runs. */
+function unreliable(): MessageHandler {
+  const failed = new Set<string>();
+  return (one, context) => {
+    if (!one.id.endsWith("5") || failed.has(one.id)) return pay(one, context);
+    failed.add(one.id);
+    throw new Error("not now");
+  };
+}
+
+const run = (inbox: Inbox, list: readonly MessageInput[], handler: MessageHandler) =>
+  inbox.run(listSource(list), handler).finished;
+const drain = (inbox: Inbox, handler: MessageHandler) => inbox.work(handler, { untilDrained: true }).finished;
+
+async function oldCode({ pool }: TestInbox): Promise<(list: readonly MessageInput[]) => Promise<void>> {
+  await pool.query("create table processed_messages (message_id text primary key)");
+  const apply = `with fresh as (insert into processed_messages values ($1) on conflict do nothing returning message_id)
+    insert into applied (message_id) select message_id from fresh`;
+  return async (list) => {
+    for (const { id } of list) await pool.query(apply, [id]);
+  };
+}
+
+test("the recipes of docs/adopting.md compile under strict", () => {
+  assert.deepEqual(compileErrors(recipes), []);
+});
+
+test("from a table of your own and back, with old and new code running together", async (t) => {
+  const world = await testInbox(t);
+  const { inbox, effects } = world;
+  const old = await oldCode(world);
+  const handler = withOldTable(unreliable());
+  await old(messages.slice(0, 20));
+  await Promise.all([run(inbox, messages.slice(0, 60), handler), old(messages.slice(30, 60).reverse())]);
+  await inbox.accept(messages.slice(60));
+  await Promise.all([drain(inbox, handler), old(messages.slice(0, 80).reverse())]);
+  assert.deepEqual(await effects(), eachOnce);
+});
+
+test("back to a table that has missed ids", async (t) => {
+  const world = await testInbox(t);
+  const { inbox, pool, effects } = world;
+  await run(inbox, messages.slice(0, 40), pay);
+  await inbox.accept(messages.slice(40, 50));
+  const old = await oldCode(world);
+  await pool.query(fillOldTable);
+  await Promise.all([run(inbox, messages, withOldTable(pay)), old(messages)]);
+  await drain(inbox, withOldTable(pay));
+  assert.deepEqual(await effects(), eachOnce);
+});
+
+test("a consumer is renamed while old processes run, and messages wait under the old name", async (t) => {
+  const { inbox: old, inboxWith, effects, quarantined, store } = await testInbox(t);
+  const renamed = inboxWith({ consumer: "billing" });
+  const handler = unreliable();
+  await run(old, messages.slice(0, 20), pay);
+  await old.accept(messages.slice(20, 30));
+  const bridge = withOldConsumer(inboxWith({}), handler);
+  await Promise.all([run(renamed, messages, bridge), run(old, messages.slice(30, 70), handler)]);
+  await drain(renamed, bridge);
+  await drain(old, handler);
+  assert.deepEqual([await effects(), await quarantined()], [eachOnce, []]);
+  await run(old, messages, handler);
+  assert.deepEqual(await effects(), eachOnce);
+  assert.ok((await doctor(store)).every(({ code }) => code !== "likely-rename"));
+});
+
+test("a producer sends under its old and its new name at the same time", async (t) => {
+  const { inbox, inboxWith, effects, quarantined } = await testInbox(t);
+  await run(inbox, messages.slice(0, 20), pay);
+  const handler = withOldProducer(inbox, unreliable());
+  const renamed = messages.map((one) => ({ ...one, producer: "checkout" }));
+  await Promise.all([run(inbox, renamed, handler), run(inboxWith({}), messages.slice(0, 70), handler)]);
+  await drain(inbox, handler);
+  await run(inbox, messages, handler);
+  assert.deepEqual([await effects(), await quarantined()], [eachOnce, []]);
+});
+
+test("the query finds what a rename has applied twice", async (t) => {
+  const { inbox, inboxWith, pool } = await testInbox(t);
+  await inbox.processBatch(messages.slice(0, 2), pay);
+  await inboxWith({ consumer: "billing" }).processBatch(messages.slice(1, 3), pay);
+  assert.deepEqual((await pool.query(appliedTwice)).rows, [
+    { tenant: "", producer: "payments", message_id: "m1" },
+  ]);
+});

@@ -1,0 +1,39 @@
+// A process that applies 10 payments to each tenant, in an order of its own. With "hangs", one of the handlers never ends.
+import pg from "pg";
+import { createInbox, postgres, sql } from "../../../src/index.ts";
+import { memoryBroker, payment } from "./support.ts";
+
+const [url = "", count = "", hangs = ""] = process.argv.slice(2);
+const pool = new pg.Pool({ connectionString: url, pipeline: true, max: 4 });
+pool.on("error", () => undefined);
+const tenants = Array.from({ length: Number(count) }, (_, i) => String(i));
+const payments = tenants
+  .flatMap((tenant) => Array.from({ length: 10 }, (_, i) => payment(tenant, `p${i}`, `a${i}`)))
+  .map((message) => ({ message, at: Math.random() }))
+  .sort((a, b) => a.at - b.at)
+  .map(({ message }) => message);
+
+const inbox = createInbox({
+  store: postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}` }),
+  consumer: "accounting",
+  retry: { delayMs: 50 },
+});
+const broker = memoryBroker();
+const run = inbox.run(
+  broker.source,
+  async (message) => {
+    if (hangs !== "" && message.id === "p7") {
+      process.send?.("hangs");
+      await new Promise(() => undefined);
+    }
+    const { account } = message.json() as { account: string };
+    return sql`update account set balance = balance + 1 where id = ${account}`.expecting(1);
+  },
+  { workerLeaseMs: 1_000 },
+);
+broker.send(payments);
+broker.end();
+const { outcomes } = await run.finished;
+await pool.end();
+if (outcomes.rejected > 0) throw new Error(`${outcomes.rejected} messages were rejected`);
+process.disconnect?.();

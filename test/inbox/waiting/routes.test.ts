@@ -1,0 +1,200 @@
+import assert from "node:assert/strict";
+import { test, type TestContext } from "node:test";
+import {
+  createAdmin,
+  createInbox,
+  postgres,
+  quarantine,
+  retryIn,
+  type Inbox,
+  type MessageHandler,
+} from "../../../src/index.ts";
+import { listUnrouted } from "../../../src/store/queue/unrouted.ts";
+import { message, recordEffect, testInbox } from "../support.ts";
+import { memoryBroker, payment, tenantDatabase } from "../many-schemas/support.ts";
+import { onTestEnd } from "../../support/cleanup.ts";
+import { keepLog } from "../../support/log.ts";
+import { until } from "../../support/wait.ts";
+import { effectsInOrder, listSource } from "./support.ts";
+
+const ann = { by: "ann", why: "it works now" };
+const reject: MessageHandler = () => quarantine("not yet");
+const ids = (name: string, length: number): string[] => Array.from({ length }, (_, i) => `${name}-${i}`);
+
+/** Handlers write their own name before the id. Each run has an inbox of its own, as in another process. */
+async function service(t: TestContext) {
+  const made = await testInbox(t, { lanes: 2, limits: { lookEveryMs: 50 } });
+  const admin = createAdmin({ store: made.store });
+  const handler =
+    (name: string): MessageHandler =>
+    (one, context) =>
+      recordEffect({ ...one, id: `${name}: ${one.id}` }, context);
+  return {
+    ...made,
+    admin,
+    handler,
+    start: (name: string, handle = handler(name)) => startRun(t, made.inboxWith({}), { name, handle }),
+    /** Runs a source with these messages to its end. */
+    read: (name: string, list: readonly string[] = [], handle = handler(name)) =>
+      made.inboxWith({}).run({ ...listSource(list.map((id) => message(id))), name }, handle).finished,
+    applied: (count: number) =>
+      until(
+        () => effectsInOrder(made.pool),
+        ({ length }) => length >= count,
+      ),
+    retryAll: async () => admin.decideMany("retry", {}, { ...ann, expected: await admin.countQuarantine() }),
+  };
+}
+
+function startRun(t: TestContext, inbox: Inbox, { name, handle }: { name: string; handle: MessageHandler }) {
+  const broker = memoryBroker(name);
+  const run = inbox.run(broker.source, handle);
+  onTestEnd(t, async () => void (await run.stop()));
+  return { ...broker, settled: () => until(() => broker.left() === 0) };
+}
+
+test("a retry reaches the handler of its source, also beside a worker for everything else", async (t) => {
+  const { inbox, start, handler, applied } = await service(t);
+  const work = inbox.work(handler("work"));
+  onTestEnd(t, async () => void (await work.stop()));
+  await inbox.accept(message("stored"));
+  await applied(1);
+  const failed = new Set<string>();
+  const runs = ["pay", "refund"].map((name) => ({
+    name,
+    ...start(name, (one, context) => {
+      if (failed.has(one.id)) return handler(name)(one, context);
+      failed.add(one.id);
+      return retryIn(20);
+    }),
+  }));
+  for (const { name, send } of runs) send(ids(name, 20).map((id) => message(id, { key: id })));
+  const expected = runs.flatMap(({ name }) => ids(name, 20).map((id) => `${name}: ${id}`));
+  assert.deepEqual((await applied(41)).sort(), [...expected, "work: stored"].sort());
+});
+
+test("a run and a worker that start together each take their own messages", async (t) => {
+  const { inbox, read, retryAll, handler, applied } = await service(t);
+  await read("pay", ["p"], reject);
+  await retryAll();
+  await inbox.accept(message("stored"));
+  const work = inbox.work(handler("work"), { untilDrained: true });
+  startRun(t, inbox, { name: "pay", handle: handler("pay") });
+  await work.finished;
+  assert.deepEqual((await applied(2)).sort(), ["pay: p", "work: stored"]);
+});
+
+test("messages of two sources behind one key keep their order and their handlers", async (t) => {
+  const { start, handler, applied, retryAll } = await service(t);
+  let isMended = false;
+  const pay = start("pay", (one, context) => (isMended ? handler("pay") : reject)(one, context));
+  const runs = { pay, refund: start("refund") };
+  const line = ["pay", "refund", "refund", "pay", "refund", "pay", "pay"] as const;
+  for (const [i, name] of line.entries()) {
+    runs[name].send([message(String(i), { key: "k" })]);
+    await runs[name].settled();
+  }
+  isMended = true;
+  await retryAll();
+  assert.deepEqual(
+    await applied(line.length),
+    line.map((name, i) => `${name}: ${i}`),
+  );
+});
+
+test("stored messages of three sources keep the order of each key, though nothing fails", async (t) => {
+  const { inbox, inboxWith, handler, applied } = await service(t);
+  const sources = ["a", "b", "c"];
+  const all = Array.from({ length: 48 }, (_, i) => ({
+    id: `${i}/${i % 4}`,
+    key: `${i % 4}`,
+    source: sources[((i * i) % 7) % 3]!,
+  }));
+  for (const { id, key, source } of all) await inbox.accept(message(id, { key }), { source });
+  await Promise.all(
+    sources.map(
+      (name) => inboxWith({}).work(handler(name), { sources: [name], untilDrained: true }).finished,
+    ),
+  );
+  const byKey = (list: string[]): string[] => list.sort((a, b) => Number(a.at(-1)) - Number(b.at(-1)));
+  assert.deepEqual(byKey(await applied(0)), byKey(all.map(({ id, source }) => `${source}: ${id}`)));
+});
+
+test("a message whose source is not read waits visibly, and goes to the only other run once the source is retired", async (t) => {
+  const { store, admin, logged, start, read, applied, retryAll } = await service(t);
+  await read("old", ["m"], reject);
+  await retryAll();
+  await read("new");
+  assert.deepEqual(await applied(0), []);
+  assert.match(logged.join(), /No running handler takes the waiting messages from "old"/);
+  start("new");
+  const unrouted = await until(
+    () => listUnrouted(store),
+    ({ length }) => length > 0,
+  );
+  assert.deepEqual(unrouted, [{ consumer: "accounting", source: "old", messages: 1 }]);
+  await admin.retireSource("accounting", "old", ann);
+  assert.deepEqual(await applied(1), ["new: m"]);
+});
+
+test("with several sources left, only a worker takes the messages of a retired one", async (t) => {
+  const { inbox, admin, read, handler, applied, retryAll } = await service(t);
+  await read("old", ["m"], reject);
+  await read("pay");
+  await retryAll();
+  await admin.retireSource("accounting", "old", ann);
+  await read("refund");
+  await inbox.work(handler("work"), { untilDrained: true }).finished;
+  assert.deepEqual(await applied(0), ["work: m"]);
+});
+
+test("a Kafka source keeps its messages when a topic is added", async (t) => {
+  const { read, applied, retryAll } = await service(t);
+  await read("kafka:a", ["m"], reject);
+  await retryAll();
+  await read("kafka:b");
+  await read("kafka:a,c");
+  assert.deepEqual(await applied(0), ["kafka:a,c: m"]);
+});
+
+test("what process leaves goes to a worker, or to a run with the same function", async (t) => {
+  const { inbox, read, handler, applied, retryAll } = await service(t);
+  let isMended = false;
+  const same: MessageHandler = (one, context) => (isMended ? handler("same") : reject)(one, context);
+  await inbox.process(message("unnamed"), same);
+  await inbox.processBatch([message("named")], reject, { source: "hooks" });
+  isMended = true;
+  await retryAll();
+  await read("pay");
+  await inbox.work(handler("hooks"), { sources: ["hooks"], untilDrained: true }).finished;
+  await inbox.run(listSource([]), same).finished;
+  assert.deepEqual(await applied(0), ["hooks: named", "same: unnamed"]);
+  assert.throws(() => inbox.work(same, { sources: [] }), /sources must be a list/);
+  await assert.rejects(inbox.accept(message("x"), { source: 5 as never }), /source must be a name/);
+});
+
+test("with many schemas, messages keep their handler while their schema is away, and when they fail afterwards", async (t) => {
+  const { pool } = await tenantDatabase(t, ["a"]);
+  const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}` });
+  const inbox = createInbox({ store, consumer: "accounting", lanes: 2, logger: keepLog().logger });
+  const [failed, handled] = [new Set<string>(), new Set<string>()];
+  const runs = ["pay", "refund"].map((name) => {
+    const handle: MessageHandler = ({ id }) => {
+      if (failed.has(id)) return void handled.add(`${name}: ${id}`);
+      failed.add(id);
+      return retryIn(20);
+    };
+    return { name, list: ids(name, 6), ...startRun(t, inbox, { name, handle }) };
+  });
+  for (const { send, list } of runs) send([payment("a", list[0]!, list[0])]);
+  await until(() => handled.size >= 2);
+  await pool.query("alter schema tenant_a rename to elsewhere");
+  for (const { send, list } of runs) send(list.slice(1).map((id) => payment("a", id, id)));
+  for (const { settled } of runs) await settled();
+  await pool.query("alter schema elsewhere rename to tenant_a");
+  await until(() => handled.size >= 12);
+  assert.deepEqual(
+    [...handled].sort(),
+    runs.flatMap(({ name, list }) => list.map((id) => `${name}: ${id}`)),
+  );
+});

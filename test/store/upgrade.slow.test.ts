@@ -1,0 +1,138 @@
+import assert from "node:assert/strict";
+import { fork, type ChildProcess } from "node:child_process";
+import { once } from "node:events";
+import { join } from "node:path";
+import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import type pg from "pg";
+import { createBroker, type Broker } from "../../examples/demo/broker.ts";
+import { seededRandom } from "../../examples/demo/random.ts";
+import { thisRelease } from "../../src/store/schema/release.ts";
+import { check } from "../system/chaos/check.ts";
+import { accounts, createMessages, type Messages } from "../system/chaos/messages.ts";
+import { startOperator } from "../system/chaos/operator.ts";
+import { onTestEnd, type Scope } from "../support/cleanup.ts";
+import { inTime, until } from "../support/wait.ts";
+import { testDatabase } from "../support/postgres.ts";
+import { buildReleases } from "./releases.ts";
+import type { Told } from "./upgrade-process.ts";
+
+test("an upgrade and a rollback under load lose nothing, double nothing, and let messages go on", async (t) => {
+  const releases = await buildReleases(join(import.meta.dirname, "upgrade-process.ts"));
+  onTestEnd(t, releases.remove);
+  const { pool, url, schema } = await testDatabase(t);
+  await createTables(pool);
+  const messages = createMessages(seededRandom(19));
+  const broker = brokerOf(messages);
+
+  const running: ChildProcess[] = [];
+  const start = async (release: string): Promise<Told> => {
+    const child = fork(release, [JSON.stringify({ url, schema })], { execArgv: [] });
+    onTestEnd(t, () => void child.kill("SIGKILL"));
+    running.push(child);
+    broker.serve(child);
+    return ((await inTime("the process starts", once(child, "message"))) as [Told])[0];
+  };
+  /** Ends the process that has run for the longest time. */
+  const end = async (signal: NodeJS.Signals): Promise<void> => {
+    const child = running.shift()!;
+    const gone = once(child, "exit");
+    child.kill(signal);
+    const [code] = (await inTime("the process ends", gone, broker.counts)) as [number | null];
+    assert.equal(code, signal === "SIGTERM" ? 0 : null);
+  };
+  /** One process after another. The first one migrates, while three old ones work. */
+  const replaceAll = async (release: string, steps: readonly string[]): Promise<void> => {
+    assert.deepEqual(await start(release), { migrated: steps });
+    await end("SIGKILL");
+    for (let i = 0; i < 2; i++) {
+      assert.deepEqual(await start(release), { migrated: [] });
+      await end("SIGTERM");
+    }
+  };
+
+  assert.deepEqual(await start(releases.now), { migrated: ["baseline"] });
+  await Promise.all([start(releases.now), start(releases.now)]);
+  const operator = startOperator(pool, schema);
+  onTestEnd(t, () => operator.stop());
+  const stopFeed = every(t, () => {
+    while (broker.counts().ready < 60) broker.publish(messages.next());
+  });
+  await until(async () => broker.counts().acks > 60);
+  const report = longReport(pool, schema);
+  await replaceAll(releases.next, [...thisRelease.steps.slice(1).map(({ name }) => name), "note"]);
+  await report;
+  await replaceAll(releases.now, []);
+  await stopFeed();
+
+  await inTime("every message is acknowledged", broker.drained(), broker.counts);
+  assert.ok(await operator.nothingPending(AbortSignal.timeout(60_000)), "nothing waits");
+  const { lost, doubled, wrong, applied } = await check(pool, messages);
+  assert.deepEqual({ lost, doubled, wrong }, { lost: 0, doubled: 0, wrong: [] });
+  const { rows } = await pool.query("select count(distinct id)::int as mails from mail");
+  assert.deepEqual(rows, [{ mails: applied }]);
+
+  while (running.length > 0) await end("SIGTERM");
+  assert.deepEqual(await start(releases.breaking), { migrated: ["remark"] });
+  for (const release of [releases.now, releases.next]) {
+    const told = await start(release);
+    assert.ok("refused" in told && told.refused === "schema-newer", JSON.stringify(told));
+    assert.match(told.text, /needs transactional-inbox 99\.0\.0 or later\. This is /);
+  }
+});
+
+async function createTables(pool: pg.Pool): Promise<void> {
+  await pool.query("create table applied (message_id text, payload text, amount int)");
+  await pool.query("create table mail (id text)");
+  await pool.query("create table account (id int primary key, balance bigint not null default 0)");
+  await pool.query("insert into account (id) select generate_series(1, $1::int)", [accounts]);
+}
+
+function brokerOf(messages: Messages): Broker {
+  const broker = createBroker({
+    prefetch: 20,
+    onAck({ body }) {
+      const copy = messages.afterAck(body);
+      if (copy !== undefined) broker.publish([copy], { redelivered: true });
+    },
+  });
+  return broker;
+}
+
+/** A transaction that reads the ledger until the migration has waited for it, and has let messages go on. */
+async function longReport(pool: pg.Pool, schema: string): Promise<void> {
+  const client = await pool.connect();
+  await client.query("begin");
+  await client.query("select count(*) from message");
+  await until(async () => {
+    const { rowCount } = await pool.query(
+      "select from pg_stat_activity where wait_event_type = 'Lock' and starts_with(query, 'lock table') and strpos(query, $1) > 0",
+      [schema],
+    );
+    return rowCount === 1;
+  });
+  const applied = async (): Promise<number> => (await pool.query("select from applied")).rows.length;
+  // More than the three processes have in hand.
+  const enough = (await applied()) + 61;
+  await until(applied, (count) => count >= enough);
+  await client.query("commit");
+  client.release();
+}
+
+const tickMs = 20;
+
+/** Works once a tick, and never twice at the same time. */
+function every(t: Scope, work: () => unknown): () => Promise<void> {
+  let stopped = false;
+  const ended = (async () => {
+    while (!stopped) {
+      await Promise.all([work(), sleep(tickMs)]);
+    }
+  })();
+  const stop = (): Promise<void> => {
+    stopped = true;
+    return ended;
+  };
+  onTestEnd(t, stop);
+  return stop;
+}
