@@ -9,16 +9,8 @@ import { startTestServer } from "../test/support/server.ts";
 import { bundleTests } from "./bundle-tests.ts";
 import { runTests, type GroupResult } from "./run-tests.ts";
 
-/** `npm test` leaves out a file whose path holds one of these words: they need a broker, or kill processes. */
-const onlyInAll =
-  /\b(?:slow|kafka|rabbitmq|nats|conformance|crash|chaos|chain|dies|killed|upgrade|failover|examples|model)\b/;
-/**
- * `npm test` leaves these out because they take long, many because they start the command each time. It should end within three minutes on
- * two processors.
- */
-const slow =
-  /\b(?:docs|documented|certification|browser|property|projection|lost-connection|isolation|checkpoint|outage|cleanup|repair|dead-letters|bundles|requests|cli|sqs|citus|orm|nestjs|console|replay|reconcile|testing|schemas)\b/;
-const isSlow = (path: string): boolean => onlyInAll.test(path) || slow.test(path);
+/** `npm test` leaves these out: they need a broker or another program, kill processes, or take long. */
+const isSlow = (path: string): boolean => path.startsWith("test/system/") || path.endsWith(".slow.test.ts");
 /** These measure time, so they do not run beside everything else. */
 const needsQuiet = /\bconformance\b/;
 /** A process takes 0.3 s to start, so a long run starts fewer. */
@@ -130,6 +122,6 @@ function summarize(results: readonly GroupResult[]): void {
 function sayWhatIsLeftOut(): void {
   const all = testFiles();
   console.log(
-    `Left out: ${all.filter(isSlow).length} of ${all.length} files. Run them with: npm test -- --slow`,
+    `Left out: ${all.filter(isSlow).length} of ${all.length} files (test/system/ and *.slow.test.ts). Run them with: npm test -- --slow`,
   );
 }
