@@ -41,8 +41,7 @@ export async function callHandler<Subject>(
   const afterCommit = (call: () => unknown): void =>
     void callbacks.push(commitCallback(call, item, sealed.ended));
   const run = (db: unknown): unknown => {
-    // All are plain properties: an object with a getter of its own takes 2 kB.
-    const given: HandlerContext = { tx: sealed, db, outbox, signal: interrupt.signal, afterCommit };
+    const given = withSignal({ tx: sealed, db, outbox, afterCommit }, interrupt);
     if (around === undefined) return handler(subject, given);
     const messages = (Array.isArray(subject) ? subject : [subject]) as readonly Message[];
     return callAround(around, { ...given, messages }, () => handler(subject, given));
@@ -81,6 +80,31 @@ export async function callHandler<Subject>(
     statements.push({ statement, answer: tx.query(statement, way.shared), atFault: item });
   }
   return undefined;
+}
+
+const interruptOf: unique symbol = Symbol("interrupt");
+
+const lazySignal: PropertyDescriptor = {
+  enumerable: true,
+  configurable: true,
+  get(this: { readonly [interruptOf]: Stage["interrupt"] }): AbortSignal {
+    return this[interruptOf].signal();
+  },
+  set(this: object, value: unknown): void {
+    Object.defineProperty(this, "signal", { value, writable: true });
+  },
+};
+
+/**
+ * A signal is expensive, and few handlers read it. It is an own property, so that a wrapper can copy the context. All contexts share one
+ * getter: an object with a getter of its own takes 2 kB.
+ */
+function withSignal(
+  given: Omit<HandlerContext, "signal"> & { [interruptOf]?: unknown },
+  interrupt: Stage["interrupt"],
+): HandlerContext {
+  given[interruptOf] = interrupt;
+  return Object.defineProperty(given, "signal", lazySignal) as HandlerContext;
 }
 
 function returnedStatements(value: unknown, item: Item | undefined): readonly BuiltStatement[] | undefined {

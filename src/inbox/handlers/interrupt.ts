@@ -5,8 +5,8 @@ import type { LaneContext } from "../lane-context.ts";
 
 /** Stops waiting for handlers whose work cannot be committed any more. */
 export interface Interrupt {
-  /** For the handlers: aborted when waiting ends. */
-  readonly signal: AbortSignal;
+  /** For the handlers: aborted when waiting ends. Node.js makes it when it is first asked for. */
+  signal(): AbortSignal;
   /**
    * Resolves as the handler does, or rejects as soon as its work cannot be committed. Gives each handler its
    * full time: the time starts again for all of them.
@@ -49,7 +49,7 @@ export function createInterrupt(context: LaneContext, tx: LaneTransaction, batch
   if (context.signal !== undefined) unlisten.push(onAbort(context.signal, onStop));
 
   return {
-    signal: controller.signal,
+    signal: () => controller.signal,
     race<T>(handler: PromiseLike<T>): Promise<T> {
       if (timer === undefined) timer = setTimeout(onTimeout, handlerTimeoutMs);
       else timer.refresh();

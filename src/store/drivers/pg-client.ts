@@ -1,4 +1,5 @@
 import type { RowFormat } from "../statement.ts";
+import { MessageWriter } from "./pg-messages.ts";
 
 /** The part of a `pg` pool that is used. `Pool` of `pg` 8 satisfies it. */
 export interface PgPoolLike {
@@ -58,13 +59,6 @@ export interface PgField {
 /** pg's object for one server connection. pg's own cursor and stream packages use these methods. */
 export interface PgProtocol {
   readonly stream: { readonly writable: boolean; write(message: Uint8Array): boolean; destroy?(): void };
-  query(text: string): unknown;
-  parse(message: { text: string; name?: string }): unknown;
-  bind(message: { values: readonly unknown[]; statement?: string }): unknown;
-  describe(message: { type: "S"; name: string }): unknown;
-  close(message: { type: "S"; name: string }): unknown;
-  execute(message?: object): unknown;
-  sync(): unknown;
   sendCopyFail?(reason: string): unknown;
   on<Name extends keyof PgMessages>(event: Name, listener: (message: PgMessages[Name]) => void): unknown;
   removeListener<Name extends keyof PgMessages>(
@@ -82,6 +76,7 @@ interface PgMessages {
 /** What a client must have so that we can send its statements in flights. */
 export interface PgFlightParts {
   readonly protocol: PgProtocol;
+  readonly messages: MessageWriter;
   /** Converts a value as pg does, and throws where pg would. */
   readonly toWire: (value: unknown) => unknown;
   /** The parser the user chose for a column's type. */
@@ -110,18 +105,6 @@ export function hasFlights(clientClass: unknown): boolean {
   return typeof Query?.prototype?.prepare === "function";
 }
 
-const protocolMethods = [
-  "query",
-  "parse",
-  "bind",
-  "describe",
-  "close",
-  "execute",
-  "sync",
-  "on",
-  "removeListener",
-] as const;
-
 /** The parts of `client` that flights need, or null if one is missing. */
 export function flightParts(client: PgClientLike): PgFlightParts | null {
   const inner = client as unknown as {
@@ -132,13 +115,14 @@ export function flightParts(client: PgClientLike): PgFlightParts | null {
     query(receiver: object): void;
   };
   const protocol = inner.connection;
-  if (!protocol || protocolMethods.some((name) => typeof protocol[name] !== "function")) return null;
+  if (typeof protocol?.on !== "function" || typeof protocol.stream?.write !== "function") return null;
   if (typeof inner.getTypeParser !== "function" || !hasFlights(inner.constructor)) return null;
   const Query = (inner.constructor as { Query: QueryClass }).Query;
   const toWire = valueMapperOf(Query);
   if (!toWire || typeof client.readyForQuery !== "boolean") return null;
   return {
     protocol,
+    messages: new MessageWriter(),
     toWire,
     parserOf: (typeId) => inner.getTypeParser!(typeId, "text"),
     submit: (receiver) => inner.query(receiver),

@@ -1,8 +1,17 @@
 import { AsyncResource } from "node:async_hooks";
+import { setImmediate } from "node:timers";
+import type { QueryResult } from "../statement.ts";
 import type { PendingStatement, Wire, WireEvents } from "./pending.ts";
-import type { PgFlightParts, PgProtocol } from "./pg-client.ts";
+import type { PgFlightParts } from "./pg-client.ts";
 import { begins, groupsOf, type Entry, type Group } from "./pg-groups.ts";
-import { isOutOfDate, outOfDate, unnamed, type KeptStatements } from "./pg-kept-statements.ts";
+import {
+  isOutOfDate,
+  mayBeOutOfDate,
+  outOfDate,
+  unnamed,
+  type KeptStatements,
+} from "./pg-kept-statements.ts";
+import type { WireValue } from "./pg-messages.ts";
 import { createReceiver, type Receiver } from "./pg-receiver.ts";
 
 /**
@@ -25,10 +34,9 @@ export function pgFlights(
   options: { readonly initialStatus: string | null; readonly memory: KeptStatements },
   events: WireEvents,
 ): Wire {
-  const { protocol, toWire } = parts;
+  const { protocol, toWire, messages } = parts;
   // pg's mapper takes more arguments than map may give it.
-  const toWireValue = (value: unknown) => toWire(value);
-  const out = collectingProtocol(protocol);
+  const toWireValue = (value: unknown) => (toWire(value) ?? null) as WireValue;
   const traced = parts.isTraced();
   let waiting: Entry[] = [];
   const sent: Group[] = [];
@@ -67,7 +75,7 @@ export function pgFlights(
   };
 
   function entryOf(statement: PendingStatement): Entry | null {
-    let wireValues: unknown[];
+    let wireValues: WireValue[];
     try {
       wireValues = statement.values?.map(toWireValue) ?? [];
     } catch (error) {
@@ -90,7 +98,8 @@ export function pgFlights(
   function flushSoon(): void {
     if (scheduled) return;
     scheduled = true;
-    process.nextTick(flush);
+    // After all answers that have arrived are read: a write wakes the server, which may take this processor.
+    setImmediate(flush);
   }
 
   function flush(): void {
@@ -104,7 +113,8 @@ export function pgFlights(
     for (const group of groups) sent.push(group);
     try {
       for (const group of groups) write(group);
-      out.leave();
+      const flight = messages.take();
+      if (protocol.stream.writable) protocol.stream.write(flight);
     } catch (error) {
       return events.lost(error);
     }
@@ -112,10 +122,9 @@ export function pgFlights(
   }
 
   function write(group: Group): void {
-    const { messages } = out;
     if (group.kind !== "inside") {
       memory.endTransaction();
-      for (const name of memory.toClose()) messages.close({ type: "S", name });
+      for (const name of memory.toClose()) messages.statement("C", name);
     }
     // One of the unanswered statements can still fail, and then the following ones are not parsed.
     else if (group !== sent[0]) memory.forgetUnnamed();
@@ -124,14 +133,15 @@ export function pgFlights(
       // BEGIN and COMMIT must not fail because someone has deallocated them.
       const bare =
         group.kind === "simple" || (group.kind !== "inside" && (text === "commit" || begins(entry)));
-      const { name, parseAs } = (entry.use = bare ? unnamed() : memory.use(entry.statement));
-      if (group.kind === "simple") return void messages.query(text);
+      const { name, parseAs } = (entry.use = bare
+        ? unnamed()
+        : memory.use(entry.statement, entry.wireValues));
+      if (group.kind === "simple") return messages.query(text);
       if (parseAs !== undefined) {
-        messages.parse({ text, name: parseAs });
-        if (!bare) messages.describe({ type: "S", name: parseAs });
+        messages.parse(parseAs, text);
+        if (!bare) messages.statement("D", parseAs);
       }
-      messages.bind({ values: entry.wireValues, statement: name });
-      messages.execute();
+      messages.run(name, entry.wireValues);
     }
     messages.sync();
     if (group.kind !== "inside") memory.forgetUnnamed();
@@ -169,8 +179,8 @@ export function pgFlights(
   function onParameters({ dataTypeIDs }: { readonly dataTypeIDs: readonly number[] }): void {
     const entry = sent[0]?.entries[sent[0].at];
     if (entry === undefined) return;
-    const types = dataTypeIDs.join();
-    if ((entry.use!.description.parameters ??= types) === types) return;
+    const known = (entry.use!.description.parameters ??= dataTypeIDs);
+    if (known.every((type, i) => type === dataTypeIDs[i])) return;
     entry.fault = outOfDate();
     memory.forgetAll();
   }
@@ -191,7 +201,9 @@ export function pgFlights(
     endQuery(error, entries.at(-1));
     for (const { statement, use } of entries) memory.answered(statement.text, use!, failed);
     if (failed) memory.endTransaction();
-    if (failed && isOutOfDate(error)) memory.forgetAll();
+    const atFault = failed ? entries[at] : undefined;
+    if (atFault !== undefined && mayBeOutOfDate(atFault.use!, error)) atFault.fault = outOfDate();
+    if (failed && (isOutOfDate(error) || isOutOfDate(atFault?.fault))) memory.forgetAll();
     if (skippedBegin) waiting.unshift(...entries.splice(1));
     if (sent.length > 0) beginQuery();
     if (waiting.length > 0) flushSoon();
@@ -207,12 +219,11 @@ export function pgFlights(
       else if (fault !== undefined) reject(statement, fault);
       else {
         unanswered--;
-        const result = { rows: rows as never[], rowCount, command };
-        statement.resolve(
+        const result: QueryResult<unknown> =
           statement.format === undefined
-            ? result
-            : Object.assign(result, { fields: use!.description.fields }),
-        );
+            ? { rows, rowCount, command }
+            : { rows, rowCount, command, fields: use!.description.fields };
+        statement.resolve(result as QueryResult<never>);
       }
     });
   }
@@ -224,20 +235,6 @@ export function pgFlights(
 }
 
 const usedByOthers = "Other code sent a query on this client after it had given the client back to the pool.";
-
-/** pg writes each message of a statement separately. Collected, a whole flight is one buffer and one write. */
-function collectingProtocol(protocol: PgProtocol): { readonly messages: PgProtocol; leave(): void } {
-  let collected: Uint8Array[] = [];
-  const stream = { writable: true, write: (message: Uint8Array) => collected.push(message) > 0 };
-  return {
-    messages: Object.create(protocol, { stream: { value: stream } }) as PgProtocol,
-    leave() {
-      const flight = Buffer.concat(collected);
-      collected = [];
-      if (protocol.stream.writable) protocol.stream.write(flight);
-    },
-  };
-}
 
 /** After an error, the server skips everything up to the next Sync. This is what it would have answered. */
 function skipped(cause: unknown): Error {

@@ -1,12 +1,13 @@
 import type { AsyncResource } from "node:async_hooks";
 import type { PendingStatement } from "./pending.ts";
 import type { StatementUse } from "./pg-kept-statements.ts";
+import type { WireValue } from "./pg-messages.ts";
 
 /** A statement of a group, and what was received for it. */
 export interface Entry {
   readonly statement: PendingStatement;
   /** The values as pg sends them. */
-  readonly wireValues: readonly unknown[];
+  readonly wireValues: readonly WireValue[];
   /** The async context in which it was requested, if a tracer needs that. */
   readonly caller: AsyncResource | undefined;
   /** How it was sent. */

@@ -1,11 +1,12 @@
 import type { PendingStatement } from "./pending.ts";
 import type { PgField } from "./pg-client.ts";
+import type { WireValue } from "./pg-messages.ts";
 
 /** What the server has said about a statement. */
 export interface Description {
   fields: readonly PgField[];
-  /** The ids of the parameters' types, with commas between them. */
-  parameters: string | undefined;
+  /** The ids of the parameters' types. */
+  parameters: readonly number[] | undefined;
 }
 
 /** How to send a statement. */
@@ -22,9 +23,14 @@ interface Kept extends StatementUse {
   confirmed: boolean;
   /** The transaction in which its parameters were last compared. */
   checkedIn: number;
+  /** When that was, by `performance.now()`. */
+  checkedAt: number;
+  /** Whether a parameter appears twice. The type that it has from one place then also applies in the other. */
+  readonly repeats: boolean;
 }
 
 const maxSeen = 256;
+const checkAnywayMs = 1_000;
 
 /** A statement that is parsed for one use. */
 export const unnamed = (): StatementUse => ({
@@ -40,6 +46,9 @@ export const unnamed = (): StatementUse => ({
  * After a migration, PostgreSQL plans a prepared statement again, but keeps the types of its parameters: an amount would still pass
  * through `real`. So a handler's text is also parsed once in each transaction, without being planned, and the types are compared. Parsing
  * locks the tables, so the result holds until the transaction ends. The inbox's own statements name their types.
+ *
+ * Parsing costs a sixth of a message's time. So it is done only once a second while all values pass through their types unchanged.
+ * PostgreSQL then converts them to the new type of a column, or refuses the statement (`mayBeOutOfDate`).
  */
 export class KeptStatements {
   readonly #prefix: string;
@@ -56,13 +65,22 @@ export class KeptStatements {
     this.#most = most;
   }
 
-  use({ text, values, format }: PendingStatement): StatementUse {
+  use({ text, format }: PendingStatement, values: readonly WireValue[]): StatementUse {
     // The same names may now mean other tables.
-    if (text.includes("search_path")) this.#transaction++;
+    if (format !== undefined && text.includes("search_path")) this.#transaction++;
     const mayKeep = this.#most > 0 && (format === undefined || format.prepare === true);
     const known = mayKeep ? this.#kept.get(text) : undefined;
     if (known?.confirmed === true) {
-      if (format === undefined || !values?.length || known.checkedIn === this.#transaction) return known;
+      if (format === undefined || values.length === 0 || known.checkedIn === this.#transaction) return known;
+      const now = performance.now();
+      const types = known.description.parameters;
+      if (
+        !known.repeats &&
+        now - known.checkedAt < checkAnywayMs &&
+        values.every((value, i) => passesUnchanged(value, types?.[i]))
+      )
+        return known;
+      known.checkedAt = now;
       known.checkedIn = this.#transaction;
       this.#last = undefined;
       return { name: known.name, parseAs: "", description: known.description };
@@ -75,6 +93,8 @@ export class KeptStatements {
         name,
         parseAs: undefined,
         confirmed: false,
+        checkedAt: performance.now(),
+        repeats: (text.match(/\$\d/g)?.length ?? 0) > values.length,
         checkedIn: this.#transaction,
       });
       return { ...use, name, parseAs: name };
@@ -117,6 +137,24 @@ export class KeptStatements {
     return this.#toClose.splice(0);
   }
 }
+
+/** By the ids of boolean, bigint, smallint, integer and uuid: values that the type holds, written as it prints them. */
+const unchanged: Readonly<Record<number, RegExp>> = {
+  16: /^(?:true|false)$/,
+  20: /^(?:0|-?[1-9]\d{0,17})$/,
+  21: /^(?:0|-?[1-9]\d{0,3})$/,
+  23: /^(?:0|-?[1-9]\d{0,8})$/,
+  2950: /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/,
+};
+
+const passesUnchanged = (value: WireValue, type = 0): boolean =>
+  typeof value === "string" && unchanged[type]?.test(value) === true;
+
+/** Whether a statement that was not parsed again has failed because types do not fit. Its parameters may have old ones. */
+export const mayBeOutOfDate = ({ name, parseAs }: StatementUse, error: unknown): boolean =>
+  name !== "" &&
+  parseAs === undefined &&
+  /^42(?:804|846|883|725)$/.test(String((error as { code?: unknown }).code));
 
 /** The error of a prepared statement whose parameters have other types by now. It has the server's code for a statement that is gone. */
 export const outOfDate = (): Error =>

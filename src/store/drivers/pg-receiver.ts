@@ -21,10 +21,12 @@ export function createReceiver(
     const entry = current();
     if (entry === undefined) return lost(new Error("The server answered a statement that was not sent."));
     if (entry.complete) entry.rows = [];
-    const words = tag.split(" ");
-    const last = words.length > 1 ? Number(words[words.length - 1]) : NaN;
-    entry.command = words[0]!;
-    entry.rowCount = Number.isNaN(last) ? null : last;
+    // Such as "COMMIT", "CREATE TABLE" or "INSERT 0 5".
+    let digits = tag.length;
+    while (tag.charCodeAt(digits - 1) >= 0x30 && tag.charCodeAt(digits - 1) <= 0x39) digits--;
+    const space = tag.indexOf(" ");
+    entry.command = space < 0 ? tag : tag.slice(0, space);
+    entry.rowCount = digits === tag.length ? null : Number(tag.slice(digits));
     entry.complete = true;
     // The text of a simple group can contain several statements. The last answer counts.
     if (sent[0]!.kind !== "simple") sent[0]!.at++;

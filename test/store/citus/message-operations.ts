@@ -80,9 +80,9 @@ export const messageOperations: Operations = {
   "find a former identity": async ({ inbox }) =>
     (await inbox.accept(withFormerIdentity(createMessage({ ...payment("1"), id: "one" }), { id: "1" })))
       .outcome,
-  "apply a batch": async ({ inbox }) =>
+  "apply a batch": async ({ inboxWith }) =>
     outcomes(
-      await inbox.processBatch(
+      await inboxWith({ transactions: "shared", lanes: 1 }).processBatch(
         ["1", "2", "3", "4"].map((id) => payment(id)),
         pay,
       ),

@@ -127,6 +127,29 @@ for (const driver of ["pg", "postgres.js"]) {
   });
 }
 
+test("an integer column that becomes text or grows gets its values as they were sent", async (t) => {
+  const { inbox, pool } = await testInbox(t, {}, { max: 1 });
+  let id = 0;
+  for (const [type, value] of [
+    ["text", "007"],
+    ["text", "7"],
+    ["numeric", "0.5"],
+    ["bigint", "3000000000"],
+    ["jsonb", "7"],
+  ] as const) {
+    const table = `grown_${id}`;
+    const insert = (payload: string) =>
+      inbox.process(message(`m${id++}`), (_, { tx }) =>
+        tx.query(`insert into ${table} values ($1)`, [payload]),
+      );
+    await pool.query(`create table ${table} (n int)`);
+    for (let i = 0; i < 4; i++) await insert("1");
+    await pool.query(`delete from ${table}; alter table ${table} alter n type ${type} using null`);
+    assert.equal((await insert(value)).outcome, "applied");
+    assert.deepEqual((await pool.query(`select n::text from ${table}`)).rows, [{ n: value }]);
+  }
+});
+
 test("the connection beside the pool gets the role that the pool's listener sets", async (t) => {
   const pool = await testPool(t);
   pool.on("connect", (client) => void client.query("set role pg_monitor"));
