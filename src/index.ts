@@ -190,3 +190,4 @@ export {
 } from "./compat/operate/pending.ts";
 export { createQuarantine, type QuarantineOptions, type Quarantine } from "./compat/operate/quarantine.ts";
 export type { BulkDecision, CarryOnOptions } from "./compat/operate/side.ts";
+export { typeormRepositories } from "./orm/typeorm-repositories.ts";

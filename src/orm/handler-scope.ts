@@ -19,14 +19,14 @@ interface Scope {
   readonly tx: HandlerWatch;
 }
 
-const scope = new AsyncLocalStorage<Scope>();
+const scope = new AsyncLocalStorage<Scope | undefined>();
 
 /** Runs a handler. Whatever it calls or awaits belongs to it. */
 export const inHandler = <T>(orm: object, tx: HandlerWatch, handler: () => T): T =>
   scope.run({ orm, tx }, handler);
 
 /** Runs work of the inbox, which may have been called by a handler. */
-export const outsideHandlers = <T>(work: () => T): T => scope.exit(work);
+export const outsideHandlers = <T>(work: () => T): T => scope.run(undefined, work);
 
 /** The handler that the current call belongs to, if it has this ORM. */
 export const callingHandler = (orm: object): HandlerWatch | undefined => {

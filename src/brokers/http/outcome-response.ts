@@ -3,7 +3,14 @@ import { codeOf } from "../../errors.ts";
 import { problemResponse } from "./problem.ts";
 
 // Temporary errors that are not the fault of the message or the handler.
-const passing = ["store-unavailable", "connection-lost", "commit-unknown", "interrupted", "handler-deferred"];
+const passing = [
+  "store-unavailable",
+  "connection-lost",
+  "commit-unknown",
+  "interrupted",
+  "handler-deferred",
+  "consumer-paused",
+];
 
 const done: readonly Outcome[] = ["applied", "duplicate", "superseded"];
 

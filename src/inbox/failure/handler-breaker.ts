@@ -116,6 +116,12 @@ export class HandlerBreakers {
     this.#longestMs = longestMs;
   }
 
+  /** Returns true if this failure must not use up an attempt. Sources share their tables, so a quiet one believes a busy one about those. */
+  failed(source: string, failure: SeenFailure): boolean {
+    if (this.of(source).failed(failure)) return true;
+    return isMisfit(failure.error) && [...this.#bySource.values()].some(({ isOpen }) => isOpen);
+  }
+
   of(source: string): HandlerBreaker {
     let breaker = this.#bySource.get(source);
     if (breaker === undefined) this.#bySource.set(source, (breaker = new HandlerBreaker(this.#longestMs)));

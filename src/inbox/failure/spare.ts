@@ -10,7 +10,7 @@ export function spareIfAllFail(
   failure: Failure,
 ): Failure {
   const seen = { digest: item.digest, error: failure.error, wasSpared: item.pending?.wasSpared === true };
-  if (!failure.counts || !breakers.of(item.source).failed(seen)) return failure;
+  if (!failure.counts || !breakers.failed(item.source, seen)) return failure;
   const text = `Consumer ${showValue(name.consumer)} counts no attempts until its handler works again.`;
   settings.log.repeated("warn", "spared", text);
   return { ...failure, code: "consumer-failing", counts: false };

@@ -101,3 +101,12 @@ test("a missing column in one type of message is waited out while other failures
   breaker.applied("12");
   assert.equal(breaker.takesAll, true);
 });
+
+test("a lone webhook uses up no attempts while another source fails on a missing table", async (t) => {
+  const { inbox, quarantined } = await testInbox(t);
+  const misfit: MessageHandler = (_, { tx }) => tx.query("select from renamed");
+  for (const one of messages("queue").slice(0, 3)) await inbox.process(one, misfit, { source: "queue" });
+  for (let i = 0; i < 7; i++)
+    assert.equal((await inbox.process(message("hook"), misfit, { source: "http" })).outcome, "failed");
+  assert.deepEqual(await quarantined(), []);
+});

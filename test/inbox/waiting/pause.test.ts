@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { outcomeResponse } from "../../../src/brokers/http/outcome-response.ts";
 import { codeOf } from "../../../src/errors.ts";
 import { createAdmin, createInbox, postgres } from "../../../src/index.ts";
 import { testDesk } from "../../cli/desk.ts";
@@ -88,4 +89,12 @@ test("inbox pause and inbox resume need a known consumer and a reason, and statu
   assert.match(stdout + stderr, /accounting +paused[^]*ann paused accounting .* ago: wrong rates/);
   assert.match((await inbox("resume", "accounting", "--why", "mended")).stderr, /is resumed/);
   assert.equal((await inbox("status")).code, 0);
+});
+
+test("a paused receiver asks its sender to come again", async (t) => {
+  const { inbox, store } = await testInbox(t);
+  await createInbox({ store, consumer: "accounting" }).process(message("first"), recordEffect);
+  await createAdmin({ store }).pause("accounting", ann);
+  const response = outcomeResponse(await inbox.process(message("second"), recordEffect));
+  assert.deepEqual([response.status, response.headers.get("retry-after")], [503, "5"]);
 });
