@@ -8,6 +8,7 @@ import { runProgram } from "../../src/cli/program.ts";
 import { redactFor } from "../../src/cli/redact.ts";
 import { listSource } from "../inbox/waiting/support.ts";
 import { consumer } from "../operate/quarantine/support.ts";
+import { onTestEnd } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";
 import { objects, testDesk, type TestDesk } from "./desk.ts";
 
@@ -22,6 +23,26 @@ async function consume({ store }: TestDesk): Promise<void> {
   await run(messages);
   await run(messages.slice(0, 10));
 }
+
+for (const command of ["status", "doctor"])
+  test(`${command} says who has locked the ledger, and goes on afterwards`, async (t) => {
+    const desk = await testDesk(t);
+    await consume(desk);
+    const holder = await desk.pool.connect();
+    onTestEnd(t, () => holder.release(true));
+    await holder.query(`begin; lock ${desk.schema}.message`);
+    const said: string[] = [];
+    const code = await runProgram([command, "--schema", desk.schema], {
+      ...processIo(redactFor(desk.env)),
+      env: desk.env,
+      print: () => undefined,
+      say(line) {
+        if (said.push(line) === 1) void holder.query("rollback");
+      },
+    });
+    assert.match(said[0]!, /message\w* is locked by server process \d+/);
+    assert.notEqual(code, 1);
+  });
 
 test("status shows what consumers did in the last minutes, and the size of the tables", async (t) => {
   const desk = await testDesk(t);

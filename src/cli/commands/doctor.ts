@@ -7,6 +7,7 @@ import { alertOption, alertTo, type Alert, type AlertOptions } from "../alert.ts
 import { storeCommand, withStore, type StoreOptions } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
 import { loggerFor, type Io } from "../io.ts";
+import { withLockNotice } from "../lock-notice.ts";
 import { counted } from "../table.ts";
 
 const notes = `
@@ -27,7 +28,7 @@ export const doctorCommand = (io: Io): Command =>
     .action(async (options: StoreOptions & AlertOptions) => {
       const onProblem = alertTo(io, options);
       const looked = withStore(io, options, async ({ store, description }) => {
-        const findings = await doctor(store);
+        const findings = await withLockNotice(io, store, () => doctor(store));
         if (onProblem) await new Alarm({ store, onProblem, log: createLog(loggerFor(io)) }).look(0, findings);
         if (options.json) io.print(JSON.stringify(findings));
         else for (const finding of findings) io.print(textOf(finding));

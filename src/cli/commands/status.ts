@@ -9,6 +9,7 @@ import { storeCommand, withStore, type Opened, type StoreOptions } from "../comm
 import { exitCodes, UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { showLive } from "../live-page.ts";
+import { withLockNotice } from "../lock-notice.ts";
 import { isHeldUp, isUnattended, notesOf, pageOf, type Status } from "../status-page.ts";
 
 interface Options extends StoreOptions {
@@ -34,12 +35,13 @@ export const statusCommand = (io: Io): Command =>
         if (options.watch && options.json) throw new UsageError("Use either --watch or --json.");
         if (options.watch && io.manySchemas)
           throw new UsageError("--watch shows one schema. To watch several, use: inbox console");
+        const read = (): Promise<Status> => withLockNotice(io, opened.store, () => readStatus(opened));
         if (options.watch)
           return showLive(io, async () => {
-            const status = await readStatus(opened);
+            const status = await read();
             return [pageOf(status), notesOf(status).join("\n")].filter((part) => part !== "").join("\n\n");
           });
-        const status = await readStatus(opened);
+        const status = await read();
         const { queues, ...others } = status;
         const page = pageOf(status);
         if (options.json) for (const row of [...queues, others]) io.print(JSON.stringify(row));
