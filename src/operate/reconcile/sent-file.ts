@@ -9,7 +9,7 @@ import { decodeUtf8, withoutByteOrderMark } from "../../message/utf8.ts";
 import { listFields, objectFields, recordMessage, type ListRecord, type SentColumns } from "./list-record.ts";
 import { refused } from "./sent-fields.ts";
 import { exactIds, jsonLines, likelyIds, lineRecords } from "./sent-lines.ts";
-import { findTable, tableRecords } from "./sent-table.ts";
+import { findTable, seemsIdHeader, tableRecords } from "./sent-table.ts";
 import type { SentDefaults, SentMessage, SentReading, SentSource } from "./sent.ts";
 
 export interface SentFileOptions extends SentDefaults {
@@ -55,7 +55,7 @@ export function sentFile(path: string, options: SentFileOptions = {}): SentSourc
     for await (const records of await recordsIn(file, format, columns)) {
       const batch = records.map((record) => {
         const message = recordMessage(record, options, mode);
-        if (typeof message === "string") throw refused(path, record.place, message);
+        if (typeof message === "string") throw refused(path, record.place, withTimeHint(message));
         return message;
       });
       if (batch.length > 0) yield batch;
@@ -74,6 +74,12 @@ export function sentFile(path: string, options: SentFileOptions = {}): SentSourc
     },
   };
 }
+
+/** An export often has a time that the comparison can do without. */
+const withTimeHint = (why: string): string =>
+  why.startsWith("The time ")
+    ? `${why} To compare without times, use --column time= or the option columns: { time: "" }.`
+    : why;
 
 interface OpenFile {
   readonly path: string;
@@ -103,7 +109,9 @@ async function recordsIn(
   if (table !== undefined) return inBatches(tableRecords(textChunks(file), table, columns));
   // Ids that formats join with bars may hold commas.
   const isRow = (line: string): boolean => /[,;\t]/.test(line) && !line.includes("|");
-  const hasRows = /\.[ct]sv$/i.test(file.path) ? filled.some(isRow) : filled.every(isRow);
+  const hasRows = /\.[ct]sv$/i.test(file.path)
+    ? filled.some(isRow) || seemsIdHeader(filled[0] ?? "")
+    : filled.every(isRow);
   if (filled.length === 0 || !(hasRows || format === "csv" || Object.keys(columns).length > 0))
     return lineRecords(textChunks(file), likelyIds(filled));
   throw refused(

@@ -18,6 +18,12 @@ const rule = /^-{3,}[-+]*$/;
 /** `Payload Bytes`, `payloadBytes` and `payload_bytes` name the same column. */
 const plain = (name: string): string => name.toLowerCase().replace(/[\s_-]/g, "");
 
+/** Whether a line is more likely the name of a column than an id: `Payment ID`, `order_id`, `invoiceNumber`. */
+export function seemsIdHeader(line: string): boolean {
+  const words = line.replace(/([a-z])([A-Z])/g, "$1 $2").replaceAll("_", " ");
+  return !/\d/.test(words) && /\b(?:ids?|[gu]uid|key|number|reference)["\s]*$/i.test(words);
+}
+
 /** Looks for a line that names the column of the id. Titles may stand above it. */
 export async function findTable(lines: readonly string[], columns: SentColumns): Promise<Table | undefined> {
   const { parse } = await import("csv-parse/sync");

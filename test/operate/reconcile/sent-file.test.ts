@@ -40,6 +40,24 @@ test("a file of ids: each line as it stands, without blank lines, CR and the byt
   );
 });
 
+test("the header of a single column is not taken for an id", async (t) => {
+  for (const id of ["Payment ID", "order_id", "invoiceNumber"]) {
+    const path = await fileOf(t, "sent.csv", `${id}\r\np-1\r\n`);
+    await assert.rejects(read(path), /--column id=/);
+    assert.deepEqual(
+      (await read(path, { columns: { id } })).map((sent) => sent.id),
+      ["p-1"],
+    );
+  }
+  assert.equal((await read(await fileOf(t, "sent.csv", "paid\np-1\n"))).length, 2);
+});
+
+test("the error for a time says how to leave times out", async (t) => {
+  const path = await fileOf(t, "sent.csv", "id,Time\np-1,12/25/2026 5:05\n");
+  await assert.rejects(read(path), /line 2: .*--column time= /);
+  assert.equal((await read(path, { columns: { time: "" } })).length, 1);
+});
+
 test("a file of objects: names, times, payloads and fingerprints of its own", async (t) => {
   const digest = computeFingerprint("j", '{"a":1}').digest;
   const path = await fileOf(
