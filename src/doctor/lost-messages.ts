@@ -18,8 +18,8 @@ export const lostMessages = (list: readonly Lost[]): Problem | undefined =>
       details: `applied between ${timeText(lost.from)} and ${timeText(lost.to)}`,
     })),
     (consumers) => ({
-      problem: `Messages may be missing since another database server took over: ${consumers}.`,
-      why: "That server may lack the last commits. The messages were acknowledged, so they do not come again.",
+      problem: `Messages may be missing after a restore or a failover of the database: ${consumers}.`,
+      why: "The database may lack the last commits. The messages were acknowledged, so they do not come again.",
       fix: "Find out which are missing, and send them again. Those that are not missing are duplicates. Then delete this note:",
       commands: list.flatMap(({ consumer, lost }) => [
         `inbox reconcile --consumer ${shellWord(consumer)} --since ${timeText(lost.from)} --until ${timeText(lost.to)} --file sent.txt`,

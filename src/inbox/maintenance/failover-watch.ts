@@ -53,9 +53,9 @@ export class FailoverWatch {
     publish("lost", { consumer, from: new Date(lost.from), to: new Date(lost.to) });
   }
 
-  #tellCopied({ copiedAt, otherServer }: UseAnswer): void {
+  #tellCopied({ copiedAt }: UseAnswer): void {
     if (copiedAt === undefined) return;
-    this.#log[otherServer === true ? "warn" : "info"](
+    this.#log.warn(
       `The inbox's tables were restored or moved. They last saw consumer ${JSON.stringify(this.#consumer)} at ` +
         `${new Date(copiedAt).toISOString()}. If it took messages after the copy was made, send those again: see docs/failover.md.`,
     );

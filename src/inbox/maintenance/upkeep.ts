@@ -66,12 +66,12 @@ export class Upkeep {
   /** Keeps ids as long as another schema of the consumer does, because their messages come from the same source. */
   keepLike(other: Upkeep): void {
     this.#window.keepAtLeast(other.#window.ms);
-    this.#failover.fromQueue ||= other.#failover.fromQueue;
+    if (other.#failover.fromQueue) this.readsQueue();
   }
 
   /** Call it after each call of a user. Now and then it takes a moment, and otherwise it returns at once. */
   called(): Promise<void> | undefined {
-    this.#failover.fromQueue = true;
+    this.readsQueue();
     return this.used();
   }
 
@@ -92,6 +92,8 @@ export class Upkeep {
 
   /** The consumer reads a queue. */
   readsQueue(): void {
+    // Earlier reports did not say so, and a backup must know it.
+    if (!this.#failover.fromQueue) this.#recordedAt = -Infinity;
     this.#failover.fromQueue = true;
   }
 

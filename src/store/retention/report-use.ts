@@ -15,8 +15,6 @@ export interface UseAnswer {
   readonly lost: LostTime | undefined;
   /** The tables are a new copy, which may be complete. It holds everything up to this time at least. */
   readonly copiedAt: number | undefined;
-  /** Whether that copy came from another server. */
-  readonly otherServer: boolean | undefined;
 }
 
 export interface Use {
@@ -30,7 +28,7 @@ export interface Use {
 const reportSql = `
 select floor(extract(epoch from lower(lost)) * 1000)::float8 as "from", ceil(extract(epoch from upper(lost)) * 1000)::float8 as "to",
        stamp, floor(extract(epoch from checked_at) * 1000)::float8 as "checkedAt",
-       floor(extract(epoch from copied_at) * 1000)::float8 as "copiedAt", other_server as "otherServer"
+       floor(extract(epoch from copied_at) * 1000)::float8 as "copiedAt"
   from inbox.check_use($1::text, $2::text::float8, $3::text::boolean, $4::text, $5::text::float8)`;
 
 /**

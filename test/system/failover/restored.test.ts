@@ -39,6 +39,32 @@ test("a copy that was made while a worker read a queue may lack messages", async
   assert.ok((await doctor(store)).some(({ code }) => code === "messages-lost"));
 });
 
+test("a copy knows of a call that came right after a worker's first report", async (t) => {
+  const given = await testInbox(t);
+  const { inbox, store } = given;
+  await inbox.work(recordEffect, { untilDrained: true }).finished;
+  await heartbeat(store, { workerId: randomUUID(), queue: "accounting", leaseMs: 600_000, careful: false });
+  await inbox.process(message("1"), recordEffect);
+  await (
+    await backUp(given)
+  )();
+  assert.notEqual((await reportUse(store, "accounting", use)).lost, undefined);
+});
+
+test("a copy from before the first call gets one warning, also on the same server", async (t) => {
+  const given = await testInbox(t);
+  const { inboxWith, store, logged } = given;
+  const startWorker = () => reportUse(store, "accounting", { ...use, fromQueue: false });
+  await startWorker();
+  await (
+    await backUp(given)
+  )();
+  assert.equal((await startWorker()).copiedAt, undefined);
+  for (const id of ["1", "2"]) await inboxWith({}).process(message(id), recordEffect);
+  assert.equal(logged.length, 1);
+  assert.match(logged[0]!, /^warn: The inbox's tables were restored or moved/);
+});
+
 test("a process notices that the database has lost its last report", async (t) => {
   const given = await testInbox(t);
   const { store, pool } = given;

@@ -119,11 +119,11 @@ comment on function inbox.raise_sequences is
 
 create function inbox.check_use(
   consumer_name text, keep_ms double precision, from_queue boolean, last_stamp text, last_ms double precision,
-  out stamp text, out checked_at timestamptz, out lost tstzrange, out copied_at timestamptz, out other_server boolean)
+  out stamp text, out checked_at timestamptz, out lost tstzrange, out copied_at timestamptz)
 language plpgsql
 as $function$
 declare
-  current_copy constant text := inbox.copy_name();
+  current_copy text := inbox.copy_name();
   held record;
   missing tstzrange;
 begin
@@ -132,7 +132,7 @@ begin
   if stamp <> last_stamp then
     perform inbox.raise_sequences();
   end if;
-  select s.copy_name, s.history, s.history_at, s.caught_up_at, s.lost into held
+  select s.copy_name, s.since, s.history_at, s.caught_up_at, s.lost into held
     from inbox.source s where s.consumer = consumer_name and s.source = '' for update;
   if held.history_at is not null and held.copy_name <> current_copy then
     -- A copy of a consumer that was running lacks what it did next. Other copies may well be complete.
@@ -142,9 +142,15 @@ begin
       missing := tstzrange(least(held.history_at, checked_at), checked_at, '[]');
     else
       copied_at := held.history_at;
-      other_server := held.history <> inbox.history();
     end if;
     update inbox.source s set history = null where s.consumer = consumer_name and s.source = '';
+  elsif held.copy_name not in ('', current_copy) then
+    -- The copy is older than the first message of a queue or caller. The first process that takes one is told.
+    if from_queue then
+      copied_at := held.since;
+    else
+      current_copy := held.copy_name;
+    end if;
   end if;
   -- The caller's last report is gone.
   if from_queue and stamp <> last_stamp and coalesce(held.caught_up_at < pg_catalog.to_timestamp(last_ms / 1000), true) then
