@@ -101,7 +101,7 @@ test("a conflict and a failure are logged whichever way the message came", async
   assert.equal(logged.length, 2);
   assert.match(
     logged[0]!,
-    /^warn: Consumer "accounting" failed on message "one": typo in my handler \(at \/.*watching\.test\.m?[jt]s:\d+:\d+\)$/,
+    /^warn: Consumer "accounting" failed on message "one": typo in my handler \(at \/.*watching\.slow\.test\.m?[jt]s:\d+:\d+\)$/,
   );
   assert.match(
     logged[1]!,

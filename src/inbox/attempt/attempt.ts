@@ -47,7 +47,8 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
     tx = await begin(context, batch, trial);
     const begunAt = performance.now();
     claimed = await claiming.claim(context, tx, batch);
-    await tx.begun();
+    const beginning = tx.begun();
+    if (beginning !== undefined) await beginning;
     const { open, behind, known } = claimed;
     const ms = performance.now() - begunAt;
     const fresh = open.length - behind.size;
@@ -61,7 +62,7 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
     }
     const work = await handle(context, { tx, way }, claimed);
     if (way.shared) await checkShared(context, { tx, way }, work);
-    await claiming.release(tx, work);
+    if (work.ran.length < open.length) await claiming.release(tx, work);
     // Callbacks may need the connection, and whatever else is left needs the lane.
     const isLast = work.callbacks.length === 0 && work.ran.length === batch.length;
     await commit(tx, work.statements, {
@@ -80,7 +81,7 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
   } finally {
     // These take another connection, so this one is given back first.
     for (const one of claimed?.doubtful ?? []) await quarantineDoubtful(context, one);
-    if (claimed !== undefined) await leaveQueue(context, claimed.known);
+    if (claimed !== undefined && claimed.known.length > 0) await leaveQueue(context, claimed.known);
   }
 }
 

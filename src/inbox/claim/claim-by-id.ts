@@ -4,7 +4,7 @@ import { storedMessage } from "../failure/put-off.ts";
 import { withResults } from "./kept-results.ts";
 import type { Claiming } from "./claiming.ts";
 import { judge } from "./known.ts";
-import { findParked } from "./parked.ts";
+import { findParked, nothing } from "./parked.ts";
 
 /**
  * The usual way: inserts the messages' ids into the ledger. An id that is there already is known. The
@@ -21,6 +21,8 @@ export const claimById: Claiming<ClaimTransaction> = {
     asked?.catch(ignore);
     const { notNew, keysParked } = await claiming;
     context.lastClaim.keysParked = keysParked;
+    if (notNew.length === 0 && !keysParked && asked === undefined)
+      return { open: batch, behind: nothing, known: [], doubtful: [] };
     const { fresh, known, doubtful } = judge(batch, notNew);
     const parked = await (asked ?? findParked(context, tx, keysParked ? fresh : []));
     return {

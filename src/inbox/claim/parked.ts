@@ -2,7 +2,8 @@ import type { ClaimTransaction } from "../../store/ledger/lane-transaction.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 
-const nothing: ReadonlySet<Item> = new Set();
+/** No message is behind a parked key. */
+export const nothing: ReadonlySet<Item> = new Set();
 
 /**
  * Finds the messages whose key is blocked by an earlier one. No key changes between free and blocked until
