@@ -90,7 +90,6 @@ export const cases = {
   "one-transaction": {
     name: "many messages in one transaction have the same result as one by one",
     play: (play) =>
-      // Only messages with keys share a transaction from the beginning.
       play.deliver([play.messages.map((message) => ({ key: message.id, ...message }))], { together: true }),
     problem: "Messages that share a transaction have another result than one by one.",
     fix: 'An "update … from" changes each row only once: add up the messages of a row first. Do not rely on now() or temporary tables either, because they are the same for all messages of a transaction.',

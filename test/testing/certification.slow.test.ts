@@ -52,7 +52,7 @@ for (const [name, handler, says] of hopeless) {
 
 test("a certification refuses an ORM that would change the application's own database", async () => {
   const given = await common();
-  const orm = { getQueryInterface: () => undefined, transaction: () => undefined };
+  const orm = { getQueryInterface: () => undefined, transaction: () => undefined, addHook: () => undefined };
   assert.throws(() => certification({ ...given, handler: () => undefined, options: { orm } }), {
     code: "invalid-option",
     message: /^Sequelize has connections of its own/,

@@ -86,7 +86,10 @@ const styles = ["returned", "at once", "in turn"] as const;
 const count = 90;
 
 test("generated handlers leave the same tables as with a transaction for each message", async (t) => {
-  const { pool, inboxWith } = await testInbox(t, { consumer: "differential", retry: { maxAttempts: 1, maxOutageMs: 0 } });
+  const { pool, inboxWith } = await testInbox(t, {
+    consumer: "differential",
+    retry: { maxAttempts: 1, maxOutageMs: 0 },
+  });
   await pool.query(tables);
   const commits = listen(t, "committed", "differential");
   const { pick: oneOf, whole } = testRandom();

@@ -202,6 +202,8 @@ test(
       );
       return left.length === 0;
     });
+    // A key is freed by the take after its last message.
+    await until(async () => (await rows("select from parked_key")).length === 0);
     over = true;
     await Promise.all(running);
 
