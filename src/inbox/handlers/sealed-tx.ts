@@ -198,7 +198,9 @@ export class SealedTx implements HandlerTx, HandlerWatch {
 
 /** ORMs give the values of a query object beside it. */
 const queryObject = (text: string | Statement, values: readonly unknown[] | undefined): Statement =>
-  typeof text === "string" ? { text, values } : { ...text, values };
+  typeof text === "string"
+    ? { text, values }
+    : { text: text.text, values, expectRows: text.expectRows, rowMode: text.rowMode, types: text.types };
 
 const noSavepoint =
   "The handler rolls back to a savepoint, but it has none: the savepoint failed, was released, or belongs to another message.";
