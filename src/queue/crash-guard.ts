@@ -16,7 +16,11 @@ export type Aside = <T>(wait: () => Promise<T>) => Promise<T>;
 /** How to process messages or effects that a worker had in hand when it died. One of them may be the reason. */
 export interface SuspectHandling<Suspect> {
   /** Processes a group. Resolves with those that are settled. `aside`: waits for something, and lets other work run meanwhile. */
-  run(group: readonly Suspect[], aside: Aside): Promise<readonly Suspect[]>;
+  run(
+    group: readonly Suspect[],
+    aside: Aside,
+    unmark: (done: Suspect) => Promise<void>,
+  ): Promise<readonly Suspect[]>;
   /** Called in place of `run` if processes died too often while they ran this one alone. */
   crashed(suspect: Suspect, error: InboxError, deaths: number): Promise<void> | void;
   /** Called in place of `run` if another process may be running this one. */
@@ -28,7 +32,7 @@ interface Identified {
 }
 
 /** The most suspects that run in a group. */
-const largestGroup = 20;
+export const largestGroup = 20;
 
 export interface CrashGuardParts {
   readonly store: StoreCore;
@@ -154,7 +158,7 @@ export class CrashGuard {
     { run, crashed, busy }: SuspectHandling<Suspect>,
   ): Promise<void> {
     const { store, queue, maxCrashes, onError } = this.#parts;
-    const mark = { workerId: this.workerId, queue, digests: digestsOf(group) };
+    const mark = { workerId: this.workerId, queue, digests: digestsOf(group), groupSize: group.length };
     const known = await markSuspects(store, mark);
     const aside: Aside = async (wait) => {
       // If the process dies meanwhile, none of these is the reason.
@@ -164,6 +168,10 @@ export class CrashGuard {
       } finally {
         await markSuspects(store, mark).catch(onError);
       }
+    };
+    const unmark = async ({ digest }: Suspect): Promise<void> => {
+      mark.digests = mark.digests.filter((other) => other !== digest);
+      await markSuspects(store, mark).catch(onError);
     };
     const free: Suspect[] = [];
     const settled: Suspect[] = [];
@@ -178,7 +186,7 @@ export class CrashGuard {
       }
     }
     // If the process dies in here, the mark remains for the next one to find.
-    if (free.length > 0) settled.push(...(await run(free, aside)));
+    if (free.length > 0) settled.push(...(await run(free, aside, unmark)));
     // A mark that remains would count as a crash if this process died later. Without marks of others, only its own must go.
     await clearSuspects(store, this.workerId, known.size === 0 ? [] : digestsOf(settled)).catch(onError);
   }

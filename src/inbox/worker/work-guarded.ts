@@ -51,8 +51,16 @@ export async function workGuarded(
 
 function handlingOf(context: LaneContext): SuspectHandling<Item> {
   return {
-    async run(group, aside) {
-      await workLane({ ...context, alone: (work) => work(), aside }, group);
+    async run(group, aside, unmark) {
+      const inGroup: LaneContext = { ...context, alone: (work) => work(), aside };
+      if (context.sharing.wayFor(group)?.shared === true) await workLane(inGroup, group);
+      else {
+        for (const item of group) {
+          await workLane(inGroup, [item]);
+          // It may never be delivered again, so no later process would remove its mark.
+          if (item !== group.at(-1) && item.processed?.settle === "ack") await unmark(item);
+        }
+      }
       return group.filter(({ processed }) => processed?.settle === "ack");
     },
     crashed: (item, error, attempts) => quarantineItem(context, item, { code: "crashed", error, attempts }),

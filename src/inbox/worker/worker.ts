@@ -1,7 +1,7 @@
 import { setMaxListeners } from "node:events";
 import { hasCode, ignore, type InboxError } from "../../errors.ts";
 import { errorToLog } from "../../message/error-text.ts";
-import { CrashGuard } from "../../queue/crash-guard.ts";
+import { CrashGuard, largestGroup } from "../../queue/crash-guard.ts";
 import { ping } from "../../store/ping.ts";
 import { listen, type Hints } from "../../store/queue/hints.ts";
 import { openSlots } from "../../store/queue/slots.ts";
@@ -189,7 +189,9 @@ export function createWorker({
 
   function planFor(first: Item): LanePlan {
     const plan = context.sharing.planFor(first, share.lanes());
-    return runsInGroup(guard, first) ? { ...plan, size: context.pace.fitting } : plan;
+    return runsInGroup(guard, first)
+      ? { ...plan, size: Math.min(settings.maxBatch, Math.max(largestGroup, context.pace.fitting)) }
+      : plan;
   }
 
   async function work(batch: Batch, lane: Lane): Promise<Batch> {

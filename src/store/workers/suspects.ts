@@ -3,7 +3,7 @@ import { query, type StoreCore } from "../connection.ts";
 
 /** By primary key. A relay has more rows with its id: one for each destination. */
 const markSql = `
-update inbox.worker set suspects = $2::text::uuid[], suspected = cardinality($2::text::uuid[])
+update inbox.worker set suspects = $2::text::uuid[], suspected = $4::int
  where id = $1::text::uuid and queue = $3::text and source = ''`;
 
 /** A scan: the table has a row for each process, and is only asked about suspects. */
@@ -27,6 +27,8 @@ export interface SuspectMark {
   /** The queue that the worker registered for. */
   readonly queue: string;
   readonly digests: readonly string[];
+  /** The size of their group, if some of it is done already. */
+  readonly groupSize?: number;
 }
 
 /** What the marks of other workers say about a message. */
@@ -53,9 +55,9 @@ export async function findSuspects(
 /** Commits the mark that this worker is about to run messages that may have killed another one, and then reads the others' marks. */
 export async function markSuspects(
   store: StoreCore,
-  { workerId, queue, digests }: SuspectMark,
+  { workerId, queue, digests, groupSize = digests.length }: SuspectMark,
 ): Promise<SuspectHistories> {
-  await query(store, markSql, [workerId, hexArray(digests), queue]);
+  await query(store, markSql, [workerId, hexArray(digests), queue, groupSize]);
   return findSuspects(store, workerId, digests);
 }
 
