@@ -71,7 +71,7 @@ function buildTypes(): void {
   const needed = new Set(Object.values(entryPoints).map(declaration));
   for (const file of needed) {
     const text = readFileSync(join(all, file), "utf8");
-    for (const [, path = ""] of text.matchAll(/(?:from |import\()"(\.[^"]+)\.[jt]s"/g)) {
+    for (const [, path = ""] of text.matchAll(/(?:from |import[ (])"(\.[^"]+)\.[jt]s"/g)) {
       needed.add(join(dirname(file), `${path}.d.ts`));
     }
     for (const directory of [dist, commonJs]) {
