@@ -14,9 +14,8 @@ import type { Way } from "../sharing/sharing.ts";
 import { runAfterCommit } from "../handlers/after-commit.ts";
 import { claimingFor, type Claimed } from "../claim/claiming.ts";
 import { checkShared, commit } from "./commit.ts";
-import { handle } from "./handle.ts";
+import { handle, type Work } from "./handle.ts";
 import { answerKnown } from "../claim/known.ts";
-import type { Work } from "./work.ts";
 
 /** How and where a batch is tried. `lane`: `undefined` if nothing follows on the same connection. */
 export interface Trial {

@@ -4,9 +4,12 @@ import type { Doubtful } from "../failure/quarantine-doubtful.ts";
 import type { Batch, Item } from "../item.ts";
 import type { VersionsProtection } from "../protection.ts";
 import { readVersion, type EntityVersion } from "./read-version.ts";
-import { reportGap } from "./report-gap.ts";
 import type { Claiming } from "./claiming.ts";
 import type { Known } from "./known.ts";
+import type { Message } from "../../message/message.ts";
+import { showValue } from "../../message/show-value.ts";
+import { publish } from "../../observe/events.ts";
+import type { LaneContext } from "../lane-context.ts";
 
 /**
  * For messages that carry a version: of those that `from` claims, compares the versions with the applied ones,
@@ -92,3 +95,14 @@ async function appliedVersions(
 
 // A tenant never contains NUL.
 const nameOf = ({ tenant, entity }: EntityVersion): string => `${tenant}\0${entity}`;
+
+/** Reports that versions before an applied one never came. */
+export function reportGap(
+  { name: { consumer }, settings: { log } }: LaneContext,
+  message: Message,
+  { entity, version, expected }: EntityVersion & { readonly expected: bigint },
+): void {
+  publish("version-gap", { consumer, message, entity, expected, got: version });
+  const text = `Consumer ${showValue(consumer)} applied version ${version} of ${showValue(entity, 200)}, and expected ${expected}.`;
+  log.repeated("warn", "version gap", text);
+}

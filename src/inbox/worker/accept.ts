@@ -12,6 +12,8 @@ import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { createLanes, type Lanes } from "./lanes.ts";
 import { settle } from "../settle.ts";
+import { keepMessages } from "../failure/keep-messages.ts";
+import { createStash } from "../failure/stash.ts";
 
 /** Lanes that store messages in the waiting queue instead of handling them. `onStored` is called after each batch. */
 export const createAcceptLanes = (context: LaneContext, onStored: () => void): Lanes => {
@@ -98,4 +100,29 @@ async function notStored(context: LaneContext, batch: Batch, error: unknown): Pr
   if (!away && classifyError(error) === "conflict") busy(context, batch[0] as Item, error);
   else failUncounted(context, batch, error);
   return [];
+}
+
+/** Stores the messages of a source, in order by key. */
+export interface SourceAcceptor {
+  submit(item: Item): void;
+  /** After a stop: waits until begun messages are stored, and gives back the others. */
+  finish(giveBack: (items: readonly Item[]) => void): Promise<void>;
+}
+
+export function createSourceAcceptor(
+  context: LaneContext,
+  stopping: AbortSignal,
+  onStored: () => void,
+): SourceAcceptor {
+  const stash = createStash((key, take) => lanes.again(key, take), stopping);
+  const failures = keepMessages({ stopping, stash, soon: () => undefined });
+  const lanes: Lanes = createAcceptLanes({ ...context, failures }, onStored);
+  return {
+    submit: (item) => lanes.submit(item),
+    async finish(giveBack) {
+      const unstarted = lanes.takeUnstarted();
+      await lanes.idle();
+      giveBack([...stash.takeAll(), ...unstarted]);
+    },
+  };
 }

@@ -9,7 +9,6 @@ import { SlotLeases, type HeldSlot } from "../../queue/slot-leases.ts";
 import { Wake } from "../../util/wake.ts";
 import type { TakenMessage } from "../../store/queue/take.ts";
 import { isStoreAway } from "../failure/classify-error.ts";
-import { Drain } from "./drain.ts";
 import { leaveFollowers } from "../failure/blocked-keys.ts";
 import { putOff } from "../failure/put-off.ts";
 import { quarantineItem } from "../failure/quarantine-item.ts";
@@ -22,6 +21,8 @@ import { Prober } from "../failure/prober.ts";
 import { RouteReport } from "../routing/route-report.ts";
 import type { Router } from "../routing/router.ts";
 import { sourceOfTaken } from "../routing/source-names.ts";
+import type { StoreCore } from "../../store/connection.ts";
+import { lastPosition } from "../../store/queue/waits.ts";
 
 export interface QueueFeedParts {
   readonly context: LaneContext;
@@ -253,5 +254,36 @@ export class QueueFeed {
     this.#slots.done(lease);
     // There may be room for more, in other slots.
     this.#wake.wake();
+  }
+}
+
+/** Tells when every message for a worker that is stored by now is done or waits for a decision. */
+export class Drain {
+  readonly #store: StoreCore;
+  readonly #router: Router;
+  #waiting: (() => void)[] = [];
+  #upTo: string | undefined;
+
+  constructor(store: StoreCore, router: Router) {
+    this.#store = store;
+    this.#router = router;
+  }
+
+  wait(): Promise<void> {
+    return new Promise((resolve) => this.#waiting.push(resolve));
+  }
+
+  /** Asks the database, if anyone waits. Messages that are in hand, here or elsewhere, are not done. */
+  async check(): Promise<void> {
+    if (this.#waiting.length === 0) return;
+    // Others may go on storing messages. These are not waited for.
+    this.#upTo ??= await lastPosition(this.#store);
+    if (!(await this.#router.waits(this.#store, this.#upTo))) this.end();
+  }
+
+  /** Lets everyone go on. */
+  end(): void {
+    this.#upTo = undefined;
+    for (const resolve of this.#waiting.splice(0)) resolve();
   }
 }

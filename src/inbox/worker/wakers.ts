@@ -1,5 +1,3 @@
-import { createHinter } from "./hinter.ts";
-
 /** Wakes workers when messages were stored for them. */
 export interface Wakers {
   /** Adds a worker of this process. Returns a function that removes it. */
@@ -21,5 +19,32 @@ export function createWakers(notify: () => Promise<void>): Wakers {
       for (const wake of wakers) wake();
       hint();
     },
+  };
+}
+
+const everyMs = 100;
+
+/**
+ * Sends a hint at once, and then at most every 100 ms, so that a burst of stored messages causes one or two. If
+ * a hint fails, workers find the messages when they look, within a second.
+ */
+export function createHinter(send: () => Promise<void>): () => void {
+  let busy = false;
+  let more = false;
+
+  async function begin(): Promise<void> {
+    busy = true;
+    await send().catch(() => undefined);
+    setTimeout(() => {
+      busy = false;
+      if (!more) return;
+      more = false;
+      void begin();
+    }, everyMs).unref();
+  }
+
+  return () => {
+    if (busy) more = true;
+    else void begin();
   };
 }

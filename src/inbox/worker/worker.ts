@@ -21,7 +21,7 @@ import type { Processed } from "../outcome.ts";
 import { PoolShare } from "./pool-share.ts";
 import type { Protection } from "../protection.ts";
 import { QueueFeed } from "./queue-feed.ts";
-import { createSourceAcceptor, type SourceAcceptor } from "./source-acceptor.ts";
+import { createSourceAcceptor, type SourceAcceptor } from "./accept.ts";
 import { createStash } from "../failure/stash.ts";
 import type { LanePlan } from "./take-batch.ts";
 import type { Wakers } from "./wakers.ts";
