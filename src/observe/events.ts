@@ -1,3 +1,4 @@
+import type { Channel } from "node:diagnostics_channel";
 import type { Outcome } from "../inbox/outcome.ts";
 import { errorToLog } from "../message/error-text.ts";
 import type { Message } from "../message/message.ts";
@@ -114,6 +115,7 @@ export type Listener<Name extends keyof Events> = (facts: Events[Name]) => void;
 
 // Not node:diagnostics_channel: it throws a listener's error as an uncaught exception, which ends the process.
 const listeners = new Map<keyof Events, readonly Listener<never>[]>();
+const mirrors = new Map<keyof Events, Channel>();
 const log = createLog();
 
 /**
@@ -130,11 +132,22 @@ export function subscribe<Name extends keyof Events>(event: Name, listener: List
   };
 }
 
+/** Repeats an event on a channel, whenever that has subscribers. */
+export const mirror = (event: keyof Events, channel: Channel): void => void mirrors.set(event, channel);
+
 /** Whether an event has listeners. Check this before you build the facts of a frequent event. */
-export const listened = (event: keyof Events): boolean => listeners.has(event);
+export const listened = (event: keyof Events): boolean =>
+  listeners.has(event) || mirrors.get(event)?.hasSubscribers === true;
 
 export function publish<Name extends keyof Events>(event: Name, facts: Events[Name]): void {
-  for (const listener of listeners.get(event) ?? []) {
+  const channel = mirrors.get(event);
+  if (channel?.hasSubscribers === true) channel.publish(facts);
+  const called = listeners.get(event);
+  if (called !== undefined) call(called, event, facts);
+}
+
+function call(called: readonly Listener<never>[], event: keyof Events, facts: unknown): void {
+  for (const listener of called) {
     try {
       const returned: unknown = listener(facts as never);
       if (returned instanceof Promise) returned.catch((error: unknown) => logFailure(event, error));

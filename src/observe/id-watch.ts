@@ -257,6 +257,8 @@ export class IdWatch {
   }
 
   #lookAtId(message: Message, ids: ProducerIds, now: number): void {
+    // Hashing is slow. After many good ids, only one in 16 is looked at, until one is not good.
+    if (ids.madeOf === undefined && ids.inARow >= 100 && ids.inARow % 16 !== 0) return void ids.inARow++;
     const made = madeOf(message, now);
     ids.inARow = made === ids.madeOf ? ids.inARow + 1 : 1;
     ids.madeOf = made;

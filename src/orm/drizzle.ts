@@ -7,6 +7,7 @@ interface Session {
   readonly client: object;
   readonly logger?: object;
   readonly dialect?: object;
+  readonly schema?: object;
   prepareQuery(query: { readonly sql: string; readonly params: readonly unknown[] }): object;
   transaction(work: DbWork<Database>): Promise<void>;
 }
@@ -35,14 +36,23 @@ export const drizzle: OrmKind<Database, Database> = {
   connectionOf: (db) => db._.session.client,
   driverOf: (db) => (typeof db._.session.client === "function" ? "postgres" : "pg"),
   on(db, tx, work) {
-    const { session } = db._;
-    const client = typeof session.client === "function" ? postgresJsOn(tx) : pgClientOn(tx);
-    Object.assign(client, { ofInbox: true });
-    // The same session with another client, whatever else the installed version keeps in it.
-    const own = Object.assign(Object.create(Object.getPrototypeOf(session) as object) as Session, session, {
-      client,
+    let sent = false;
+    const query: Queries["query"] = (text, values) => {
+      sent = true;
+      return tx.query(text, values);
+    };
+    const session = sessionOn(db, { query }, false);
+    return session.transaction((made) => {
+      // A session that sends more than BEGIN must do so in every transaction.
+      if (!classes.has(db)) classes.set(db, sent ? undefined : classThatMakes(made, session));
+      return work(made);
     });
-    return own.transaction(work);
+  },
+  onAtOnce(db, tx) {
+    const Transaction = classes.get(db);
+    if (Transaction === undefined) return undefined;
+    const session = sessionOn(db, tx, true);
+    return new Transaction(session.dialect, session, session.schema);
   },
   watch({ _: { session } }, calls) {
     // Statements that were prepared earlier have the session's logger and client. A second database on the pool has another logger.
@@ -63,6 +73,40 @@ export const drizzle: OrmKind<Database, Database> = {
   },
   transaction: (db, work) => db.transaction(work),
 };
+
+/** The same session with another client, whatever else the installed version keeps in it. */
+function sessionOn({ _: { session } }: Database, tx: Queries, begun: boolean): Session {
+  const client: object & { ofInbox?: true } =
+    typeof session.client === "function" ? postgresJsOn(tx) : pgClientOn(tx, begun);
+  client.ofInbox = true;
+  return Object.assign(Object.create(classOf(session)) as Session, session, { client });
+}
+
+type TransactionClass = new (dialect: unknown, session: Session, schema: unknown) => Database;
+
+/** Drizzle takes as long to build a BEGIN as a handler's statement. Knowing the class of its transactions saves that. */
+const classes = new WeakMap<Database, TransactionClass | undefined>();
+
+/** The class of a transaction that Drizzle made, if it gives the same for our arguments. Versions differ in what it takes. */
+function classThatMakes(made: Database, session: Session): TransactionClass | undefined {
+  const Transaction = made.constructor as TransactionClass;
+  try {
+    return alike(made, new Transaction(session.dialect, session, session.schema), 3)
+      ? Transaction
+      : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function alike(one: unknown, other: unknown, depth: number): boolean {
+  if (one === other) return true;
+  if (typeof one === "function") return typeof other === "function" && String(one) === String(other);
+  if (depth === 0 || !(one instanceof Object && other instanceof Object)) return false;
+  return [...Object.keys(one), ...Object.keys(other)].every((name) =>
+    alike(Reflect.get(one, name), Reflect.get(other, name), depth - 1),
+  );
+}
 
 interface PostgresJs {
   begin(work: (sql: PostgresJs) => Promise<void>): Promise<void>;

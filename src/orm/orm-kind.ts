@@ -61,6 +61,8 @@ export interface OrmKind<Orm = object, Db = object> {
    * begin it goes nowhere. Missing if the ORM takes no connection of ours.
    */
   on?(orm: Orm, tx: Queries, work: DbWork<Db>): PromiseLike<unknown>;
+  /** Makes the same `db` as `on`, in less time. `undefined` if it cannot. */
+  onAtOnce?(orm: Orm, tx: Queries): Db | undefined;
   /** Which driver the ORM uses: `on` needs a store with the same one. */
   driverOf?(orm: Orm): "pg" | "postgres" | undefined;
   /** Calls `leaves` whenever the ORM works outside a transaction that it was given. */

@@ -26,7 +26,8 @@ export interface Orm {
    * Makes the `db` of a handler on the lane's own connection. Missing if the ORM must open the lane's transaction
    * itself.
    */
-  readonly on?: ((tx: Queries, afterCommit: (callback: () => void) => void) => Promise<object>) | undefined;
+  readonly on?:
+    ((tx: Queries, afterCommit: (callback: () => void) => void) => object | Promise<object>) | undefined;
   /** Runs the ORM's transaction function, which begins and commits. */
   transaction(work: WatchedWork, connecting: Connecting): PromiseLike<unknown>;
   /** The same object for all users of its pool. */
@@ -59,15 +60,14 @@ export function ormFrom(given: unknown, driver: string): Orm {
     );
   }
   watchOrm(orm, kind);
+  const on = async (tx: Queries, afterCommit: (callback: () => void) => void): Promise<object> => {
+    const db = await firstDb((work) => kind.on!(orm, tx, work));
+    kind.followCommit?.(db, afterCommit);
+    return db;
+  };
   return {
     name: kind.name,
-    on:
-      kind.on &&
-      (async (tx, afterCommit) => {
-        const db = await firstDb((work) => kind.on!(orm, tx, work));
-        kind.followCommit?.(db, afterCommit);
-        return db;
-      }),
+    on: kind.on && ((tx, afterCommit) => kind.onAtOnce?.(orm, tx) ?? on(tx, afterCommit)),
     transaction: (work, connecting) => watchedTransaction({ orm, kind }, work, connecting),
     pool: kind.poolOf?.(orm) ?? orm,
     poolUse: () => kind.poolUse?.(orm),

@@ -12,11 +12,10 @@ export interface PgClientLike {
 const begins = /^\s*begin\b/i;
 
 /**
- * A client of `pg` for an ORM, on a connection that is in a transaction already. The first BEGIN is answered here. The
+ * A client of `pg` for an ORM, on a connection that is in a transaction already. The first BEGIN is answered here, unless it has `begun`. The
  * ORM never gets to its COMMIT, because the inbox commits.
  */
-export function pgClientOn(tx: Queries): PgClientLike {
-  let begun = false;
+export function pgClientOn(tx: Queries, begun = false): PgClientLike {
   return {
     query(query, values, callback) {
       if (typeof (query as Submittable).submit === "function") return streamOf(tx, query as Submittable);

@@ -37,7 +37,8 @@ export function createGate(): Gate {
   }
 
   async function through<T>(alone: boolean, work: () => Promise<T>): Promise<T> {
-    await enter(alone);
+    if (queue.length === 0 && mayBegin(alone)) begin(alone);
+    else await enter(alone);
     try {
       return await work();
     } finally {

@@ -68,8 +68,14 @@ export class RecentOutcomes {
 
   #add(message: Identity | undefined, failures: 0 | 1): void {
     // Usually nothing has failed lately, and no id is needed.
-    const identity =
-      message && this.#lastError && JSON.stringify([message.tenant, message.producer, message.id]);
+    if (this.#lastError === undefined) {
+      this.#recent.push({ identity: undefined, failures, at: this.#now() });
+      // Trimming for each message would be slow.
+      if (this.#recent.length >= 4 * maxMessages) this.#trim();
+      return;
+    }
+    this.#trim();
+    const identity = message && JSON.stringify([message.tenant, message.producer, message.id]);
     const known = identity === undefined ? undefined : this.#recent.find((one) => one.identity === identity);
     if (known === undefined) {
       this.#recent.push({ identity: failures === 0 ? undefined : identity, failures, at: this.#now() });
@@ -79,6 +85,10 @@ export class RecentOutcomes {
     known.at = this.#now();
     known.failures = failures === 0 ? 0 : known.failures + 1;
     if (failures === 0) known.identity = undefined;
+  }
+
+  #trim(): void {
+    if (this.#recent.length > maxMessages) this.#recent = this.#recent.slice(-maxMessages);
   }
 
   #forgetError(): void {

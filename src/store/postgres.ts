@@ -116,7 +116,8 @@ function storeIn(
     async begin(name, begin) {
       // Not that of `core`: someone may have given this store another one.
       const connect = (): Promise<DriverConnection> => this.connect(begin.connectTimeoutMs);
-      const connection = await (begin.chain?.next(connect) ?? connect());
+      const next = begin.chain?.next(connect) ?? connect();
+      const connection = "then" in next ? await next : next;
       const tx = beginTransaction(core, connection, name, begin);
       if (leads) void connection.query(`set local search_path = ${path}`);
       return tx;

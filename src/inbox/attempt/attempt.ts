@@ -69,7 +69,12 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
       onSent: isLast ? lane?.passOn : undefined,
     });
     claiming.committed?.(context, work);
-    return await answer(context, batch, work);
+    noteCommit(context, batch, work);
+    if (work.callbacks.length > 0) await runAfterCommit(context, work.callbacks);
+    answer(context, work);
+    for (const { item, error } of work.unreadable)
+      await quarantineItem(context, item, { code: error.code, error, attempts: 1 });
+    return work.left.length === 0 ? [] : [work.left];
   } catch (error) {
     lane?.resume();
     await tx?.rollback(error);
@@ -101,24 +106,21 @@ function begin(
   });
 }
 
-/**
- * Gives the messages of a committed transaction their outcomes. After a crash here the broker delivers them
- * again, and their claims show that they are done.
- */
-async function answer(context: LaneContext, batch: Batch, work: Work): Promise<readonly Batch[]> {
-  const { ran, results, left, startedAt } = work;
+function noteCommit(context: LaneContext, batch: Batch, { ran, left, startedAt }: Work): void {
   const ms = performance.now() - startedAt;
   publish("committed", { consumer: context.name.consumer, size: ran.length, ms });
   // If time ran out, no more messages would have fitted than ran.
   const size = left.length > 0 ? ran.length : batch.length;
   context.pace.ended(size, { ran: ran.length, workMs: ms });
   context.suspects.clear(ran);
-  if (work.callbacks.length > 0) await runAfterCommit(context, work.callbacks);
-  for (const [i, item] of ran.entries())
-    settle(context, item, { outcome: "applied", settle: "ack", result: results[i] });
-  for (const item of work.behind)
-    settle(context, item, { outcome: "stored", settle: "ack", waitsFor: "key" });
-  for (const { item, error } of work.unreadable)
-    await quarantineItem(context, item, { code: error.code, error, attempts: 1 });
-  return [left];
+}
+
+/**
+ * Gives the messages of a committed transaction their outcomes. After a crash here the broker delivers them
+ * again, and their claims show that they are done.
+ */
+function answer(context: LaneContext, { ran, results, behind }: Work): void {
+  for (let i = 0; i < ran.length; i++)
+    settle(context, ran[i]!, { outcome: "applied", settle: "ack", result: results[i] });
+  for (const item of behind) settle(context, item, { outcome: "stored", settle: "ack", waitsFor: "key" });
 }

@@ -46,7 +46,7 @@ export async function commit(
   }
   try {
     const committed = tx.commit();
-    if (counts || statements.every(({ statement }) => statement.text === "outbox")) onSent?.();
+    if (counts || !statements.some(({ ofHandler }) => ofHandler)) onSent?.();
     await committed;
   } catch (error) {
     const blame = await firstFailed(statements);

@@ -24,10 +24,19 @@ export interface Readable {
  * Reads the payloads with the consumer's schema, before any handler runs. Messages that must wait for an
  * unreadable one are left out.
  */
-export async function readPayloads(context: LaneContext, batch: Batch): Promise<Readable> {
+export function readPayloads(context: LaneContext, batch: Batch): Readable | Promise<Readable> {
   const schema = context.payloadSchema;
-  if (schema === undefined)
-    return { items: batch, messages: batch.map(({ message }) => message), unreadable: [] };
+  if (schema !== undefined) return validated(context, batch, schema);
+  const messages: Message[] = [];
+  for (const { message } of batch) messages.push(message);
+  return { items: batch, messages, unreadable: [] };
+}
+
+async function validated(
+  context: LaneContext,
+  batch: Batch,
+  schema: NonNullable<LaneContext["payloadSchema"]>,
+): Promise<Readable> {
   const items: Item[] = [];
   const messages: Message[] = [];
   const unreadable: Unreadable[] = [];

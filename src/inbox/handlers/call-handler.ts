@@ -6,7 +6,7 @@ import type { SealedOutbox } from "./handler-outbox.ts";
 import { isQuarantine, isRetryIn, statementsOf, type HandlerContext } from "../handler.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { controlsTransaction, endsTransaction } from "./transaction-control.ts";
+import { controlIn, endsTransaction } from "./transaction-control.ts";
 import { commitCallback } from "./after-commit.ts";
 import { Blame } from "../failure/blame.ts";
 import type { Stage } from "./run-handlers.ts";
@@ -41,15 +41,20 @@ export async function callHandler<Subject>(
   const afterCommit = (call: () => unknown): void =>
     void callbacks.push(commitCallback(call, item, sealed.ended));
   const run = (db: unknown): unknown => {
-    const given = withSignal({ tx: sealed, db, outbox, afterCommit }, interrupt);
+    // For many handlers, one signal is cheaper than a getter each.
+    const given = way.shared
+      ? ({ tx: sealed, db, outbox, afterCommit, signal: interrupt.signal() } as HandlerContext)
+      : withSignal({ tx: sealed, db, outbox, afterCommit }, interrupt);
     if (around === undefined) return handler(subject, given);
     const messages = (Array.isArray(subject) ? subject : [subject]) as readonly Message[];
     return callAround(around, { ...given, messages }, () => handler(subject, given));
   };
   try {
     let db: object | undefined;
-    if (orm !== undefined)
-      db = tx.db === undefined ? await orm.on?.(sealed, afterCommit) : orm.forHandler(tx.db, sealed);
+    if (orm !== undefined) {
+      db = tx.db === undefined ? orm.on?.(sealed, afterCommit) : orm.forHandler(tx.db, sealed);
+      if (tx.db === undefined && db instanceof Promise) db = (await db) as object;
+    }
     value = orm === undefined ? run(db) : orm.call(sealed, db!, run);
     if (isThenable(value)) {
       sealed.watch();
@@ -71,13 +76,13 @@ export async function callHandler<Subject>(
   context.usage.settled(sealed.used || outbox.used || returned !== undefined, sealed.touched);
   // What a handler does through such an ORM is not seen here, so it never runs beside others.
   if (item !== undefined && !byOrm) habit.noted(sealed.atOnce);
-  if ((byOrm || sealed.used) && !(await tx.healthy(byOrm || sealed.failed !== undefined)))
-    throw new Blame(swallowedError(sealed.failed), item);
+  const healthy = !(byOrm || sealed.used) || tx.healthy(byOrm || sealed.failed !== undefined);
+  if (healthy !== true && !(await healthy)) throw new Blame(swallowedError(sealed.failed), item);
   if (returned === undefined) return value;
   for (const statement of returned) {
     if (!turns.take(turn, statement)) throw new Blame(new OutOfTurn(), item);
     // Only a shared transaction waits for these answers before it commits.
-    statements.push({ statement, answer: tx.query(statement, way.shared), atFault: item });
+    statements.push({ statement, answer: tx.query(statement, way.shared), atFault: item, ofHandler: true });
   }
   return undefined;
 }
@@ -114,7 +119,7 @@ function returnedStatements(value: unknown, item: Item | undefined): readonly Bu
   } catch (error) {
     throw new Blame(error, item);
   }
-  if (statements?.some(({ text }) => controlsTransaction(text)) === true)
+  if (statements?.some(({ text }) => controlIn(String(text)).ends) === true)
     throw new Blame(new InboxError("invalid-handler", endsTransaction), item);
   return statements;
 }

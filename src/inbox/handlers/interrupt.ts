@@ -5,7 +5,7 @@ import type { LaneContext } from "../lane-context.ts";
 
 /** Stops waiting for handlers whose work cannot be committed any more. */
 export interface Interrupt {
-  /** For the handlers: aborted when waiting ends. Node.js makes it when it is first asked for. */
+  /** For the handlers: aborted when waiting ends. It is made when it is first asked for. */
   signal(): AbortSignal;
   /**
    * Resolves as the handler does, or rejects as soon as its work cannot be committed. Gives each handler its
@@ -21,59 +21,77 @@ export interface Interrupt {
  * Watches one transaction: its connection, the leases of its messages, the time of each handler, and the stop
  * of the process. A handler cannot be stopped from outside, so it gets a signal and its `tx` is sealed.
  */
-export function createInterrupt(context: LaneContext, tx: LaneTransaction, batch: Batch): Interrupt {
-  const { handlerTimeoutMs } = context.settings;
-  const controller = new AbortController();
+export const createInterrupt = (context: LaneContext, tx: LaneTransaction, batch: Batch): Interrupt =>
+  new Watch(context, tx, batch);
+
+class Watch implements Interrupt {
+  readonly #timeoutMs: number;
   /** Of all handlers so far. Those of settled handlers do nothing. */
-  const rejects: ((error: Error) => void)[] = [];
-  let ended: Error | undefined;
-  let lost: Error | undefined;
-  let timer: NodeJS.Timeout | undefined;
+  readonly #rejects: ((error: Error) => void)[] = [];
+  /** The lists of `watchesOf` that it is in. */
+  readonly #lists: Set<Watch>[] = [];
+  #controller: AbortController | undefined;
+  #ended: Error | undefined;
+  #lost: Error | undefined;
+  #timer: NodeJS.Timeout | undefined;
 
-  const end = (error: Error): void => {
-    ended ??= error;
-    controller.abort(error);
-    for (const reject of rejects) reject(error);
-  };
-  const onTimeout = (): void =>
-    end(new InboxError("handler-timeout", `The handler took longer than ${handlerTimeoutMs} ms.`));
-  const onStop = (): void => end(new InboxError("interrupted", "The process is stopping."));
-  const onLeaseLost = (): void =>
-    end(new InboxError("lease-lost", "The lease on these messages ran out. Another worker may have them."));
+  constructor({ settings, signal }: LaneContext, tx: LaneTransaction, batch: Batch) {
+    this.#timeoutMs = settings.handlerTimeoutMs;
+    tx.onLost((error) => this.#end((this.#lost = error)));
+    for (const { pending } of batch) if (pending !== undefined) this.#follow(pending.grant.lost, leaseLost);
+    if (signal !== undefined) this.#follow(signal, stopping);
+  }
 
-  tx.onLost((error) => {
-    lost = error;
-    end(error);
-  });
-  const unlisten = leasesOf(batch).map((lease) => onAbort(lease, onLeaseLost));
-  if (context.signal !== undefined) unlisten.push(onAbort(context.signal, onStop));
+  signal(): AbortSignal {
+    this.#controller ??= new AbortController();
+    if (this.#ended !== undefined) this.#controller.abort(this.#ended);
+    return this.#controller.signal;
+  }
 
-  return {
-    signal: () => controller.signal,
-    race<T>(handler: PromiseLike<T>): Promise<T> {
-      if (timer === undefined) timer = setTimeout(onTimeout, handlerTimeoutMs);
-      else timer.refresh();
-      return new Promise<T>((resolve, fail) => {
-        rejects.push(fail);
-        if (ended !== undefined) fail(ended);
-        handler.then(resolve, fail);
-      });
-    },
-    lost: () => lost,
-    close() {
-      clearTimeout(timer);
-      for (const remove of unlisten) remove();
-    },
-  };
+  race<T>(handler: PromiseLike<T>): Promise<T> {
+    if (this.#timer !== undefined) this.#timer.refresh();
+    else this.#timer = setTimeout(() => this.#end(tookTooLong(this.#timeoutMs)), this.#timeoutMs);
+    return new Promise<T>((resolve, fail) => {
+      this.#rejects.push(fail);
+      if (this.#ended !== undefined) fail(this.#ended);
+      handler.then(resolve, fail);
+    });
+  }
+
+  lost(): Error | undefined {
+    return this.#lost;
+  }
+
+  close(): void {
+    clearTimeout(this.#timer);
+    for (const list of this.#lists) list.delete(this);
+  }
+
+  #end(error: Error): void {
+    this.#ended ??= error;
+    this.#controller?.abort(error);
+    for (const reject of this.#rejects) reject(error);
+  }
+
+  #follow(signal: AbortSignal, reason: () => Error): void {
+    if (signal.aborted) return this.#end(reason());
+    const list = watchesOf.get(signal) ?? Watch.#listen(signal, reason);
+    this.#lists.push(list.add(this));
+  }
+
+  static #listen(signal: AbortSignal, reason: () => Error): Set<Watch> {
+    const list = new Set<Watch>();
+    watchesOf.set(signal, list);
+    signal.addEventListener("abort", () => list.forEach((watch) => watch.#end(reason())), { once: true });
+    return list;
+  }
 }
 
-const leasesOf = (batch: Batch): readonly AbortSignal[] =>
-  batch[0]?.pending === undefined
-    ? []
-    : [...new Set(batch.flatMap(({ pending }) => (pending === undefined ? [] : [pending.grant.lost])))];
+/** A signal has one listener for all transactions, because adding and removing listeners is slow. */
+const watchesOf = new WeakMap<AbortSignal, Set<Watch>>();
 
-function onAbort(signal: AbortSignal, listener: () => void): () => void {
-  if (signal.aborted) listener();
-  else signal.addEventListener("abort", listener, { once: true });
-  return () => signal.removeEventListener("abort", listener);
-}
+const tookTooLong = (ms: number): Error =>
+  new InboxError("handler-timeout", `The handler took longer than ${ms} ms.`);
+const stopping = (): Error => new InboxError("interrupted", "The process is stopping.");
+const leaseLost = (): Error =>
+  new InboxError("lease-lost", "The lease on these messages ran out. Another worker may have them.");

@@ -36,6 +36,8 @@ export interface Ran {
 export interface SentStatement {
   readonly statement: BuiltStatement;
   readonly answer: Promise<QueryResult>;
+  /** Whether a handler returned it. Such a statement may take long. */
+  readonly ofHandler: boolean;
   /** Tells which message is at fault if the statement fails, as far as that is known. */
   readonly atFault: Item | undefined | (() => Item | undefined);
 }
@@ -78,10 +80,14 @@ export async function runHandlers(
     habit,
   };
   try {
-    const done =
-      typeof handler === "function"
-        ? await runEach(context, stage, { items, messages, handler })
-        : await runBatch(context, stage, { items, messages, handler });
+    let done: Done;
+    if (typeof handler !== "function") done = await runBatch(context, stage, { items, messages, handler });
+    else if (items.length > 1) done = await runEach(context, stage, { items, messages, handler });
+    else {
+      const item = items[0]!;
+      const call = { handler, subject: messages[0]!, item, outbox: effects.open(0, item.digest), turn: 0 };
+      done = { ran: items, results: [await callHandler(context, stage, call)] };
+    }
     // The handler may have caught the error of the statement that was refused.
     if (stage.turns.broken) throw new OutOfTurn();
     if (effects.any()) await sendEffects(stage, done.ran);
@@ -125,8 +131,7 @@ async function runEach(
     return callHandler(context, stage, { handler, subject: messages[at]!, item, outbox, turn });
   };
   // Otherwise a lane would make many HTTP calls at a time where its user expects one.
-  const overlap = items.length > 1 && stage.habit.atOnce;
-  const parts = overlap ? overlappingParts(items, lanes === 1) : items.map((_, at) => [at]);
+  const parts = stage.habit.atOnce ? overlappingParts(items, lanes === 1) : items.map((_, at) => [at]);
   for (const [index, part] of parts.entries()) {
     // Handlers may become slower from one message to the next. The rest then runs in another transaction.
     const look = index > 0 && (part.length > 1 || index % 8 === 0);

@@ -6,12 +6,7 @@ import { isOutOfDate } from "../../store/drivers/pg-kept-statements.ts";
 import type { LaneTransaction } from "../../store/ledger/lane-transaction.ts";
 import { unexpectedRows, type QueryResult, type Statement } from "../../store/statement.ts";
 import type { HandlerTx } from "../handler.ts";
-import {
-  controlsTransaction,
-  endsTransaction,
-  savepointUse,
-  type SavepointUse,
-} from "./transaction-control.ts";
+import { controlIn, endsTransaction, type SavepointUse } from "./transaction-control.ts";
 import { OutOfTurn, type Turns } from "./turns.ts";
 import { toChannel } from "../../observe/to-channel.ts";
 
@@ -88,8 +83,9 @@ export class SealedTx implements HandlerTx, HandlerWatch {
         "This transaction is over: its handler has settled. Await every query in the handler.",
       );
     }
-    if (controlsTransaction(text)) throw this.#refused(endsTransaction);
-    const use = savepointUse(text);
+    // The driver refuses a text that is not a string.
+    const { ends, savepoints: use } = controlIn(String(text));
+    if (ends) throw this.#refused(endsTransaction);
     // Handlers often give their savepoints the same name. A transaction that an earlier message has aborted would
     // work again from that message's savepoint, and everything since then would be lost.
     if (use !== undefined && use.rollback > 0 && this.#savepoints + use.savepoint === 0)

@@ -23,7 +23,7 @@ export async function sendEffects({ tx, effects, statements }: Stage, items: Bat
 
 function sent(answer: Promise<QueryResult>, atFault: SentStatement["atFault"]): SentStatement {
   answer.catch(ignore);
-  return { statement: statement("outbox"), answer, atFault };
+  return { statement: statement("outbox"), answer, atFault, ofHandler: false };
 }
 
 const effectConflict = (effect: NewEffect | undefined): InboxError =>

@@ -1,4 +1,5 @@
 import { sqlOutline } from "../../orm/sql-outline.ts";
+import { byText } from "../../util/by-text.ts";
 
 /** Matches statements that begin or end a transaction, which only the inbox may do. Handlers may use savepoints. */
 const control =
@@ -45,3 +46,15 @@ export function savepointUse(text: string): SavepointUse | undefined {
   }
   return use;
 }
+
+/** What a text does with the transaction that it runs in. */
+export interface Control {
+  readonly ends: boolean;
+  readonly savepoints: SavepointUse | undefined;
+}
+
+/** Reads a handler's statement. */
+export const controlIn: (text: string) => Control = byText((text) => ({
+  ends: controlsTransaction(text),
+  savepoints: savepointUse(text),
+}));

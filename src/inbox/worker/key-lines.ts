@@ -1,4 +1,5 @@
 import type { Item } from "../item.ts";
+import { OldestFirst } from "./oldest-first.ts";
 
 /** A message, and its place among all that have arrived. */
 export interface Queued {
@@ -22,8 +23,7 @@ export interface Line {
 /** Queues messages by key. A line has one lane at a time, and the free line with the oldest message comes first. */
 export class KeyLines {
   readonly #byKey = new Map<string, Line>();
-  /** A binary heap, by place. */
-  #free: Line[] = [];
+  #free = new OldestFirst<Line>();
   #arrived = 0;
   #size = 0;
 
@@ -34,12 +34,15 @@ export class KeyLines {
 
   /** The first message of the line that `take` returns next. */
   get next(): Queued | undefined {
-    return this.#free[0]?.queue[0];
+    return this.#free.first?.queue[0];
   }
 
   add(item: Item): void {
     const line = this.#lineOf(item.order);
-    line.queue.push({ item, place: ++this.#arrived, line });
+    const queued = { item, place: ++this.#arrived, line };
+    // Most lines have one message. A push would reserve room for 17.
+    if (line.queue.length === 0) line.queue = [queued];
+    else line.queue.push(queued);
     if (line.state === "new") this.free(line);
   }
 
@@ -52,17 +55,7 @@ export class KeyLines {
 
   /** Takes the first free line. There must be one. */
   take(): Line {
-    const heap = this.#free;
-    const first = heap[0]!;
-    const last = heap.pop()!;
-    let at = 0;
-    for (let child = 1; child < heap.length; child = 2 * at + 1) {
-      if (child + 1 < heap.length && heap[child + 1]!.place < heap[child]!.place) child++;
-      if (last.place <= heap[child]!.place) break;
-      heap[at] = heap[child]!;
-      at = child;
-    }
-    if (last !== first) heap[at] = last;
+    const first = this.#free.take();
     first.state = "taken";
     return first;
   }
@@ -77,18 +70,15 @@ export class KeyLines {
     if (line.queue.length === 0) return this.#forget(line);
     line.state = "free";
     line.place = line.queue[0]!.place;
-    const heap = this.#free;
-    let at = heap.length;
-    for (; at > 0 && heap[(at - 1) >> 1]!.place > line.place; at = (at - 1) >> 1)
-      heap[at] = heap[(at - 1) >> 1]!;
-    heap[at] = line;
+    this.#free.add(line);
   }
 
   /** Takes out all queued messages, in order. */
   clear(): Item[] {
-    const queued = [...this.#free, ...this.#byKey.values()].flatMap((line) => line.queue.splice(0));
-    for (const line of this.#free) this.#forget(line);
-    this.#free = [];
+    const free = this.#free.all();
+    const queued = [...free, ...this.#byKey.values()].flatMap((line) => line.queue.splice(0));
+    for (const line of free) this.#forget(line);
+    this.#free = new OldestFirst();
     return queued.sort((a, b) => a.place - b.place).map(({ item }) => item);
   }
 

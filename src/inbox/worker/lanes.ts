@@ -89,10 +89,9 @@ export function createLanes(
     };
     busy++;
     if (several) batches++;
-    const left = await work(
-      taken.map(({ item }) => item),
-      lane,
-    );
+    const batch: Item[] = [];
+    for (const { item } of taken) batch.push(item);
+    const left = await work(batch, lane);
     if (!passedOn) busy--;
     if (several) batches--;
     if (left !== undefined && left.length > 0) {

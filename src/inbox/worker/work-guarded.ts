@@ -19,15 +19,23 @@ export const runsInGroup = (guard: CrashGuard, item: Item): boolean =>
  * Works through messages that a lane took. If two workers died while they had them in hand, they run in groups while nothing else
  * runs, so that a message that ends its process is found.
  */
-export async function workGuarded(
+export const workGuarded = (guard: CrashGuard, context: LaneContext, taken: Taken): Promise<Batch | void> =>
+  needsCare(guard, taken.batch[0]!)
+    ? workWithCare(guard, context, taken)
+    : guard.gate.together(() => workLane(context, taken.batch, taken.lane));
+
+interface Taken {
+  readonly batch: Batch;
+  readonly lane: Lane;
+}
+
+async function workWithCare(
   guard: CrashGuard,
   context: LaneContext,
-  { batch, lane }: { readonly batch: Batch; readonly lane: Lane },
+  { batch, lane }: Taken,
 ): Promise<Batch | void> {
   const { gate } = guard;
-  const [first] = batch;
-  const fromQueue = first?.pending !== undefined;
-  if (!needsCare(guard, first!)) return gate.together(() => workLane(context, batch, lane));
+  const fromQueue = batch[0]?.pending !== undefined;
   while (!guard.suspectsKill) {
     try {
       return await guard.runTogether(() => workLane(context, batch, lane));

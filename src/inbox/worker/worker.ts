@@ -194,7 +194,13 @@ export function createWorker({
       : plan;
   }
 
-  async function work(batch: Batch, lane: Lane): Promise<Batch> {
+  function work(batch: Batch, lane: Lane): Promise<Batch | void> {
+    return paused.length === 0 && !context.pause.isOn && batch[0]!.pending === undefined
+      ? workGuarded(guard, inLane, { batch, lane })
+      : workPausedOrStored(batch, lane);
+  }
+
+  async function workPausedOrStored(batch: Batch, lane: Lane): Promise<Batch> {
     let left: Batch = [];
     if (paused.length === 0 && (!context.pause.isOn || (await context.pause.over(stopping.signal))))
       left = (await workGuarded(guard, inLane, { batch, lane })) ?? [];

@@ -3,7 +3,7 @@ import { setImmediate } from "node:timers";
 import type { QueryResult } from "../statement.ts";
 import type { PendingStatement, Wire, WireEvents } from "./pending.ts";
 import type { PgFlightParts } from "./pg-client.ts";
-import { begins, groupsOf, type Entry, type Group } from "./pg-groups.ts";
+import { begins, groupsOf, wordingOf, type Entry, type Group } from "./pg-groups.ts";
 import {
   isOutOfDate,
   mayBeOutOfDate,
@@ -35,8 +35,6 @@ export function pgFlights(
   events: WireEvents,
 ): Wire {
   const { protocol, toWire, messages } = parts;
-  // pg's mapper takes more arguments than map may give it.
-  const toWireValue = (value: unknown) => (toWire(value) ?? null) as WireValue;
   const traced = parts.isTraced();
   let waiting: Entry[] = [];
   const sent: Group[] = [];
@@ -75,15 +73,17 @@ export function pgFlights(
   };
 
   function entryOf(statement: PendingStatement): Entry | null {
-    let wireValues: WireValue[];
+    const wireValues: WireValue[] = [];
     try {
-      wireValues = statement.values?.map(toWireValue) ?? [];
+      for (const value of statement.values ?? [])
+        wireValues.push(typeof value === "string" ? value : ((toWire(value) ?? null) as WireValue));
     } catch (error) {
       reject(statement, error);
       return null;
     }
     return {
       statement,
+      wording: wordingOf(statement.text),
       wireValues,
       caller: traced ? new AsyncResource("inbox statement") : undefined,
       use: undefined,
@@ -130,9 +130,9 @@ export function pgFlights(
     else if (group !== sent[0]) memory.forgetUnnamed();
     for (const entry of group.entries) {
       const { text } = entry.statement;
-      // BEGIN and COMMIT must not fail because someone has deallocated them.
-      const bare =
-        group.kind === "simple" || (group.kind !== "inside" && (text === "commit" || begins(entry)));
+      // The application may have deallocated a prepared BEGIN. In a chain, the connection has not left the inbox.
+      const bare = group.kind === "simple" || (group.kind === "control" && begins(entry));
+      if (entry.wording.changesPath) memory.pathChanged();
       const { name, parseAs } = (entry.use = bare
         ? unnamed()
         : memory.use(entry.statement, entry.wireValues));
@@ -201,6 +201,7 @@ export function pgFlights(
     endQuery(error, entries.at(-1));
     for (const { statement, use } of entries) memory.answered(statement.text, use!, failed);
     if (failed) memory.endTransaction();
+    if (entries[0]!.command === "DEALLOCATE") memory.forgetAll();
     const atFault = failed ? entries[at] : undefined;
     if (atFault !== undefined && mayBeOutOfDate(atFault.use!, error)) atFault.fault = outOfDate();
     if (failed && (isOutOfDate(error) || isOutOfDate(atFault?.fault))) memory.forgetAll();

@@ -1,4 +1,5 @@
 import type { AsyncResource } from "node:async_hooks";
+import { byText } from "../../util/by-text.ts";
 import type { PendingStatement } from "./pending.ts";
 import type { StatementUse } from "./pg-kept-statements.ts";
 import type { WireValue } from "./pg-messages.ts";
@@ -6,6 +7,7 @@ import type { WireValue } from "./pg-messages.ts";
 /** A statement of a group, and what was received for it. */
 export interface Entry {
   readonly statement: PendingStatement;
+  readonly wording: Wording;
   /** The values as pg sends them. */
   readonly wireValues: readonly WireValue[];
   /** The async context in which it was requested, if a tracer needs that. */
@@ -41,11 +43,28 @@ const several = /;\s*\S/;
 // Exactly BEGIN, without a second statement.
 const onlyBegin = /^\s*begin(?:\s+[a-z ]+)?\s*$/i;
 
-/** Whether the statement is BEGIN. */
-export const begins = (entry: Entry | undefined): boolean => onlyBegin.test(entry?.statement.text ?? "");
+/** What the text of a statement says about its place in a flight. */
+export interface Wording {
+  readonly begins: boolean;
+  readonly staysInside: boolean;
+  readonly several: boolean;
+  /** Whether the same names may mean other tables after it. */
+  readonly changesPath: boolean;
+}
 
-const canShareSync = ({ statement, wireValues }: Entry): boolean =>
-  staysInside.test(statement.text) && (wireValues.length > 0 || !several.test(statement.text));
+/** Reads the text of a statement. */
+export const wordingOf: (text: string) => Wording = byText((text) => ({
+  begins: onlyBegin.test(text),
+  staysInside: staysInside.test(text),
+  several: several.test(text),
+  changesPath: /search_path|set\s+(?:local\s+)?schema/i.test(text),
+}));
+
+/** Whether the statement is BEGIN. */
+export const begins = (entry: Entry | undefined): boolean => entry?.wording.begins === true;
+
+const canShareSync = ({ wording, wireValues }: Entry): boolean =>
+  wording.staysInside && (wireValues.length > 0 || !wording.several);
 
 /**
  * Splits the statements of a flight into groups. `status`: the letter of the connection's state when the first one runs, if that is certain.
@@ -53,7 +72,15 @@ const canShareSync = ({ statement, wireValues }: Entry): boolean =>
  * Statements share a Sync only inside a transaction. Outside, one Sync would turn the group into one implicit transaction, and an error would
  * undo statements that were already reported as done.
  */
-export function groupsOf(entries: readonly Entry[], status: string | null, oneByOne: boolean): Group[] {
+export function groupsOf(entries: Entry[], status: string | null, oneByOne: boolean): Group[] {
+  if (status === "T" && !oneByOne) {
+    if (allShareSync(entries, 0)) return [{ entries, kind: "inside", at: 0, error: undefined }];
+    if (isChain(entries, 0)) return [{ entries, kind: "chain", at: 0, error: undefined }];
+  }
+  return mixedGroups(entries, status, oneByOne);
+}
+
+function mixedGroups(entries: readonly Entry[], status: string | null, oneByOne: boolean): Group[] {
   const groups: Group[] = [];
   const add = (kind: Group["kind"], own: Entry[]): Group => {
     const group = { entries: own, kind, at: 0, error: undefined };
@@ -81,6 +108,9 @@ export function groupsOf(entries: readonly Entry[], status: string | null, oneBy
 }
 
 const isChain = (entries: readonly Entry[], at: number): boolean =>
-  entries[at]?.statement.text === "commit" &&
-  begins(entries[at + 1]) &&
-  entries.slice(at + 2).every(canShareSync);
+  entries[at]?.statement.text === "commit" && begins(entries[at + 1]) && allShareSync(entries, at + 2);
+
+function allShareSync(entries: readonly Entry[], from: number): boolean {
+  for (let i = from; i < entries.length; i++) if (!canShareSync(entries[i]!)) return false;
+  return true;
+}

@@ -66,8 +66,6 @@ export class KeptStatements {
   }
 
   use({ text, format }: PendingStatement, values: readonly WireValue[]): StatementUse {
-    // The same names may now mean other tables.
-    if (format !== undefined && text.includes("search_path")) this.#transaction++;
     const mayKeep = this.#most > 0 && (format === undefined || format.prepare === true);
     const known = mayKeep ? this.#kept.get(text) : undefined;
     if (known?.confirmed === true) {
@@ -126,6 +124,11 @@ export class KeptStatements {
     this.#transaction++;
   }
 
+  /** The same names may now mean other tables. */
+  pathChanged(): void {
+    this.#transaction++;
+  }
+
   /** A statement was out of date, so the others may be, too. */
   forgetAll(): void {
     for (const { name } of this.#kept.values()) this.#toClose.push(name);
@@ -134,7 +137,7 @@ export class KeptStatements {
 
   /** Names that the server may still hold and that will not be used again. */
   toClose(): readonly string[] {
-    return this.#toClose.splice(0);
+    return this.#toClose.length === 0 ? this.#toClose : this.#toClose.splice(0);
   }
 }
 

@@ -8,15 +8,20 @@ export function rowOf(
   values: readonly (string | null)[],
   parserOf: (typeId: number) => Parser,
 ): unknown {
-  const row = fields.map(({ dataTypeID }, i) => {
-    const value = values[i] ?? null;
-    if (value === null) return null;
-    const chosen =
-      format === undefined ? ownParser(dataTypeID) : format.types?.getTypeParser(dataTypeID, "text");
-    return (chosen ?? parserOf(dataTypeID))(value);
-  });
-  if (format?.rowMode === "array") return row;
+  const asArray = format?.rowMode === "array";
+  const list: unknown[] = [];
   const named: Record<string, unknown> = {};
-  for (let i = 0; i < fields.length; i++) named[fields[i]!.name] = row[i];
-  return named;
+  for (let i = 0; i < fields.length; i++) {
+    const { name, dataTypeID } = fields[i]!;
+    const text = values[i] ?? null;
+    let value: unknown = null;
+    if (text !== null) {
+      const chosen =
+        format === undefined ? ownParser(dataTypeID) : format.types?.getTypeParser(dataTypeID, "text");
+      value = (chosen ?? parserOf(dataTypeID))(text);
+    }
+    if (asArray) list.push(value);
+    else named[name] = value;
+  }
+  return asArray ? list : named;
 }

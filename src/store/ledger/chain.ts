@@ -35,10 +35,10 @@ export class Chain {
   }
 
   /** The connection for the next transaction. `connect` takes one from the pool. */
-  async next(connect: () => Promise<DriverConnection>): Promise<DriverConnection> {
+  next(connect: () => Promise<DriverConnection>): DriverConnection | Promise<DriverConnection> {
     const link = this.open ? this.#committing : undefined;
     this.#committing = undefined;
-    return this.#use(link ?? (await this.#connect(connect)));
+    return link === undefined ? this.#connect(connect).then((taken) => this.#use(taken)) : this.#use(link);
   }
 
   async #connect(connect: () => Promise<DriverConnection>): Promise<Link> {
