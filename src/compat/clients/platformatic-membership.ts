@@ -1,3 +1,4 @@
+import { delayAfter, type Delays } from "../../util/back-off.ts";
 import {
   nameOf,
   type Assignment,
@@ -52,8 +53,7 @@ export interface PlatformaticMembershipOptions {
   readonly ready: () => void;
 }
 
-const firstPauseMs = 100;
-const longestPauseMs = 2_000;
+const delays: Delays = { delayMs: 100, factor: 2, maxDelayMs: 2_000, jitter: 0 };
 
 export function createPlatformaticMembership(options: PlatformaticMembershipOptions): PlatformaticMembership {
   const { group, offsets, watermarks, events, closing } = options;
@@ -98,7 +98,7 @@ export function createPlatformaticMembership(options: PlatformaticMembershipOpti
   async function startsOf(
     added: readonly Reading[],
   ): Promise<readonly { readonly reading: Reading; readonly assignment: Assignment }[]> {
-    for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(pauseMs * 2, longestPauseMs)) {
+    for (let failures = 1; ; failures++) {
       const mine = added.filter(isMine);
       if (mine.length === 0) return [];
       try {
@@ -109,7 +109,7 @@ export function createPlatformaticMembership(options: PlatformaticMembershipOpti
           return [];
         }
         if (!closing()) events.warn(`Committed offsets could not be read: ${textOf(error)}`);
-        await new Promise((resolve) => setTimeout(resolve, pauseMs));
+        await new Promise((resolve) => setTimeout(resolve, delayAfter(delays, failures, Math.random)));
       }
     }
   }

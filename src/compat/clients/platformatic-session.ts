@@ -1,3 +1,4 @@
+import { delayAfter, type Delays } from "../../util/back-off.ts";
 import { InboxError } from "../../errors.ts";
 import {
   type ClientEvents,
@@ -26,8 +27,7 @@ export interface Settings {
 }
 
 const mostRecords = 100;
-const firstPauseMs = 100;
-const longestPauseMs = 2_000;
+const delays: Delays = { delayMs: 100, factor: 2, maxDelayMs: 2_000, jitter: 0 };
 // How long a broker that is away may hold the end up.
 const leaveMs = 5_000;
 const earliest = -2n;
@@ -108,7 +108,7 @@ export async function open(
   async function join(): Promise<void> {
     if (joining) return;
     joining = true;
-    for (let pauseMs = firstPauseMs; !closing; pauseMs = Math.min(pauseMs * 2, longestPauseMs)) {
+    for (let failures = 1; !closing; failures++) {
       try {
         await group.joinGroup({});
         break;
@@ -120,7 +120,7 @@ export async function open(
           break;
         }
         events.warn(`The group could not be joined: ${textOf(error)}`);
-        await new Promise((resolve) => setTimeout(resolve, pauseMs));
+        await new Promise((resolve) => setTimeout(resolve, delayAfter(delays, failures, Math.random)));
       }
     }
     joining = false;

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { hasCode } from "../../errors.ts";
 import { isOutOfDate } from "../../store/drivers/pg-kept-statements.ts";
+import { delayAfter, type Delays } from "../../util/back-off.ts";
 import { blameOf } from "./blame.ts";
 import { OutOfTurn } from "../handlers/turns.ts";
 import { classifyError, isStoreAway } from "./classify-error.ts";
@@ -15,6 +16,8 @@ import { withoutWithdrawn } from "./withdrawn.ts";
 
 /** PostgreSQL's code for a lock timeout. */
 const lockNotAvailable = "55P03";
+
+const conflictDelays: Delays = { delayMs: 2, factor: 2, maxDelayMs: 128, jitter: 1 };
 
 /**
  * Decides what to try after handlers or the commit failed and the transaction was rolled back. The batches
@@ -76,6 +79,6 @@ async function afterConflict(context: LaneContext, batch: Batch, error: unknown)
     hindered(context, item, error);
     return [];
   }
-  await sleep(2 ** Math.min(item.conflicts, 7) * Math.random());
+  await sleep(delayAfter(conflictDelays, item.conflicts, Math.random));
   return tellRetry(context, [batch], error);
 }

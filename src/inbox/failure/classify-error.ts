@@ -1,5 +1,6 @@
 import { causes, codeOf, InboxError, isPermanent, readable } from "../../errors.ts";
 import { errorToStore } from "../../message/error-text.ts";
+import { isOutOfDate } from "../../store/drivers/pg-kept-statements.ts";
 import { isOutage } from "../../store/outage.ts";
 
 export { isStoreAway } from "../../store/outage.ts";
@@ -13,18 +14,14 @@ export type ErrorClass = "permanent" | "conflict" | "environment" | "failure";
 /** Your own rule. Return `undefined` to leave an error to the built-in rules. */
 export type ErrorClassifier = (error: unknown) => ErrorClass | undefined;
 
-/** PostgreSQL's error codes, or the first two letters of them (appendix A of its manual). */
+/** PostgreSQL's error codes (appendix A of its manual). */
 const conflicts = new Set([
   ...["40001", "40P01", "55P03"],
   // A prepared statement was deallocated. The driver prepares it again.
   "26000",
 ]);
-const environments = new Set([
-  // The server is read-only: after a failover, the primary is another one.
-  "25006",
-  ...["25P03", "25P04", "57P01", "57P02", "57P03", "57P04", "57P05", "3F000"],
-]);
-const environmentClasses = new Set(["08", "53", "58"]);
+/** Besides outages: the server ended a transaction that took too long, or a schema is missing. */
+const environments = new Set(["25P03", "25P04", "3F000"]);
 const networkCodes = new Set([
   ...["ECONNREFUSED", "ECONNRESET", "ECONNABORTED", "EPIPE", "ETIMEDOUT", "ENOTFOUND", "EAI_AGAIN"],
   ...["EHOSTUNREACH", "ENETUNREACH", "ENETDOWN"],
@@ -51,8 +48,7 @@ export function classifyError(error: unknown, classifier?: ErrorClassifier): Err
       continue;
     }
     if (conflicts.has(code) || isStalePlan(link, code)) return "conflict";
-    if (environments.has(code) || networkCodes.has(code)) return "environment";
-    if (code.length === 5 && environmentClasses.has(code.slice(0, 2))) return "environment";
+    if (isOutage(link) || environments.has(code) || networkCodes.has(code)) return "environment";
   }
   return "failure";
 }
@@ -66,12 +62,8 @@ function ask(classifier: ErrorClassifier, error: unknown): ErrorClass | undefine
   }
 }
 
-/**
- * A table has changed under a prepared statement, and the driver prepares it again. The message is in the
- * server's language, so it is not compared.
- */
-const isStalePlan = (link: unknown, code: string): boolean =>
-  code === "0A000" && (link as { routine?: unknown }).routine === "RevalidateCachedQuery";
+/** A table has changed under a prepared statement, and the driver prepares it again. */
+const isStalePlan = (link: unknown, code: string): boolean => code === "0A000" && isOutOfDate(link);
 
 /** Makes an `Error` of a thrown value. Returns it unchanged if it is one. */
 export function asError(value: unknown): Error {
