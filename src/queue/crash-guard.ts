@@ -159,7 +159,9 @@ export class CrashGuard {
   ): Promise<void> {
     const { store, queue, maxCrashes, onError } = this.#parts;
     const mark = { workerId: this.workerId, queue, digests: digestsOf(group), groupSize: group.length };
-    const known = await markSuspects(store, mark);
+    await markSuspects(store, mark);
+    // After the mark, so that of two workers with the same message at least one sees the other.
+    const known = await findSuspects(store, this.workerId, mark.digests);
     const aside: Aside = async (wait) => {
       // If the process dies meanwhile, none of these is the reason.
       await clearSuspects(store, this.workerId, []).catch(onError);

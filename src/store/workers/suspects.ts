@@ -52,13 +52,12 @@ export async function findSuspects(
   return new Map(rows.map((row) => [row.digest, row]));
 }
 
-/** Commits the mark that this worker is about to run messages that may have killed another one, and then reads the others' marks. */
+/** Commits the mark that this worker is about to run messages that may have killed another one. */
 export async function markSuspects(
   store: StoreCore,
   { workerId, queue, digests, groupSize = digests.length }: SuspectMark,
-): Promise<SuspectHistories> {
+): Promise<void> {
   await query(store, markSql, [workerId, hexArray(digests), queue, groupSize]);
-  return findSuspects(store, workerId, digests);
 }
 
 /** Removes this worker's mark, and takes the settled messages out of everyone's. */

@@ -25,7 +25,7 @@ import { destinationQueue } from "../../../src/store/queue/queue-name.ts";
 import { hasSlots, openSlots, renew } from "../../../src/store/queue/slots.ts";
 import { take } from "../../../src/store/queue/take.ts";
 import { putOffMessage } from "../../../src/store/queue/put-off.ts";
-import { clearSuspects, markSuspects } from "../../../src/store/workers/suspects.ts";
+import { clearSuspects, findSuspects, markSuspects } from "../../../src/store/workers/suspects.ts";
 import { startRelay } from "../../relay/support.ts";
 import { keepLog } from "../../support/log.ts";
 import { until } from "../../support/wait.ts";
@@ -306,7 +306,8 @@ export const messageOperations: Operations = {
   },
   "mark suspects": async ({ store }) => {
     const mark = { workerId: randomWorker(), queue: "accounting", digests: [stored("x").digest] };
-    const others = await markSuspects(store, mark);
+    await markSuspects(store, mark);
+    const others = await findSuspects(store, mark.workerId, mark.digests);
     await clearSuspects(store, mark.workerId, mark.digests);
     return others.size;
   },
