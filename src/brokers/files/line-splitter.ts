@@ -14,8 +14,6 @@ export interface Line {
   readonly length: number;
   /** If the line is too long, the SHA-256 of the whole line, in hex. */
   readonly tooLong: string | undefined;
-  /** Whether the line ended with a line feed. The last one may not. */
-  readonly terminated: boolean;
 }
 
 export interface LineSplitter {
@@ -68,14 +66,14 @@ export function createLineSplitter(options: LineSplitterOptions): LineSplitter {
   }
 
   /** Ends the current line. Returns it unless it is blank. */
-  function complete(end: number, terminated: boolean): Line | undefined {
+  function complete(end: number): Line | undefined {
     let bytes = Buffer.concat(parts);
     if (hash === undefined) {
       if (bytes.at(-1) === carriageReturn) bytes = bytes.subarray(0, -1);
       if (start === 0 && bytes.subarray(0, 3).equals(byteOrderMark)) bytes = bytes.subarray(3);
       if (bytes.length > maxLineBytes) cutLine();
     }
-    const common = { number: ++number, start, end, terminated };
+    const common = { number: ++number, start, end };
     const tooLong = hash?.digest("hex");
     const line: Line =
       tooLong === undefined
@@ -95,13 +93,13 @@ export function createLineSplitter(options: LineSplitterOptions): LineSplitter {
       for (let at = chunk.indexOf(lineFeed); at !== -1; at = chunk.indexOf(lineFeed, from)) {
         gather(chunk.subarray(from, at));
         from = at + 1;
-        const line = complete(start + length + 1, true);
+        const line = complete(start + length + 1);
         if (line !== undefined) lines.push(line);
       }
       if (from < chunk.length) gather(chunk.subarray(from));
       return lines;
     },
-    finish: () => (length === 0 ? undefined : complete(start + length, false)),
+    finish: () => (length === 0 ? undefined : complete(start + length)),
     position: () => start,
   };
 }
