@@ -3,7 +3,7 @@ import { test } from "node:test";
 import pg from "pg";
 import postgresJs from "postgres";
 import { z } from "zod";
-import { createInbox, postgres } from "../../src/index.ts";
+import { createInbox, postgres, versions } from "../../src/index.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { testPool } from "../support/postgres.ts";
 import { gate, message, testInbox } from "./support.ts";
@@ -231,3 +231,29 @@ test("needs no driver but the one it is given", async (t) => {
   assert.deepEqual(new Set(outcomes.map(({ outcome }) => outcome)), new Set(["applied"]));
   assert.equal(Object.keys(await effects()).length, 50);
 });
+
+for (const [what, options, copy] of [
+  ["result", { keepResults: true }, { outcome: "duplicate", result: "done" }],
+  ["version", { protect: versions({ entity: () => "a", version: () => 1 }) }, { outcome: "duplicate" }],
+] as const) {
+  test(`stores the ${what} of work that has changed the role, and leaves that role in force`, async (t) => {
+    const { inbox, pool } = await testInbox(t, options);
+    const client = await pool.connect();
+    onTestEnd(t, () => client.release(true));
+    const role = async (): Promise<unknown> => (await client.query("show role")).rows[0];
+    const work = async (): Promise<string> => {
+      await client.query("set local role pg_monitor");
+      return "done";
+    };
+    await client.query("begin");
+    assert.deepEqual(await inbox.processInTransaction(client, message("m1"), work), {
+      outcome: "applied",
+      result: "done",
+    });
+    assert.deepEqual(await role(), { role: "pg_monitor" });
+    await client.query("commit; begin");
+    assert.deepEqual(await inbox.processInTransaction(client, message("m1"), work), copy);
+    assert.deepEqual(await role(), { role: "none" });
+    await client.query("commit");
+  });
+}

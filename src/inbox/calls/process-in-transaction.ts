@@ -59,8 +59,10 @@ export async function processInTransaction<Result>(
     await claiming.release(joined, { behind: [item], left: [], unreadable: [] });
     result = { outcome: "stored" };
   } else {
+    const { keepResults, protect } = context.settings;
+    if (keepResults || protect.kind === "versions") await joined.rememberRole();
     const value = await work(message);
-    if (context.settings.keepResults && value !== undefined)
+    if (keepResults && value !== undefined)
       await joined.keepResults([{ digest: item.digest, json: resultJson(value) }]);
     await claiming.finish(joined, { ran: [item], done: [item] });
     claiming.committed?.(context, { ran: [item] });

@@ -18,6 +18,7 @@ import { lockEntities, moveEntities } from "./entities.ts";
 import { findKnown } from "./find-known.ts";
 import type { ClaimTransaction } from "./lane-transaction.ts";
 import { aborted, notATransaction, openTransaction } from "./open-transaction.ts";
+import { returnRoleSql, roleColumn, roleIn, takeRoleSql } from "./own-role.ts";
 import { findResults, keepResults } from "./results.ts";
 import { isPausedIn } from "../queue/pauses.ts";
 
@@ -34,6 +35,8 @@ export interface JoinRequest {
 export interface JoinedTransaction extends ClaimTransaction {
   /** Throws `not-a-transaction` unless a transaction is open and healthy. */
   prove(): Promise<void>;
+  /** Call it before the caller's work, which may change the role. Results and versions are then stored in the present one. */
+  rememberRole(): Promise<void>;
   /** Resolves with those of the digests that are in the ledger. */
   findKnown(digests: readonly string[]): Promise<ReadonlySet<string>>;
   /** Whether someone has paused the consumer in a schema. */
@@ -54,9 +57,29 @@ export function joinedTransaction(
 ): JoinedTransaction {
   const tx = userTransaction(given, caller);
   const own = connectionOver(store, (text, values) => tx.query(text, values));
+  /** The role before the caller's work. */
+  let role: string | undefined;
+  const currentRole = async (): Promise<string | undefined> =>
+    roleIn((await tx.query(`select ${roleColumn}`)).rows);
+
+  /** Writes to the inbox's tables after the caller's work, and leaves the role as the work has set it. */
+  async function inOwnRole<T>(write: () => Promise<T>): Promise<T> {
+    if (role === undefined || role === (await currentRole())) return write();
+    await tx.query(takeRoleSql, [role]);
+    const written = await write().catch(async (error: unknown) => {
+      // Not every error aborts the transaction.
+      await tx.query(returnRoleSql).catch(ignore);
+      throw error;
+    });
+    await tx.query(returnRoleSql);
+    return written;
+  }
+
   async function first(statement: Statement): Promise<Claimed> {
     try {
-      return claimedFrom(statement, (await tx.query(statement.text, statement.values)).rows);
+      const { rows } = await tx.query(statement.text, statement.values);
+      role = roleIn(rows);
+      return claimedFrom(statement, rows);
     } catch (error) {
       // A driver may hear of the abort only after it has handed out the error that caused it.
       if (hasCode(error, "25P02")) throw aborted(caller);
@@ -72,6 +95,9 @@ export function joinedTransaction(
       if (after !== undefined && (before === "" || before !== after)) {
         throw notATransaction(caller, "Two statements ran in two transactions.");
       }
+    },
+    async rememberRole() {
+      role ??= await currentRole();
     },
     isPaused: (schema) =>
       isPausedIn(
@@ -93,10 +119,10 @@ export function joinedTransaction(
     forgetApplied: (messages) => forgetApplied(own, messages),
     lockEntities: (entities) => lockEntities(own, name.consumer, claimLockTimeoutMs, entities),
     async moveEntities(moves) {
-      const moved = await moveEntities(own, name.consumer, moves);
+      const moved = await inOwnRole(() => moveEntities(own, name.consumer, moves));
       if (moved.length < moves.length) throw new InboxError("busy", overtaken);
     },
-    keepResults: (results) => keepResults(own, name.consumer, results),
+    keepResults: (results) => inOwnRole(() => keepResults(own, name.consumer, results)),
     findResults: (digests) => findResults(own, name.consumer, digests),
     parked: (messages) => findParked(own, name.consumer, messages),
     storeBehind: (messages) => storeBehind(own, name, "claims", messages),
