@@ -1,11 +1,9 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { crashTest, type Consumer, type CrashTest } from "./support.ts";
+import { nobodySeemsAlive } from "./workers.ts";
 
 const leaseMs = 300;
-/** For process after process, each of which waits for the lease of the one before. */
-const nobodySeemsAlive =
-  "not exists (select from worker where closed_at is null and lease_until > clock_timestamp())";
 
 describe("a message that kills its process", { concurrency: 2 }, () => {
   for (const by of ["SIGKILL", "abort"] as const) {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Plan } from "./plan.ts";
 import { crashTest } from "./support.ts";
-import { accept, run } from "./workers.ts";
+import { accept, nobodySeemsAlive, run } from "./workers.ts";
 
 for (const mode of ["work", "inline"] as const) {
   test(`abort() on one message of 1,000, ${mode}: 999 effects, one is crashed, and few processes die`, async (t) => {
@@ -35,9 +35,7 @@ for (const mode of ["work", "inline"] as const) {
       over = (await Promise.race([done.then(() => "done"), died])) === "done";
       if (over) break;
       if (++deaths > 6) throw new Error("Seven processes died.");
-      await test.until(
-        "not exists (select from worker where closed_at is null and lease_until > clock_timestamp())",
-      );
+      await test.until(nobodySeemsAlive);
     }
     // Two before there is care, one in a group of 20, and two alone.
     assert.ok(deaths <= 5, `${deaths} deaths`);

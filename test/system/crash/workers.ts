@@ -22,6 +22,9 @@ export async function accept(
 export const worker = (more: Partial<Plan> = {}): Partial<Plan> => ({ mode: "work", run, ...more });
 /** For `until`. */
 export const nothingPending = "not exists (select from pending)";
+/** For `until`. It leaves out the rows of sources: a process writes one after a second, with a lease of a minute. */
+export const nobodySeemsAlive: string =
+  "not exists (select from worker where source = '' and closed_at is null and lease_until > clock_timestamp())";
 
 /** Effects of each key, in the order they were committed to. */
 export async function effectsByKey(
