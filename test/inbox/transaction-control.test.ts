@@ -3,7 +3,6 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { statement } from "../../src/index.ts";
 import { controlsTransaction } from "../../src/inbox/handlers/transaction-control.ts";
-import { cpuTimeMs } from "../support/cpu-time.ts";
 import { message, testInbox } from "./support.ts";
 
 const controlling = [
@@ -81,8 +80,9 @@ test("no comment, string or statement in front hides it, and none of them is tak
 });
 
 test("takes time in proportion to the text", () => {
+  // If the time grew with the square of the length, the test would not end.
   for (const part of ["/*", "'", "$a$", "$$", "--", "e'\\", '"', "; ", "$a"]) {
-    assert.ok(cpuTimeMs(() => controlsTransaction(part.repeat(50_000))) < 2_000, part);
+    assert.equal(controlsTransaction(part.repeat(2_000_000)), false, part);
   }
 });
 

@@ -216,7 +216,7 @@ test("answers failed, uncounted, when no connection can be had in time, and says
   );
   assert.match(result.error?.message ?? "", /because all 1 of the pool are in use/);
   held.release();
-  assert.equal((await inbox.process(message("m1"), recordEffect)).outcome, "applied");
+  assert.equal((await inboxWith({}).process(message("m1"), recordEffect)).outcome, "applied");
 });
 
 test("names what to run when the schema is not there", async (t) => {

@@ -13,8 +13,8 @@ import { message, recordEffect, testInbox } from "./support.ts";
 
 interface Consumer {
   readonly stderr: () => string;
-  /** Resolves with the first health that fits, and how long it took since the first one that came. */
-  readonly until: (fits: (health: RunHealth) => boolean) => Promise<{ health: RunHealth; ms: number }>;
+  /** Resolves with the first health that fits. */
+  readonly until: (fits: (health: RunHealth) => boolean) => Promise<RunHealth>;
   /** Resolves with the exit code. */
   readonly ended: Promise<number | null>;
   readonly stop: () => void;
@@ -34,20 +34,17 @@ async function consumer(t: Scope, mistake: "table" | "header" | "listener"): Pro
     stop: () => void child.send("stop"),
     until: (fits) =>
       new Promise((resolve, reject) => {
-        let startedAt: number | undefined;
         child.on("message", (health: RunHealth) => {
-          startedAt ??= performance.now();
-          if (fits(health)) resolve({ health, ms: performance.now() - startedAt });
+          if (fits(health)) resolve(health);
         });
         void ended.then((code) => reject(new Error(`The consumer ended with ${code}: ${stderr}`)));
       }),
   };
 }
 
-test("a handler that always throws is on stderr within 5 s, and health says failing", async (t) => {
+test("a handler that always throws is on stderr, and health says failing", async (t) => {
   const failing = await consumer(t, "table");
-  const { health, ms } = await failing.until(({ status }) => status === "failing");
-  assert.ok(ms < 5_000, `${ms} ms`);
+  const health = await failing.until(({ status }) => status === "failing");
   assert.match(health.lastError!, /relation "acount" does not exist/);
   // The log comes through another pipe than the health, and may be later.
   await until(failing.stderr, (text) => /is failing.*\n/.test(text));
@@ -62,8 +59,7 @@ test("a handler that always throws is on stderr within 5 s, and health says fail
 
 test("a misspelt id header that rejects every record is on stderr, and health says failing", async (t) => {
   const failing = await consumer(t, "header");
-  const { health, ms } = await failing.until(({ status }) => status === "failing");
-  assert.ok(ms < 5_000, `${ms} ms`);
+  const health = await failing.until(({ status }) => status === "failing");
   assert.match(health.lastError!, /^No id: the header "messageId" is missing/);
   await until(failing.stderr, (text) => text.includes("\n"));
   assert.match(

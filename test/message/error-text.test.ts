@@ -71,12 +71,18 @@ test("user, password and token of a URL are hidden, and nothing else", () => {
 });
 
 test("a hostile text is searched in a time that grows with its length only", () => {
-  const length = 600_000;
-  const started = performance.now();
-  for (const part of ["a", "x://y:", "x://", "x://y/", "a@", ":"]) {
-    withoutCredentials(part.repeat(length / part.length));
-    withoutCredentials(`${part.repeat(length / part.length)}@`);
+  // A search from each place to the end of the text would take hours, so the test would not end.
+  const length = 6_000_000;
+  for (const [part, hidden] of [
+    ["a", false],
+    ["x://y:", true],
+    ["x://y/", false],
+    ["a@", false],
+    [":", false],
+    ["x://", true],
+  ] as const) {
+    const text = part.repeat(length / part.length);
+    assert.ok(withoutCredentials(text) === text, part);
+    assert.equal(withoutCredentials(`${text}@`).endsWith("://***@"), hidden, part);
   }
-  // Where each place is searched to the end of the text, this takes several minutes.
-  assert.ok(performance.now() - started < 20_000);
 });

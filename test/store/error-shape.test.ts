@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { errorShape } from "../../src/store/error-shape.ts";
-import { cpuTimeMs } from "../support/cpu-time.ts";
 
 const shapeOf = (error: string): string => errorShape("handler-failed", error).shape;
 
@@ -61,12 +60,9 @@ test("any text has a shape that is short, well-formed, free of digits, and its o
   );
 });
 
-test("hostile texts take no time", () => {
+test("only the first 1,000 characters of a hostile text are read", () => {
   for (const part of ["'", '"', "`", "a@", "a.", "=(", "1,", "a1", "-", "<n>,", "0x"]) {
     const text = part.repeat(50_000);
-    const ms = cpuTimeMs(() => {
-      for (let i = 0; i < 50; i++) shapeOf(text);
-    });
-    assert.ok(ms < 2_000, `${part}: ${ms} ms`);
+    assert.equal(shapeOf(`${text} the end`), shapeOf(text.slice(0, 1_000)), part);
   }
 });

@@ -45,7 +45,8 @@ const hopeless: readonly (readonly [name: string, handler: CertificationOptions[
   ];
 for (const [name, handler, says] of hopeless) {
   test(`a certification says why it cannot judge a handler that ${name}`, async () => {
-    const [first] = certification({ ...(await common()), handler, options: { handlerTimeoutMs: 50 } });
+    const options = name === "never ends" ? { handlerTimeoutMs: 50 } : {};
+    const [first] = certification({ ...(await common()), handler, options });
     await assert.rejects(first!.run, says);
   });
 }

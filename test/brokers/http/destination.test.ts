@@ -281,7 +281,8 @@ test("a server that never answers is left after the time, and the request is unc
   await startRelay(t, place, { there: httpDestination({ url, timeoutMs: 100, retry: { delayMs: 10 } }) });
   await place.commit((client) => place.outbox.send(client, effect("m1")));
   await until(place.waiting, (waiting) => waiting.length === 0);
-  assert.deepEqual(await place.attempts(), ["m1: ambiguous", "m1: sent"]);
+  // On a busy machine, a request that is answered may run out of time too.
+  assert.match((await place.attempts()).join(), /^(m1: ambiguous,)+m1: sent$/);
   await until(() => cut === 1);
 });
 

@@ -6,6 +6,7 @@ import { kafka } from "../../../src/brokers/kafka/kafka.ts";
 import { ownService } from "../../support/services/service.ts";
 import { testIntake } from "../../support/intake.ts";
 import { faultProxy } from "../../support/fault-proxy.ts";
+import { inTime } from "../../support/wait.ts";
 import {
   ack,
   assertCommitted,
@@ -223,11 +224,8 @@ describe("failures at the broker", { concurrency: true }, () => {
             }
             const error = await driven.ended;
             assert.match(String(error), /No broker has answered for \d+ ms/);
-            const startedAt = performance.now();
-            await driven.source.stop();
-            await driven.source.close();
-            const tookMs = performance.now() - startedAt;
-            assert.ok(tookMs < 20_000, `a close does not wait long for a broker that is gone: ${tookMs} ms`);
+            await inTime("the source stops without its broker", driven.source.stop());
+            await inTime("the source closes without its broker", driven.source.close());
           }),
         ),
       );

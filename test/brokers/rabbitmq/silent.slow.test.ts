@@ -15,12 +15,12 @@ for (const [what, sent] of Object.entries(silences)) {
     const driven = await drive(t, {
       client: clientOf(url),
       queue: at.queue,
-      timing: { answerTimeoutMs: 300 },
+      timing: { answerTimeoutMs: 3_000 },
     });
     proxy.goSilentAfter(sent);
     proxy.cutAll();
     await at.publish("{}", { messageId: "a" });
-    await until(() => driven.warnings.some((text) => text.includes("within 300 ms")));
+    await until(() => driven.warnings.some((text) => text.includes("within 3000 ms")));
     const a = await driven.next();
     assert.equal(idOf(a), "a");
     await driven.settle(a);

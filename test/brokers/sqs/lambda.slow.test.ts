@@ -98,10 +98,12 @@ test("it answers before the function's time is over; what is not done is rolled 
     // Three seconds to begin, and five to answer: for a busy machine.
     { answerBeforeMs: 5_000 },
   );
-  const started = performance.now();
   const records = ["a", "slow", ...Array.from({ length: 250 }, (_, i) => `m${i}`)];
-  const failed = await failedIn(run(standard(...records), context(8_000)));
-  assert.ok(performance.now() - started < 8_000, "in time");
+  const answer = run(standard(...records), context(8_000));
+  // Timers fire in order, however busy the machine is.
+  const timeIsOver = AbortSignal.timeout(8_000);
+  const failed = await failedIn(answer);
+  assert.ok(!timeIsOver.aborted, "in time");
   assert.ok(aborted, "the handler is told");
   const done = new Set(records.filter((id) => !failed.includes(`sqs-${id}`)));
   assert.ok(failed.includes("sqs-slow"));
@@ -153,7 +155,7 @@ test("a batch handler takes part in the same way", async (t) => {
 
 test("with the database away it fails as a whole, so that Lambda slows down, and all is done when it is back", async (t) => {
   const server = await ownServer(t);
-  const { inbox, effects } = await testInbox(t, { connectTimeoutMs: 500 }, { url: server.url });
+  const { inbox, effects } = await testInbox(t, {}, { url: server.url });
   const run = lambda(inbox, recordEffect);
   await server.kill();
   // A busy process may not have heard yet that a connection it has is lost.

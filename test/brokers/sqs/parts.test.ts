@@ -109,6 +109,7 @@ test("a quiet queue has one request, a full one as many as allowed, and failures
   const failures: number[] = [];
   let failing = false;
   let answered = 0;
+  let longPoll: AbortSignal | undefined;
   let changed: () => void = () => undefined;
   const until = async (condition: () => boolean): Promise<void> => {
     while (!condition()) await new Promise<void>((resolve) => (changed = resolve));
@@ -121,6 +122,7 @@ test("a quiet queue has one request, a full one as many as allowed, and failures
         await new Promise((resolve) => setImmediate(resolve));
         if (failing) throw Object.assign(new Error("away"), { code: "ECONNREFUSED" });
         if (!full) {
+          longPoll = signal;
           await sleep(20_000, undefined, { signal });
         }
         return Array.from({ length: count }, () => ({}));
@@ -149,11 +151,10 @@ test("a quiet queue has one request, a full one as many as allowed, and failures
   failing = false;
   full = false;
   // It goes on by itself, with one request.
-  while (open === 0) await sleep(10);
+  while (longPoll === undefined) await sleep(10);
   assert.equal(open, 1);
-  const started = performance.now();
   await receiver.stop();
-  assert.ok(performance.now() - started < 15_000, "waiting requests of 20 s are ended");
+  assert.ok(longPoll.aborted, "waiting requests of 20 s are ended");
   assert.equal(open, 0);
 });
 

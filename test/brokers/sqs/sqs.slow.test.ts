@@ -3,6 +3,7 @@ import test from "node:test";
 import { formats, type InboxError, type MessageHandler } from "../../../src/index.ts";
 import { isRejected, type Message } from "../../../src/message/message.ts";
 import { createSqsSource } from "../../../src/brokers/sqs/source.ts";
+import type { SqsClient } from "../../../src/brokers/sqs/sqs-api.ts";
 import { sqs } from "../../../src/brokers/sqs/sqs.ts";
 import { gate, recordEffect, testInbox } from "../../inbox/support.ts";
 import { sampleJson } from "../../message/samples.ts";
@@ -145,13 +146,22 @@ test("a stop ends the long poll and gives back at once what nobody has begun", a
     await opened;
     await recordEffect(message, context);
   };
-  const run = inbox.run(sqs({ ...queue, identity }), handler, { maxInHand: 30 });
+  let emptyPolls = 0;
+  const client: SqsClient = {
+    async send(command, options) {
+      const answer = (await queue.client.send(command, options)) as { Messages?: unknown[] };
+      if ((command as object).constructor.name === "ReceiveMessageCommand" && !answer.Messages?.length)
+        emptyPolls++;
+      return answer;
+    },
+  };
+  const run = inbox.run(sqs({ ...queue, client, identity }), handler, { maxInHand: 30 });
   while (run.stats().deliveries < 30) await new Promise((resolve) => setTimeout(resolve, 10));
-  const started = performance.now();
+  emptyPolls = 0;
   const stopping = run.stop();
   open();
   const { outcomes } = await stopping;
-  assert.ok(performance.now() - started < 15_000, "no long poll of 20 s is waited for");
+  assert.equal(emptyPolls, 0, "no long poll of 20 s is waited for");
   await queue.until({ waiting: 30 - outcomes.applied, inFlight: 0 });
   assert.equal(begun, outcomes.applied);
   assert.ok(outcomes.applied < 30);

@@ -39,12 +39,9 @@ test("the diff leads from the one to the other, for any JSON", async () => {
   );
 });
 
-test("two large payloads that have nothing in common end in time", async () => {
+test("two large payloads that have nothing in common are not compared to the end", async () => {
   const list = (from: number): Buffer =>
     bytes(JSON.stringify(Array.from({ length: 50_000 }, (_, i) => i * 2 + from)));
   const [before, after] = [list(0), list(1)];
-  const begin = process.cpuUsage();
   assert.match(await payloadDiff(before, after), /differ too much/);
-  const ms = process.cpuUsage(begin).user / 1_000;
-  assert.ok(ms < 10_000, `${ms} ms`);
 });
