@@ -69,7 +69,7 @@ export interface InboxOptions<
   readonly fingerprint?: FingerprintOptions | undefined;
   /**
    * Keeps with each id which record brought the message, for `inbox explain`. Messages that wait or are in
-   * quarantine always keep it. Default false, because it takes about 23 bytes for each id (13%).
+   * quarantine always keep it. Default false, because it takes more space for each id.
    */
   readonly keepOrigin?: boolean | undefined;
   /**
