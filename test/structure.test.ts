@@ -298,6 +298,7 @@ function stateOf(tree: ts.SourceFile): string[] {
 const sharedState: Readonly<Record<string, string>> = {
   "message/json-meaning: openKeys": "scratch space of one synchronous call",
   "observe/events: listeners": "subscriptions are for the whole process",
+  "observe/events: mirrors": "diagnostics channels belong to the process",
   "observe/log: unflushed": "written when the process exits",
   "observe/messaging-system: systems": "the broker of each queue, for spans",
   "store/in-schema: texts": "a cache of statement texts",
