@@ -46,6 +46,8 @@ export interface AdminOptions extends RedactionOptions {
   readonly store: Store;
   /** What the payload of a repaired message must match: usually the schema that the consumer uses. */
   readonly payloadSchema?: StandardSchemaV1 | undefined;
+  /** The consumer's handler. If `byType` made it, a repaired payload must also match the schema of its type. It is never called. */
+  readonly handler?: object | undefined;
 }
 
 /** The entries that a decision about many covers. Only open entries can be decided about. */
@@ -184,10 +186,12 @@ export function createAdmin(options: AdminOptions): Admin {
   warnOfNames("createAdmin: ", options, {
     store: true,
     payloadSchema: true,
+    handler: true,
     redact: true,
     redactHeaders: true,
   });
-  const { store, payloadSchema, ...hidden } = options;
+  const { store, payloadSchema, handler, ...hidden } = options;
+  const checks = { payloadSchema, handler };
   const redaction = createRedaction(hidden);
 
   async function openEntry(id: string): Promise<QuarantineEntry> {
@@ -243,11 +247,11 @@ export function createAdmin(options: AdminOptions): Admin {
     async repair(id, changes, decider) {
       const checked = checkedDecider(decider);
       const entry = await openEntry(id);
-      return repair(store, entry, await repairOf(entry, restored(entry, changes), payloadSchema), checked);
+      return repair(store, entry, await repairOf(entry, restored(entry, changes), checks), checked);
     },
     async previewRepair(id, changes) {
       const entry = await openEntry(id);
-      return showRepair(redaction, entry, await repairOf(entry, restored(entry, changes), payloadSchema));
+      return showRepair(redaction, entry, await repairOf(entry, restored(entry, changes), checks));
     },
     async repairedMessage(id, changes = {}) {
       const entry = await openEntry(id);

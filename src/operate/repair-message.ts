@@ -1,5 +1,6 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { InboxError, invalidOption } from "../errors.ts";
+import { schemasOfType } from "../inbox/handlers/by-type.ts";
 import type { Fault } from "../message/check-message.ts";
 import { createMessage } from "../message/create-message.ts";
 import { fault, isFault } from "../message/formats/format.ts";
@@ -86,11 +87,17 @@ function idInField(payload: Uint8Array | null, pointer: string): string | Fault 
   return idField(document, tokens, pointer);
 }
 
+/** Where the schemas of a repaired payload come from. */
+interface RepairChecks {
+  readonly payloadSchema: StandardSchemaV1 | undefined;
+  readonly handler: object | undefined;
+}
+
 /** What replaces an entry's message. Throws `decision-needs` if nothing changes, and `invalid-payload` by the schema. */
 export async function repairOf(
   entry: QuarantineEntry,
   changes: RepairInput,
-  schema: StandardSchemaV1 | undefined,
+  { payloadSchema, handler }: RepairChecks,
 ): Promise<Repair> {
   const message = repairedMessage(entry, changes);
   const { tenant, producer, id, key, type, headers, bytes: payload } = message;
@@ -102,7 +109,10 @@ export async function repairOf(
     const text = `Entry ${entry.id} is an effect. Its id cannot change, because the destination may know it already.`;
     throw new InboxError("decision-needs", text);
   }
-  if (schema !== undefined) {
+  // An effect never reaches the handler, even if it has one of its types.
+  const ofType = entry.destination === undefined ? schemasOfType(handler, type) : [];
+  for (const schema of [payloadSchema, ...ofType]) {
+    if (schema === undefined) continue;
     const validation = await validateData(schema, message);
     if (!validation.ok) throw validation.error;
   }

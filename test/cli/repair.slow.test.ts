@@ -122,6 +122,41 @@ test("with a handler, the repaired payload must match its schema", async (t) => 
   assert.equal((await repair("right.json", '{"amount":5}')).code, 0);
 });
 
+test("with a handler of byType, the repaired payload must match the schema of its type", async (t) => {
+  const { store, url, schema, file, admin } = await testDesk(t);
+  await put(store, "m1");
+  const id = await entryId(store, "m1");
+  const repair = (type: string, content: string) =>
+    runInbox(
+      [
+        "quarantine",
+        "repair",
+        id,
+        "--type",
+        type,
+        "--payload",
+        file("new.json", content),
+        "--handler",
+        handlerPath("by-type"),
+        "--schema",
+        schema,
+        ...why,
+      ],
+      { env: { DATABASE_URL: url } },
+    );
+  for (const [type, says] of [
+    ["paid", /schema: amount/],
+    ["refunded", /schema: reason/],
+  ] as const) {
+    const wrong = await repair(type, '{"amount":"5"}');
+    assert.equal(wrong.code, 1);
+    assert.match(wrong.stderr, says);
+  }
+  assert.equal(await admin.countQuarantine(), 1);
+  assert.equal((await repair("paid", '{"amount":5}')).code, 0);
+  assert.equal(await admin.countQuarantine(), 0);
+});
+
 test("try shows what a handler would do with an entry or its repair, and does nothing", async (t) => {
   const { store, pool, url, schema, file, admin } = await testDesk(t);
   await pool.query("create table account (id text primary key, balance bigint not null)");

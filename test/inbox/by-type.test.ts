@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { z } from "zod";
 import { httpReceiver } from "transactional-inbox/http";
-import { batch, byType, createInbox, formats, sql } from "../../src/index.ts";
+import { batch, byType, createAdmin, createInbox, formats, sql } from "../../src/index.ts";
+import { entryId } from "../operate/quarantine/support.ts";
 import { message, recordEffect, testInbox } from "./support.ts";
 
 const note = (text: string) => sql`insert into applied (message_id) values (${text})`;
@@ -98,4 +99,26 @@ test("wrong arguments are refused at once", () => {
   ])
     assert.throws(() => byType(handlers as never, { others: "ignore" }), { code: "invalid-option" });
   assert.throws(() => byType({ a: handle }, undefined as never), /others must say/);
+});
+
+test("a repair must match payloadSchema and the schemas of its type, also nested ones", async (t) => {
+  const { store, inbox } = await testInbox(t);
+  const inner = byType({ paid: { schema: paid, handle: recordEffect } }, { others: "ignore" });
+  const handler = byType({ paid: { schema: closed, handle: inner } }, { others: "ignore" });
+  await inbox.process(message("1", { type: "paid" }), handler);
+  const id = await entryId(store, "1");
+  const admin = createAdmin({ store, handler, payloadSchema: z.object({ shop: z.string() }) });
+  const whole = { shop: "a", reason: "late", amount: 5 };
+  const decider = { by: "ann", why: "fields were missing" };
+  for (const field of Object.keys(whole))
+    await assert.rejects(
+      admin.repair(id, { payload: JSON.stringify({ ...whole, [field]: null }) }, decider),
+      {
+        code: "invalid-payload",
+        message: new RegExp(`schema: ${field}`),
+      },
+    );
+  assert.equal((await admin.previewRepair(id, { type: "ping", payload: '{"shop":"a"}' })).type, "ping");
+  await admin.repair(id, { payload: JSON.stringify(whole) }, decider);
+  assert.equal(await admin.countQuarantine(), 0);
 });

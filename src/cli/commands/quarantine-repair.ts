@@ -19,7 +19,7 @@ interface Options extends DecisionOptions, RepairOptions {
 
 const notes = `
 The entry keeps what arrived. With --handler, the payload must match the
-payloadSchema that this module exports.
+payloadSchema that this module exports, and the schema of its type in byType.
 
 Examples:
   $ inbox quarantine show 17 --payload > fixed.json
@@ -42,7 +42,7 @@ export const quarantineRepairCommand = (io: Io): Command =>
     .argument("[id]", "the entry's id, from: inbox quarantine list")
     .option("--group <group>", "all entries of this group without an id; needs --id-from")
     .option("--expected <n>", "how many entries of the group are repaired", wholeNumber(0, 2_147_483_647))
-    .option("--handler <module>", "the handler whose payloadSchema the payload must match")
+    .option("--handler <module>", "the handler whose schemas the payload must match")
     .action(async (id: string | undefined, options: Options) => {
       checkChoice(id, options);
       const { group = "", dryRun, json } = options;
@@ -54,7 +54,7 @@ export const quarantineRepairCommand = (io: Io): Command =>
       const loaded = options.handler === undefined ? undefined : await loadHandler(options.handler);
       await withStore(io, options, async ({ store, config: { redact, redactHeaders } }) => {
         const payloadSchema = loaded?.options.payloadSchema;
-        const admin = createAdmin({ store, payloadSchema, redact, redactHeaders });
+        const admin = createAdmin({ store, payloadSchema, handler: loaded?.handler, redact, redactHeaders });
         const { diff, payload, ...message } = await admin.previewRepair(id, changes);
         if (
           changes.payload &&

@@ -13,7 +13,7 @@ import type { OldRow } from "./entries.ts";
 import type { BulkDecision, Decisions, SideRow } from "./side.ts";
 
 /** @deprecated Use `AdminOptions`. */
-export type OutboxConsoleOptions = Omit<AdminOptions, "payloadSchema">;
+export type OutboxConsoleOptions = Omit<AdminOptions, "payloadSchema" | "handler">;
 /** @deprecated Use `QuarantineFilter`. */
 export type RefusedFilter = Omit<QuarantineFilter, "consumer" | "messageId"> & {
   readonly effectId?: string | undefined;

@@ -21,7 +21,7 @@ export type PendingFilter = Omit<WaitingFilter, "destination">;
 /** @deprecated Use `WaitingListOptions`. */
 export type PendingListOptions = Omit<WaitingListOptions, "destination">;
 /** @deprecated Use `AdminOptions`. */
-export type PendingOptions = Omit<AdminOptions, "payloadSchema">;
+export type PendingOptions = Omit<AdminOptions, "payloadSchema" | "handler">;
 
 /** @deprecated Use `WaitingRow`. */
 export interface PendingRow extends WaitingRow {

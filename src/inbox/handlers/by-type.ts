@@ -27,6 +27,17 @@ export interface ByTypeOptions<Context = HandlerContext> {
   readonly others: "ignore" | "quarantine" | Handle<unknown, Context>;
 }
 
+// A registered symbol, because the command line and a handler's module may each load their own copy of the package.
+const schemasOf: unique symbol = Symbol.for("transactional-inbox.schemas-of-type");
+
+interface WithSchemas {
+  readonly [schemasOf]?: (type: string) => readonly StandardSchemaV1[];
+}
+
+/** Returns the schemas that a `byType` handler, and those nested in it, have for a type. Other handlers have none. */
+export const schemasOfType = (handler: unknown, type: string | undefined): readonly StandardSchemaV1[] =>
+  type === undefined ? [] : ((handler as WithSchemas | undefined)?.[schemasOf]?.(type) ?? []);
+
 /**
  * Makes one handler of several, and chooses by `message.type`. A payload that does not fit the schema of its type goes to
  * quarantine. Throws `invalid-option` for wrong arguments.
@@ -46,8 +57,16 @@ export function byType<Schemas, Context = HandlerContext>(
     given.map(([type, one]) => [type, handlerOf(type, one as TypeHandler<unknown, Context>)]),
   );
   const other = othersHandler<Context>(options?.others);
-  return (message, context) =>
+  const handler: Handle<unknown, Context> = (message, context) =>
     ((message.type === undefined ? undefined : known.get(message.type)) ?? other)(message, context);
+  return Object.assign(handler, {
+    [schemasOf](type: string): readonly StandardSchemaV1[] {
+      const one = (given.find(([name]) => name === type)?.[1] ?? other) as TypeHandler<StandardSchemaV1>;
+      if (typeof one === "function") return schemasOfType(one, type);
+      const nested = schemasOfType(one.handle, type);
+      return one.schema === undefined ? nested : [one.schema, ...nested];
+    },
+  });
 }
 
 function handlerOf<Context>(type: string, given: TypeHandler<unknown, Context>): Handle<unknown, Context> {

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { test } from "node:test";
+import { z } from "zod";
+import { byType } from "../../../src/inbox/handlers/by-type.ts";
 import { createAdmin, type Admin } from "../../../src/operate/admin.ts";
 import { refused, sent, type Destination } from "../../../src/relay.ts";
 import type { QuarantineRow } from "../../../src/store/quarantine/quarantine-row.ts";
@@ -176,6 +178,19 @@ test("a repaired effect keeps its id, and its first payload stays the one that t
     const again = await outbox.send(client, effect("a1", { key: "a", payload: "p-a1" }));
     assert.equal(again.fresh, false);
   });
+});
+
+test("the schemas of a byType handler do not apply to an effect of the same type", async (t) => {
+  const { store, refusing, ask, open } = await place(t);
+  refusing.add("a1");
+  await ask("a1");
+  const [entry] = await open(1);
+  const handler = byType({ paid: { schema: z.number(), handle: () => [] } }, { others: "ignore" });
+  const { diff } = await createAdmin({ store, handler }).previewRepair(entry!.id, {
+    type: "paid",
+    payload: "fixed",
+  });
+  assert.match(diff, /-p-a1\n\+fixed/);
 });
 
 test("retry, repair and discard of one effect at once: one of them counts, and it is sent at most once", async (t) => {
