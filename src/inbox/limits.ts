@@ -20,6 +20,8 @@ export interface Limits extends RetryLimits {
   readonly lookEveryMs: number;
   /** How often a run adds its counts to the table `tally`, in milliseconds. */
   readonly tallyEveryMs: number;
+  /** Whether the first shared transactions are small, until the time that the handler needs is known. */
+  readonly slowStart: boolean;
   /** How old ids are deleted. */
   readonly cleanup: Pace;
 }
@@ -33,6 +35,7 @@ export const limits: Limits = Object.freeze({
   progressEveryMs: 15_000,
   lookEveryMs: 1_000,
   tallyEveryMs: 10_000,
+  slowStart: true,
   cleanup: usualPace,
   jitter: 0.5,
   maxUncountedFailures: 2_880,

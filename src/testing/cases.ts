@@ -88,11 +88,11 @@ export const cases = {
     fix: 'Read rows with "select … for update" before you change them, or change them in one statement: set balance = balance + $1. To insert a row only once, use a unique index and "on conflict".',
   },
   "one-transaction": {
-    name: "many messages in one transaction have the same result as one by one",
+    name: "many messages in one transaction have the same result as one by one, if you ask for sharing",
     play: (play) =>
       play.deliver([play.messages.map((message) => ({ key: message.id, ...message }))], { together: true }),
     problem: "Messages that share a transaction have another result than one by one.",
-    fix: 'An "update … from" changes each row only once: add up the messages of a row first. Do not rely on now() or temporary tables either, because they are the same for all messages of a transaction.',
+    fix: 'An "update … from" changes each row only once: add up the messages of a row first. Do not rely on now() or temporary tables either, because they are the same for all messages of a transaction. Or set transactions: "own".',
   },
   "another-order": {
     name: "another order of the messages has the same result",

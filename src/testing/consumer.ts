@@ -1,9 +1,10 @@
 import type * as Pg from "pg";
 import { hasCode, ignore, invalidOption } from "../errors.ts";
 import { importPackage } from "../util/import-package.ts";
-import { createInbox } from "../inbox/create-inbox.ts";
+import { createInboxWith } from "../inbox/create-inbox.ts";
 import type { Handler } from "../inbox/handler.ts";
 import type { Inbox } from "../inbox/inbox.ts";
+import { limits, type Limits } from "../inbox/limits.ts";
 import type { InboxOptions } from "../inbox/options.ts";
 import type { Processed } from "../inbox/outcome.ts";
 import { errorToLog } from "../message/error-text.ts";
@@ -11,6 +12,7 @@ import type { MessageInput } from "../message/message.ts";
 import { ormFrom } from "../orm/orm.ts";
 import { postgres } from "../store/postgres.ts";
 import { migrate } from "../store/schema/install.ts";
+import { tuned } from "../util/tuning.ts";
 import { within } from "../util/within.ts";
 import { createOutsideCalls, type OutsideCall } from "./outside-calls.ts";
 
@@ -23,7 +25,7 @@ export interface Deliveries {
    * after another.
    */
   readonly lists: readonly (readonly MessageInput[])[];
-  /** Whether the messages of a list share a transaction. */
+  /** Whether the messages of a list arrive together, and share a transaction if the handler or its options ask for that. */
   readonly together?: boolean | undefined;
 }
 
@@ -67,6 +69,9 @@ export interface CertifiedHandler {
 /** A handler may take this long, unless its options say less. Nobody wants to wait for a test. */
 const mostHandlerMs = 10_000;
 
+/** Two messages that conflict must meet, wherever they are in the list. */
+const fullBatches: Limits = { ...limits, slowStart: false };
+
 /** A consumer in this process. */
 export function consumerHere({ handler, options, prepare }: CertifiedHandler): Consumer {
   refuseOwnDatabase(options);
@@ -76,7 +81,7 @@ export function consumerHere({ handler, options, prepare }: CertifiedHandler): C
   let open: { readonly pool: Pg.Pool; readonly own: HandlerOptions } | undefined;
 
   function inboxOn(pool: Pg.Pool, options: HandlerOptions): Inbox {
-    return createInbox({
+    return createInboxWith(tuned(options, fullBatches), {
       consumer: "certified",
       ...options,
       logger: silent,
@@ -84,6 +89,8 @@ export function consumerHere({ handler, options, prepare }: CertifiedHandler): C
       protect: options.protect?.kind === "offsets" ? undefined : options.protect,
       store: postgres(pool),
       lanes: 1,
+      // The speed of this machine must not decide which messages share a transaction.
+      maxTransactionMs: 60_000,
       handlerTimeoutMs: Math.min(options.handlerTimeoutMs ?? mostHandlerMs, mostHandlerMs),
       retry: { maxAttempts: 1_000, delayMs: 1, maxDelayMs: 1 },
     });
