@@ -10,6 +10,7 @@ import type { NatsJetStream } from "../../src/brokers/nats/jetstream.ts";
 import { nats } from "../../src/brokers/nats/nats.ts";
 import { reportKept as tellNats } from "../../src/brokers/nats/kept.ts";
 import type { Intake, Kept } from "../../src/inbox/source.ts";
+import { kafkaFacts } from "../../src/retention.ts";
 import { sqs } from "../../src/brokers/sqs/sqs.ts";
 import { listSource } from "./waiting/support.ts";
 import { setWindow } from "../../src/store/retention/set-window.ts";
@@ -110,6 +111,21 @@ test("Kafka tells by itself how long its topics keep messages", async (t) => {
   const run = inbox.run(kafka({ client, topics: [at.topic], groupId: at.groupId, identity }), recordEffect);
   await until(async () => (await daysOf(pool, "accounting")) === 42);
   await run.stop();
+});
+
+test("with Confluent's client, kept and kafkaFacts say how long a topic keeps messages", async (t) => {
+  const at = await testTopic(t);
+  const client = at && (await clients["confluent"]!(t, at));
+  if (at === undefined || client === undefined) return;
+  const { pool, inbox, logged } = await testInbox(t);
+  const config = { "retention.ms": String(40 * day), "segment.ms": String(day) };
+  const run = inbox.run(kafka({ client, topics: [at.topic], groupId: at.groupId, identity }), recordEffect, {
+    kept: async () => kafkaFacts("payments", config),
+  });
+  await until(async () => ((await daysOf(pool, "accounting")) ?? 0) > 30);
+  await run.stop();
+  assert.equal(await daysOf(pool, "accounting"), 42);
+  assert.doesNotMatch(logged.join("\n"), /could not ask/);
 });
 
 test("JetStream tells by itself what its stream keeps", async (t) => {

@@ -24,6 +24,10 @@ test("an option that would change ids or switch off a limit is refused by its na
     [() => createInbox({ store, consumer: "accounting\r" }), /consumer .* white space/],
     [() => run({ maxInHand: -1 }), /maxInHand must be/],
     [() => run({ stalledAfterMs: "1m" }), /stalledAfterMs must be/],
+    [
+      () => run({ kept: "40d" }),
+      /kept must be a function, such as async \(\) => kafkaFacts\(topic, config\)/,
+    ],
   ] as const)
     assert.throws(call, { code: "invalid-option", message });
 });

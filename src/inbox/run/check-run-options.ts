@@ -24,6 +24,6 @@ export function checkRunOptions<Options extends RunOptions & WorkOptions>(option
     if (typeof (options[field] ?? false) !== "boolean")
       warnOfOption(`${field} must be true or false; got ${showValue(options[field])}.`);
   if (options.kept && typeof options.kept !== "function")
-    refuseOption("kept must be a function, such as () => askKafka(...)", options.kept);
+    refuseOption("kept must be a function, such as async () => kafkaFacts(topic, config)", options.kept);
   return { ...options, ...numbers };
 }
