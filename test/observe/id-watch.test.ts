@@ -211,3 +211,15 @@ test("a flood of producers and payloads takes little memory", () => {
   assert.ok(grown < 3_000_000, `${grown} bytes`);
   watch.sawNoId();
 });
+
+test("after 100 good ids, one in 16 is checked, and bad ids that begin later are still reported", () => {
+  const reported = (good: number): number | undefined =>
+    faultsIn(
+      Array.from({ length: good + 50 }, (_, i) => ({
+        id: i < good ? `order-${i}` : hash("sha256", order(i), "hex"),
+        payload: order(i),
+      })),
+    )["ids-from-payload"];
+  // Of 50 bad ids, those before the next multiple of 16 are missed.
+  assert.deepEqual([99, 100, 112, 113, 128, 1_000].map(reported), [50, 38, 50, 35, 50, 42]);
+});
