@@ -57,7 +57,7 @@ const final = {
   "schema-outdated": "The inbox's tables are older than this release. Run: inbox migrate",
   "schema-newer": "The inbox's tables are newer than this release. Update the package transactional-inbox.",
   "rights-missing":
-    "The database role lacks rights on the inbox's tables. The message says what to grant. See docs/deploying.md.",
+    "The database role lacks privileges on the inbox's tables. The message says what to grant. See docs/deploying.md.",
   "handler-rejected":
     "The handler threw PermanentError or returned quarantine(…). The message is in quarantine.",
   "attempts-exhausted":

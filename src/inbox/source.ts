@@ -114,7 +114,7 @@ export interface Intake {
 /**
  * Connects the inbox to a broker. A source only delivers and settles; the run does the rest. It calls, in
  * this order: `start` once, `settle` any number of times, `stop` once (after that, do not call `deliver`),
- * `settle` for what was in hand, `close` once.
+ * `settle` for what was in flight, `close` once.
  */
 export interface Source {
   /** The source's name in logs, metrics and `inbox explain`, such as `kafka:payments`. Retries go to the run with this name, so keep it stable. */

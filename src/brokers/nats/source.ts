@@ -11,7 +11,7 @@ import { tuned } from "../../util/tuning.ts";
 import { warnOfNames } from "../../options/known-options.ts";
 import { refuseInvisible } from "../../message/check-name.ts";
 
-/** What a source has in hand, and what happened so far. */
+/** What a source has in flight, and what happened so far. */
 export interface NatsProgress {
   /** Messages that are not acknowledged. */
   readonly unsettled: number;

@@ -7,7 +7,7 @@ import { rabbitmqSettings, type RabbitmqOptions, type RabbitmqTiming } from "./r
 import { warnOfNames } from "../../options/known-options.ts";
 import { refuseInvisible } from "../../message/check-name.ts";
 
-/** What a source has in hand, and what happened so far. */
+/** What a source has in flight, and what happened so far. */
 export interface RabbitmqProgress {
   /** Messages that are not acknowledged, including those that wait for a retry. */
   readonly unsettled: number;

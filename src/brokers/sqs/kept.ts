@@ -4,7 +4,7 @@ import { readQueueAttributes, type RedrivePolicy } from "./queue-attributes.ts";
 import { connectSqs, type SqsClient } from "./sqs-api.ts";
 
 /**
- * Asks SQS how long a queue and its dead-letter queue keep messages. Needs the right `sqs:GetQueueAttributes` on both.
+ * Asks SQS how long a queue and its dead-letter queue keep messages. Needs the permission `sqs:GetQueueAttributes` on both.
  * Rejects with `source-failed` if SQS does not say.
  */
 export async function askSqs(client: SqsClient, queueUrl: string): Promise<BrokerFacts> {

@@ -11,9 +11,9 @@ export interface RunOptions extends WorkerOptions {
    * `inline`.
    */
   readonly mode?: "inline" | "store-first" | undefined;
-  /** The most deliveries in hand, being handled or waiting for a lane. Default: two full batches for each lane. */
+  /** The most deliveries in flight, being handled or waiting for a lane. Default: two full batches for each lane. */
   readonly maxInHand?: number | undefined;
-  /** The most payload bytes in hand. One larger message is taken alone. Default 64 MiB. */
+  /** The most payload bytes in flight. One larger message is taken alone. Default 64 MiB. */
   readonly maxInHandBytes?: number | undefined;
   /**
    * `health` says `stalled` if messages wait and none was settled for this long, in milliseconds. Raise it if
@@ -21,8 +21,8 @@ export interface RunOptions extends WorkerOptions {
    */
   readonly stalledAfterMs?: number | undefined;
   /**
-   * Returns how long your broker keeps messages, if the source cannot tell: what `askKafka`, `askJetStream`
-   * or `askRabbitmq` of `transactional-inbox/retention` answer. Ids are then kept as long. Called at the start.
+   * Returns how long your broker keeps messages, if the source cannot tell: the result of `kafkaFacts`, `askKafka` (only with `kafkajs`),
+   * `askJetStream` or `askRabbitmq` from `transactional-inbox/retention`. Ids are then kept as long. Called at the start.
    */
   readonly kept?: (() => Promise<Kept | readonly Kept[]>) | undefined;
 }

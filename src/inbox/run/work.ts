@@ -20,7 +20,7 @@ export interface WorkOptions extends WorkerOptions {
   /** Whether to end when every message is done or waits for a decision. Default: work until `stop` is called. */
   readonly untilDrained?: boolean | undefined;
   /**
-   * `health` says `stalled` if messages are in hand and none was settled for this long, in milliseconds.
+   * `health` says `stalled` if messages are in flight and none was settled for this long, in milliseconds.
    * Default 60,000.
    */
   readonly stalledAfterMs?: number | undefined;

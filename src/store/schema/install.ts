@@ -14,7 +14,7 @@ import { warnOfNames } from "../../options/known-options.ts";
 export interface MigrateOptions {
   /** The schema that holds the inbox's tables: letters, digits and underscores. Default `inbox`. */
   readonly schema?: string | undefined;
-  /** A role that may use the tables afterwards, but not change them. Give it again with each new release. */
+  /** A role that may use the tables afterwards, but not change them. It gets the same privileges on tables that later releases add. */
   readonly role?: string | undefined;
   /** How long to wait for a connection, in milliseconds. Default 10,000. */
   readonly connectTimeoutMs?: number | undefined;
