@@ -18,6 +18,7 @@ import { createPartitionLog } from "./partition-log.ts";
 const retryMs = 1_000;
 const seekAgainMs = 200;
 const maxSeeks = 25;
+const maxChecks = 4;
 
 /** The name of a partition in the database. */
 export const logName = (groupId: string, partition: TopicPartition): string =>
@@ -190,8 +191,8 @@ export class PartitionTaker {
 
   /** Warns if the log does not contain the group's offset, or if someone set the group back. */
   async #check({ start, ...partition }: Assignment, settled: SettledNote | undefined): Promise<void> {
-    const { settings, intake, session } = this.#run;
-    if (start === undefined || session === undefined) return;
+    const { settings, intake } = this.#run;
+    if (start === undefined) return;
     const name = nameOf(partition);
     if (settled !== undefined && start + BigInt(settings.maxAhead) < settled.offset) {
       intake.warn(
@@ -199,7 +200,7 @@ export class PartitionTaker {
       );
     }
     try {
-      const { low, high } = await session.watermarks(partition);
+      const { low, high } = await this.#watermarksWithRetries(partition);
       if (start < low) {
         intake.warn(
           `${name} starts at offset ${low}, and the group was at ${start}: the records between were deleted before they were handled.`,
@@ -210,8 +211,22 @@ export class PartitionTaker {
           `${name} ends at offset ${high}, and the group was at ${start}: the topic was created again, or has lost its last records.`,
         );
       }
-    } catch {
-      // BrokerWatch reports brokers that do not answer.
+    } catch (error) {
+      if (!this.#run.stopped)
+        intake.warn(`${name}: could not check that offset ${start} still exists: ${errorToLog(error)}`);
+    }
+  }
+
+  /** A partition has no leader for a moment after it was created or moved. */
+  async #watermarksWithRetries(partition: TopicPartition): Promise<Watermarks> {
+    for (let tries = 1; ; tries++) {
+      try {
+        return await this.#watermarks(partition);
+      } catch (error) {
+        if (tries === maxChecks) throw error;
+        await sleep(seekAgainMs * tries);
+        if (this.#run.stopped) throw error;
+      }
     }
   }
 

@@ -69,7 +69,7 @@ export async function topicAt(
   const groupId = `group-${topic}`;
   const { client, admin, producer } = await connectKafka(t, "test", brokers);
   await createTopic(admin, { numPartitions: 1, ...config, topic });
-  return {
+  const at: TestTopic = {
     ...{ brokers, topic, groupId, client, admin },
     async publish(records) {
       const messages = records.map(({ id, key = null, value, headers, partition = 0, timestamp }) => ({
@@ -97,8 +97,11 @@ export async function topicAt(
       await transaction.sendOffsets({ consumerGroupId: groupId, topics: [{ topic, partitions }] });
       await transaction.commit();
       await own.disconnect();
+      // The broker answers the commit before the group's coordinator has heard of it.
+      await assertCommitted(at, offset, partition);
     },
   };
+  return at;
 }
 
 export interface ClientSettings {
