@@ -99,9 +99,7 @@ export function createContext(
   const store = storeWith(options.store, settings.orm);
   const mode = fingerprintMode(options.fingerprint);
   const { log } = settings;
-  const pace = new Pace(settings);
-  // As after a full transaction of duplicates, which lifts the size and says nothing about the handler.
-  if (!limits.slowStart) pace.ended(settings.maxBatch, { ran: 0, workMs: 0 });
+  const pace = new Pace(settings, limits.slowStart);
   const tally = new OutcomeTally({ store, consumer, everyMs: limits.tallyEveryMs, log });
   const ids = watchIds({ consumer, tally, log });
   const upkeep = new Upkeep({

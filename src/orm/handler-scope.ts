@@ -1,4 +1,5 @@
 import { AsyncLocalStorage } from "node:async_hooks";
+import type { Lender } from "./orm-kind.ts";
 
 /** A handler's `tx`, which is told what the handler does through its ORM. */
 export interface HandlerWatch {
@@ -14,11 +15,19 @@ export interface HandlerWatch {
   strays(text: string): void;
 }
 
-interface Scope {
-  readonly orm: object;
-  readonly tx: HandlerWatch;
+/** A connection that the inbox offers to an ORM. */
+export interface Loan {
+  /** Taken by the first transaction that starts. */
+  lender: Lender | undefined;
 }
 
+interface Scope {
+  readonly orm?: object;
+  readonly tx?: HandlerWatch;
+  readonly loan?: Loan;
+}
+
+/** One for handlers and loans, because each storage slows down every promise of the process. */
 const scope = new AsyncLocalStorage<Scope | undefined>();
 
 /** Runs a handler. Whatever it calls or awaits belongs to it. */
@@ -27,6 +36,12 @@ export const inHandler = <T>(orm: object, tx: HandlerWatch, handler: () => T): T
 
 /** Runs work of the inbox, which may have been called by a handler. */
 export const outsideHandlers = <T>(work: () => T): T => scope.run(undefined, work);
+
+/** Runs an ORM's transaction function with a loan. */
+export const withLoan = <T>(loan: Loan, start: () => T): T => scope.run({ loan }, start);
+
+/** The loan that the current call may take. */
+export const currentLoan = (): Loan | undefined => scope.getStore()?.loan;
 
 /** The handler that the current call belongs to, if it has this ORM. */
 export const callingHandler = (orm: object): HandlerWatch | undefined => {

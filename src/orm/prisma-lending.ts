@@ -1,5 +1,5 @@
-import { AsyncLocalStorage } from "node:async_hooks";
 import { ignore } from "../errors.ts";
+import { currentLoan, withLoan } from "./handler-scope.ts";
 import type { Lender } from "./orm-kind.ts";
 
 /** What `new PrismaPg(…)` returns. */
@@ -16,12 +16,6 @@ interface Adapter {
   dispose(): Promise<void>;
 }
 
-interface Loan {
-  /** Taken by the first transaction that starts. */
-  lender: Lender | undefined;
-}
-
-const loans = new AsyncLocalStorage<Loan>();
 const prepared: unique symbol = Symbol("takes connections of the inbox");
 
 interface FactoryClass {
@@ -42,7 +36,7 @@ export async function lending<T>(
   const Factory = factory.constructor as FactoryClass;
   // A wrapper of the factory may take other arguments. Then Prisma takes its connections itself.
   await (Factory[prepared] ??= prepare(Factory).catch(ignore));
-  return loans.run({ lender }, start);
+  return withLoan({ lender }, start);
 }
 
 /** Prisma hides its adapter, so a spare one leads to their class. It opens no connection. */
@@ -52,7 +46,7 @@ async function prepare(Factory: FactoryClass): Promise<void> {
   await spare.dispose();
   const { startTransaction } = methods;
   methods.startTransaction = function (isolation) {
-    const loan = loans.getStore();
+    const loan = currentLoan();
     if (loan?.lender === undefined || this.client === undefined)
       return startTransaction.call(this, isolation);
     const client = loan.lender(this.client, isolation);

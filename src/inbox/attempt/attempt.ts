@@ -81,7 +81,10 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
     // What is missing shows which step failed.
     if (tx === undefined) return await storeAway(context, batch, error);
     if (claimed === undefined) return await afterFailedClaim(context, batch, error);
-    return await afterRollback(context, claimed.open, { error, conflictsBefore: conflicts });
+    return await afterRollback(context, claimed.open, {
+      error: tx.outOfDate?.() ?? error,
+      conflictsBefore: conflicts,
+    });
   } finally {
     // These take another connection, so this one is given back first.
     for (const one of claimed?.doubtful ?? []) await quarantineDoubtful(context, one);
@@ -103,6 +106,7 @@ function begin(
     connectTimeoutMs,
     workLockTimeoutMs,
     chain: lane?.chain,
+    prepare: true,
   });
 }
 

@@ -36,7 +36,8 @@ export class Pace {
   #calmMs = firstCalmMs;
   #changedAt = -Infinity;
 
-  constructor(options: PaceOptions) {
+  constructor(options: PaceOptions, slowStart = true) {
+    if (!slowStart) this.#timed = options.maxBatch;
     this.#options = options;
     this.#bound = options.maxBatch;
     this.#batches = options.lanes;

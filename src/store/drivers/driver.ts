@@ -11,6 +11,8 @@ export interface Driver {
    * another.
    */
   readonly pipelined: boolean;
+  /** Whether it may prepare the statements of handlers. */
+  readonly prepares?: boolean;
   /** How many connections the pool can give; `undefined` if that is unknown. */
   readonly maxConnections: number | undefined;
   /** The same object for all drivers of one pool. */

@@ -132,10 +132,10 @@ export function pgFlights(
       const { text } = entry.statement;
       // The application may have deallocated a prepared BEGIN. In a chain, the connection has not left the inbox.
       const bare = group.kind === "simple" || (group.kind === "control" && begins(entry));
-      if (entry.wording.changesPath) memory.pathChanged();
       const { name, parseAs } = (entry.use = bare
         ? unnamed()
         : memory.use(entry.statement, entry.wireValues));
+      if (entry.wording.changesPath) memory.pathChangedBy(text);
       if (group.kind === "simple") return messages.query(text);
       if (parseAs !== undefined) {
         messages.parse(parseAs, text);
@@ -182,7 +182,7 @@ export function pgFlights(
     const known = (entry.use!.description.parameters ??= dataTypeIDs);
     if (known.every((type, i) => type === dataTypeIDs[i])) return;
     entry.fault = outOfDate();
-    memory.forgetAll();
+    memory.wasOutOfDate();
   }
 
   function onReady(message: { status?: string } | undefined): void {
@@ -204,7 +204,7 @@ export function pgFlights(
     if (entries[0]!.command === "DEALLOCATE") memory.forgetAll();
     const atFault = failed ? entries[at] : undefined;
     if (atFault !== undefined && mayBeOutOfDate(atFault.use!, error)) atFault.fault = outOfDate();
-    if (failed && (isOutOfDate(error) || isOutOfDate(atFault?.fault))) memory.forgetAll();
+    if (failed && (isOutOfDate(error) || isOutOfDate(atFault?.fault))) memory.wasOutOfDate();
     if (skippedBegin) waiting.unshift(...entries.splice(1));
     if (sent.length > 0) beginQuery();
     if (waiting.length > 0) flushSoon();

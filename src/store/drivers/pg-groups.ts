@@ -40,6 +40,9 @@ export interface Group {
 const staysInside = /^\s*(?:insert|update|delete|select|with|merge|values|set|show)\b/i;
 const several = /;\s*\S/;
 
+// A role changes the path through "$user", and any function may set either.
+const mayChangePath = /^\s*set\b|^\s*select\b[^(]*\(|set_config/i;
+
 // Exactly BEGIN, without a second statement.
 const onlyBegin = /^\s*begin(?:\s+[a-z ]+)?\s*$/i;
 
@@ -57,7 +60,7 @@ export const wordingOf: (text: string) => Wording = byText((text) => ({
   begins: onlyBegin.test(text),
   staysInside: staysInside.test(text),
   several: several.test(text),
-  changesPath: /search_path|set\s+(?:local\s+)?schema/i.test(text),
+  changesPath: mayChangePath.test(text),
 }));
 
 /** Whether the statement is BEGIN. */

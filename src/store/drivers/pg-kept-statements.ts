@@ -31,6 +31,15 @@ interface Kept extends StatementUse {
 
 const maxSeen = 256;
 const checkAnywayMs = 1_000;
+const pauseMs = 10_000;
+
+/** What the connections of one driver share. */
+export interface Preparing {
+  /** The start of each statement's name. */
+  readonly prefix: string;
+  /** Until when the statements of handlers are not prepared, by `performance.now()`. 0: they are. */
+  pausedUntil: number;
+}
 
 /** A statement that is parsed for one use. */
 export const unnamed = (): StatementUse => ({
@@ -51,7 +60,7 @@ export const unnamed = (): StatementUse => ({
  * PostgreSQL then converts them to the new type of a column, or refuses the statement (`mayBeOutOfDate`).
  */
 export class KeptStatements {
-  readonly #prefix: string;
+  readonly #preparing: Preparing;
   readonly #most: number;
   readonly #kept = new Map<string, Kept>();
   readonly #seen = new Set<string>();
@@ -60,13 +69,14 @@ export class KeptStatements {
   #made = 0;
   #transaction = 0;
 
-  constructor(prefix: string, most: number) {
-    this.#prefix = prefix;
+  constructor(preparing: Preparing, most: number) {
+    this.#preparing = preparing;
     this.#most = most;
   }
 
   use({ text, format }: PendingStatement, values: readonly WireValue[]): StatementUse {
-    const mayKeep = this.#most > 0 && (format === undefined || format.prepare === true);
+    const mayKeep =
+      this.#most > 0 && (format === undefined || (format.prepare === true && !this.#isPaused()));
     const known = mayKeep ? this.#kept.get(text) : undefined;
     if (known?.confirmed === true) {
       if (format === undefined || values.length === 0 || known.checkedIn === this.#transaction) return known;
@@ -85,7 +95,7 @@ export class KeptStatements {
     }
     const use = unnamed();
     if (mayKeep && known === undefined && this.#seen.has(text) && this.#kept.size < this.#most) {
-      const name = `${this.#prefix}_${this.#made++}`;
+      const name = `${this.#preparing.prefix}_${this.#made++}`;
       this.#kept.set(text, {
         ...use,
         name,
@@ -124,12 +134,28 @@ export class KeptStatements {
     this.#transaction++;
   }
 
-  /** The same names may now mean other tables. */
-  pathChanged(): void {
+  /** After this statement, the names in other statements may mean other tables. */
+  pathChangedBy(text: string): void {
+    if (this.#last?.text !== text) this.#last = undefined;
     this.#transaction++;
   }
 
-  /** A statement was out of date, so the others may be, too. */
+  /**
+   * A statement was out of date, so the others may be, too. The next attempt prepares nothing, on any connection: a handler that sends
+   * one text to two schemas with different types would fail each time.
+   */
+  wasOutOfDate(): void {
+    this.#preparing.pausedUntil = performance.now() + pauseMs;
+    this.forgetAll();
+  }
+
+  #isPaused(): boolean {
+    const preparing = this.#preparing;
+    if (preparing.pausedUntil > 0 && performance.now() > preparing.pausedUntil) preparing.pausedUntil = 0;
+    return preparing.pausedUntil > 0;
+  }
+
+  /** The server may no longer have the statements. */
   forgetAll(): void {
     for (const { name } of this.#kept.values()) this.#toClose.push(name);
     this.#kept.clear();
@@ -137,7 +163,7 @@ export class KeptStatements {
 
   /** Names that the server may still hold and that will not be used again. */
   toClose(): readonly string[] {
-    return this.#toClose.length === 0 ? this.#toClose : this.#toClose.splice(0);
+    return this.#toClose.splice(0);
   }
 }
 

@@ -13,7 +13,7 @@ import { hasFlights, type PgClientLike, type PgPoolLike } from "./pg-client.ts";
 import { pgFlights } from "./pg-flight.ts";
 import { greet, idleSession, type Session } from "./pg-greeting.ts";
 import { pgListen } from "./pg-listen.ts";
-import { KeptStatements } from "./pg-kept-statements.ts";
+import { KeptStatements, type Preparing } from "./pg-kept-statements.ts";
 
 // Enough for an inbox and its handlers. Further statements are parsed each time.
 const maxKept = 64;
@@ -40,20 +40,21 @@ interface Holding {
 export function pgDriver(pool: PgPoolLike, options: PgDriverOptions = {}): Driver {
   survive(pool);
   // Another driver on the same pool uses other names.
-  const prefix = `inbox_${randomBytes(4).toString("hex")}`;
+  const preparing: Preparing = { prefix: `inbox_${randomBytes(4).toString("hex")}`, pausedUntil: 0 };
   const memories = new WeakMap<Session, KeptStatements>();
   const demand = (): number => (pool.totalCount ?? 0) - (pool.idleCount ?? 0) + (pool.waitingCount ?? 0);
   const wanted = (): boolean => demand() > (pool.options?.max ?? 0) || pool.ending === true;
 
   function memoryOf(session: Session): KeptStatements {
     const most = session.server !== undefined && options.prepare !== false ? maxKept : 0;
-    if (!memories.has(session)) memories.set(session, new KeptStatements(prefix, most));
+    if (!memories.has(session)) memories.set(session, new KeptStatements(preparing, most));
     return memories.get(session)!;
   }
 
   return {
     name: "pg",
     pipelined: hasFlights(pool.Client),
+    prepares: options.prepare !== false,
     maxConnections: pool.options?.max,
     pool,
     demand,

@@ -43,6 +43,8 @@ export interface BeginOptions {
   readonly connectTimeoutMs: number;
   /** Where the transactions of a lane get their connections. Default: from the pool. */
   readonly chain?: Chain | undefined;
+  /** Whether an ORM's own statements may be prepared. The caller must then try again after `outOfDate`. */
+  readonly prepare?: boolean | undefined;
 }
 
 /**
@@ -105,6 +107,8 @@ export interface LaneTransaction {
   query<Row = Record<string, unknown>>(statement: Statement, prepare?: boolean): Promise<QueryResult<Row>>;
   /** The ORM's own transaction, if an ORM opened this one. */
   readonly db?: object | undefined;
+  /** The error of a prepared statement of that ORM that was out of date. Whatever the ORM or the handler made of it does not count. */
+  outOfDate?(): Error | undefined;
   /** Whether the transaction can still commit. Asks the server only if the driver does not know. */
   healthy(suspect: boolean): Promise<boolean> | boolean;
   onLost(listener: (error: Error) => void): void;

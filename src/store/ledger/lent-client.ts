@@ -1,4 +1,5 @@
 import { ignore, InboxError } from "../../errors.ts";
+import { isOutOfDate } from "../drivers/pg-kept-statements.ts";
 import type { QueryResult, Statement } from "../statement.ts";
 import type { LaneTransaction } from "./lane-transaction.ts";
 
@@ -12,9 +13,15 @@ export class LentClient {
   /** The ORM's default, such as `SERIALIZABLE`. */
   readonly isolation: string | undefined;
   /** Set while the ORM may send statements. */
-  tx: LaneTransaction | undefined;
+  send: LaneTransaction["query"] | undefined;
   /** Whether the ORM has ended its transaction. If the inbox has not asked for that, nothing must be committed. */
   ended = false;
+  /** Whether the ORM's statements may be prepared. */
+  prepare = false;
+  /** Set if a prepared statement was out of date. It may have written a rounded value, so nothing must be committed. */
+  outOfDate: Error | undefined;
+  /** Resolves when the statements so far are answered. `undefined` if they are. */
+  running: Promise<void> | undefined;
 
   constructor(pool: object, isolation: string | undefined) {
     this.pool = pool;
@@ -22,14 +29,24 @@ export class LentClient {
   }
 
   query(statement: Statement, values?: readonly unknown[]): Promise<QueryResult> {
-    const { text } = statement;
+    const { text, rowMode, types } = statement;
     if (text === "BEGIN" || text === "COMMIT" || text === "ROLLBACK") {
       this.ended ||= text !== "BEGIN";
       return Promise.resolve({ rows: [], rowCount: null, command: text });
     }
-    if (this.tx === undefined)
+    if (this.send === undefined)
       return Promise.reject(new InboxError("transaction-sealed", "This transaction is over."));
-    return this.tx.query(values === undefined ? statement : { ...statement, values }, false);
+    const answer = this.send({ text, values: values ?? statement.values, rowMode, types }, this.prepare);
+    // Answers come in order.
+    const answered = (): void => {
+      if (this.running === running) this.running = undefined;
+    };
+    const running: Promise<void> = answer.then(answered, (error: Error) => {
+      if (isOutOfDate(error)) this.outOfDate ??= error;
+      answered();
+    });
+    this.running = running;
+    return answer;
   }
 
   // The inbox watches the connection, and gives it back.

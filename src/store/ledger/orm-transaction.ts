@@ -30,7 +30,9 @@ export function storeWith(store: Store, orm: Orm | undefined): Store {
   function connect({ pool }: LentClient, timeoutMs: number): Promise<DriverConnection> {
     if (driver?.pool !== pool)
       driver =
-        pool === store.driver.pool ? store.driver : leaveGoneServers(driverFor(pool, { prepare: false }));
+        pool === store.driver.pool
+          ? store.driver
+          : leaveGoneServers(driverFor(pool, { prepare: store.driver.prepares === true }));
     return (driver === store.driver ? store : driver).connect(timeoutMs);
   }
 
@@ -60,6 +62,7 @@ export function storeWith(store: Store, orm: Orm | undefined): Store {
         const ofOrm = lent.isolation?.toLowerCase() as IsolationLevel | undefined;
         const isolation =
           options.isolation === "read committed" ? (ofOrm ?? options.isolation) : options.isolation;
+        lent.prepare = options.prepare === true;
         return lentTransaction(
           beginTransaction(store, connection, name, { ...options, isolation }),
           opened,
@@ -76,12 +79,14 @@ export function storeWith(store: Store, orm: Orm | undefined): Store {
 /** A transaction that the inbox begins and commits, on a connection that it lends to the ORM. */
 function lentTransaction(tx: LaneTransaction, { db, end }: Opened, lent: LentClient): LaneTransaction {
   let throughOrm: ReturnType<typeof connectionIn> | undefined;
-  lent.tx = tx;
-  return {
-    ...tx,
+  const { query: send, commit, rollback } = tx;
+  lent.send = send;
+  // A copy of `tx` took 1% of a message's processor time.
+  return Object.assign<LaneTransaction, Partial<LaneTransaction>>(tx, {
     db,
+    outOfDate: () => lent.outOfDate,
     query(statement) {
-      if (statement instanceof InboxStatement) return tx.query(statement);
+      if (statement instanceof InboxStatement) return send(statement);
       // A handler's values have the types that the ORM gives them, whichever adapter it has.
       throughOrm ??= connectionIn(userTransaction(db, "The inbox"));
       return throughOrm.query(statement.text, statement.values, statement);
@@ -89,16 +94,18 @@ function lentTransaction(tx: LaneTransaction, { db, end }: Opened, lent: LentCli
     async commit() {
       if (throughOrm !== undefined) await throughOrm.answered();
       if (lent.ended) throw connectionLost(new Error("the ORM was disconnected"));
-      lent.tx = undefined;
+      lent.send = undefined;
+      if (lent.running !== undefined) await lent.running;
+      if (lent.outOfDate !== undefined) throw lent.outOfDate;
       end();
-      return tx.commit();
+      return commit();
     },
     rollback(reason) {
-      lent.tx = undefined;
+      lent.send = undefined;
       end(new Error("The inbox rolls back."));
-      return tx.rollback(reason);
+      return rollback(reason);
     },
-  };
+  });
 }
 
 const statusSql = "select pg_xact_status($1::text::xid8) as status";

@@ -5,22 +5,30 @@ import { runOf } from "../../inbox/memory-run.ts";
 import { message, testInbox } from "../../inbox/support.ts";
 import { testDatabase } from "../../support/postgres.ts";
 
-for (const command of ["set local search_path =", "set local schema", "SET SCHEMA"]) {
+const commands = [
+  "set local search_path = ?",
+  "SET SCHEMA ?",
+  "set session schema ?",
+  "select use_schema(?)",
+];
+for (const command of commands) {
   test(`after "${command}" in a handler, a parameter has the type of the other schema's column`, async (t) => {
     const other = await testDatabase(t);
     const { inbox, pool, schema } = await testInbox(t, { lanes: 1 }, { max: 1 });
     await pool.query("create table price (amount real)");
     await other.pool.query("create table price (amount numeric(14, 2))");
+    for (const one of [pool, other.pool])
+      await one.query(
+        "create function use_schema(text) returns text return set_config('search_path', $1, true)",
+      );
     const insert = "insert into price values ($1)";
     for (const id of ["m1", "m2", "m3"])
       await inbox.process(message(id), (_, { tx }) => tx.query(insert, ["1"]));
-    let runs = 0;
     const { outcome, error } = await inbox.process(message("m4"), async (_, { tx }) => {
-      // This uses up the transaction's usual comparison of types, so only the command can cause another.
-      if (runs++ === 0) await tx.query(insert, ["1"]);
-      await tx.query(`${command} '${other.schema}'`);
+      await tx.query(insert, ["1"]);
+      await tx.query(command.replace("?", `'${other.schema}'`));
       await tx.query(insert, ["1234567.89"]);
-      await tx.query(`${command} '${schema}'`);
+      await tx.query(command.replace("?", `'${schema}'`));
     });
     assert.equal(outcome, "applied", String(error));
     assert.deepEqual((await other.pool.query("select amount from price")).rows, [{ amount: "1234567.89" }]);
