@@ -84,7 +84,7 @@ function sessionOn({ _: { session } }: Database, tx: Queries, begun: boolean): S
 
 type TransactionClass = new (dialect: unknown, session: Session, schema: unknown) => Database;
 
-/** Drizzle takes as long to build a BEGIN as a handler's statement. Knowing the class of its transactions saves that. */
+/** With the class of its transactions, Drizzle need not build a BEGIN for each message. */
 const classes = new WeakMap<Database, TransactionClass | undefined>();
 
 /** The class of a transaction that Drizzle made, if it gives the same for our arguments. Versions differ in what it takes. */

@@ -31,14 +31,16 @@ export function createGate(): Gate {
     }
   }
 
-  async function enter(alone: boolean): Promise<void> {
-    if (queue.length === 0 && mayBegin(alone)) begin(alone);
-    else await new Promise<void>((go) => queue.push({ alone, go }));
+  /** Returns a promise only if the caller must wait. */
+  function enter(alone: boolean): Promise<void> | undefined {
+    if (queue.length > 0 || !mayBegin(alone)) return new Promise((go) => queue.push({ alone, go }));
+    begin(alone);
+    return undefined;
   }
 
   async function through<T>(alone: boolean, work: () => Promise<T>): Promise<T> {
-    if (queue.length === 0 && mayBegin(alone)) begin(alone);
-    else await enter(alone);
+    const entering = enter(alone);
+    if (entering !== undefined) await entering;
     try {
       return await work();
     } finally {

@@ -1,21 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import type pg from "pg";
-import { batch, sql, type MessageHandler } from "../../src/index.ts";
 import { certification, type CertificationOptions } from "../../src/testing/testing.ts";
-import { testUrl } from "../support/postgres.ts";
 import { right, wrong } from "./handlers.ts";
-
-const common = async () => ({
-  prepare: (db: pg.Pool) =>
-    db.query(`
-      create table account (id text primary key, balance int not null);
-      insert into account values ('a', 100), ('b', 0);
-      create table entry (id bigserial primary key, token uuid not null default gen_random_uuid(), account text,
-        amount int, note jsonb, at timestamptz not null default now())`),
-  messages: [5, 7].map((amount) => ({ payload: { account: "a", amount } })),
-  url: await testUrl(),
-});
+import { common } from "./support.ts";
 
 for (const [name, subject] of Object.entries(right)) {
   test(`a right handler passes: ${name}`, async () => {
@@ -31,41 +18,6 @@ for (const [name, { found, says, ...subject }] of Object.entries(wrong)) {
     await assert.rejects(run, says);
   });
 }
-
-async function sharingCase(subject: Pick<CertificationOptions, "handler" | "options">): Promise<void> {
-  const messages = Array.from({ length: 10 }, (_, amount) => ({ payload: { amount } }));
-  const cases = certification({ ...(await common()), messages, ...subject });
-  await cases.find(({ name }) => name.includes("in one transaction"))!.run();
-}
-
-test("the sharing case puts all messages into one transaction, up to maxBatch", async () => {
-  for (const [options, expected] of [
-    [{ maxTransactionMs: 1 }, [10]],
-    [{ maxBatch: 7 }, [7, 3]],
-    [{ transactions: "own" }, []],
-  ] as const) {
-    const sizes: number[] = [];
-    const handler = batch(({ length }) => {
-      if (length > 1) sizes.push(length);
-      return sql`update account set balance = balance + ${length}`;
-    });
-    await sharingCase({ handler, options });
-    assert.deepEqual(sizes, expected);
-  }
-});
-
-test("a handler that needs its own transaction fails the sharing case only if its options ask for sharing", async () => {
-  const handler: MessageHandler = () => [
-    sql`create temporary table if not exists item (n int) on commit drop`,
-    sql`insert into item values (1)`,
-    sql`update account set balance = balance + (select sum(n) from item) where id = 'a'`,
-  ];
-  await assert.doesNotReject(sharingCase({ handler }));
-  await assert.rejects(
-    sharingCase({ handler, options: { transactions: "shared" } }),
-    /expected: id a, balance 110\s+found: +id a, balance 155/,
-  );
-});
 
 const throwsText = (): never => {
   throw "no account";

@@ -76,7 +76,7 @@ class Watch implements Interrupt {
   #follow(signal: AbortSignal, reason: () => Error): void {
     if (signal.aborted) return this.#end(reason());
     const list = watchesOf.get(signal) ?? Watch.#listen(signal, reason);
-    this.#lists.push(list.add(this));
+    if (!list.has(this)) this.#lists.push(list.add(this));
   }
 
   static #listen(signal: AbortSignal, reason: () => Error): Set<Watch> {

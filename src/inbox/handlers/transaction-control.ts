@@ -35,7 +35,7 @@ export interface SavepointUse {
 const usesSavepoint = /^\s*(savepoint|release|rollback)\b/i;
 
 /** What a text that does not control the transaction does with savepoints. `undefined`: nothing. */
-export function savepointUse(text: string): SavepointUse | undefined {
+function savepointUse(text: string): SavepointUse | undefined {
   const statements = needsReading.test(text) ? sqlOutline(text).split(";") : [text];
   let use: SavepointUse | undefined;
   for (const statement of statements) {

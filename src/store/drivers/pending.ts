@@ -47,6 +47,9 @@ export function refusal(text: unknown, values: readonly unknown[] | undefined): 
   return null;
 }
 
+/** The SQLSTATEs after which the server closes: connection exceptions, shutdown, termination, session timeouts. */
+export const endsTheSession = (code: string): boolean => /^(?:08...|57P0[12345]|25P0[34])$/.test(code);
+
 /** The error of every statement on a lost connection. `cause` is the driver's error. */
 export function connectionLost(cause: unknown): InboxError {
   return new InboxError("connection-lost", `The connection to PostgreSQL was lost: ${errorToLog(cause)}`, {

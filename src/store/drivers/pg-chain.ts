@@ -1,7 +1,7 @@
 import type { TypeParsers } from "../statement.ts";
 import { ownParser } from "./own-types.ts";
 import type { PgClientLike } from "./pg-client.ts";
-import type { PendingStatement, Wire, WireEvents } from "./pending.ts";
+import { endsTheSession, type PendingStatement, type Wire, type WireEvents } from "./pending.ts";
 
 /**
  * Sends the statements of a client one after another, through its public `query`: for `pg.native`, and for
@@ -61,9 +61,6 @@ export function pgChain(client: PgClientLike, events: WireEvents): Wire {
   }
 }
 
-// SQLSTATE classes after which the server closes: connection exceptions, shutdown, termination, session timeouts.
-const fatal = /^(?:08...|57P0[12345]|25P0[34])$/;
-
 /**
  * An error without a SQLSTATE comes from the driver: the socket failed, or its timeout passed and the statement
  * may still run.
@@ -71,6 +68,6 @@ const fatal = /^(?:08...|57P0[12345]|25P0[34])$/;
 function endsTheConnection(error: unknown): boolean {
   const { code, severity } = error as { code?: unknown; severity?: unknown };
   if (severity === "FATAL" || severity === "PANIC") return true;
-  if (typeof code === "string" && /^[0-9A-Z]{5}$/.test(code)) return fatal.test(code);
+  if (typeof code === "string" && /^[0-9A-Z]{5}$/.test(code)) return endsTheSession(code);
   return !(error instanceof TypeError || error instanceof RangeError);
 }

@@ -4,7 +4,14 @@ import { within } from "../../util/within.ts";
 import type { QueryResult, RowFormat } from "../statement.ts";
 import type { Driver, DriverConnection } from "./driver.ts";
 import { connectInTime } from "./connect-in-time.ts";
-import { connectionLost, greeting, refusal, storeUnavailable, type PendingStatement } from "./pending.ts";
+import {
+  connectionLost,
+  endsTheSession,
+  greeting,
+  refusal,
+  storeUnavailable,
+  type PendingStatement,
+} from "./pending.ts";
 import {
   asResult,
   type PostgresJsConnection,
@@ -106,7 +113,7 @@ async function openOne(sql: PostgresJsLike, open: OpenConnections): Promise<void
       return;
     } catch (error) {
       // A connection that ended while a statement ran reports the server's last error again when it reconnects.
-      const farewell = isServerError(error) && endsTheSession(error);
+      const farewell = isServerError(error) && endsTheSession(error.code);
       if (!farewell || attempt >= sql.options.max) throw error;
     }
   }
@@ -264,7 +271,7 @@ function capture(handle: PostgresJsReserved, { open, seen, oneByOne, onUnconvert
     } catch (error) {
       if (!unanswered.has(statement)) return;
       if (!isConnectionError(error)) onUnconverted();
-      if (isServerError(error) && !endsTheSession(error)) watch.failed(text);
+      if (isServerError(error) && !endsTheSession(error.code)) watch.failed(text);
       // The driver could not convert a value. If other statements are under way, it rejects the wrong one and
       // leaves this one without an answer.
       else if (!wasAlone || !alone() || isConnectionError(error)) return doubt(error);
@@ -337,11 +344,6 @@ function isServerError(error: unknown): error is Error & { code: string } {
     error.name === "PostgresError" &&
     typeof (error as { code?: unknown }).code === "string"
   );
-}
-
-// What the server says before it closes: connection exceptions, shutdown, termination, session timeouts.
-function endsTheSession(error: { code: string }): boolean {
-  return /^(?:08...|57P0[12345]|25P0[34])$/.test(error.code);
 }
 
 // Errors of the driver's conversion of values have no code, or one of these. Every other error that the server
