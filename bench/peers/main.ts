@@ -56,7 +56,7 @@ export async function benchPeers(options: {
   installPeers();
   const server = await benchServer({ logical: true });
   try {
-    const [rounds, ms] = options.quick ? [1, 400] : [3, 500];
+    const [rounds, ms] = options.quick ? [1, 400] : [3, 1_500];
     const peers = [...usual, ...others];
     const contenders = peers.map(({ contender }) => contender);
     const rates = await byTurns(contenders, rounds, { url: server.url, accounts, ms, seed: 1 });

@@ -4,6 +4,7 @@ import { quarantineDoubtful } from "./failure/quarantine-doubtful.ts";
 import type { Item } from "./item.ts";
 import type { LaneContext } from "./lane-context.ts";
 import type { Processed } from "./outcome.ts";
+import { notBegun } from "./run/acknowledgements.ts";
 import { settle } from "./settle.ts";
 
 type Begin = (item: Item) => void;
@@ -62,6 +63,7 @@ function answerFor(
   item: Item,
   { leader, processed }: { readonly leader: Item; readonly processed: Processed },
 ): Processed | undefined {
+  if (processed === notBegun && item.delivery !== undefined) return notBegun;
   if (processed.settle === "retry") {
     const text = "The first copy of this message was not handled; both are delivered again.";
     const error = new InboxError("busy", text);

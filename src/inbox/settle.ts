@@ -2,6 +2,7 @@ import { announce } from "./report/announce.ts";
 import type { Item } from "./item.ts";
 import type { LaneContext } from "./lane-context.ts";
 import type { Processed } from "./outcome.ts";
+import { notBegun } from "./run/acknowledgements.ts";
 
 /**
  * Gives an item its outcome: logs it, tells the caller or the run, and answers the copies that followed it.
@@ -10,7 +11,7 @@ import type { Processed } from "./outcome.ts";
 export function settle(context: LaneContext, item: Item, processed: Processed): void {
   if (item.processed !== undefined) throw new Error(`Message ${JSON.stringify(item.id)} was settled twice.`);
   item.processed = processed;
-  announce(context, item, processed);
+  if (processed !== notBegun) announce(context, item, processed);
   answer(context, item, processed);
 }
 

@@ -41,8 +41,15 @@ function namedText(link: unknown): string {
   // The code of an InboxError is stored beside the text.
   if (link instanceof InboxError) return link.message;
   const code = codeOf(link);
-  const text = link instanceof Error ? nameAndMessage(link) : String(link);
+  const text = link instanceof Error ? nameAndMessage(link) : textOfValue(link);
   return code === "" || text.includes(code) ? text : `${text} (${code})`;
+}
+
+/** Prisma's adapters describe a cause with a plain object. */
+function textOfValue(value: unknown): string {
+  const { message, originalMessage } = Object(value) as Record<string, unknown>;
+  const text = message ?? originalMessage;
+  return typeof text === "string" ? text : String(value);
 }
 
 function nameAndMessage({ name, message }: Error): string {

@@ -86,3 +86,8 @@ test("a hostile text is searched in a time that grows with its length only", () 
     assert.equal(withoutCredentials(`${text}@`).endsWith("://***@"), hidden, part);
   }
 });
+
+test("a cause that is a plain object is described by its message", () => {
+  for (const cause of [{ message: "no stock" }, { originalMessage: "no stock" }])
+    assert.equal(errorToStore(new Error("failed", { cause })), "failed; caused by no stock");
+});

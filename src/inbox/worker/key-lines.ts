@@ -20,11 +20,21 @@ export interface Line {
   place: number;
 }
 
-/** Queues messages by key. A line has one lane at a time, and the free line with the oldest message comes first. */
+/** If both have a backlog, so many stored messages take turns with as many new ones. The two never share a transaction. */
+const turnSize = 512;
+
+/**
+ * Queues messages by key. A line has one lane at a time, and the free line with the oldest message comes first. Messages from the waiting
+ * queue do not wait behind the backlog of the source, because their keys may be parked.
+ */
 export class KeyLines {
   readonly #byKey = new Map<string, Line>();
   #free = new OldestFirst<Line>();
+  /** The last numbers that new and stored messages got. Each keeps up with the lanes, so neither can save up turns. */
   #arrived = 0;
+  #stored = 0;
+  /** The highest place that a lane has taken. */
+  #reached = 0;
   #size = 0;
 
   /** How many lines there are, free or taken. */
@@ -39,11 +49,27 @@ export class KeyLines {
 
   add(item: Item): void {
     const line = this.#lineOf(item.order);
-    const queued = { item, place: ++this.#arrived, line };
+    if (item.pending !== undefined) return this.#addStored(item, line);
+    this.#arrived = Math.max(this.#arrived, this.#reached) + 1;
+    const queued = { item, place: this.#arrived, line };
     // Most lines have one message. A push would reserve room for 17.
     if (line.queue.length === 0) line.queue = [queued];
     else line.queue.push(queued);
     if (line.state === "new") this.free(line);
+  }
+
+  #addStored(item: Item, line: Line): void {
+    this.#stored = Math.max(this.#stored, Math.floor(this.#free.first?.place ?? this.#reached)) + 1;
+    // The places of a turn lie between those of two new messages.
+    const inTurn = this.#stored % turnSize;
+    const place = this.#stored - inTurn + (inTurn + 0.5) / turnSize;
+    const at = line.queue.findLastIndex((queued) => queued.item.pending !== undefined) + 1;
+    line.queue.splice(at, 0, { item, place, line });
+    if (line.state === "new") this.free(line);
+    else if (line.state === "free" && place < line.place) {
+      line.place = place;
+      this.#free.promote(line);
+    }
   }
 
   /** See `Lanes.again`. */
@@ -57,6 +83,7 @@ export class KeyLines {
   take(): Line {
     const first = this.#free.take();
     first.state = "taken";
+    this.#reached = Math.max(this.#reached, Math.floor(first.place));
     return first;
   }
 

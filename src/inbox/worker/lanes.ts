@@ -5,7 +5,7 @@ import { takeBatch, type LanePlan } from "./take-batch.ts";
 
 /** Works through messages, in several transactions at a time. The messages of a key run one after another. */
 export interface Lanes {
-  /** Queues a message behind those with its key. */
+  /** Queues a message behind those with its key. One from the waiting queue goes ahead of the new ones. */
   submit(item: Item): void;
   /**
    * Puts messages of a key in front of all others with that key. `take` is called while none of them runs, so no

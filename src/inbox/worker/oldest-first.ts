@@ -20,8 +20,19 @@ export class OldestFirst<Entry extends { readonly place: number }> {
       this.#inOrder.push(entry);
       return;
     }
+    this.#rise(entry, this.#heap.length);
+  }
+
+  /** Called after the `place` of an entry was lowered. Takes linear time. */
+  promote(entry: Entry): void {
+    const at = this.#heap.indexOf(entry);
+    if (at < 0) this.#inOrder.splice(this.#inOrder.indexOf(entry), 1);
+    this.#rise(entry, at < 0 ? this.#heap.length : at);
+  }
+
+  #rise(entry: Entry, from: number): void {
     const heap = this.#heap;
-    let at = heap.length;
+    let at = from;
     for (; at > 0 && heap[(at - 1) >> 1]!.place > entry.place; at = (at - 1) >> 1)
       heap[at] = heap[(at - 1) >> 1]!;
     heap[at] = entry;
