@@ -20,12 +20,9 @@ export interface Line {
   place: number;
 }
 
-/** If both have a backlog, so many stored messages take turns with as many new ones. The two never share a transaction. */
-const turnSize = 512;
-
 /**
  * Queues messages by key. A line has one lane at a time, and the free line with the oldest message comes first. Messages from the waiting
- * queue do not wait behind the backlog of the source, because their keys may be parked.
+ * queue do not wait behind the backlog of the source, because their keys may be parked. If both have a backlog, they take equal turns.
  */
 export class KeyLines {
   readonly #byKey = new Map<string, Line>();
@@ -33,6 +30,8 @@ export class KeyLines {
   /** The last numbers that new and stored messages got. Each keeps up with the lanes, so neither can save up turns. */
   #arrived = 0;
   #stored = 0;
+  /** How many stored messages have come since a lane last took a line. They stay together, so that they can share transactions. */
+  #inTurn = 0;
   /** The highest place that a lane has taken. */
   #reached = 0;
   #size = 0;
@@ -59,10 +58,12 @@ export class KeyLines {
   }
 
   #addStored(item: Item, line: Line): void {
-    this.#stored = Math.max(this.#stored, Math.floor(this.#free.first?.place ?? this.#reached)) + 1;
+    if (this.#inTurn === 0)
+      this.#stored = Math.max(this.#stored, Math.floor(this.#free.first?.place ?? this.#reached));
     // The places of a turn lie between those of two new messages.
-    const inTurn = this.#stored % turnSize;
-    const place = this.#stored - inTurn + (inTurn + 0.5) / turnSize;
+    const place = this.#stored - this.#inTurn - 1 / (this.#inTurn + 2);
+    this.#stored++;
+    this.#inTurn++;
     const at = line.queue.findLastIndex((queued) => queued.item.pending !== undefined) + 1;
     line.queue.splice(at, 0, { item, place, line });
     if (line.state === "new") this.free(line);
@@ -83,6 +84,7 @@ export class KeyLines {
   take(): Line {
     const first = this.#free.take();
     first.state = "taken";
+    this.#inTurn = 0;
     this.#reached = Math.max(this.#reached, Math.floor(first.place));
     return first;
   }

@@ -40,6 +40,7 @@ for (const mode of ["inline", "store-first"] as const) {
     );
     // Those that do not need it go on; the budget is two attempts and 20 ms.
     await until(pool, "(select count(*) from applied) = 9 and (select max(deferrals) from pending) >= 6");
+    await until(pool, "(select count(*) from pending) >= 11");
     const states = await pendingStates(pool);
     assert.equal(Object.keys(states).length, 11);
     up = true;

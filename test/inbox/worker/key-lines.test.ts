@@ -29,16 +29,25 @@ test("a stored message goes ahead of the backlog, wherever the next message of i
 });
 
 for (const before of ["new", "stored"] as const) {
-  test(`two backlogs take turns in large batches, also after a long time with only ${before} messages`, () => {
-    const lines = new KeyLines();
-    fill(lines, before, 10_000);
-    while (lines.size > 0) take(lines);
-    fill(lines, "new", 4_000);
-    fill(lines, "stored", 4_000);
-    const taken = Array.from({ length: 8 }, () => take(lines, 1_000)).flat();
-    const stored = taken.filter(({ pending }) => pending !== undefined).length;
-    assert.ok(stored > 1_500 && taken.length - stored > 1_500, `${stored} of ${taken.length}`);
-  });
+  for (const size of [1, 100]) {
+    test(`two backlogs take turns of ${size}, also after a long time with only ${before} messages`, () => {
+      const lines = new KeyLines();
+      for (let round = 0; round < 100; round++) {
+        fill(lines, before, size);
+        take(lines, size);
+      }
+      fill(lines, "new", 4_000);
+      fill(lines, "stored", size);
+      const taken = { new: 0, stored: 0 };
+      for (let round = 0; round < 20; round++) {
+        const batch = take(lines, size);
+        const kind = batch[0]!.pending === undefined ? "new" : "stored";
+        taken[kind] += batch.length;
+        if (kind === "stored") fill(lines, kind, size);
+      }
+      assert.deepEqual(taken, { new: 10 * size, stored: 10 * size });
+    });
+  }
 }
 
 test("each message is taken once, and the new and the stored messages of a key each keep their order", () => {
@@ -49,9 +58,6 @@ test("each message is taken once, and the new and the stored messages of a key e
   fc.assert(
     fc.property(steps, fc.integer({ min: 1, max: 2 }), (list, lanes) => {
       const lines = new KeyLines();
-      // Just before the end of a turn.
-      fill(lines, "new", 500);
-      take(lines, 500);
       const [added, taken]: [Item[], Item[]] = [[], []];
       for (const step of list) {
         if (typeof step !== "number") {
