@@ -92,7 +92,7 @@ test("a review holds until a migration changes one of its tables", async (t) => 
       reviewStatements(connection, new Set(["update stock set amount = 1"])),
     );
     assert.ok(review.reason === undefined);
-    const holds = () => transaction(store, (connection) => stillPlain(connection, review));
+    const holds = () => stillPlain(pool, review);
     await pool.query("insert into stock values (1, 1); analyze stock");
     assert.equal(await holds(), true);
     await pool.query(migration);

@@ -254,7 +254,7 @@ export function laneTransaction(
     },
     begun: () => asked,
     review: (texts) => reviewStatements(own, texts),
-    stillPlain: (plain) => stillPlain(own, plain),
+    stillPlain: (plain) => stillPlain(connection, plain),
     async unclaim(claims) {
       await sendBehind(unclaimStatement(schema, claims));
     },

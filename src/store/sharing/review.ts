@@ -1,5 +1,6 @@
 import { textArray } from "../array.ts";
 import type { Connection } from "../connection.ts";
+import type { DriverConnection } from "../drivers/driver.ts";
 import { unclearAnswer } from "../stated-answer.ts";
 import { statementWords } from "./statement-words.ts";
 
@@ -9,9 +10,9 @@ export interface Plain {
   readonly texts: ReadonlySet<string>;
   /** Whether they, or the defaults of their tables, use the time of the transaction. */
   readonly timed: boolean;
-  /** Their names, and the ids of the tables that they may touch, as arrays for SQL. */
-  readonly subjects: readonly [names: string, tables: string];
-  /** Changes with each migration of the subjects. */
+  /** Reads the stamp again. */
+  readonly stampSql: string;
+  /** Changes with each migration of what they name, and of the tables that they may touch. */
   readonly stamp: string;
 }
 
@@ -52,7 +53,13 @@ const stampOf = (tables: string): string => `
           union all select xmin::text from pg_inherits where inhparent = any (${tables})
           union all select xmin::text from pg_proc where proname = any ($1::text::name[]) and oid >= ${firstUserId}) as versions`;
 
-const stampSql = stampOf("$2::text::oid[]");
+/** With parameters, PostgreSQL would plan it again in every transaction. */
+const stampSqlOf = (names: string, tables: string): string =>
+  stampOf(`${literal(tables)}::oid[]`).replaceAll("$1::text", literal(names));
+
+/** Escapes all ASCII punctuation, so that no part of a name is read as SQL or as a placeholder. */
+const literal = (text: string): string =>
+  `E'${text.replace(/[!-/:-@[-`{-~]/g, (mark) => `\\x${mark.charCodeAt(0).toString(16)}`)}'`;
 
 /** Reads only the catalog, which every role may, and locks no table of the application. `$1`: all names. `$2`: those of calls. `$3`: those in conditions. */
 const reviewSql = `
@@ -157,11 +164,14 @@ export async function reviewStatements(connection: Connection, texts: ReadonlySe
   // Messages with different keys get the same time. That must not decide anything.
   if (timed && (row.comparesTime || words.has("select")))
     return { reason: "rows get the time of the transaction, and a query or a unique key may compare it" };
-  return { texts, timed, subjects: [names, row.tables], stamp: row.stamp };
+  return { texts, timed, stampSql: stampSqlOf(names, row.tables), stamp: row.stamp };
 }
 
 /** Whether a review still holds. Ask after the statements have run: their locks then keep migrations out until the commit. */
-export async function stillPlain(connection: Connection, { subjects, stamp }: Plain): Promise<boolean> {
-  const [row] = await connection.rows<Pick<ReviewRow, "stamp">>(stampSql, subjects);
-  return row?.stamp === stamp;
+export async function stillPlain(
+  connection: Pick<DriverConnection, "query">,
+  { stampSql, stamp }: Plain,
+): Promise<boolean> {
+  const { rows } = await connection.query<Pick<ReviewRow, "stamp">>(stampSql);
+  return rows[0]?.stamp === stamp;
 }

@@ -1,13 +1,16 @@
 import { createRequire } from "node:module";
-import { join, resolve } from "node:path";
+import { dirname, join } from "node:path";
 import type { TestContext } from "node:test";
 import { requireOrSkip } from "../require-or-skip.ts";
 
 /** Confluent's Kafka client. It is not a development dependency, because many machines have to compile it. */
 export const confluentPackage = "@confluentinc/kafka-javascript";
 
+/** By the package's name, because the benchmarks bundle this file into another directory. */
+const root = dirname(createRequire(import.meta.url).resolve("transactional-inbox/package.json"));
+
 /** Where scripts/install-brokers.sh installs the client. */
-export const confluentDirectory = resolve(import.meta.dirname, "../../../.cache/confluent");
+export const confluentDirectory = join(root, ".cache/confluent");
 
 /** Finds the client's modules, wherever the test runs. */
 export const confluentRequire = createRequire(join(confluentDirectory, "package.json"));
