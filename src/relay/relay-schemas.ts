@@ -4,7 +4,7 @@ import { tour } from "../queue/tour.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
 import { waits } from "../store/queue/waits.ts";
 import { withWork } from "../store/queue/with-work.ts";
-import { cuttableStore } from "../store/many-schemas/cuttable-store.ts";
+import { cuttableStore } from "../store/cuttable-store.ts";
 import { inTime } from "../store/many-schemas/in-time.ts";
 import type { SchemaStores } from "../store/many-schemas/schema-stores.ts";
 import type { Store } from "../store/store.ts";

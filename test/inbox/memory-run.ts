@@ -5,12 +5,13 @@ import {
   type Inbox,
   type Intake,
   type MessageHandler,
+  type RunOptions,
 } from "../../src/index.ts";
 import type { Settlement } from "../../src/index.ts";
 import type { MessageInput } from "../../src/message/message.ts";
 
 /** A run whose source is under the test's hand. */
-export function runOf(t: test.TestContext, inbox: Inbox, handler: MessageHandler) {
+export function runOf(t: test.TestContext, inbox: Inbox, handler: MessageHandler, options?: RunOptions) {
   let started: (intake: Intake) => void;
   const intake = new Promise<Intake>((resolve) => (started = resolve));
   const open = new Map<Delivery, (kind: Settlement["kind"]) => void>();
@@ -25,6 +26,7 @@ export function runOf(t: test.TestContext, inbox: Inbox, handler: MessageHandler
       close: async () => undefined,
     },
     handler,
+    options,
   );
   t.after(() => run.stop());
   return {

@@ -1,7 +1,7 @@
 import { ignore } from "../../errors.ts";
 import type { Message } from "../../message/message.ts";
 import { waits } from "../../store/queue/waits.ts";
-import { cuttableStore } from "../../store/many-schemas/cuttable-store.ts";
+import { cuttableStore } from "../../store/cuttable-store.ts";
 import { within } from "../../util/within.ts";
 import { notBegun } from "../run/acknowledgements.ts";
 import type { Trouble } from "../report/health.ts";

@@ -2,6 +2,7 @@ import { setMaxListeners } from "node:events";
 import { hasCode, ignore, type InboxError } from "../../errors.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import { CrashGuard, largestGroup } from "../../queue/crash-guard.ts";
+import { cuttableStore } from "../../store/cuttable-store.ts";
 import { ping } from "../../store/ping.ts";
 import { listen, type Hints } from "../../store/queue/hints.ts";
 import { openSlots } from "../../store/queue/slots.ts";
@@ -109,6 +110,9 @@ export interface WorkerParts {
 
 export type CreateWorker = (parts: WorkerParts) => Worker;
 
+/** How long interrupted lanes have to roll back before their connections are closed. */
+const rollbackMs = 1_000;
+
 export function createWorker({
   context,
   handler,
@@ -126,7 +130,8 @@ export function createWorker({
   const interrupting = new AbortController();
   // Every lane listens while it works, so more than ten listeners are not a leak.
   setMaxListeners(0, stopping.signal, interrupting.signal);
-  const servers = new ServerGate(store);
+  const ofLanes = cuttableStore(store);
+  const servers = new ServerGate(ofLanes.store);
   const watch = createStoreWatch({ ...context, store: servers.learning() }, stopping.signal);
   const stash = createStash((key, take) => lanes.again(key, take), stopping.signal);
   const running: LaneContext = {
@@ -253,7 +258,11 @@ export function createWorker({
       const done = lanes.idle();
       const unstarted = lanes.takeUnstarted();
       for (const item of unstarted) feed.done(item);
-      if (!(await within(done, stopTimeoutMs))) interrupting.abort();
+      if (!(await within(done, stopTimeoutMs))) {
+        interrupting.abort();
+        // A statement that waits for a lock also holds up the ROLLBACK behind it.
+        if (!(await within(done, rollbackMs))) ofLanes.cut();
+      }
       await Promise.all([done, stored]);
       // Not earlier: what is in hand may still fail, and nobody may get a later message with its key before that.
       giveBack([...stash.takeAll(), ...paused, ...unstarted.filter(({ pending }) => pending === undefined)]);

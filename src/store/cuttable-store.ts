@@ -1,6 +1,6 @@
-import { InboxError } from "../../errors.ts";
-import type { DriverConnection } from "../drivers/driver.ts";
-import type { Store } from "../store.ts";
+import { InboxError } from "../errors.ts";
+import type { DriverConnection } from "./drivers/driver.ts";
+import type { Store } from "./store.ts";
 
 /** A store for one user, who can give up on it. */
 export interface CuttableStore {
@@ -9,7 +9,7 @@ export interface CuttableStore {
   cut(): void;
 }
 
-/** Without this, a schema that hangs would also keep those who want to stop. */
+/** Without this, a schema or a statement that hangs would also keep those who want to stop. */
 export function cuttableStore(store: Store): CuttableStore {
   const used = new Set<DriverConnection>();
   let isCut = false;
@@ -31,9 +31,9 @@ export function cuttableStore(store: Store): CuttableStore {
             used.delete(connection);
             connection.release();
           },
-          discard() {
+          discard(reason) {
             used.delete(connection);
-            connection.discard();
+            connection.discard(reason);
           },
         };
       },
