@@ -16,6 +16,17 @@ export function sqlOutline(text: string): string {
   return outline;
 }
 
+/** The strings and dollar-quoted bodies of a statement, with their quotes. */
+export function sqlStrings(text: string): readonly string[] {
+  const strings: string[] = [];
+  for (let at = 0; at < text.length;) {
+    const end = endOfHidden(text, at);
+    if (end > at && (text[at] === "'" || text[at] === "$")) strings.push(text.slice(at, end));
+    at = Math.max(end, at + 1);
+  }
+  return strings;
+}
+
 /** Whether the text holds more than one statement. */
 export const holdsSeveral = (outline: string): boolean => /;\s*[^\s;]/.test(outline);
 

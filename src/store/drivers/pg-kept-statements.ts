@@ -1,3 +1,4 @@
+import { sqlStrings } from "../../orm/sql-outline.ts";
 import type { PendingStatement } from "./pending.ts";
 import type { PgField } from "./pg-client.ts";
 import type { WireValue } from "./pg-messages.ts";
@@ -30,6 +31,7 @@ interface Kept extends StatementUse {
 }
 
 const maxSeen = 256;
+const longestKept = 20_000;
 const checkAnywayMs = 1_000;
 const pauseMs = 10_000;
 
@@ -63,7 +65,8 @@ export class KeptStatements {
   readonly #preparing: Preparing;
   readonly #most: number;
   readonly #kept = new Map<string, Kept>();
-  readonly #seen = new Set<string>();
+  /** Texts that were sent once, and whether they may be kept. */
+  readonly #seen = new Map<string, boolean>();
   #last: { readonly text: string; readonly again: StatementUse } | undefined;
   #toClose: string[] = [];
   #made = 0;
@@ -94,7 +97,7 @@ export class KeptStatements {
       return { name: known.name, parseAs: "", description: known.description };
     }
     const use = unnamed();
-    if (mayKeep && known === undefined && this.#seen.has(text) && this.#kept.size < this.#most) {
+    if (mayKeep && known === undefined && this.#seen.get(text) === true && this.#kept.size < this.#most) {
       const name = `${this.#preparing.prefix}_${this.#made++}`;
       this.#kept.set(text, {
         ...use,
@@ -108,7 +111,10 @@ export class KeptStatements {
       return { ...use, name, parseAs: name };
     }
     if (this.#last?.text === text) return this.#last.again;
-    if (mayKeep && this.#seen.size < maxSeen) this.#seen.add(text);
+    if (mayKeep && text.length <= longestKept && !this.#seen.has(text)) {
+      if (this.#seen.size >= maxSeen) this.#seen.clear();
+      this.#seen.set(text, format === undefined || !sqlStrings(text).some((one) => mayBeTime.test(one)));
+    }
     this.#last = { text, again: { ...use, parseAs: undefined } };
     return use;
   }
@@ -166,6 +172,12 @@ export class KeptStatements {
     return this.#toClose.splice(0);
   }
 }
+
+/**
+ * PostgreSQL converts a string in a statement when it parses it. A prepared 'today' would stay that day, and a prepared '2027-01-01' would
+ * ignore the time zone of later transactions.
+ */
+const mayBeTime = /\b(?:now|today|tomorrow|yesterday|allballs)\b|\d\D+\d|\d{4}/i;
 
 /** By the ids of boolean, bigint, smallint, integer and uuid: values that the type holds, written as it prints them. */
 const unchanged: Readonly<Record<number, RegExp>> = {

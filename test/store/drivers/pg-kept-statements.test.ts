@@ -116,3 +116,37 @@ void test("a message survives DISCARD ALL and a changed table, uncounted", async
   const { rows } = await pool.query(`select count(*)::int as n from ${schema}.attempt`);
   assert.deepEqual(rows, [{ n: 0 }]);
 });
+
+void test("a time in a handler's text is read in each transaction, in that transaction's zone", async (t) => {
+  const { inbox, pool } = await testInbox(t, {}, { max: 1 });
+  await pool.query("create table booking (at timestamptz, begun timestamptz, due timestamptz)");
+  const zones = ["UTC", "UTC", "UTC", "Asia/Tokyo", "America/New_York"];
+  for (const [n, zone] of zones.entries())
+    await inbox.process(message(`m${n}`), async (_, { tx }) => {
+      await tx.query("select set_config('timezone', $1, true)", [zone]);
+      await tx.query("insert into booking (at, begun) values (/* it's */ 'NOW', now())");
+      await tx.query("update booking set due = $$2027-01-01 00:00$$ where due is null");
+    });
+  const { rows } = await pool.query<{ same: boolean; due: Date }>(
+    "select at = begun as same, due from booking order by begun",
+  );
+  assert.deepEqual(
+    rows.map(({ same, due }) => [same, due.toISOString().slice(0, 13)]),
+    ["2027-01-01T00", "2027-01-01T00", "2027-01-01T00", "2026-12-31T15", "2027-01-01T05"].map((due) => [
+      true,
+      due,
+    ]),
+  );
+});
+
+void test("texts that never repeat leave room for one that does, and long texts are not kept", async (t) => {
+  const { pool } = await testDatabase(t, { max: 1 });
+  const connection = await pgDriver(pool).connect(5_000);
+  await Promise.all(Array.from({ length: 300 }, (_, i) => connection.query(`select ${i}`)));
+  for (let i = 0; i < 3; i++) {
+    await transaction(connection, "select $1::int", [i]);
+    await transaction(connection, `select $1::int ${" ".repeat(20_000)}`, [i]);
+  }
+  assert.equal(await names(connection), 1);
+  connection.release();
+});
