@@ -78,3 +78,13 @@ test(
     await followLogs(logs, await testPool(t, { url: pooled }));
   },
 );
+
+test("a handler of a log keeps the lock_timeout that the application has set", async (t) => {
+  const { member, pool } = await openLogs(t);
+  await pool.query("alter table applied add waits text default current_setting('lock_timeout')");
+  const own = await testPool(t);
+  own.on("connect", (client) => void client.query("set lock_timeout = '2s'"));
+  const reader = member("reader", undefined, {}, own);
+  await reader.deliver(await taken(reader.take("log")), [0]);
+  assert.deepEqual((await pool.query("select waits from applied")).rows, [{ waits: "2s" }]);
+});

@@ -30,8 +30,8 @@ export async function checkShared(
 
 /**
  * Sends COMMIT right behind the statements, without waiting for their answers: if one of them failed, the
- * server rolls back and says so. Only a statement that expects a number of rows is waited for. Throws a
- * `Blame` if nothing was committed, or if that is unknown.
+ * server rolls back and says so. It waits only if a statement expects a number of rows, or if the driver may
+ * have refused one. Throws a `Blame` if nothing was committed, or if that is unknown.
  */
 export async function commit(
   tx: LaneTransaction,
@@ -39,14 +39,16 @@ export async function commit(
   { finished, onSent }: Committing,
 ): Promise<void> {
   finished?.catch(ignore);
-  const counts = statements.some(({ statement }) => statement.expectRows !== undefined);
-  if (counts) {
+  const returned = statements.some(({ ofHandler }) => ofHandler);
+  const waits =
+    (returned && !tx.sendsAll()) || statements.some(({ statement }) => statement.expectRows !== undefined);
+  if (waits) {
     const blame = await firstFailed(statements);
     if (blame !== undefined) throw blame;
   }
   try {
     const committed = tx.commit();
-    if (counts || !statements.some(({ ofHandler }) => ofHandler)) onSent?.();
+    if (waits || !returned) onSent?.();
     await committed;
   } catch (error) {
     const blame = await firstFailed(statements);

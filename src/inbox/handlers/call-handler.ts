@@ -78,6 +78,7 @@ export async function callHandler<Subject>(
   if (item !== undefined && !byOrm) habit.noted(sealed.atOnce);
   const healthy = !(byOrm || sealed.used) || tx.healthy(byOrm || sealed.failed !== undefined);
   if (healthy !== true && !(await healthy)) throw new Blame(swallowedError(sealed.failed), item);
+  if (sealed.overlooked !== undefined) throw new Blame(sealed.overlooked, item);
   if (returned === undefined) return value;
   for (const statement of returned) {
     if (!turns.take(turn, statement)) throw new Blame(new OutOfTurn(), item);

@@ -8,6 +8,7 @@ import { unexpectedRows, type QueryResult, type Statement } from "../../store/st
 import type { HandlerTx } from "../handler.ts";
 import { controlIn, endsTransaction, type SavepointUse } from "./transaction-control.ts";
 import { OutOfTurn, type Turns } from "./turns.ts";
+import { WatchedAnswer } from "./watched-answer.ts";
 import { toChannel } from "../../observe/to-channel.ts";
 
 export interface SealedTxParts {
@@ -26,6 +27,8 @@ export class SealedTx implements HandlerTx, HandlerWatch {
   #failed: unknown;
   #outOfDate: unknown;
   #fault: InboxError | undefined;
+  /** Statements that failed, and that the server may never have seen. */
+  #unsent: { readonly answer: WatchedAnswer<unknown>; readonly error: unknown }[] | undefined;
   #used = false;
   #touched = false;
   #atOnce = true;
@@ -56,6 +59,7 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     if (use !== undefined) this.#countSavepoints(use, answer);
     // This comes first, so that a handler cannot settle between the answer and the count.
     const result = statement.expectRows === undefined ? answer : this.#counted(statement, answer);
+    const watched = transaction.sendsAll() ? undefined : WatchedAnswer.of(result);
     // This also marks the driver's promise as handled, in case the handler does not await it.
     answer.then(
       () => {
@@ -65,11 +69,12 @@ export class SealedTx implements HandlerTx, HandlerWatch {
       (error: unknown) => {
         this.#running--;
         this.#failed ??= error;
+        if (watched !== undefined) (this.#unsent ??= []).push({ answer: watched, error });
         if (isOutOfDate(error)) this.#outOfDate ??= error;
         turns.failed(turn);
       },
     );
-    return result;
+    return watched ?? result;
   }
 
   /** Throws if the handler must not run this statement. Returns what the statement does with savepoints. */
@@ -184,6 +189,11 @@ export class SealedTx implements HandlerTx, HandlerWatch {
   /** An error that fails the message even if the handler has caught it. */
   get fault(): InboxError | undefined {
     return this.#fault;
+  }
+
+  /** The error of a statement that the handler has not awaited. If the driver refused it, the transaction would commit without it. */
+  get overlooked(): unknown {
+    return this.#unsent?.find(({ answer }) => !answer.awaited)?.error;
   }
 
   /** The first error of a statement. The handler may have caught it. */

@@ -49,12 +49,19 @@ export interface DriverConnection {
    * that is not awaited does not end the process. Errors of the server arrive as the driver made them, with the
    * SQLSTATE in `code`. If the connection is lost, it rejects with `connection-lost`, whose cause is the
    * driver's error. A statement without `format` is the inbox's own: the application's type parsers do not read its rows.
+   *
+   * Statements behind a BEGIN run only if it succeeded. If it fails, the connection counts as lost.
    */
   query<Row = Record<string, unknown>>(
     text: string,
     values?: readonly unknown[],
     format?: HandlerFormat,
   ): Promise<QueryResult<Row>>;
+  /**
+   * Whether all statements so far are certain to reach the server. One that the driver refuses, for example because it cannot convert a
+   * value, does not abort the transaction. Missing if the driver cannot know before it has the answers.
+   */
+  readonly sendsAll?: (() => boolean) | undefined;
   /** Names the server process at the other end. Empty: none has answered yet. `undefined`: a pooler is between. */
   server?(): string | undefined;
   /** The id of the server's process. `undefined` if it is unknown, or a pooler is between. */

@@ -47,6 +47,12 @@ export function refusal(text: unknown, values: readonly unknown[] | undefined): 
   return null;
 }
 
+// Exactly BEGIN, without a second statement.
+const onlyBegin = /^\s*begin(?:\s+[a-z ]+)?\s*$/i;
+
+/** Whether the statement is BEGIN. */
+export const isBegin = (text: string): boolean => onlyBegin.test(text);
+
 /** The SQLSTATEs after which the server closes: connection exceptions, shutdown, termination, session timeouts. */
 export const endsTheSession = (code: string): boolean => /^(?:08...|57P0[12345]|25P0[34])$/.test(code);
 

@@ -1,7 +1,7 @@
 import type { TypeParsers } from "../statement.ts";
 import { ownParser } from "./own-types.ts";
 import type { PgClientLike } from "./pg-client.ts";
-import { endsTheSession, type PendingStatement, type Wire, type WireEvents } from "./pending.ts";
+import { endsTheSession, isBegin, type PendingStatement, type Wire, type WireEvents } from "./pending.ts";
 
 /**
  * Sends the statements of a client one after another, through its public `query`: for `pg.native`, and for
@@ -48,7 +48,7 @@ export function pgChain(client: PgClientLike, events: WireEvents): Wire {
           ...(format && { fields }),
         });
       } catch (error) {
-        if (endsTheConnection(error)) events.lost(error);
+        if (endsTheConnection(error) || isBegin(statement.text)) events.lost(error);
         else {
           // pg rejects before it has read the new state. In any case, an error aborts an open transaction.
           const said = client.getTransactionStatus?.() ?? undefined;

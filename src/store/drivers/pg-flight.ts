@@ -3,7 +3,7 @@ import { setImmediate } from "node:timers";
 import type { QueryResult } from "../statement.ts";
 import type { PendingStatement, Wire, WireEvents } from "./pending.ts";
 import type { PgFlightParts } from "./pg-client.ts";
-import { begins, groupsOf, wordingOf, type Entry, type Group } from "./pg-groups.ts";
+import { begins, groupsOf, hasBegin, wordingOf, type Entry, type Group } from "./pg-groups.ts";
 import {
   isOutOfDate,
   mayBeOutOfDate,
@@ -104,13 +104,17 @@ export function pgFlights(
 
   function flush(): void {
     scheduled = false;
-    // If the COMMIT of a chain fails, the server skips its BEGIN. A statement behind it would run outside a transaction.
-    if (waiting.length === 0 || closedBy || sent.at(-1)?.kind === "chain") return;
     const idle = sent.length === 0;
+    // BEGIN can fail, or be skipped after the COMMIT of a chain. A statement behind it would run outside a transaction.
+    if (waiting.length === 0 || closedBy || (!idle && hasBegin(sent.at(-1)!))) return;
     if (idle && !parts.isIdle()) return events.lost(new Error(usedByOthers));
     const groups = groupsOf(waiting, sent.every(({ kind }) => kind === "inside") ? status : null, traced);
-    waiting = [];
-    for (const group of groups) sent.push(group);
+    let taken = 0;
+    for (const group of groups) {
+      sent.push(group);
+      taken += group.entries.length;
+    }
+    waiting = waiting.slice(taken);
     try {
       for (const group of groups) write(group);
       const flight = messages.take();
@@ -195,8 +199,7 @@ export function pgFlights(
     const skippedBegin = failed && group.kind === "chain" && at === 0;
     if (!parts.isIdle() || (!failed && !entries.at(-1)!.complete))
       return events.lost(new Error(usedByOthers));
-    if (skippedBegin ? status !== "I" : failed && entries.length > 1 && begins(entries[at]))
-      return events.lost(error);
+    if (skippedBegin ? status !== "I" : failed && begins(entries[at])) return events.lost(error);
     sent.shift();
     endQuery(error, entries.at(-1));
     for (const { statement, use } of entries) memory.answered(statement.text, use!, failed);

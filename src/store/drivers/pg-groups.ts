@@ -1,6 +1,6 @@
 import type { AsyncResource } from "node:async_hooks";
 import { byText } from "../../util/by-text.ts";
-import type { PendingStatement } from "./pending.ts";
+import { isBegin, type PendingStatement } from "./pending.ts";
 import type { StatementUse } from "./pg-kept-statements.ts";
 import type { WireValue } from "./pg-messages.ts";
 
@@ -43,9 +43,6 @@ const several = /;\s*\S/;
 // A role changes the path through "$user", and any function may set either.
 const mayChangePath = /^\s*set\b|^\s*select\b[^(]*\(|set_config/i;
 
-// Exactly BEGIN, without a second statement.
-const onlyBegin = /^\s*begin(?:\s+[a-z ]+)?\s*$/i;
-
 /** What the text of a statement says about its place in a flight. */
 export interface Wording {
   readonly begins: boolean;
@@ -57,7 +54,7 @@ export interface Wording {
 
 /** Reads the text of a statement. */
 export const wordingOf: (text: string) => Wording = byText((text) => ({
-  begins: onlyBegin.test(text),
+  begins: isBegin(text),
   staysInside: staysInside.test(text),
   several: several.test(text),
   changesPath: mayChangePath.test(text),
@@ -65,6 +62,9 @@ export const wordingOf: (text: string) => Wording = byText((text) => ({
 
 /** Whether the statement is BEGIN. */
 export const begins = (entry: Entry | undefined): boolean => entry?.wording.begins === true;
+
+/** Whether the group begins a transaction. */
+export const hasBegin = ({ kind, entries }: Group): boolean => kind === "chain" || begins(entries[0]);
 
 const canShareSync = ({ wording, wireValues }: Entry): boolean =>
   wording.staysInside && (wireValues.length > 0 || !wording.several);
@@ -74,6 +74,8 @@ const canShareSync = ({ wording, wireValues }: Entry): boolean =>
  *
  * Statements share a Sync only inside a transaction. Outside, one Sync would turn the group into one implicit transaction, and an error would
  * undo statements that were already reported as done.
+ *
+ * The group with a BEGIN is the last one, and leaves out the rest: if BEGIN fails, the server skips only what shares its Sync.
  */
 export function groupsOf(entries: Entry[], status: string | null, oneByOne: boolean): Group[] {
   if (status === "T" && !oneByOne) {
@@ -95,9 +97,10 @@ function mixedGroups(entries: readonly Entry[], status: string | null, oneByOne:
   for (const [i, entry] of entries.entries()) {
     const inside = canShareSync(entry);
     if (inside && open !== undefined && !oneByOne) open.entries.push(entry);
+    else if (groups.length > 0 && hasBegin(groups.at(-1)!)) break;
     else if (inside && inTransaction) open = add("inside", [entry]);
     // BEGIN makes the transaction of its Sync an explicit one, so the following statements may share it.
-    else if (i === 0 && status === "I" && begins(entry)) open = add("control", [entry]);
+    else if (begins(entry)) open = add("control", [entry]);
     else if (inTransaction && !oneByOne && isChain(entries, i)) {
       add("chain", entries.slice(i));
       break;

@@ -139,6 +139,7 @@ function hold(client: PgClientLike, session: Session, { memory, wanted }: Holdin
   let status = statusOf(initialStatus);
   let lost: InboxError | null = null;
   let held = true;
+  let hasFailed = false;
   let listeners: ((error: Error) => void)[] = [];
   const events = {
     lost: onLost,
@@ -162,6 +163,7 @@ function hold(client: PgClientLike, session: Session, { memory, wanted }: Holdin
       // Marked as handled only if it fails, because a second promise for each statement would cost a tenth of
       // its time.
       const reject = (error: unknown) => {
+        hasFailed = true;
         answer.catch(ignore);
         fail(error);
       };
@@ -173,6 +175,8 @@ function hold(client: PgClientLike, session: Session, { memory, wanted }: Holdin
       else wire.send({ text, values, format, resolve, reject });
       return answer;
     },
+    // Flights refuse a statement before `query` returns.
+    sendsAll: () => parts !== null && !hasFailed,
     server: () => server,
     pid: () => (server === undefined ? undefined : (client.processID ?? undefined)),
     dateStyle: () => session.dateStyle,

@@ -8,6 +8,7 @@ import {
   connectionLost,
   endsTheSession,
   greeting,
+  isBegin,
   refusal,
   storeUnavailable,
   type PendingStatement,
@@ -204,6 +205,8 @@ function capture(handle: PostgresJsReserved, { open, seen, oneByOne, onUnconvert
   // Without prepared statements, a statement is sent in two halves. If another statement is under way,
   // PgBouncer may give the server connection away between them.
   let turn: Promise<void> = usable.catch(ignore);
+  /** Set while a BEGIN has no answer. If it fails, the statements behind it would each commit. */
+  let beginning: Promise<void> | undefined;
 
   const connection: DriverConnection = {
     query(text, values, format) {
@@ -218,7 +221,7 @@ function capture(handle: PostgresJsReserved, { open, seen, oneByOne, onUnconvert
         const statement = { text, values, format, resolve, reject };
         unanswered.add(statement);
         if (oneByOne) turn = turn.then(() => send(statement));
-        else void send(statement);
+        else sendWhenBegun(statement);
       });
       answer.catch(ignore);
       return answer;
@@ -241,6 +244,12 @@ function capture(handle: PostgresJsReserved, { open, seen, oneByOne, onUnconvert
     discard,
   };
   return { connection, usable, captured: () => raw !== null };
+
+  function sendWhenBegun(statement: PendingStatement): void {
+    if (beginning !== undefined) void beginning.then(() => sendWhenBegun(statement));
+    else if (isBegin(statement.text)) beginning = send(statement).then(() => (beginning = undefined));
+    else void send(statement);
+  }
 
   async function send(statement: PendingStatement): Promise<void> {
     if (!unanswered.has(statement)) return;
@@ -270,6 +279,7 @@ function capture(handle: PostgresJsReserved, { open, seen, oneByOne, onUnconvert
       statement.resolve({ rows: result.rows, rowCount: result.rowCount, command: result.command });
     } catch (error) {
       if (!unanswered.has(statement)) return;
+      if (isBegin(text)) return doubt(error);
       if (!isConnectionError(error)) onUnconverted();
       if (isServerError(error) && !endsTheSession(error.code)) watch.failed(text);
       // The driver could not convert a value. If other statements are under way, it rejects the wrong one and

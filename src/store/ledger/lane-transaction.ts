@@ -105,6 +105,8 @@ export interface LaneTransaction {
   readonly bundleEffects: ((effects: readonly AskedEffect[]) => Promise<QueryResult>) | undefined;
   /** Sends a statement of a handler. A rejection that is not awaited does not end the process. `prepare`: see `HandlerFormat`. */
   query<Row = Record<string, unknown>>(statement: Statement, prepare?: boolean): Promise<QueryResult<Row>>;
+  /** Whether the failure of any statement so far would abort the transaction. If not, the caller must read their answers before it commits. */
+  sendsAll(): boolean;
   /** The ORM's own transaction, if an ORM opened this one. */
   readonly db?: object | undefined;
   /** The error of a prepared statement of that ORM that was out of date. Whatever the ORM or the handler made of it does not count. */
@@ -135,6 +137,12 @@ export type ClaimTransaction = Pick<
   | "lockEntities"
   | "moveEntities"
 >;
+
+/** The session's own value is kept aside, because `set local lock_timeout = default` would ignore a SET of the application. */
+const changeLockTimeoutSql =
+  "select set_config('transactional_inbox.lock_timeout', current_setting('lock_timeout'), true), set_config('lock_timeout', $1::text, true)";
+const restoreLockTimeoutSql =
+  "select set_config('lock_timeout', current_setting('transactional_inbox.lock_timeout'), true)";
 
 /** Begins a transaction on a connection of the pool. */
 export function beginTransaction(
@@ -276,9 +284,10 @@ export function laneTransaction(
     async followLogs(positions) {
       askRole();
       // As for a claim: what is left of a transaction whose connection is gone may hold the row until the server sees that.
-      void connection.query(`set local lock_timeout = ${options.claimLockTimeoutMs}`);
+      void connection.query(changeLockTimeoutSql, [String(options.claimLockTimeoutMs)]);
       const following = send<FollowRow>(followStatement(schema, consumer, positions));
-      void connection.query(`set local lock_timeout = ${options.workLockTimeoutMs ?? "default"}`);
+      if (options.workLockTimeoutMs === undefined) void connection.query(restoreLockTimeoutSql);
+      else limitLockWaits();
       const { rows } = await following;
       return { logs: followedFrom(rows), keysParked: rows[0]?.parked === true };
     },
@@ -311,6 +320,7 @@ export function laneTransaction(
       const { text, values, rowMode, types } = statement;
       return connection.query(text, values, { rowMode, types, prepare });
     },
+    sendsAll: () => connection.sendsAll?.() === true,
     healthy(suspect) {
       const status = connection.status();
       if (status !== "unknown") return status === "open";

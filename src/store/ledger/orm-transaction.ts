@@ -27,13 +27,14 @@ export function storeWith(store: Store, orm: Orm | undefined): Store {
   /** For the pool that the ORM named last. After a reconnect, it has another. */
   let driver: Driver | undefined;
 
-  function connect({ pool }: LentClient, timeoutMs: number): Promise<DriverConnection> {
+  /** `caller`: this store, or one that was made from it with another `connect`. */
+  function connect(caller: Store, { pool }: LentClient, timeoutMs: number): Promise<DriverConnection> {
     if (driver?.pool !== pool)
       driver =
         pool === store.driver.pool
           ? store.driver
           : leaveGoneServers(driverFor(pool, { prepare: store.driver.prepares === true }));
-    return (driver === store.driver ? store : driver).connect(timeoutMs);
+    return (driver === store.driver ? caller : driver).connect(timeoutMs);
   }
 
   return {
@@ -58,7 +59,8 @@ export function storeWith(store: Store, orm: Orm | undefined): Store {
       const { lent } = opened;
       try {
         if (lent === undefined) return await ormTransaction(store, opened, name, options);
-        const connection = await (chain?.next(() => connect(lent, timeoutMs)) ?? connect(lent, timeoutMs));
+        const take = (): Promise<DriverConnection> => connect(this, lent, timeoutMs);
+        const connection = await (chain?.next(take) ?? take());
         const ofOrm = lent.isolation?.toLowerCase() as IsolationLevel | undefined;
         const isolation =
           options.isolation === "read committed" ? (ofOrm ?? options.isolation) : options.isolation;
@@ -85,6 +87,7 @@ function lentTransaction(tx: LaneTransaction, { db, end }: Opened, lent: LentCli
   return Object.assign<LaneTransaction, Partial<LaneTransaction>>(tx, {
     db,
     outOfDate: () => lent.outOfDate,
+    sendsAll: () => false,
     query(statement) {
       if (statement instanceof InboxStatement) return send(statement);
       // A handler's values have the types that the ORM gives them, whichever adapter it has.

@@ -57,6 +57,20 @@ export function lossesContract({ contract, faulty }: Contract): void {
     assert.deepEqual(await b.ids(), []);
   });
 
+  contract("nothing runs behind a BEGIN that failed, and the connection is lost", async (_t, b) => {
+    for (const shape of ["at once", "in the next turn", "behind a commit", "not sharing a Sync"]) {
+      const connection = await b.driver.connect(30_000);
+      if (shape === "behind a commit") void connection.query("commit");
+      const begun = connection.query("begin isolation level unheard of");
+      if (shape === "in the next turn") await new Promise(setImmediate);
+      if (shape === "not sharing a Sync") void connection.query("values (1); values (2)");
+      await assert.rejects(connection.query(`insert into ${b.table} values ($1)`, [shape]), isLost, shape);
+      await assert.rejects(begun, isLost, shape);
+      connection.release();
+    }
+    assert.deepEqual(await b.ids(), []);
+  });
+
   contract("connections killed while busy leave the pool and the process in order", async (_t, b) => {
     for (let round = 0; round < 12; round++) {
       const connection = await b.driver.connect(30_000);
