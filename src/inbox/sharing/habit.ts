@@ -1,5 +1,5 @@
+import { holdsTheTime } from "../../store/sharing/names-the-time.ts";
 import type { Plain, Review } from "../../store/sharing/review.ts";
-import { namesTheTime } from "../../store/sharing/statement-words.ts";
 import type { Statement } from "../../store/statement.ts";
 
 const firstStreak = 16;
@@ -54,7 +54,8 @@ export class Habit {
       this.outdated(this.#review);
     }
     if (plain === undefined) return true;
-    if (values?.some(isTime) === true) this.#never = "a parameter names the time of the transaction";
+    if (values?.some((value) => holdsTheTime(value, plain.parsesTimes)) === true)
+      this.#never = "a parameter names the time of the transaction";
     return this.#never === undefined && plain.texts.has(text);
   }
 
@@ -85,6 +86,3 @@ export class Habit {
     if (texts.size < this.#texts.size) this.outdated(this.#review);
   }
 }
-
-const isTime = (value: unknown): boolean =>
-  typeof value === "string" ? namesTheTime(value) : Array.isArray(value) && value.some(isTime);

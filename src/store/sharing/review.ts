@@ -3,6 +3,7 @@ import type { Connection } from "../connection.ts";
 import type { DriverConnection } from "../drivers/driver.ts";
 import { unclearAnswer } from "../stated-answer.ts";
 import { statementWords } from "./statement-words.ts";
+import { timeUse, type Column } from "./time-use.ts";
 
 /** Statements that do in a shared transaction what they do in one of their own, as long as the catalog stays the same. */
 export interface Plain {
@@ -10,6 +11,8 @@ export interface Plain {
   readonly texts: ReadonlySet<string>;
   /** Whether they, or the defaults of their tables, use the time of the transaction. */
   readonly timed: boolean;
+  /** Whether they may turn a part of a parameter, such as a JSON field, into a time. */
+  readonly parsesTimes: boolean;
   /** Reads the stamp again. */
   readonly stampSql: string;
   /** Changes with each migration of what they name, and of the tables that they may touch. */
@@ -61,7 +64,7 @@ const stampSqlOf = (names: string, tables: string): string =>
 const literal = (text: string): string =>
   `E'${text.replace(/[!-/:-@[-`{-~]/g, (mark) => `\\x${mark.charCodeAt(0).toString(16)}`)}'`;
 
-/** Reads only the catalog, which every role may, and locks no table of the application. `$1`: all names. `$2`: those of calls. `$3`: those in conditions. */
+/** Reads only the catalog, which every role may, and locks no table of the application. `$1`: all names. `$2`: those of calls. */
 const reviewSql = `
 with recursive reached (oid) as (
   ${namedTables}
@@ -75,11 +78,22 @@ with recursive reached (oid) as (
   ) as next (oid)
 ), tables as (
   select array(select oid from reached) as ids
-), expressions (tree) as (
-  select adbin::text from pg_attrdef, tables where adrelid = any (ids)
-  union all select conbin::text from pg_constraint, tables where conrelid = any (ids)
-  union all select concat(indexprs::text, indpred::text) from pg_index, tables where indrelid = any (ids)
-  union all select partexprs::text from pg_partitioned_table, tables where partrelid = any (ids)
+), lineage (oid) as (
+  -- A row that is written straight to a partition must still fit the keys of the tables above it.
+  select oid from reached
+  union select i.inhparent from lineage l join pg_inherits i on i.inhrelid = l.oid
+), expressions (relid, tree, fills, decides, keys) as (
+  -- fills: the column of a default. keys: the columns that it uses outside its tree.
+  select adrelid, adbin::text, case when attgenerated = '' then adnum end, attgenerated <> '', null::int2[]
+    from pg_attrdef join pg_attribute on attrelid = adrelid and attnum = adnum, tables where adrelid = any (ids)
+  union all
+  select conrelid, conbin::text, null, contype <> 'n', conkey from pg_constraint, tables where conrelid = any (ids)
+  union all
+  select indrelid, concat(indexprs::text, indpred::text), null, indisunique or indisexclusion, indkey::int2[]
+    from pg_index, tables where indrelid = any (ids)
+  union all
+  select partrelid, partexprs::text, null, true, partattrs::int2[]
+    from pg_partitioned_table where partrelid = any (array(select oid from lineage))
 ), functions as (
   select p.oid, p.proname, p.provolatile, p.prolang, p.prokind from pg_proc p
    where p.proname = any ($1::text::name[]) and (pg_function_is_visible(p.oid) or ${named("p.pronamespace")})
@@ -88,6 +102,25 @@ with recursive reached (oid) as (
   union all
   select p.oid, p.proname, p.provolatile, p.prolang, p.prokind from pg_proc p
    where p.oid = any (array(select (regexp_matches(tree, ':funcid ([0-9]+)', 'g'))[1]::oid from expressions))
+), timed as (
+  -- A text that is cast to a time may be 'now'.
+  select relid, fills from expressions
+   where tree ~ 'SQLVALUEFUNCTION :op [0-8] |:resulttype (108[23]|11[18]4|1266|3908|391[02]) '
+      or exists (select from functions f
+                  where f.proname in ('now', 'transaction_timestamp', 'age') and tree like '%:funcid ' || f.oid || ' %')
+), deciding (relid, attnum) as (
+  select relid, unnest(keys) from expressions where decides and keys is not null
+  except select relid, 0 from expressions
+  union all
+  -- Here 0 stands for the whole row.
+  select relid, (regexp_matches(tree, ':varattno ([0-9]+)', 'g'))[1]::int from expressions where decides
+), columns as (
+  select c.relname as "table", a.attname as name,
+         row_number() over (partition by c.oid order by a.attnum) - 1 as position,
+         (c.oid, a.attnum) in (select relid, fills from timed where fills is not null) as timed,
+         (c.oid, a.attnum) in (select * from deciding) or (c.oid, 0) in (select * from deciding) as decides
+    from pg_class c join pg_attribute a on a.attrelid = c.oid
+   where c.oid = any (array(select oid from lineage)) and a.attnum > 0 and not a.attisdropped
 ), compiled as (
   select oid from pg_language where lanname in ('c', 'internal')
 ), reasons (reason) as (
@@ -104,6 +137,13 @@ with recursive reached (oid) as (
   select c.relname || case when g.tgdeferrable then ' has a deferrable constraint' else ' has the trigger ' || g.tgname end
     from pg_trigger g join pg_class c on c.oid = g.tgrelid, tables
    where g.tgrelid = any (ids) and (g.tgdeferrable or not g.tgisinternal)
+  union all
+  -- PostgreSQL checks an unchanged foreign key if the same transaction has written the row before.
+  select 'the foreign key ' || conname || ' is not valid' from pg_constraint, tables
+   where conrelid = any (ids) and contype = 'f' and not convalidated
+  union all
+  select 'a constraint of ' || c.relname || ' uses the time of the transaction'
+    from timed join pg_class c on c.oid = relid where fills is null
   union all
   select 'a statement or its table uses the function ' || proname from functions
    where (provolatile <> 'i' and proname !~ '${harmless}')
@@ -124,22 +164,14 @@ with recursive reached (oid) as (
      and p.provolatile <> 'i' and p.prolang not in (select oid from compiled)
 )
 select (select min(reason) from reasons) as reason,
-       exists (select from functions where proname in ('now', 'transaction_timestamp', 'age'))
-         or exists (select from expressions where tree ~ 'SQLVALUEFUNCTION|:resulttype (108[23]|11[18]4|1266) ') as timed,
-       exists (select from pg_attribute a
-                where a.attrelid = any (ids) and a.atttypid in (1083, 1114, 1184, 1266, 3908, 3910)
-                  and (a.attname = any ($3::text::name[])
-                       or exists (select from pg_index i
-                                   where i.indrelid = a.attrelid and (i.indisunique or i.indisexclusion)
-                                     and (a.attnum = any (i.indkey) or i.indexprs is not null)))) as "comparesTime",
+       (select coalesce(json_agg(columns), '[]')::text from columns) as columns,
        ids::text as tables, (${stampOf("ids")}) as stamp
   from tables`;
 
 interface ReviewRow {
   readonly reason: string | undefined;
-  readonly timed: boolean;
-  /** Whether a time is part of a condition or of a unique key. */
-  readonly comparesTime: boolean;
+  /** A JSON array of `Column`. */
+  readonly columns: string;
   readonly tables: string;
   readonly stamp: string;
 }
@@ -156,15 +188,16 @@ export async function reviewStatements(connection: Connection, texts: ReadonlySe
   const [row] = await connection.rows<ReviewRow>(reviewSql, [
     names,
     textArray(statements.flatMap((one) => one.calls)),
-    textArray(statements.flatMap((one) => one.compared)),
   ]);
   if (typeof row?.stamp !== "string") throw unclearAnswer();
   if (row.reason !== undefined) return { reason: row.reason };
-  const timed = row.timed || statements.some((one) => one.timed);
-  // Messages with different keys get the same time. That must not decide anything.
-  if (timed && (row.comparesTime || words.has("select")))
-    return { reason: "rows get the time of the transaction, and a query or a unique key may compare it" };
-  return { texts, timed, stampSql: stampSqlOf(names, row.tables), stamp: row.stamp };
+  const time = timeUse(
+    statements.map((one) => one.tokens),
+    JSON.parse(row.columns) as Column[],
+  );
+  if (time.reason !== undefined) return time;
+  const parsesTimes = statements.some((one) => one.parsesTimes);
+  return { texts, timed: time.timed, parsesTimes, stampSql: stampSqlOf(names, row.tables), stamp: row.stamp };
 }
 
 /** Whether a review still holds. Ask after the statements have run: their locks then keep migrations out until the commit. */

@@ -13,6 +13,9 @@ create table signing (n int);
 create table booking (n int, amount int);
 create table history (key text, balance int, at timestamptz default now());
 create table visit (key text, at timestamptz default now());
+create table receipt (amount int, at_us bigint default extract(epoch from now()) * 1e6 unique);
+create table voucher (amount int, reference text unique);
+create table meter (id int primary key, ticks int default 0, at timestamptz default now());
 create table parent (n int primary key);
 create table child (n int references parent deferrable initially deferred);
 create function sign_in(name text) returns text language sql as $$ select set_config('app.user', name, true) $$;
@@ -24,11 +27,15 @@ create function balanced() returns trigger language plpgsql as $$ begin
   if (select sum(amount) from booking) <> 0 then raise 'not balanced'; end if; return null; end $$;
 create constraint trigger balanced after insert on booking initially deferred for each row execute function balanced();`;
 
-const names = ["note", "audited", "signing", "booking", "history", "visit", "child", "parent", "stock"];
+const timed = ["history", "visit", "receipt", "voucher", "meter"];
+const names = ["note", "audited", "signing", "booking", ...timed, "child", "parent", "stock"];
 const reset = `${names.map((name) => `delete from ${name};`).join("")} insert into stock select generate_series(0, 4)`;
 const views = [
-  ...names.filter((name) => name !== "history" && name !== "visit").map((name) => `select * from ${name}`),
+  ...names.filter((name) => !timed.includes(name)).map((name) => `select * from ${name}`),
   "select key, balance from history",
+  "select amount from receipt",
+  "select amount from voucher",
+  "select id, ticks from meter",
   "select key, count(*), count(distinct at) as times from visit group by key",
 ];
 
@@ -71,8 +78,19 @@ const steps: Record<string, Step> = {
     ],
   ],
 };
-/** Their result depends on the order of different keys, which only one lane keeps. */
+/** Their result depends on the order or the distinct times of different keys, which only one lane keeps. */
 const ordered: Record<string, Step> = {
+  "time as a number in a key": (n) => [["insert into receipt values ($1) on conflict do nothing", [n]]],
+  "time as a text in a key": (n) => [
+    ["insert into voucher values ($1, to_char(now(), 'HH24MISSUS')) on conflict do nothing", [n]],
+  ],
+  "arithmetic with a stored time": (n) => [
+    [
+      `insert into meter (id) values ($1) on conflict (id)
+       do update set ticks = meter.ticks + sign(extract(epoch from now() - meter.at)), at = now()`,
+      [n % 5],
+    ],
+  ],
   "order of all": (n) => [
     ["update stock set amount = (amount * 3 + $1) % 1000003 where id = $2", [n, n % 5]],
   ],
