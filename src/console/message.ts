@@ -94,7 +94,7 @@ function waitText(visit: Visit, { consumer, destination, tenant, waitsFor, waiti
     case "schedule":
       return html`Its next attempt is at ${dueAt && time(dueAt, visit.now, true)}.`;
     case "slot":
-      return html`A process has it in hand, or one that died has not been replaced yet.`;
+      return html`A process is working on it, or one that died has not been replaced yet.`;
     case "worker":
     case undefined:
       if (running) return html`It is processed next.`;

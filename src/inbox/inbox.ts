@@ -82,7 +82,7 @@ export interface Inbox<Data = unknown, Db = unknown> {
   work(handler: Handler<Data, unknown, Db>, options?: WorkOptions): Work;
   /**
    * Runs a handler for a message in a transaction that is always rolled back. Returns how it would have ended
-   * and what it sent. Rejects with `decision-needs` for a message without an id, and if the database is away.
+   * and what it sent. Rejects with `decision-needs` for a message without an id, and if the database is unavailable.
    */
   dryRun(message: Given, handler: Handler<Data, unknown, Db>, options?: DryRunOptions): Promise<DryRun>;
   /** The stored responses to messages that came as requests. `httpReceiver` uses them. */

@@ -46,7 +46,7 @@ export interface RelayOptions {
 
 /** Sends effects to their destinations. Any number of relays, in any number of processes, share the work. */
 export interface Relay extends AsyncDisposable {
-  /** Rejects if the database is away. You may then call it again. */
+  /** Rejects if the database is unavailable. You may then call it again. */
   start(): Promise<void>;
   /** Takes nothing more, waits for running calls, records their results, and gives back the rest. May be called twice. */
   stop(): Promise<void>;

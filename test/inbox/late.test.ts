@@ -94,7 +94,7 @@ test("stored first, a late message is kept for a decision and no worker gets it"
   assert.deepEqual(rows, [{ message_id: "b" }]);
 });
 
-test("what is late is applied once by decision, though two people decide, it comes again, and its handler fails once", async (t) => {
+test("what is late is applied once by decision, though it is decided twice, it comes again, and its handler fails once", async (t) => {
   const tested = await withHorizon(t);
   const { inbox, store, effects } = tested;
   await inbox.process(old("m"), recordEffect);

@@ -229,7 +229,7 @@ test("a late message is retried only by those who say that it was not applied", 
   assert.deepEqual(await handle((await take()).messages), ["old"]);
 });
 
-test("two people and a redelivery at once: the message is applied once, and the second person learns who was first", async (t) => {
+test("two decisions and a redelivery at once: the message is applied once, and the second caller learns who was first", async (t) => {
   const at = await testStore(t);
   const { store, untilBlocked, take, handle, rows } = at;
   const [a1] = keyed("a1");

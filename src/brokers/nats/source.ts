@@ -113,7 +113,7 @@ function checkConsumer(info: NatsConsumerInfo, { facts, warn }: Intake): void {
   const waitMs = Math.min(...ackWaitsMs(info));
   if (waitMs < 2 * extendEveryMs) {
     warn(
-      `The server waits ${waitMs} ms for an acknowledgement, and messages in hand are extended every ${extendEveryMs} ms, so other ` +
+      `The server waits ${waitMs} ms for an acknowledgement, and messages in flight are extended every ${extendEveryMs} ms, so other ` +
         `consumers may get them too. Raise ack_wait to at least ${3 * extendEveryMs} ms.`,
     );
   }

@@ -210,7 +210,7 @@ export class QueueSubscription {
 function lossText(reason: string, lostChannels: number): string {
   const isTimeout = /acknowledgement on channel \S+ timed out/.test(reason);
   const advice = isTimeout
-    ? " Messages were in hand for longer than the broker's consumer_timeout. Run the inbox in store-first mode, lower the prefetch, or raise that timeout."
+    ? " Messages were unacknowledged for longer than the broker's consumer_timeout. Run the inbox in store-first mode, lower the prefetch, or raise that timeout."
     : "";
   return `The channel was lost (${lostChannels} so far): ${reason}.${advice} The broker delivers its unacknowledged messages again.`;
 }

@@ -214,7 +214,7 @@ export class SqsSession {
   /** SQS would soon deliver this message to another consumer in any case. Returning its group first keeps the order. */
   #giveBack(message: MessageInHand): void {
     this.#parts.intake.warn(
-      "a message was in hand for almost 12 hours, the longest time that SQS allows; other consumers get it now",
+      "a message was in flight for almost 12 hours, the longest time that SQS allows; other consumers get it now",
     );
     void this.#settler.change(this.#returnGroup(message, 0));
     message.lost = true;

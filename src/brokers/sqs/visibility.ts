@@ -64,7 +64,7 @@ export function createExtender(parts: VisibilityParts): () => Promise<void> {
       }
     } catch (error) {
       warn(
-        `the visibility of messages in hand could not be extended (${errorName(error)}); other consumers may get them too`,
+        `the visibility of messages in flight could not be extended (${errorName(error)}); other consumers may get them too`,
       );
     }
   }

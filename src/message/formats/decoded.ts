@@ -10,7 +10,7 @@ export type Decoder = (body: Buffer, delivery: RawDelivery) => unknown;
 
 /**
  * Decodes each body, such as Avro or Protobuf, and then reads it with a format. Id, fingerprint, schema and handler see the decoded
- * payload. While a registry is away, messages wait in order and use up no attempts. Throws `invalid-option`.
+ * payload. While a registry is unavailable, messages wait in order and use up no attempts. Throws `invalid-option`.
  */
 export function decoded(decode: Decoder, choice: FormatChoice): Format {
   if (typeof decode !== "function")

@@ -53,7 +53,7 @@ const recordEffect: MessageHandler = async ({ id }, { tx }) => {
 };
 
 test(
-  "three people, redeliveries and workers at once: each message is applied once, and each entry has one decision",
+  "three deciding processes, redeliveries and workers at once: each message is applied once, and each entry has one decision",
   { timeout: 120_000 },
   async (t) => {
     const test = await testStore(t);
@@ -257,7 +257,7 @@ async function decideAtRandom(admin: Admin, choose: () => number, over: () => bo
   }
 }
 
-test("relays and people at random: the order of each key holds, and each effect is sent or discarded once", async (t) => {
+test("relays and decisions at random: the order of each key holds, and each effect is sent or discarded once", async (t) => {
   const numbers = fc.sample(fc.nat(9), { numRuns: 4_000, seed: 20_301 });
   let next = 0;
   const choose = (): number => numbers[next++ % numbers.length]!;

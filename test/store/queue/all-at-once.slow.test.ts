@@ -34,7 +34,7 @@ async function again<T>(work: () => Promise<T>): Promise<T> {
 }
 
 test(
-  "messages and their effects keep the order of their keys while workers lose leases, people retry, transactions stay open and the clock goes back",
+  "messages and their effects keep the order of their keys while workers lose leases, entries are retried, transactions stay open and the clock goes back",
   { timeout: 300_000 },
   async (t) => {
     const { store, begin, rows, pool, schema } = await testStore(t);
