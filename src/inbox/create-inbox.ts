@@ -30,9 +30,15 @@ import { schemasInbox } from "./many-schemas/schemas-inbox.ts";
 import type { Source } from "./source.ts";
 import { createWakers } from "./worker/wakers.ts";
 import { workPending, type WorkOptions } from "./run/work.ts";
-import { createWorker as createOrdinaryWorker, type WorkerOptions } from "./worker/worker.ts";
+import {
+  createWorker as createOrdinaryWorker,
+  type CreateWorker,
+  type WorkerOptions,
+} from "./worker/worker.ts";
 import { tuned } from "../util/tuning.ts";
 import { KnownHandlers, namedSource, type CallOptions } from "./routing/known-handlers.ts";
+import { LeftByCalls } from "./routing/left-by-calls.ts";
+import type { Job } from "./routing/router.ts";
 import { noSource, storedName } from "./routing/source-names.ts";
 import { loopProgress } from "./calls/loop-progress.ts";
 import { checkRunOptions } from "./run/check-run-options.ts";
@@ -50,22 +56,32 @@ export function createInboxWith<Schema extends StandardSchemaV1 | undefined = un
   options: InboxOptions<Schema, Orm, DbOf<Orm>>,
 ): Inbox<DataOf<Schema>, DbOf<Orm>> {
   const { store } = options;
+  // One for all schemas: each has its own calls, but the runs belong to `home`.
+  const left = new LeftByCalls(options.consumer);
   const inbox = isSchemaStores(store)
-    ? schemasInbox(limits, { ...options, store }, makeInbox)
-    : makeInbox(limits, options).inbox;
+    ? schemasInbox(limits, { ...options, store }, (ownLimits, own, createWorker) =>
+        makeInbox(ownLimits, own, { left, createWorker }),
+      )
+    : makeInbox(limits, options, { left }).inbox;
   return inbox as Inbox<DataOf<Schema>, DbOf<Orm>>;
 }
 
-/** Makes the inbox of one schema. `createWorker`: makes what handles the messages of its runs. */
+interface InboxParts {
+  readonly left: LeftByCalls;
+  /** Makes what handles the messages of its runs. */
+  readonly createWorker?: CreateWorker | undefined;
+}
+
+/** Makes the inbox of one schema. */
 function makeInbox(
   limits: Limits,
   options: InboxOptions<StandardSchemaV1 | undefined>,
-  createWorker = createOrdinaryWorker,
+  { left, createWorker = createOrdinaryWorker }: InboxParts,
 ): SchemaInbox {
   const context = createContext(options, limits);
   const { store, settings, sharing, upkeep, pause } = context;
   const { consumer } = options;
-  const handlers = new KnownHandlers();
+  const handlers = new KnownHandlers(left);
   const wakers = createWakers(() => hint(store, consumer));
   const share = new PoolShare(store.lanePool ?? store.driver, settings);
   const lanes = createLanes(
@@ -82,7 +98,11 @@ function makeInbox(
     begin: (item: Item) => void,
   ): Promise<Processed> {
     if (isRejected(message)) return quarantineReceived({ ...context, source }, message);
-    return new Promise((onSettled) => {
+    return new Promise((resolve) => {
+      const onSettled = (processed: Processed, item: Item): void => {
+        if (handler !== neverCalled) left.note(store, item, processed.outcome);
+        resolve(processed);
+      };
       context.inFlight.enter(newItem(context, message, { handler, source, onSettled }), begin);
     });
   }
@@ -118,8 +138,9 @@ function makeInbox(
       ownLimits === limits ? context : { ...context, settings: { ...settings, limits: ownLimits } };
     const own = withProtection(base, options.protect);
     if (source !== undefined) checkSource(own.settings.protect, source);
+    const job: Job = { handler, isLasting: !("untilDrained" in options && options.untilDrained === true) };
     return {
-      context: { ...own, source: storedName(source?.name ?? noSource) },
+      context: { ...own, source: storedName(source?.name ?? noSource), job },
       handler,
       options: checkRunOptions(options),
       wakers,

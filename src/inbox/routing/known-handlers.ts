@@ -2,7 +2,8 @@ import { checkNames } from "../../options/known-options.ts";
 import { showValue } from "../../message/show-value.ts";
 import type { Log } from "../../observe/log.ts";
 import { callerSource, checkedSource } from "./source-names.ts";
-import type { Router } from "./router.ts";
+import type { LeftByCalls } from "./left-by-calls.ts";
+import type { Siblings } from "./router.ts";
 
 /** Options of `process`, `accept` and the like. */
 export interface CallOptions {
@@ -23,17 +24,19 @@ export function namedSource(options: CallOptions | undefined): string | undefine
 
 /** Notices that `process` and a run of one inbox have the same function, so that the run can take what `process` leaves. */
 export class KnownHandlers {
-  /** Of the runs and workers that have not ended. */
-  readonly routers = new Set<Router>();
-  readonly #sourceOf = new WeakMap<object, string>();
+  readonly routers: Siblings;
   readonly #running = new Map<string, object>();
-  #ofCalls: object | "none" | "several" = "none";
+
+  constructor(left: LeftByCalls) {
+    this.routers = { running: new Set(), handlerOf: new Map(), left };
+  }
 
   /** Returns the source for the messages of a call that names none. */
   called(handler: object): string {
-    const source = this.#sourceOf.get(handler);
-    if (source !== undefined) return source;
-    this.#ofCalls = this.#ofCalls === "none" || this.#ofCalls === handler ? handler : "several";
+    for (const router of this.routers.running) {
+      const source = router.sourceForCalls(handler);
+      if (source !== undefined) return source;
+    }
     return callerSource;
   }
 
@@ -44,13 +47,11 @@ export class KnownHandlers {
         `Two runs read sources with the name ${showValue(source)}, so they share their retries. If their handlers do different things, give each source its own name.`,
       );
     this.#running.set(source, handler);
-    this.#sourceOf.set(handler, source);
-    return this.#ofCalls === handler ? [source, callerSource] : [source];
+    return [source];
   }
 
   /** Notes that a run has ended. */
   ended(source: string, handler: object): void {
-    this.#running.delete(source);
-    this.#sourceOf.delete(handler);
+    if (this.#running.get(source) === handler) this.#running.delete(source);
   }
 }

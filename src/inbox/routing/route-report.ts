@@ -30,9 +30,11 @@ export class RouteReport {
     const { store } = this.#context;
     const isDue = performance.now() - this.#lookedAt >= everyMs;
     const text = JSON.stringify(taker);
-    if (isDue || text !== this.#told) await reportTaker(store, this.#workerId, taker);
+    const isNew = text !== this.#told;
+    if (isDue || isNew) await reportTaker(store, this.#workerId, taker);
     this.#told = text;
-    if (isDue) await this.warnOfUnrouted();
+    // A worker with `untilDrained` may end before the first regular look.
+    if (isDue || (isNew && taker.leaves !== undefined)) await this.warnOfUnrouted();
   }
 
   /** Also for a run that ends before the first regular look. */

@@ -1,14 +1,18 @@
 import type { StoreCore } from "../../store/connection.ts";
 import {
   changeRoutes,
+  nextSources,
   readRoutes,
   waitingSources,
+  type RouteChange,
   type Routes,
   type Sources,
   type Taker,
 } from "../../store/queue/routes.ts";
 import { waits, waitsOf } from "../../store/queue/waits.ts";
-import { callerSource, noSource } from "./source-names.ts";
+import { inheritedBy } from "./inherited-by.ts";
+import type { LeftByCalls } from "./left-by-calls.ts";
+import { callerSource, noSource, workRoute } from "./source-names.ts";
 
 /**
  * How a worker came by its handler. `inline`, `store-first` and `store-only`: with a run of a source. `named`: `work` with
@@ -19,9 +23,27 @@ export interface Role {
   readonly sources: readonly string[];
 }
 
+/** The function of a run or a worker, and how long it stays. */
+export interface Job {
+  readonly handler: object;
+  /** False with `untilDrained`. Such a worker may never come again, so nothing is reserved for it. */
+  readonly isLasting: boolean;
+}
+
+/** What the routers of one inbox share. */
+export interface Siblings {
+  /** The routers between their `start` and `end`. */
+  readonly running: Set<Router>;
+  /** The function that last handled each bound source here. Those of other processes cannot be compared. */
+  readonly handlerOf: Map<string, object>;
+  readonly left: LeftByCalls;
+}
+
 interface Place {
   readonly store: StoreCore;
   readonly name: { readonly consumer: string };
+  /** Default: a function that nothing else has, and no reservation. */
+  readonly job?: Job;
 }
 
 /** Decides which waiting messages belong to the handler of one `run` or `work`. With many schemas, `store` is the schema `inbox`. */
@@ -29,17 +51,18 @@ export class Router {
   readonly #store: StoreCore;
   readonly #consumer: string;
   readonly #role: Role;
-  readonly #siblings: Set<Router>;
-  #stored: Routes = { bound: [], unbound: [], running: [] };
+  readonly #job: Job;
+  readonly #siblings: Siblings;
+  #stored: Routes = { bound: [], unbound: [], reserved: [], running: [] };
   #reading: Promise<void> | undefined;
   #isRecorded = false;
 
-  /** `siblings`: the routers of the same inbox, between their `start` and `end`. */
-  constructor({ store, name: { consumer } }: Place, { kind, sources }: Role, siblings: Set<Router>) {
+  constructor({ store, name: { consumer }, job }: Place, { kind, sources }: Role, siblings: Siblings) {
     this.#siblings = siblings;
     this.#store = store;
     this.#consumer = consumer;
     this.#role = { kind, sources: [...new Set(sources)] };
+    this.#job = job ?? { handler: {}, isLasting: false };
   }
 
   get isRun(): boolean {
@@ -50,24 +73,63 @@ export class Router {
   get taker(): Taker {
     const { sources } = this.#role;
     const own = takerOf(this.#role);
-    if (!this.isRun) return own;
-    return { ...own, takes: [...new Set([...sources, ...inheritedBy(sources, this.#routes)])] };
+    if (this.isRun) {
+      const inherited = inheritedBy(sources, this.#routes, (name) => this.#isSameHandler(name));
+      return { ...own, takes: [...new Set([...sources, ...inherited])] };
+    }
+    const leaves = own.takes === "all" ? this.#unattended : [];
+    return leaves.length === 0 ? own : { ...own, leaves };
   }
 
   /** Workers that start together must know of each other before the database does. */
   get #routes(): Routes {
-    const here = [...this.#siblings].map((one) => one.#role).filter(({ kind }) => kind !== "store-only");
-    const { bound, unbound, running } = this.#stored;
+    const here = [...this.#siblings.running].filter((one) => one.#role.kind !== "store-only");
+    const { bound, unbound, reserved, running } = this.#stored;
     return {
-      bound: [...bound, ...here.flatMap(namesOf)],
+      bound: [...bound, ...here.flatMap((one) => one.#change.sources)],
       unbound,
-      running: [...running, ...here.map(takerOf)],
+      reserved: reserved.filter((name) => name !== workRoute && !this.#isSameHandler(name)),
+      running: [...running, ...here.map((one) => takerOf(one.#role))],
     };
+  }
+
+  /** The sources that are reserved for a worker that is not running. */
+  get #unattended(): readonly string[] {
+    const { reserved, running } = this.#routes;
+    return reserved.filter((name) => !running.some(({ takes }) => takes !== "all" && takes.includes(name)));
+  }
+
+  /** What this worker records about its sources. */
+  get #change(): RouteChange {
+    const { kind, sources } = this.#role;
+    if (this.isRun || !this.#job.isLasting) {
+      const names = sources.filter((name) => name !== noSource && name !== callerSource);
+      return { change: kind === "store-only" ? "mention" : "bind", sources: names };
+    }
+    if (kind === "rest") return { change: "bind", sources: [workRoute] };
+    const names = sources.map((name) => (name === noSource ? workRoute : name));
+    return { change: "reserve", sources: [...new Set(names)] };
+  }
+
+  #isSameHandler(source: string): boolean {
+    return this.#siblings.handlerOf.get(source) === this.#job.handler;
+  }
+
+  /** The source of this run, if a message of a call with `handler` is sure to reach that function under this name. */
+  sourceForCalls(handler: object): string | undefined {
+    const { kind, sources } = this.#role;
+    if (handler !== this.#job.handler || (kind !== "inline" && kind !== "store-first")) return undefined;
+    const source = sources[0]!;
+    for (const other of this.#siblings.running)
+      if (other.#job.handler !== handler && other.#role.kind !== "store-only")
+        if (other.#role.sources.includes(source)) return undefined;
+    return source;
   }
 
   /** Whether this worker takes a source only because its own handler, one of several, is not running. */
   standsInFor(source: string): boolean {
-    const { bound, running } = this.#stored;
+    const { running } = this.#stored;
+    const bound = this.#stored.bound.filter((name) => name !== workRoute);
     if (this.#role.kind !== "rest" || bound.length < 2 || !bound.includes(source)) return false;
     return !running.some(({ takes }) => takes !== "all" && takes.includes(source));
   }
@@ -80,30 +142,41 @@ export class Router {
   /** Records that the sources have a handler, before any of their messages is stored. */
   async start(): Promise<void> {
     if (this.#isRecorded) return;
-    this.#siblings.add(this);
-    const change = this.#role.kind === "store-only" ? "mention" : "bind";
-    const sources = namesOf(this.#role);
-    if (sources.length > 0) await changeRoutes(this.#store, this.#consumer, { change, sources });
+    const { running, handlerOf } = this.#siblings;
+    const change = this.#change;
+    running.add(this);
+    if (change.change !== "mention")
+      for (const name of change.sources) handlerOf.set(name, this.#job.handler);
+    if (change.sources.length > 0) await changeRoutes(this.#store, this.#consumer, change);
     await this.refresh();
+    // Otherwise the name of each file that was ever read would stay.
+    const { bound } = this.#routes;
+    for (const name of handlerOf.keys()) if (!bound.includes(name)) handlerOf.delete(name);
     this.#isRecorded = true;
   }
 
   /** The worker has ended. */
   end(): void {
-    this.#siblings.delete(this);
+    this.#siblings.running.delete(this);
   }
 
-  /** Finds out which other handlers there are now. */
+  /** Finds out which other handlers there are now. A run also takes over what calls with its function have left. */
   refresh(): Promise<void> {
-    return (this.#reading ??= readRoutes(this.#store, this.#consumer)
-      .then((routes) => void (this.#stored = routes))
-      .finally(() => (this.#reading = undefined)));
+    return (this.#reading ??= this.#read().finally(() => (this.#reading = undefined)));
+  }
+
+  async #read(): Promise<void> {
+    this.#stored = await readRoutes(this.#store, this.#consumer);
+    const { handler } = this.#job;
+    const source = this.sourceForCalls(handler);
+    if (source !== undefined) await this.#siblings.left.handOver(handler, source);
   }
 
   /** The sources to take from a queue. */
   async sourcesIn(store: StoreCore, queue: string): Promise<Sources> {
     if (this.#role.kind !== "rest") return this.taker.takes;
-    const owned = new Set(this.#routes.running.flatMap(({ owns }) => owns));
+    const { reserved, running } = this.#routes;
+    const owned = new Set([...reserved, ...running.flatMap(({ owns }) => owns)]);
     if (owned.size === 0) return "all";
     return [...new Set([noSource, ...(await waitingSources(store, queue))])].filter(
       (name) => !owned.has(name),
@@ -114,12 +187,27 @@ export class Router {
    * Whether a message for this worker will be handled without a decision. A run does not wait for one that is behind a message
    * which no running handler takes.
    */
-  waits(store: StoreCore, upTo?: string): Promise<boolean> {
+  async waits(store: StoreCore, upTo?: string): Promise<boolean> {
     const { takes } = this.taker;
-    if (takes === "all") return waits(store, this.#consumer, upTo);
-    const lists = [takes, ...this.#routes.running.map((one) => one.takes)];
-    const attended = this.#role.kind === "named" || lists.includes("all") ? "all" : lists.flat();
-    return waitsOf(store, this.#consumer, { sources: takes, attended, upTo });
+    const attended = await this.#attendedIn(store);
+    const sources = takes === "all" ? attended : takes;
+    if (sources === "all") return waits(store, this.#consumer, upTo);
+    return waitsOf(store, this.#consumer, { sources, attended, upTo });
+  }
+
+  /** The sources whose messages this worker waits for, if they are ahead of its own. */
+  async #attendedIn(store: StoreCore): Promise<Sources> {
+    if (this.#role.kind === "named") return "all";
+    const { bound, unbound, running } = this.#routes;
+    const lists = [this.taker.takes, ...running.map(({ takes }) => takes)];
+    if (!lists.includes("all")) return lists.flat();
+    const unattended = this.#unattended;
+    if (unattended.length === 0) return "all";
+    // In this order, because a message that is next in line may become ready between the two questions.
+    const next = await nextSources(store, this.#consumer);
+    const open = await waitingSources(store, this.#consumer);
+    const names = new Set([noSource, callerSource, ...bound, ...unbound, ...next, ...open]);
+    return [...names].filter((name) => !unattended.includes(name));
   }
 }
 
@@ -128,23 +216,3 @@ const takerOf = ({ kind, sources }: Role): Taker => ({
   owns: kind === "inline" || kind === "named" ? sources : [],
   takes: kind === "rest" ? "all" : sources,
 });
-
-const namesOf = ({ sources }: Role): readonly string[] =>
-  sources.filter((name) => name !== noSource && name !== callerSource);
-
-/** The other sources that a run takes. Where several handlers could be meant, it takes none. */
-function inheritedBy(own: readonly string[], { bound, unbound, running }: Routes): readonly string[] {
-  const isFree = (name: string): boolean => !running.some(({ owns }) => owns.includes(name));
-  const earlier = [...bound, ...unbound].filter(
-    (name) => isFree(name) && own.some((one) => readsAllOf(one, name)),
-  );
-  if (running.some(({ takes }) => takes === "all")) return earlier;
-  const isOnlyHandler = bound.every((name) => own.includes(name) || earlier.includes(name));
-  return [...earlier, noSource, ...(isOnlyHandler ? unbound : [])].filter(isFree);
-}
-
-/** The name of a Kafka source lists its topics, so it changes when a topic is added. */
-function readsAllOf(source: string, other: string): boolean {
-  const [own, others] = [source, other].map((name) => /^kafka:(.+)$/.exec(name)?.[1]?.split(","));
-  return own !== undefined && others !== undefined && others.every((topic) => own.includes(topic));
-}

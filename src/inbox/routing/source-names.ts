@@ -9,6 +9,9 @@ export const noSource = "";
 /** The source of messages that `process` and the like get without one. */
 export const callerSource = "process";
 
+/** The route that records a worker for messages without a source. It has a name so that it can be retired. No message carries it. */
+export const workRoute = "inbox.work";
+
 /** The name of a source as waiting messages carry it. */
 export const storedName = (name: string): string => safeText(sourceKey(String(name)), 1_024);
 

@@ -1,4 +1,4 @@
-import { textArray } from "../array.ts";
+import { hexArray, textArray } from "../array.ts";
 import { onlyValue, query, transaction, type StoreCore } from "../connection.ts";
 
 /** Names of sources, or all of them. */
@@ -13,6 +13,8 @@ export interface Taker {
   /** Sources that a worker for all sources must leave to it. */
   readonly owns: readonly string[];
   readonly takes: Sources;
+  /** With `all`: the exceptions, which are reserved for a worker that is not running. */
+  readonly leaves?: readonly string[];
 }
 
 /** Who handles the sources of a consumer. */
@@ -21,6 +23,8 @@ export interface Routes {
   readonly bound: readonly string[];
   /** Sources that have none: they are retired, have been read to their end, or are only stored. */
   readonly unbound: readonly string[];
+  /** The bound sources that a worker has named. */
+  readonly reserved: readonly string[];
   readonly running: readonly Taker[];
 }
 
@@ -29,6 +33,7 @@ const readSql = `
 select json_build_object(
   'bound', array(select r.source from inbox.route r where r.consumer = $1::text and r.bound order by 1),
   'unbound', array(select r.source from inbox.route r where r.consumer = $1::text and not r.bound order by 1),
+  'reserved', array(select r.source from inbox.route r where r.consumer = $1::text and r.reserved order by 1),
   'running', array(select distinct w.report from inbox.worker w
                     where w.queue = $1::text and w.source = '' and w.closed_at is null
                       and w.lease_until > statement_timestamp() and w.report -> 'takes' is not null))::text as routes`;
@@ -39,13 +44,19 @@ export const readRoutes = async (store: StoreCore, consumer: string): Promise<Ro
 
 /** By primary key, in one order for all. */
 const writeSql = `
-insert into inbox.route as r (consumer, source, bound)
-select $1::text, s.name, $3::text = 'bind' from unnest($2::text::text[]) as s (name) order by s.name
-on conflict (consumer, source) do update set bound = excluded.bound where $3::text <> 'mention'`;
+insert into inbox.route as r (consumer, source, bound, reserved)
+select $1::text, s.name, $3::text in ('bind', 'reserve'), $3::text = 'reserve'
+  from unnest($2::text::text[]) as s (name) order by s.name
+on conflict (consumer, source) do update
+   set bound = excluded.bound, reserved = excluded.reserved or (excluded.bound and r.reserved)
+ where $3::text <> 'mention'`;
 
-/** `bind`: the sources have a handler. `unbind`: they no longer do. `mention`: they exist, and keep a handler that they have. */
+/**
+ * `bind`: the sources have a handler. `reserve`: no other handler may stand in for it either. `unbind`: they no longer have one.
+ * `mention`: they exist, and keep a handler that they have.
+ */
 export interface RouteChange {
-  readonly change: "bind" | "unbind" | "mention";
+  readonly change: "bind" | "reserve" | "unbind" | "mention";
   readonly sources: readonly string[];
 }
 
@@ -90,3 +101,55 @@ const waitingSql = "select name from inbox.waiting_sources($1::text) as s (name)
 /** The sources that have ready or scheduled messages in a queue. */
 export const waitingSources = async (store: StoreCore, queue: string): Promise<readonly string[]> =>
   (await query<{ readonly name: string }>(store, waitingSql, [queue])).map(({ name }) => name);
+
+/** By `parked_key_due`, and one probe of `waiting_line` for each key. */
+const nextSql = `
+select distinct head.source as name
+  from inbox.parked_key k
+ cross join lateral (select w.source from inbox.waiting w
+                      where w.queue = k.queue and w.message_key = k.message_key and w.tenant = k.tenant and w.holds_key
+                        and w.state <> 'ready'
+                      order by w.position limit 1) head
+ where k.queue = $1::text and k.due_at < 'infinity'`;
+
+/** The sources of the messages that are next in the lines of parked keys. */
+export const nextSources = async (store: StoreCore, queue: string): Promise<readonly string[]> =>
+  (await query<{ readonly name: string }>(store, nextSql, [queue])).map(({ name }) => name);
+
+/** By primary keys and `quarantine_digest`. It does not wait for locks, because a handler may hold one for long. */
+const moveSql = `
+with found as materialized (
+  select w.position, w.digest from inbox.waiting w
+   where w.position = any (array(
+           select m.position from inbox.message m where m.digest = any ($2::text::uuid[])
+            union all
+           select q.position from inbox.quarantine q where q.digest = any ($2::text::uuid[])))
+     and w.queue = $1::text and w.source = $4::text
+     and replace(w.digest::text, '-', '') || ' ' || encode(w.fingerprint, 'hex') = any ($3::text::text[])
+), moved as (
+  update inbox.waiting w set source = $5::text
+   where w.position = any (array(
+           select o.position from inbox.waiting o
+            where o.position = any (array(select f.position from found f)) and o.source = $4::text
+              for no key update skip locked))
+  returning w.position
+)
+select (select count(*) from found) = (select count(*) from moved) as done`;
+
+/** Waiting messages that are to get another source. */
+export interface SourceChange {
+  /** Each is a digest, a space and a fingerprint, both in hex. */
+  readonly bodies: readonly string[];
+  readonly from: string;
+  readonly to: string;
+}
+
+/** Gives waiting messages another source. Resolves with false if some were locked, and still have the old one. */
+export function changeSource(
+  store: StoreCore,
+  consumer: string,
+  { bodies, from, to }: SourceChange,
+): Promise<boolean> {
+  const digests = hexArray(bodies.map((body) => body.slice(0, body.indexOf(" "))));
+  return onlyValue(query(store, moveSql, [consumer, digests, textArray(bodies), from, to]));
+}

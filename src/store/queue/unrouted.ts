@@ -1,5 +1,5 @@
 import { query, queryByIndex, type StoreCore } from "../connection.ts";
-import { waitingSources } from "./routes.ts";
+import { waitingSources, type Taker } from "./routes.ts";
 
 /** Messages of a source that wait, although the consumer is running: none of its handlers takes them. */
 export interface Unrouted {
@@ -10,14 +10,14 @@ export interface Unrouted {
   readonly messages: number;
 }
 
-/** By `worker_open`. A worker without a list takes all sources. */
+/** By `worker_open`. A worker that reports no list takes all sources. */
 const takenSql = `
-select w.queue as consumer, jsonb_agg(w.report -> 'takes')::text as lists
+select w.queue as consumer, jsonb_agg(w.report)::text as takers
   from inbox.worker w
  where w.source = '' and w.closed_at is null and w.lease_until > statement_timestamp()
    and ($1::text is null or w.queue = $1::text)
  group by w.queue
-having bool_and(coalesce(jsonb_typeof(w.report -> 'takes') = 'array', false))
+having bool_and(coalesce(jsonb_typeof(w.report -> 'takes') = 'array' or w.report -> 'leaves' is not null, false))
  order by w.queue`;
 
 /** By `waiting_source`. */
@@ -31,13 +31,16 @@ having count(*) > 0`;
 /** Lists the sources whose waiting messages no running handler takes, for all consumers or one. */
 export async function listUnrouted(store: StoreCore, only?: string): Promise<readonly Unrouted[]> {
   const found: Unrouted[] = [];
-  for (const { consumer, lists } of await query<{ consumer: string; lists: string }>(store, takenSql, [
+  for (const { consumer, takers } of await query<{ consumer: string; takers: string }>(store, takenSql, [
     only,
   ])) {
-    const taken = new Set((JSON.parse(lists) as string[][]).flat());
+    const running = JSON.parse(takers) as readonly Taker[];
     for (const source of await waitingSources(store, consumer))
-      if (!taken.has(source))
+      if (!running.some((taker) => isTakenBy(taker, source)))
         found.push(...(await queryByIndex<Unrouted>(store, countSql, [consumer, source])));
   }
   return found;
 }
+
+const isTakenBy = ({ takes, leaves = [] }: Taker, source: string): boolean =>
+  takes === "all" ? !leaves.includes(source) : takes.includes(source);

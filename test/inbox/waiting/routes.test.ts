@@ -7,6 +7,7 @@ import {
   quarantine,
   retryIn,
   type Inbox,
+  type MessageInput,
   type MessageHandler,
 } from "../../../src/index.ts";
 import { listUnrouted } from "../../../src/store/queue/unrouted.ts";
@@ -171,6 +172,105 @@ test("what process leaves goes to a worker, or to a run with the same function",
   assert.deepEqual(await applied(0), ["hooks: named", "same: unnamed"]);
   assert.throws(() => inbox.work(same, { sources: [] }), /sources must be a list/);
   await assert.rejects(inbox.accept(message("x"), { source: 5 as never }), /source must be a name/);
+});
+
+test("a run that has the function of an earlier call does not get the messages of other calls", async (t) => {
+  const { inbox, inboxWith, logged, handler, applied, retryAll } = await service(t);
+  const pay = handler("pay");
+  const source = (...list: MessageInput[]) => ({ ...listSource(list), name: "pay" });
+  await inbox.process(message("first"), pay);
+  await inboxWith({}).run(source(message("parks", { key: "k" })), reject).finished;
+  await inboxWith({}).process(message("behind", { key: "k" }), handler("refund"));
+  await inboxWith({}).process(message("retried"), reject);
+  await retryAll();
+  await inbox.run(source(), pay).finished;
+  assert.deepEqual(await applied(0), ["pay: first", "pay: parks"]);
+  assert.match(logged.join(), /No running handler takes the waiting messages from "process"/);
+  await inbox.work(handler("refund"), { sources: ["process"], untilDrained: true }).finished;
+  assert.deepEqual((await applied(0)).slice(2).sort(), ["refund: behind", "refund: retried"]);
+});
+
+test("a run takes over exactly what its function has left, and keeps it after a restart", async (t) => {
+  const { inbox, inboxWith, read, handler, applied, retryAll } = await service(t);
+  const source = (...list: MessageInput[]) => ({ ...listSource(list), name: "pay" });
+  const pay: MessageHandler = () => quarantine("not yet");
+  await inboxWith({}).run(source(message("parks", { key: "k" })), reject).finished;
+  await inbox.processBatch([message("rejected")], pay);
+  await inbox.process(message("behind", { key: "k" }), pay);
+  await inbox.process(message("refund", { key: "k" }), handler("refund"));
+  await inbox.run(source(), pay).finished;
+  await retryAll();
+  await read("pay");
+  assert.deepEqual((await applied(0)).sort(), ["pay: behind", "pay: parks", "pay: rejected"]);
+});
+
+test("accepted messages go to a run only if the consumer has no other handler", async (t) => {
+  const { inbox, admin, logged, read, handler, applied } = await service(t);
+  await read("pay");
+  await inbox.accept(message("unclear"));
+  await read("refund");
+  assert.deepEqual(await applied(0), []);
+  assert.match(logged.join(), /No running handler takes the waiting messages without a source/);
+  await admin.retireSource("accounting", "refund", ann);
+  await read("pay");
+  const both = handler("both");
+  await inbox.run({ ...listSource([]), name: "pay" }, both).finished;
+  await inbox.accept(message("clear"));
+  await inbox.run({ ...listSource([]), name: "refund" }, both).finished;
+  assert.deepEqual(await applied(0), ["pay: unclear", "both: clear"]);
+});
+
+test("a run leaves accepted messages to a worker that restarts, until the worker is retired", async (t) => {
+  const { inbox, admin, read, handler, applied } = await service(t);
+  await inbox.work(handler("work")).stop();
+  await inbox.accept(message("m"));
+  await read("pay");
+  assert.deepEqual(await applied(0), []);
+  await admin.retireSource("accounting", "inbox.work", ann);
+  await read("pay");
+  assert.deepEqual(await applied(0), ["pay: m"]);
+});
+
+test("a worker for everything else leaves a named source to a worker that restarts, and says so", async (t) => {
+  const { inbox, inboxWith, admin, logged, handler, applied } = await service(t);
+  const source = "http:stripe";
+  const drain = () => inboxWith({}).work(handler("rest"), { untilDrained: true }).finished;
+  await inbox.work(handler("hooks"), { sources: [source] }).stop();
+  await inbox.accept(message("hook", { key: "k" }), { source });
+  await inbox.accept([message("behind", { key: "k" }), message("free")]);
+  await drain();
+  assert.deepEqual(await applied(0), ["rest: free"]);
+  assert.match(logged.join(), /No running handler takes the waiting messages from "http:stripe"/);
+  await admin.retireSource("accounting", source, ann);
+  await drain();
+  assert.deepEqual(await applied(0), ["rest: free", "rest: hook", "rest: behind"]);
+});
+
+test("a call has the source of a run with its function, also after another such run has ended", async (t) => {
+  const { inbox, pool } = await service(t);
+  startRun(t, inbox, { name: "pay", handle: reject });
+  await inbox.run(listSource([]), reject).finished;
+  await inbox.process(message("m"), reject);
+  const { rows } = await pool.query<{ source: string }>("select source from waiting");
+  assert.deepEqual(
+    rows.map(({ source }) => source),
+    ["pay"],
+  );
+});
+
+test("with many schemas, a run takes over only what its function has left", async (t) => {
+  const { pool } = await tenantDatabase(t, ["a"]);
+  const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}` });
+  const inbox = createInbox({ store, consumer: "accounting", lanes: 2, logger: keepLog().logger });
+  const pay: MessageHandler = () => quarantine("not yet");
+  await inbox.process(payment("a", "p", "p"), pay);
+  await inbox.process(payment("a", "r", "r"), reject);
+  await inbox.run({ ...listSource([]), name: "pay" }, pay).finished;
+  const { rows } = await pool.query("select message_id, source from tenant_a.waiting order by 1");
+  assert.deepEqual(rows, [
+    { message_id: "p", source: "pay" },
+    { message_id: "r", source: "process" },
+  ]);
 });
 
 test("with many schemas, messages keep their handler while their schema is away, and when they fail afterwards", async (t) => {

@@ -1,6 +1,6 @@
 import { PermanentError } from "../../../src/errors.ts";
 import { groupHistory } from "../../../src/store/quarantine/group-history.ts";
-import { forgetRoute } from "../../../src/store/queue/routes.ts";
+import { changeSource, forgetRoute, nextSources } from "../../../src/store/queue/routes.ts";
 import { recallSpared } from "../../../src/store/queue/spared.ts";
 import { until } from "../../support/wait.ts";
 import type { Operations } from "./message-operations.ts";
@@ -27,6 +27,10 @@ export const routeOperations: Operations = {
     const [group] = await admin.groupQuarantine({ consumer });
     return [unrouted, await groupHistory(store, group!, { steps: 2, stepMs: 3_600_000 })];
   },
+  "give waiting messages another source": async ({ store }) => [
+    await changeSource(store, consumer, { bodies: [`${"0".repeat(32)} 00`], from: "process", to: "a" }),
+    await nextSources(store, consumer),
+  ],
   "pause, resume and probe": async ({ admin, store }) => [
     await admin.pause(consumer, ann),
     await admin.resume(consumer, ann),

@@ -27,11 +27,14 @@ create table inbox.route (
   consumer  text collate "C" not null,
   source    text collate "C" not null,
   bound     boolean not null,
+  reserved  boolean not null default false,
   constraint route_pkey primary key (consumer, source)
 );
 comment on table inbox.route is 'The sources whose messages may wait for a consumer.';
 comment on column inbox.route.bound is
   'True: the source has a handler of its own, running or not. False: it is retired, was a file that has been read, or is only stored.';
+comment on column inbox.route.reserved is
+  'A worker has named the source, so a worker for all sources leaves it alone, also while the first one is not running.';
 
 create function inbox.waiting_sources(queue_name text) returns setof text
 language plpgsql stable
