@@ -15,6 +15,7 @@ import type { Interrupt } from "./interrupt.ts";
 import type { Readable } from "../attempt/read-payloads.ts";
 import { sendEffects } from "./send-effects.ts";
 import { sendResults } from "./send-results.ts";
+import { superviseOrm } from "./supervise-orm.ts";
 import { OutOfTurn, Turns } from "./turns.ts";
 
 /** What the handlers of one transaction did. */
@@ -68,6 +69,7 @@ export async function runHandlers(
   const handler = items[0]?.handler;
   const startedAt = performance.now();
   if (handler === undefined) return { ran: [], results: [], statements, callbacks, startedAt, workMs: 0 };
+  if (tx.db !== undefined) superviseOrm(context, tx);
   const habit = context.sharing.habitOf(handler);
   const stage: Stage = {
     tx,

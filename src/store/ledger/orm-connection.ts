@@ -1,14 +1,20 @@
-import { causes, codeOf, hasCode, ignore, type InboxError } from "../../errors.ts";
+import { causes, codeOf, hasCode, ignore, InboxError } from "../../errors.ts";
 import { outsideHandlers } from "../../orm/handler-scope.ts";
 import type { DriverConnection } from "../drivers/driver.ts";
 import { connectionLost } from "../drivers/pending.ts";
 import type { UserTransaction } from "../drivers/user-transaction.ts";
 import type { QueryResult, RowFormat } from "../statement.ts";
 
+export interface OrmConnection extends DriverConnection {
+  /** Waits for all statements. */
+  answered(): Promise<void>;
+  /** Refuses the statements that wait their turn, and waits for the one that runs. Behind a ROLLBACK, each would commit by itself. */
+  drain(): Promise<unknown>;
+}
+
 /** The ORM's transaction as a connection: one statement after another. */
-export function connectionIn(
-  tx: UserTransaction,
-): DriverConnection & { /** Waits for all statements. */ answered(): Promise<void> } {
+export function connectionIn(tx: UserTransaction): OrmConnection {
+  let over = false;
   const listeners: ((error: Error) => void)[] = [];
   let last: Promise<unknown> = Promise.resolve();
   let lost: InboxError | undefined;
@@ -17,6 +23,7 @@ export function connectionIn(
 
   async function send<Row>(text: string, values: readonly unknown[] | undefined): Promise<QueryResult<Row>> {
     if (lost !== undefined) throw lost;
+    if (over) throw new InboxError("transaction-sealed", "This transaction is over.");
     try {
       return { command: "", ...(await outsideHandlers(() => tx.query<Row>(text, values))) };
     } catch (error) {
@@ -45,6 +52,10 @@ export function connectionIn(
     async answered() {
       await last;
       if (doubtful !== undefined) throw lost ?? doubtful;
+    },
+    drain() {
+      over = true;
+      return last;
     },
     status: () => (lost === undefined ? "unknown" : "lost"),
     onLost(listener) {

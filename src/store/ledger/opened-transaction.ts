@@ -1,0 +1,140 @@
+import { codeOf, causes, InboxError } from "../../errors.ts";
+import { outsideHandlers } from "../../orm/handler-scope.ts";
+import { query, type StoreCore } from "../connection.ts";
+import { userTransaction } from "../drivers/user-transaction.ts";
+import type { ConsumerName } from "../store.ts";
+import { laneTransaction, type BeginOptions, type LaneTransaction } from "./lane-transaction.ts";
+import type { LentClient } from "./lent-client.ts";
+import { connectionIn, isFromServer } from "./orm-connection.ts";
+import { overhear, type Overheard } from "./overheard.ts";
+
+/** An ORM's transaction function that waits for the inbox. */
+export interface Opened {
+  readonly db: object;
+  /** What the ORM sends its statements to, if that is known. */
+  readonly client: object | undefined;
+  /** Set if the ORM has taken the inbox's client. Then it has sent nothing yet. */
+  readonly lent: LentClient | undefined;
+  /** Lets the ORM commit, or roll back because of an error. Only the first call counts. */
+  end(error?: Error): void;
+  /** Resolves when the ORM has ended the transaction, with its error if it had one. */
+  readonly ended: Promise<unknown>;
+}
+
+/** A connection that can be closed while a statement runs on it. */
+export interface Closable {
+  discard(): void;
+}
+
+/** What a transaction on an ORM's pool needs from the code that runs handlers in it. */
+export interface Supervisor {
+  /** The connection is in this set until the transaction has ended. */
+  readonly inUse: Set<Closable> | undefined;
+  /** Called if the server has committed, and the ORM has failed afterwards. */
+  failedAfterCommit(error: unknown): void;
+}
+
+/** A transaction with a `db`. */
+export interface OrmTransaction extends LaneTransaction {
+  supervise(supervisor: Supervisor): void;
+}
+
+const statusSql = "select pg_xact_status($1::text::xid8) as status";
+
+/**
+ * A transaction of the inbox that an ORM begins and commits. An ORM does not tell whether the server answered COMMIT or ROLLBACK. So
+ * the inbox listens to its client. If it cannot, it asks the server afterwards, by the transaction's id.
+ */
+export async function openedTransaction(
+  store: StoreCore,
+  { db, client, end, ended }: Opened,
+  name: ConsumerName,
+  options: BeginOptions,
+): Promise<OrmTransaction> {
+  const connection = connectionIn(userTransaction(db, "The inbox"));
+  const heard = overhear(client);
+  const closable: Closable | undefined = heard && { discard: heard.close };
+  let supervisor: Supervisor | undefined;
+  // The chain only counts this connection.
+  const counted = await options.chain?.next(() => Promise.resolve(connection));
+  void ended.then(() => {
+    heard?.stop();
+    counted?.release();
+    if (closable !== undefined) supervisor?.inUse?.delete(closable);
+  });
+  if (options.isolation !== "read committed")
+    void connection.query(`set transaction isolation level ${options.isolation}`);
+  const tx = laneTransaction(store, connection, name, options);
+  let id: string | undefined;
+
+  /** Asks for the transaction's id, which also shows that no statement has failed. */
+  async function readId(): Promise<string> {
+    const { rows } = await connection.query<{ id: string }>("select pg_current_xact_id()::text as id");
+    return (id = rows[0]!.id);
+  }
+
+  /** Throws unless the server says that the transaction is committed. `failure`: the ORM's error. */
+  async function askIfCommitted(failure: Error | undefined): Promise<void> {
+    // Without an answer, the id does not help: a server that has crashed may give it to another transaction.
+    if (failure !== undefined && (!isFromServer(failure) || isShutdown(failure)))
+      throw unknownCommit(failure);
+    const [row] = await query<{ status: string }>(store, statusSql, [id]);
+    if (row?.status !== "committed") throw failure ?? refusedCommit();
+  }
+
+  return {
+    ...tx,
+    db,
+    supervise(given) {
+      supervisor = given;
+      if (closable !== undefined) given.inUse?.add(closable);
+    },
+    healthy: () =>
+      heard?.untroubled() === true ||
+      readId().then(
+        () => true,
+        () => false,
+      ),
+    async commit() {
+      if (heard === undefined && id === undefined) await readId();
+      await connection.answered();
+      end();
+      const failure = (await ended) as Error | undefined;
+      if (heard === undefined) await askIfCommitted(failure);
+      else if (heard.end() !== "COMMIT") throw notCommitted(heard, failure);
+      if (failure !== undefined) supervisor?.failedAfterCommit(failure);
+    },
+    async rollback() {
+      await connection.drain();
+      // Inside a nested transaction, TypeORM would only roll back to the savepoint, and then release the connection.
+      if (heard?.nested() === true && heard.end() === undefined)
+        await outsideHandlers(() => (client as PgClient).query("rollback")).catch(heard.close);
+      end(new Error("The inbox rolls back."));
+      await ended;
+    },
+  };
+}
+
+interface PgClient {
+  query(text: string): Promise<unknown>;
+}
+
+/** The ORM's error counts only if the server has answered. Otherwise it may be that of a hook, which hides a lost connection. */
+function notCommitted(heard: Overheard, failure: Error | undefined): Error {
+  if (heard.end() === "ROLLBACK") return failure ?? refusedCommit();
+  return failure !== undefined && heard.justRefused() && isFromServer(failure) && !isShutdown(failure)
+    ? failure
+    : unknownCommit(failure);
+}
+
+/** A server that is going away may have committed first. */
+function isShutdown(error: unknown): boolean {
+  for (const link of causes(error)) if (codeOf(link).startsWith("57P")) return true;
+  return false;
+}
+
+const refusedCommit = (): InboxError =>
+  new InboxError("commit-refused", "The server rolled back where it should commit: a statement had failed.");
+
+const unknownCommit = (cause: unknown): InboxError =>
+  new InboxError("commit-unknown", "The connection ended before COMMIT was answered.", { cause });
