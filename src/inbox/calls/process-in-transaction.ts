@@ -1,6 +1,11 @@
+import { InboxError } from "../../errors.ts";
 import { withData } from "../../message/create-message.ts";
 import { isRejected, type Message, type Received } from "../../message/message.ts";
 import { validateData } from "../../message/schema.ts";
+import { userTransaction } from "../../store/drivers/user-transaction.ts";
+import { unexpectedRows, type BuiltStatement } from "../../store/statement.ts";
+import { isQuarantine, isRetryIn, statementsOf } from "../handler.ts";
+import { controlIn, endsTransaction } from "../handlers/transaction-control.ts";
 import { announce } from "../report/announce.ts";
 import { joinedClaiming } from "../claim/claiming.ts";
 import { quarantineDoubtful } from "../failure/quarantine-doubtful.ts";
@@ -61,7 +66,13 @@ export async function processInTransaction<Result>(
   } else {
     const { keepResults, protect } = context.settings;
     if (keepResults || protect.kind === "versions") await joined.rememberRole();
-    const value = await work(message);
+    let value: Result | undefined = await work(message);
+    if (isRetryIn(value) || isQuarantine(value)) throw new InboxError("invalid-handler", cannotPutOff);
+    const statements = statementsOf(value);
+    if (statements !== undefined && statements.length > 0) {
+      await runStatements(tx, statements);
+      value = undefined;
+    }
     if (keepResults && value !== undefined)
       await joined.keepResults([{ digest: item.digest, json: resultJson(value) }]);
     await claiming.finish(joined, { ran: [item], done: [item] });
@@ -70,6 +81,21 @@ export async function processInTransaction<Result>(
   }
   announce(context, item, result);
   return result;
+}
+
+const cannotPutOff =
+  "The work of processInTransaction returned retryIn(…) or quarantine(…), but the inbox cannot roll back your transaction. Roll back. " +
+  "To fail the message, throw an error, or use inbox.process.";
+
+/** Runs the statements that the work returned, in the caller's transaction. */
+async function runStatements(given: unknown, statements: readonly BuiltStatement[]): Promise<void> {
+  if (statements.some(({ text }) => controlIn(String(text)).ends))
+    throw new InboxError("invalid-handler", endsTransaction);
+  const tx = userTransaction(given);
+  for (const statement of statements) {
+    const error = unexpectedRows(statement, await tx.query(statement.text, statement.values));
+    if (error !== undefined) throw error;
+  }
 }
 
 /** An item without a handler: the caller has the work. */
