@@ -118,17 +118,43 @@ export const batch = <Data = unknown, Db = unknown>(
 
 /**
  * The statements that a handler returned, or `undefined` if it returned something else. Throws
- * `invalid-handler` for a list in which only some entries are statements, because the others would be ignored
- * silently.
+ * `invalid-handler` for a list with work that would be ignored silently: statements among other entries or in
+ * inner lists, promises, queries of an ORM, `retryIn(…)` or `quarantine(…)`.
  */
 export function statementsOf(value: unknown): readonly BuiltStatement[] | undefined {
   if (isBuiltStatement(value)) return [value];
   if (!Array.isArray(value)) return undefined;
   // An empty list means that there is nothing to do.
   if (value.every(isBuiltStatement)) return value;
-  if (!value.some(isBuiltStatement)) return undefined;
-  throw new InboxError(
-    "invalid-handler",
-    "The handler returned a list in which only some entries are statements. Return only statements.",
-  );
+  const ignored = ignoredWorkIn(value, 0);
+  if (ignored === undefined) return undefined;
+  throw new InboxError("invalid-handler", `The handler returned a list ${ignored}`);
+}
+
+/** A list may contain itself. */
+const deepestList = 4;
+
+/** The methods that show work which has not been awaited: a promise or a lazy query, a builder of Kysely, a builder of TypeORM. */
+type Unfinished = Partial<Record<"then" | "toOperationNode" | "getQueryAndParameters", unknown>>;
+
+/** Says what work a list holds, and what to do instead. `undefined` if it is only a result. */
+function ignoredWorkIn(list: readonly unknown[], depth: number): string | undefined {
+  for (const entry of list) {
+    if (typeof entry !== "object" || entry === null) continue;
+    if (Array.isArray(entry)) {
+      const ignored = depth < deepestList ? ignoredWorkIn(entry, depth + 1) : undefined;
+      if (ignored !== undefined) return ignored;
+    } else if (isBuiltStatement(entry)) {
+      return depth === 0
+        ? "in which only some entries are statements. Return only statements."
+        : "of lists of statements. Return one flat list: use flatMap in place of map.";
+    } else if (word in entry) {
+      return "that contains retryIn(…) or quarantine(…). Return that alone.";
+    } else {
+      const { then, toOperationNode, getQueryAndParameters } = entry as Unfinished;
+      if (typeof (then ?? toOperationNode ?? getQueryAndParameters) === "function")
+        return "of promises or queries. Await or execute each of them, or return Promise.all(list).";
+    }
+  }
+  return undefined;
 }
