@@ -9,7 +9,8 @@ export interface PgClientLike {
   query(query: unknown, values?: readonly unknown[] | Callback, callback?: Callback): unknown;
 }
 
-const begins = /^\s*begin\b/i;
+/** Matches a BEGIN that is alone in its text. The handler's `tx` refuses one that other statements follow. */
+const begins = /^\s*begin\b[\w\s,]*(?:;\s*)?$/i;
 
 /**
  * A client of `pg` for an ORM, on a connection that is in a transaction already. The first BEGIN is answered here, unless it has `begun`. The
