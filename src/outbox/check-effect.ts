@@ -51,9 +51,10 @@ export function readEffect(
     id: id as string,
     key: storableKey(key),
     type,
-    time,
-    headers,
-    payload,
+    // The effect is stored later, and the caller may reuse its objects before that.
+    time: time === undefined ? undefined : new Date(time.getTime()),
+    headers: headers === input.headers ? { ...headers } : headers,
+    payload: payload === null || typeof payload === "string" ? payload : Buffer.from(payload),
     delayMs: delayMs === undefined || delayMs === 0 ? undefined : Math.ceil(delayMs),
     lifetimeMs: lifetimeMs === undefined ? undefined : Math.ceil(lifetimeMs),
   };
