@@ -1,14 +1,19 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { Lender } from "./orm-kind.ts";
 
+/** Takes the answer to a statement: no argument, or its error. */
+export type Answered = (error?: unknown) => void;
+
 /** A handler's `tx`, which is told what the handler does through its ORM. */
 export interface HandlerWatch {
   /** Whether the handler has ended. */
   readonly ended: boolean;
+  /** The transaction, if the ORM opened it. */
+  readonly db?: object | undefined;
   /** Called when the handler uses its `db`. */
   touches(): void;
-  /** Called before the ORM sends a statement in the handler's transaction. Throws if it must not. */
-  sends(text: string): void;
+  /** Called before the ORM sends a statement in the handler's transaction. Throws if it must not. May ask for the answer. */
+  sends(text: string): Answered | void;
   /** Called before the ORM takes a connection outside the handler's transaction. Throws if it must not. */
   leaves(): void;
   /** Called before a statement is sent outside the handler's transaction. Throws if it must not be. */

@@ -1,4 +1,5 @@
 import { ignore } from "../errors.ts";
+import type { Answered, HandlerWatch } from "./handler-scope.ts";
 
 /** Runs statements in a transaction that is open. Takes text with values, or a query object as `pg` knows it. */
 export interface Queries {
@@ -17,8 +18,8 @@ export interface OrmCalls {
   leaves(): void;
   /** It, or an object derived from it, sends a statement outside the handler's transaction, unless `connection` is in that. */
   strays(text: string, connection?: object): void;
-  /** It sends a statement in the handler's transaction. */
-  sends(text: string): void;
+  /** It sends a statement in the handler's transaction, or in one with this `id`. Tell the returned function of the answer. */
+  sends(text: string, id?: string): Answered | void;
 }
 
 /** Returns the client of `pg` for a transaction, in place of one from this pool. `isolation`: the level that the ORM would set. */
@@ -69,15 +70,19 @@ export interface OrmKind<Orm = object, Db = object> {
   watch(orm: Orm, calls: OrmCalls): void;
   /** What the ORM hands the statements of a transaction to. Missing if `on` is there, or if `watch` tells of them. */
   senderOf?(db: Db): Sender | Promise<Sender>;
+  /** The `id` that `watch` gives to `sends` for this transaction. */
+  idOf?(db: Db): string | undefined;
   /** Runs the ORM's transaction function, which begins and commits. */
   transaction(orm: Orm, work: DbWork<Db>, connecting: Connecting): PromiseLike<unknown>;
   /** Its pool, if that may also be the store's. */
   poolOf?(orm: Orm): object | undefined;
   poolUse?(orm: Orm): PoolUse | undefined;
   /** Makes a `db` of its own for each handler of a transaction, whose `tx` is given too. Default: they share one. */
-  forHandler?(db: Db, tx: Queries): Db;
+  forHandler?(db: Db, tx: Queries & HandlerWatch): Db;
   /** Tells a `db` from `on` of the inbox's commit, if the ORM lets users wait for that. */
   followCommit?(db: Db, afterCommit: (callback: () => void) => void): void;
+  /** Whether a nested transaction is open, in which the ORM would not commit. */
+  isNested?(db: Db): boolean;
   /** Sends what the ORM has kept back. */
   flush?(db: Db): Promise<void>;
 }

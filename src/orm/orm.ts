@@ -34,9 +34,11 @@ export interface Orm {
   readonly pool: object;
   poolUse(): PoolUse | undefined;
   /** Makes the `db` of a handler in a transaction that the ORM opened. */
-  forHandler(db: object, tx: Queries): object;
+  forHandler(db: object, tx: Queries & HandlerWatch): object;
   /** Calls a handler with its `db`, and tells its `tx` what it does through the ORM. */
-  call<T>(tx: HandlerWatch, db: object, handler: (db: object) => T): T;
+  call(tx: HandlerWatch, db: object, handler: (db: object) => unknown): unknown;
+  /** Whether a nested transaction is open in a transaction that the ORM opened, so that it would not commit. */
+  isNested(db: object): boolean;
   /** Sends what the ORM has kept back of a handler's changes. */
   readonly flush?: ((db: object) => Promise<void>) | undefined;
 }
@@ -71,10 +73,22 @@ export function ormFrom(given: unknown, driver: string): Orm {
     transaction: (work, connecting) => watchedTransaction({ orm, kind }, work, connecting),
     pool: kind.poolOf?.(orm) ?? orm,
     poolUse: () => kind.poolUse?.(orm),
-    call: (tx, db, handler) => inHandler(orm, tx, () => handler(kind.lazy === true ? noticing(db, tx) : db)),
+    call: (tx, db, handler) =>
+      inHandler(orm, tx, () => started(handler(kind.lazy === true ? noticing(db, tx) : db))),
     forHandler: (db, tx) => kind.forHandler?.(db, tx) ?? db,
+    isNested: (db) => kind.isNested?.(db) === true,
     flush: kind.flush,
   };
+}
+
+/** A lazy query is sent by its `then`. That must be called in the handler's scope, or the query would not count as the handler's. */
+function started(value: unknown): unknown {
+  if (
+    value instanceof Promise ||
+    typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then !== "function"
+  )
+    return value;
+  return new Promise((resolve, reject) => void (value as PromiseLike<unknown>).then(resolve, reject));
 }
 
 /**

@@ -1,8 +1,13 @@
-import { callBefore, hasMethods, type DbWork, type OrmKind } from "./orm-kind.ts";
+import { followCalls } from "./follow-calls.ts";
+import { hasMethods, type DbWork, type OrmKind } from "./orm-kind.ts";
 import { lending, type AdapterFactory } from "./prisma-lending.ts";
 import { loneCall, onlyCounts } from "./statement-kind.ts";
 
+const scope: unique symbol = Symbol.for("prisma.client.transaction.scope_context") as never;
+
 interface Transaction {
+  /** In versions that have nested transactions. */
+  readonly [scope]?: { readonly txId?: string; readonly scopeState?: { readonly stack: readonly unknown[] } };
   $queryRawUnsafe(text: string, ...values: unknown[]): Promise<unknown[]>;
   $executeRawUnsafe(text: string, ...values: unknown[]): Promise<number>;
 }
@@ -20,7 +25,7 @@ interface Client {
 /** Prisma's own description of a call. */
 interface Request {
   /** `itx` is the transaction of a callback. */
-  readonly transaction?: { readonly kind: string } | undefined;
+  readonly transaction?: { readonly kind: string; readonly id?: string } | undefined;
   readonly action?: string;
   readonly args?: unknown;
 }
@@ -39,6 +44,13 @@ function voidRows(text: string, error: unknown): unknown[] {
   if (name === undefined || !/deserialize column of type 'void'/.test(String(error))) throw error;
   return [{ [name]: "" }];
 }
+
+/** What Prisma's engine sends for a nested transaction, except for the name. They end in reverse order, so one name will do. */
+const nestedSql = {
+  start: "savepoint prisma_nested",
+  commit: "release savepoint prisma_nested",
+  rollback: "rollback to savepoint prisma_nested; release savepoint prisma_nested",
+} as const;
 
 const changingAction = /^(?:create|update|upsert|delete)/;
 
@@ -63,22 +75,25 @@ export const prisma: OrmKind<Client, Transaction> = {
   watch(given, { leaves, strays, sends }) {
     // Clients that were made of this one with $extends share it.
     const client = given._originalClient ?? given;
-    callBefore(client, "_request", ([request]) => {
+    followCalls(client, "_request", ([request]) => {
       const { transaction, action = "", args } = request as Request;
       // The SQL for a model does not exist yet, so a word stands for it.
       const text = changingAction.test(action) ? "update" : textOf(args);
-      if (transaction?.kind === "itx") return sends(text);
+      if (transaction?.kind === "itx") return sends(text, transaction.id);
       leaves();
       strays(text);
     });
-    callBefore(client._engine, "transaction", ([action, , options]) => {
-      const nested = (options as { newTxId?: string }).newTxId !== undefined;
-      if (action === "start" && !nested) leaves();
+    followCalls(client._engine, "transaction", ([action, , options]) => {
+      const { newTxId, id } = options as { readonly newTxId?: string; readonly id?: string };
+      if (action === "start" && newTxId === undefined) return leaves();
+      return sends(nestedSql[action as keyof typeof nestedSql], newTxId ?? id);
     });
   },
   transaction: (client, work, { connectTimeoutMs, lender }) =>
     lending(client._engineConfig?.adapter, lender, () =>
       client.$transaction(work, { maxWait: connectTimeoutMs, timeout: longestTimeoutMs }),
     ),
+  idOf: (tx) => tx[scope]?.txId,
+  isNested: (tx) => (tx[scope]?.scopeState?.stack.length ?? 1) > 1,
   poolOf: (client) => client._engineConfig?.adapter?.externalPool ?? undefined,
 };

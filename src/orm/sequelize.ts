@@ -1,6 +1,13 @@
+import type { HandlerWatch } from "./handler-scope.ts";
 import { callBefore, endingThrough, hasMethods, type DbWork, type OrmKind } from "./orm-kind.ts";
 
+const handler: unique symbol = Symbol("the handler of a transaction");
+
 interface Transaction {
+  /** Set in a handler's `db`. */
+  readonly [handler]?: HandlerWatch;
+  /** Set in a nested transaction. */
+  readonly parent?: Transaction | undefined;
   /** The client of `pg`. */
   readonly connection?: object | undefined;
   /** Set once the transaction is over. */
@@ -11,7 +18,13 @@ type Pool = Readonly<Record<"maxSize" | "using" | "waiting", number>>;
 
 interface Sequelize {
   readonly connectionManager: { readonly pool?: Pool & { readonly write?: Pool } };
-  addHook(name: "beforeQuery", hook: (options: object, query: { readonly connection: object }) => void): void;
+  addHook(
+    name: "beforeQuery",
+    hook: (
+      options: { readonly transaction?: Transaction | null },
+      query: { readonly connection: object },
+    ) => void,
+  ): void;
   transaction(work: DbWork<Transaction>): Promise<void>;
 }
 
@@ -24,8 +37,13 @@ export const sequelize: OrmKind<Sequelize, Transaction> = {
   connectionOf: ({ finished, connection }) => (finished === undefined ? connection : undefined),
   watch(db, { leaves, strays }) {
     callBefore(db.connectionManager, "getConnection", leaves);
-    db.addHook("beforeQuery", (_options, query) =>
-      callBefore(query, "run", ([text]) => strays(String(text), query.connection)),
+    db.addHook("beforeQuery", ({ transaction }, query) =>
+      callBefore(query, "run", ([text]) => {
+        // A nested transaction keeps the connection after the outer one has given it back. `sends` refuses the statement.
+        const tx = handlerOf(transaction);
+        if (tx?.ended === true) tx.sends(String(text));
+        strays(String(text), query.connection);
+      }),
     );
   },
   poolUse({ connectionManager }) {
@@ -35,5 +53,9 @@ export const sequelize: OrmKind<Sequelize, Transaction> = {
   senderOf: ({ connection }) => [connection!, "query"],
   transaction: (db, work) => db.transaction(work),
   forHandler: (transaction, tx) =>
-    Object.assign(Object.create(transaction) as Transaction, endingThrough(tx)),
+    Object.assign(Object.create(transaction) as Transaction, endingThrough(tx), { [handler]: tx }),
 };
+
+function handlerOf(transaction: Transaction | null | undefined): HandlerWatch | undefined {
+  return transaction ? (transaction[handler] ?? handlerOf(transaction.parent)) : undefined;
+}

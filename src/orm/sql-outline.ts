@@ -16,6 +16,23 @@ export function sqlOutline(text: string): string {
   return outline;
 }
 
+/** The statements of a text, without their comments and strings. Quoted names stay. */
+export function sqlStatements(text: string): readonly string[] {
+  const statements: string[] = [];
+  let statement = "";
+  for (let at = 0; at < text.length;) {
+    const end = endOfHidden(text, at);
+    if (end > at) statement += text[at] === '"' ? text.slice(at, end) : " ";
+    else if (text[at] !== ";") statement += text[at];
+    else {
+      statements.push(statement);
+      statement = "";
+    }
+    at = Math.max(end, at + 1);
+  }
+  return [...statements, statement];
+}
+
 /** The strings and dollar-quoted bodies of a statement, with their quotes. */
 export function sqlStrings(text: string): readonly string[] {
   const strings: string[] = [];

@@ -8,6 +8,7 @@ interface QueryRunner {
   readonly databaseConnection?: object;
   readonly isReleased: boolean;
   readonly isTransactionActive: boolean;
+  readonly transactionDepth: number;
   /** Resolves with the client of `pg`. */
   connect(): Promise<{ query(text: string, values?: readonly unknown[]): Promise<unknown> }>;
 }
@@ -52,5 +53,6 @@ export const typeorm: OrmKind<DataSource, EntityManager> = {
   poolUse: ({ driver: { master: pool } }) =>
     pool && { max: pool.options.max, demand: pool.totalCount - pool.idleCount + pool.waitingCount },
   senderOf: async ({ queryRunner }) => [await queryRunner!.connect(), "query"],
+  isNested: ({ queryRunner }) => queryRunner!.transactionDepth > 1,
   transaction: (source, work) => source.transaction(work),
 };

@@ -1,5 +1,6 @@
+import { followCalls } from "./follow-calls.ts";
 import { callingHandler, outsideHandlers, type HandlerWatch } from "./handler-scope.ts";
-import { callBefore, type Connecting, type OrmKind, type Sender } from "./orm-kind.ts";
+import type { Connecting, OrmKind, Sender } from "./orm-kind.ts";
 
 /** The ORMs and connections whose methods already tell what they do. */
 const watched = new WeakSet<object>();
@@ -15,7 +16,11 @@ export function watchOrm(orm: object, kind: OrmKind): void {
   };
   kind.watch(orm, {
     leaves: () => running()?.leaves(),
-    sends: (text) => running()?.sends(text),
+    sends(text, id) {
+      const tx = callingHandler(orm);
+      if (tx?.ended === false || (tx?.db !== undefined && id !== undefined && id === kind.idOf?.(tx.db)))
+        return tx.sends(text);
+    },
     strays(text, connection) {
       if (connection === undefined || !inTransaction.has(connection)) running()?.strays(text);
     },
@@ -74,9 +79,9 @@ export async function watchedTransaction(
 function watchSender(orm: object, [connection, method]: Sender): void {
   if (watched.has(connection)) return;
   watched.add(connection);
-  callBefore(connection, method, ([query]) => {
+  followCalls(connection, method, ([query]) => {
     // This includes handlers that have ended: their statements would run behind the COMMIT or ROLLBACK.
-    if (inTransaction.has(connection)) callingHandler(orm)?.sends(textOf(query));
+    if (inTransaction.has(connection)) return callingHandler(orm)?.sends(textOf(query));
   });
 }
 

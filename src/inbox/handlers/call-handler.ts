@@ -34,7 +34,7 @@ export async function callHandler<Subject>(
   { tx, interrupt, statements, turns, callbacks, way, habit }: Stage,
   { handler, subject, item, outbox, turn }: HandlerCall<Subject>,
 ): Promise<unknown> {
-  const sealed = new SealedTx({ transaction: tx, log: context.settings.log, turns, turn });
+  const sealed = new SealedTx({ transaction: tx, outbox, log: context.settings.log, turns, turn });
   const { orm, around } = context.settings;
   let value: unknown;
   let running: number;
@@ -60,7 +60,7 @@ export async function callHandler<Subject>(
       sealed.watch();
       value = await interrupt.race(value);
     }
-    if (orm?.flush !== undefined) await interrupt.race(orm.call(sealed, db!, orm.flush));
+    if (orm?.flush !== undefined) await interrupt.race(orm.call(sealed, db!, orm.flush) as Promise<void>);
   } catch (thrown) {
     throw new Blame(sealed.outOfDate ?? thrown ?? new Error("The handler threw nothing at all."), item);
   } finally {
@@ -69,24 +69,35 @@ export async function callHandler<Subject>(
   }
   if (sealed.outOfDate !== undefined) throw new Blame(sealed.outOfDate, item);
   if (isRetryIn(value) || isQuarantine(value)) throw new Blame(value, item);
+  const byOrm = tx.db !== undefined;
+  // An ORM needs several promises to get from a call to its statement. They have all run by the next tick.
+  if (running === 0 && (byOrm || (sealed.touched && !sealed.used))) {
+    await new Promise(nextTick);
+    running = sealed.late;
+  }
   if (running > 0) throw new Blame(floatingQuery(running), item);
   if (sealed.fault !== undefined) throw new Blame(sealed.fault, item);
+  if (tx.db !== undefined && orm?.isNested(tx.db) === true) throw new Blame(leftNested(), item);
   const returned = returnedStatements(value, item);
-  const byOrm = tx.db !== undefined;
-  context.usage.settled(sealed.used || outbox.used || returned !== undefined, sealed.touched);
+  context.usage.settled(sealed.used || outbox.asked > 0 || returned !== undefined, sealed.touched);
   // What a handler does through such an ORM is not seen here, so it never runs beside others.
   if (item !== undefined && !byOrm) habit.noted(sealed.atOnce);
   const healthy = !(byOrm || sealed.used) || tx.healthy(byOrm || sealed.failed !== undefined);
   if (healthy !== true && !(await healthy)) throw new Blame(swallowedError(sealed.failed), item);
   if (sealed.overlooked !== undefined) throw new Blame(sealed.overlooked, item);
-  if (returned === undefined) return value;
+  // An empty list is a result if a query may have found no rows. Otherwise it is a list of no statements.
+  if (returned === undefined || (returned.length === 0 && sealed.used)) return value;
   for (const statement of returned) {
     if (!turns.take(turn, statement)) throw new Blame(new OutOfTurn(), item);
+    const savepoints = outbox.asked > 0 ? controlIn(String(statement.text)).savepoints : undefined;
+    if (savepoints !== undefined) sealed.returns(savepoints);
     // Only a shared transaction waits for these answers before it commits.
     statements.push({ statement, answer: tx.query(statement, way.shared), atFault: item, ofHandler: true });
   }
   return undefined;
 }
+
+const nextTick = (resolve: (value: void) => void): void => process.nextTick(resolve);
 
 const interruptOf: unique symbol = Symbol("interrupt");
 
@@ -129,6 +140,12 @@ const floatingQuery = (running: number): InboxError =>
   new InboxError(
     "floating-query",
     `The handler settled while ${running} of its statements were still running. Await every query.`,
+  );
+
+const leftNested = (): InboxError =>
+  new InboxError(
+    "invalid-handler",
+    "The handler ended inside a nested transaction. Await each nested transaction, and commit or roll back one that you start by hand.",
   );
 
 const swallowedError = (cause: unknown): InboxError =>

@@ -32,7 +32,10 @@ export interface OutboxSettings {
 
 /** The outbox of one handler. It works until it is sealed. */
 export interface SealedOutbox extends HandlerOutbox {
-  readonly used: boolean;
+  /** How many effects the handler has asked for, including dropped ones. */
+  readonly asked: number;
+  /** Forgets the effects from position `from` up to, but not including, `to`. */
+  drop(from: number, to: number): void;
   seal(): void;
 }
 
@@ -59,6 +62,8 @@ export interface EffectsToStore {
 
 interface Asked {
   readonly index: number;
+  /** Its position among the effects of its handler. */
+  readonly position: number;
   readonly effect: AskedEffect;
   /** Whether its id was made from the message's. */
   readonly derived: boolean;
@@ -70,29 +75,42 @@ const bundleTo = 1_024;
 const bundleBytes = 4 * 1024 * 1024;
 
 export function collectEffects({ producer, headers }: OutboxSettings): CollectedEffects {
-  const asked: Asked[] = [];
-  const named = new Map<string, { readonly index: number; readonly effect: NewEffect }>();
+  let asked: Asked[] = [];
+  /** Effects that were asked for again. One takes the place of the first if that is dropped. */
+  let copies: Asked[] | undefined;
+  const named = new Map<string, Asked & { readonly effect: NewEffect }>();
   // Ids made from messages can only be equal if someone wrote such an id by hand.
   let handWritten = false;
 
   /** Returns false if the same effect was asked for before. Throws `effect-conflict`. */
-  function name(index: number, effect: NewEffect): boolean {
+  function name(one: Asked, effect: NewEffect): boolean {
     const known = named.get(effect.digest);
     if (known !== undefined && known.effect.fingerprint !== effect.fingerprint) throw effectConflict(effect);
-    if (known === undefined) named.set(effect.digest, { index, effect });
+    if (known === undefined) named.set(effect.digest, { ...one, effect });
     return known === undefined;
   }
 
   function add(one: Asked): void {
     if (!one.derived && !handWritten && isDerivedEffectId(one.effect.id)) {
       handWritten = true;
-      for (const { index, effect, derived } of asked) if (derived) name(index, newEffect(effect));
+      for (const earlier of asked) if (earlier.derived) name(earlier, newEffect(earlier.effect));
     }
     if (!one.derived || handWritten) {
       const effect = newEffect(one.effect);
-      if (!name(one.index, effect)) return;
-      asked.push({ ...one, effect });
+      (name(one, effect) ? asked : (copies ??= [])).push({ ...one, effect });
     } else asked.push(one);
+  }
+
+  /** One function for the outboxes of all handlers. */
+  function drop(this: { readonly index: number }, from: number, to: number): void {
+    if (from >= to) return;
+    const { index } = this;
+    const stays = (one: Asked): boolean => one.index !== index || one.position < from || one.position >= to;
+    asked = asked.filter(stays);
+    for (const [digest, one] of named) if (!stays(one)) named.delete(digest);
+    const again = copies?.filter(stays) ?? [];
+    copies = undefined;
+    for (const one of again) add(one);
   }
 
   return {
@@ -100,7 +118,9 @@ export function collectEffects({ producer, headers }: OutboxSettings): Collected
       let sealed = false;
       let unnamed = 0;
       const own = {
-        used: false,
+        index,
+        asked: 0,
+        drop,
         seal: () => void (sealed = true),
         send(given: HandlerEffect): string {
           if (sealed) {
@@ -112,8 +132,8 @@ export function collectEffects({ producer, headers }: OutboxSettings): Collected
             throw new InboxError("invalid-effect", "A batch handler must give each effect an id.");
           }
           const effect = readEffect(producer, id, given, headers?.());
-          add({ index, effect, derived: givenId === undefined || givenId === null });
-          own.used = true;
+          add({ index, position: own.asked, effect, derived: givenId === undefined || givenId === null });
+          own.asked++;
           return id;
         },
       };
@@ -122,17 +142,18 @@ export function collectEffects({ producer, headers }: OutboxSettings): Collected
     any: () => asked.length > 0,
     toStore(mayBundle) {
       // Handlers that ran at the same time may have asked in another order.
-      asked.sort((a, b) => a.index - b.index);
+      asked.sort((a, b) => a.index - b.index || a.position - b.position);
       const singles = new Set(mayBundle && !handWritten ? singleDestinations(asked) : destinationsOf(asked));
       const single: NewEffect[] = [];
       const bundles: AskedEffect[][] = [];
       /** The last bundle of each destination. */
       const last = new Map<string, { readonly effects: AskedEffect[]; bytes: number }>();
-      for (const { index, effect } of asked) {
+      for (const one of asked) {
+        const { effect } = one;
         const { destination, payload } = effect;
         if (singles.has(destination)) {
           const whole = isNamed(effect) ? effect : newEffect(effect);
-          if (!isNamed(effect)) name(index, whole);
+          if (!isNamed(effect)) name(one, whole);
           single.push(whole);
           continue;
         }

@@ -1,11 +1,13 @@
-import { hasCode, ignore, InboxError } from "../../errors.ts";
-import type { HandlerWatch } from "../../orm/handler-scope.ts";
+import { ignore, InboxError } from "../../errors.ts";
+import type { Answered, HandlerWatch } from "../../orm/handler-scope.ts";
 import { changesData } from "../../orm/statement-kind.ts";
 import type { Log } from "../../observe/log.ts";
 import { isOutOfDate } from "../../store/drivers/pg-kept-statements.ts";
 import type { LaneTransaction } from "../../store/ledger/lane-transaction.ts";
 import { unexpectedRows, type QueryResult, type Statement } from "../../store/statement.ts";
 import type { HandlerTx } from "../handler.ts";
+import type { SealedOutbox } from "./handler-outbox.ts";
+import { Savepoints } from "./savepoints.ts";
 import { controlIn, endsTransaction, type SavepointUse } from "./transaction-control.ts";
 import { OutOfTurn, type Turns } from "./turns.ts";
 import { WatchedAnswer } from "./watched-answer.ts";
@@ -13,6 +15,7 @@ import { toChannel } from "../../observe/to-channel.ts";
 
 export interface SealedTxParts {
   readonly transaction: LaneTransaction;
+  readonly outbox: SealedOutbox;
   readonly log: Log;
   readonly turns: Turns;
   /** The position of the handler in the transaction. */
@@ -32,8 +35,10 @@ export class SealedTx implements HandlerTx, HandlerWatch {
   #used = false;
   #touched = false;
   #atOnce = true;
-  /** How many savepoints the handler has made and not released. */
-  #savepoints = 0;
+  #late = 0;
+  #savepoints: Savepoints | undefined;
+  /** One function for all statements that the ORM sends itself. */
+  #answered: (() => void) | undefined;
 
   constructor(parts: SealedTxParts) {
     this.#parts = parts;
@@ -56,7 +61,10 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     this.#used = true;
     this.#running++;
     const answer = transaction.query<Row>(statement, true);
-    if (use !== undefined) this.#countSavepoints(use, answer);
+    if (use !== undefined) {
+      const answered = this.#ownSavepoints.sent(use);
+      answer.then(() => answered(), answered);
+    }
     // This comes first, so that a handler cannot settle between the answer and the count.
     const result = statement.expectRows === undefined ? answer : this.#counted(statement, answer);
     const watched = transaction.sendsAll() ? undefined : WatchedAnswer.of(result);
@@ -80,6 +88,7 @@ export class SealedTx implements HandlerTx, HandlerWatch {
   /** Throws if the handler must not run this statement. Returns what the statement does with savepoints. */
   #allow(text: string): SavepointUse | undefined {
     if (this.#sealed) {
+      this.#late++;
       // The handler may not await this call, and then only the log says that its statement did not run.
       this.#parts.log.repeated("warn", "sealed tx", usedTooLate);
       toChannel("transactional-inbox:sealed", {});
@@ -93,7 +102,7 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     if (ends) throw this.#refused(endsTransaction);
     // Handlers often give their savepoints the same name. A transaction that an earlier message has aborted would
     // work again from that message's savepoint, and everything since then would be lost.
-    if (use !== undefined && use.rollback > 0 && this.#savepoints + use.savepoint === 0)
+    if (use !== undefined && this.#ownSavepoints.lacksOneFor(use))
       throw new InboxError("swallowed-error", noSavepoint);
     return use;
   }
@@ -107,10 +116,16 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     this.#touched = true;
   }
 
-  sends(text: string): void {
+  sends(text: string): Answered {
     const use = this.#allow(text);
     this.#used = true;
-    if (use !== undefined) this.#savepoints += use.savepoint - use.release;
+    this.#running++;
+    if (use === undefined) return (this.#answered ??= () => void this.#running--);
+    const answered = this.#ownSavepoints.sent(use);
+    return (error) => {
+      this.#running--;
+      answered(error);
+    };
   }
 
   leaves(): never {
@@ -122,12 +137,13 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     this.#parts.log.repeated("warn", "outside read", readsOutside);
   }
 
-  #countSavepoints({ savepoint, release }: SavepointUse, answer: Promise<unknown>): void {
-    answer.then(
-      () => (this.#savepoints += savepoint - release),
-      // Of several statements in a text, a later one may have failed. In an aborted transaction, none ran.
-      (error: unknown) => (this.#savepoints += hasCode(error, "25P02") ? 0 : savepoint),
-    );
+  get #ownSavepoints(): Savepoints {
+    return (this.#savepoints ??= new Savepoints(this.#parts.outbox));
+  }
+
+  /** Takes note of a statement that the handler has returned. Nothing is committed if it fails. */
+  returns(use: SavepointUse): void {
+    this.#ownSavepoints.sent(use)();
   }
 
   /**
@@ -164,6 +180,15 @@ export class SealedTx implements HandlerTx, HandlerWatch {
 
   get ended(): boolean {
     return this.#sealed;
+  }
+
+  get db(): object | undefined {
+    return this.#parts.transaction.db;
+  }
+
+  /** How many statements were refused because the handler had settled. */
+  get late(): number {
+    return this.#late;
   }
 
   /** Whether the handler called its `db`, as far as that is noticed. */

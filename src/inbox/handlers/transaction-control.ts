@@ -1,4 +1,4 @@
-import { sqlOutline } from "../../orm/sql-outline.ts";
+import { sqlOutline, sqlStatements } from "../../orm/sql-outline.ts";
 import { byText } from "../../util/by-text.ts";
 
 /** Matches statements that begin or end a transaction, which only the inbox may do. Handlers may use savepoints. */
@@ -25,26 +25,35 @@ export function controlsTransaction(text: string): boolean {
     .some((statement) => control.test(statement));
 }
 
-/** How often a text uses each command for savepoints. */
-export interface SavepointUse {
-  readonly savepoint: number;
-  readonly release: number;
-  readonly rollback: number;
+/** One command for savepoints. */
+export interface SavepointCommand {
+  readonly command: "savepoint" | "release" | "rollback";
+  /** As the server compares it. */
+  readonly name: string;
 }
 
+/** The commands for savepoints in a text, in order. */
+export type SavepointUse = readonly SavepointCommand[];
+
+const mayUseSavepoint = /savepoint|release|rollback/i;
 const usesSavepoint = /^\s*(savepoint|release|rollback)\b/i;
+const nameParts = /"(?:[^"]|"")*"|[^\s"]+/g;
 
 /** What a text that does not control the transaction does with savepoints. `undefined`: nothing. */
 function savepointUse(text: string): SavepointUse | undefined {
-  const statements = needsReading.test(text) ? sqlOutline(text).split(";") : [text];
-  let use: SavepointUse | undefined;
-  for (const statement of statements) {
-    const word = usesSavepoint.exec(statement)?.[1]?.toLowerCase() as keyof SavepointUse | undefined;
-    if (word === undefined) continue;
-    use ??= { savepoint: 0, release: 0, rollback: 0 };
-    use = { ...use, [word]: use[word] + 1 };
+  if (!mayUseSavepoint.test(text)) return undefined;
+  const use: SavepointCommand[] = [];
+  for (const statement of sqlStatements(text)) {
+    const command = usesSavepoint.exec(statement)?.[1]?.toLowerCase() as
+      SavepointCommand["command"] | undefined;
+    if (command === undefined) continue;
+    const last = statement.match(nameParts)!.at(-1)!;
+    use.push({
+      command,
+      name: last.startsWith('"') ? last.slice(1, -1) : last.replace(/[A-Z]+/g, (part) => part.toLowerCase()),
+    });
   }
-  return use;
+  return use.length === 0 ? undefined : use;
 }
 
 /** What a text does with the transaction that it runs in. */
