@@ -22,3 +22,18 @@ test("a batch is claimed in the order of its digests, however it is given: two t
   );
   await other.rollback();
 });
+
+test("a single claim waits for another one only as long as it is told, and leaves the session's limit alone", async (t) => {
+  const db = await testStore(t);
+  const holder = await db.begin();
+  await holder.claim([stored("taken")]);
+  for (const claimLockTimeoutMs of [100, 20]) {
+    const tx = await db.begin({ claimLockTimeoutMs });
+    await tx.query({ text: "set local lock_timeout = '1h'" });
+    assert.deepEqual(await tx.claim([stored("new")]), { notNew: [], keysParked: false });
+    assert.deepEqual((await tx.query({ text: "show lock_timeout" })).rows, [{ lock_timeout: "1h" }]);
+    await assert.rejects(tx.claim([stored("taken")]), { code: "55P03" });
+    await tx.rollback();
+  }
+  await holder.rollback();
+});

@@ -167,6 +167,20 @@ for (const isolation of isolations) {
     assert.deepEqual(lateOnes(await claim(db, [forgotten], isolation)), [forgotten.digest]);
   });
 
+  test(`${isolation}: so is the claim of a single message`, async (t) => {
+    const db = await testStore(t);
+    const message = stored("m", { sentAt: longAgo });
+    const holder = await db.begin();
+    await holder.claim([message]);
+    const claimed = claim(db, [message], isolation);
+    claimed.catch(() => undefined);
+    await db.untilBlocked();
+    await moveHorizon(db);
+    await db.rows("select publish_horizon()");
+    await holder.rollback();
+    await assert.rejects(claimed, { code: "40001" });
+  });
+
   test(`${isolation}: a claim of what is being forgotten meets the row or the horizon`, async (t) => {
     const db = await testStore(t);
     const message = stored("m", { sentAt: longAgo });

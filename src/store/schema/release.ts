@@ -5,6 +5,7 @@ import { restores } from "./steps/restores.ts";
 import { deliveryCount } from "./steps/delivery-count.ts";
 import { repairedBodies } from "./steps/repaired-bodies.ts";
 import { incidents } from "./steps/incidents.ts";
+import { quickClaims } from "./steps/quick-claims.ts";
 import { routes } from "./steps/routes.ts";
 
 /** One step of the schema. Never edited once released: a change is a new step. */
@@ -63,6 +64,12 @@ export const thisRelease: Release = {
     },
     { name: "routes", oldestRelease: "0.1.0", alters: ["waiting"], sql: routes },
     { name: "incidents", oldestRelease: "0.1.0", alters: ["waiting", "decision", "tally"], sql: incidents },
+    {
+      name: "quick-claims",
+      oldestRelease: "0.1.0",
+      alters: [],
+      sql: (schema) => nameSchema(quickClaims, schema),
+    },
   ],
 };
 
