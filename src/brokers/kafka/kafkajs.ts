@@ -91,6 +91,8 @@ async function open(given: Given, request: ClientRequest, events: ClientEvents):
   const consumer = kafka.consumer({
     // A long fetch delays heartbeats, and so the start of a rebalance.
     maxWaitTimeInMs: 500,
+    // kafkajs decodes a whole fetch at once, into objects of several times its size. Its own limit is 10 MB.
+    maxBytes: 4 * 1024 * 1024,
     ...options.consumer,
     groupId,
     retry: retryOf(given, closing),
