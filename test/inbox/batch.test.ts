@@ -84,7 +84,7 @@ test("answers the copies of a failing message for redelivery and counts one atte
 });
 
 test("claims 10,000 messages in one statement (BAT-01)", async (t) => {
-  const { inbox, inboxWith } = await testInbox(t);
+  const { inboxWith } = await testInbox(t);
   const consumer = "large";
   const commits = listen(t, "committed", consumer);
   const large = inboxWith({
@@ -93,18 +93,16 @@ test("claims 10,000 messages in one statement (BAT-01)", async (t) => {
     transactions: "shared",
     maxBatch: 10_000,
     maxTransactionMs: 60_000,
+    limits: { slowStart: false },
   });
   const all = (from: number, to: number) =>
     Array.from({ length: to - from }, (_, i) => message(`m${from + i}`, { key: "k" }));
-  // The lane learns first how fast messages go, and quadruples what it takes.
-  await large.processBatch(all(0, 8_000), () => undefined);
-  const outcomes = outcomesOf(await large.processBatch(all(8_000, 20_000), () => undefined));
+  const outcomes = outcomesOf(await large.processBatch(all(0, 12_000), () => undefined));
   assert.deepEqual(new Set(outcomes), new Set(["applied"]));
   assert.ok(
     commits.some(({ size }) => size === 10_000),
     commits.map(({ size }) => size).join(" "),
   );
-  void inbox;
 });
 
 test("does not deadlock when two inboxes claim overlapping batches in opposite order (BAT-04)", async (t) => {
