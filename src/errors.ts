@@ -46,7 +46,7 @@ const retryable = {
 const final = {
   "invalid-option": "An option is missing or wrong. The message names the option, its rule and the value.",
   "invalid-handler":
-    "A handler tried to commit or to roll back, used its ORM outside the transaction, or returned a list in which only some entries are statements. To undo changes, throw an error. Use the db that the handler gets.",
+    "A handler tried to commit or to roll back, used its ORM outside the transaction, ended inside a nested transaction, or returned a list with work that would not run. To undo changes, throw an error. Use the db that the handler gets.",
   "invalid-result":
     "With keepResults, a handler returned something that JSON cannot hold, or too much. Its changes were rolled back, and the message is in quarantine.",
   "not-a-transaction":

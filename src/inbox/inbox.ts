@@ -32,8 +32,8 @@ export interface Inbox<Data = unknown, Db = unknown> {
     options?: CallOptions,
   ): Promise<Processed<Result>>;
   /**
-   * Claims a message inside your own transaction, and runs `work` if the message is new. `tx` is a client of `pg` after
-   * BEGIN, the `sql` of `sql.begin`, or the transaction of your ORM. You commit, then acknowledge. Rejects with
+   * Claims a message inside your own transaction, and runs `work` if the message is new, and any statements that it returns.
+   * `tx` is a client of `pg` after BEGIN, the `sql` of `sql.begin`, or the transaction of your ORM. You commit, then acknowledge. Rejects with
    * `not-a-transaction` unless `tx` is an open transaction, with `busy` if another transaction holds the claim, and with any
    * error that `work` throws. Roll back if it rejects.
    */

@@ -3,6 +3,9 @@ import type { LaneTransaction } from "../../store/ledger/lane-transaction.ts";
 import type { Batch } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 
+/** How long a transaction that a stop has interrupted may take to roll back. Its connection is then closed. */
+export const rollbackMs = 1_000;
+
 /** Stops waiting for handlers whose work cannot be committed any more. */
 export interface Interrupt {
   /** For the handlers: aborted when waiting ends. It is made when it is first asked for. */

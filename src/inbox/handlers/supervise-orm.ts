@@ -3,9 +3,7 @@ import { showValue } from "../../message/show-value.ts";
 import type { LaneTransaction } from "../../store/ledger/lane-transaction.ts";
 import type { Closable, OrmTransaction } from "../../store/ledger/opened-transaction.ts";
 import type { LaneContext } from "../lane-context.ts";
-
-/** How long an interrupted transaction has to roll back before its connection is closed. As for the worker's own connections. */
-const rollbackMs = 1_000;
+import { rollbackMs } from "./interrupt.ts";
 
 /** The connections of ORMs' pools that are in use, by the signal that interrupts their handlers. */
 const inUseBy = new WeakMap<AbortSignal, Set<Closable>>();

@@ -14,7 +14,7 @@ import type { KnownHandlers } from "../routing/known-handlers.ts";
 export interface WorkOptions extends WorkerOptions {
   /**
    * Takes only the messages of these sources, such as `kafka:payments`. Set it if the consumer has several handlers. Default: all
-   * messages, except those whose own handler is running.
+   * messages, except those whose own handler is running, and those of a source that another worker has reserved.
    */
   readonly sources?: readonly string[] | undefined;
   /** Whether to end when every message is done or waits for a decision. Default: work until `stop` is called. */

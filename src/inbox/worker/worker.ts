@@ -14,6 +14,7 @@ import { keepMessages } from "../failure/keep-messages.ts";
 import { ServerGate } from "../failure/server-gate.ts";
 import { createStoreWatch } from "../failure/store-watch.ts";
 import type { Handler } from "../handler.ts";
+import { rollbackMs } from "../handlers/interrupt.ts";
 import { troubleIn, type Trouble } from "../report/health.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -109,9 +110,6 @@ export interface WorkerParts {
 }
 
 export type CreateWorker = (parts: WorkerParts) => Worker;
-
-/** How long interrupted lanes have to roll back before their connections are closed. */
-const rollbackMs = 1_000;
 
 export function createWorker({
   context,
