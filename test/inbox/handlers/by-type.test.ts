@@ -1,0 +1,124 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { z } from "zod";
+import { httpReceiver } from "transactional-inbox/http";
+import { batch, byType, createAdmin, createInbox, formats, sql } from "../../../src/index.ts";
+import { entryId } from "../../operate/quarantine/support.ts";
+import { message, recordEffect, testInbox } from "../support.ts";
+
+const note = (text: string) => sql`insert into applied (message_id) values (${text})`;
+const paid = z.object({ amount: z.number() });
+const closed = z.object({ reason: z.string().transform(async (text) => text.trim()) });
+
+test("each type gets its handler, with the typed data of its own schema and the typed db", async (t) => {
+  const {
+    store,
+    pool,
+    effects,
+    quarantined,
+    inbox: { log },
+  } = await testInbox(t);
+  const inbox = createInbox({ store, consumer: "typed", orm: pool, logger: log });
+  const processed = await inbox.processBatch(
+    [
+      message("1", { type: "paid", payload: '{"amount":5}' }),
+      message("2", { type: "closed", payload: '{"reason":" moved "}' }),
+      message("3", { type: "ping", payload: "not JSON" }),
+      message("4", { type: "paid", payload: '{"reason":"moved"}' }),
+    ],
+    byType(
+      {
+        paid: { schema: paid, handle: ({ data }) => note(data.amount.toFixed(2)) },
+        closed: {
+          schema: closed,
+          async handle({ data }, { db }) {
+            // @ts-expect-error -- only the other type has an amount
+            assert.equal(data.amount, undefined);
+            await db.query("insert into applied (message_id) values ($1)", [data.reason]);
+          },
+        },
+        ping: ({ id }) => note(id),
+      },
+      { others: "ignore" },
+    ),
+  );
+  assert.deepEqual(
+    processed.map(({ outcome }) => outcome),
+    ["applied", "applied", "applied", "rejected"],
+  );
+  assert.deepEqual(await effects(), { "5.00": 1, moved: 1, 3: 1 });
+  assert.deepEqual(
+    (await quarantined()).map(({ code, attempts }) => [code, attempts]),
+    [["invalid-payload", 1]],
+  );
+});
+
+test("others decides about other types, but a message without a type is never ignored", async (t) => {
+  const { inbox, effects } = await testInbox(t);
+  const cases = [
+    ["ignore", "constructor", "applied"],
+    ["ignore", undefined, "rejected"],
+    ["quarantine", "new", "rejected"],
+    [recordEffect, "new", "applied"],
+    [recordEffect, undefined, "applied"],
+  ] as const;
+  for (const [i, [others, type, outcome]] of cases.entries()) {
+    const processed = await inbox.process(
+      message(`m${i}`, { type }),
+      byType({ paid: recordEffect }, { others }),
+    );
+    assert.equal(processed.outcome, outcome);
+  }
+  assert.deepEqual(await effects(), { m3: 1, m4: 1 });
+});
+
+test("a receiver of webhooks takes it, and its handlers get the request", async (t) => {
+  const { inbox, effects } = await testInbox(t);
+  const receive = httpReceiver({
+    inbox,
+    identity: formats.json({ idPath: "/id", typePath: "/type", producer: "shop" }),
+    verify: false,
+    handler: byType({ paid: (_, { request }) => note(request.method) }, { others: "ignore" }),
+  });
+  for (const type of ["paid", "failed"]) {
+    const body = JSON.stringify({ id: type, type });
+    assert.ok((await receive(new Request("http://localhost/", { method: "POST", body }))).ok);
+  }
+  assert.deepEqual(await effects(), { POST: 1 });
+});
+
+test("wrong arguments are refused at once", () => {
+  const handle = recordEffect;
+  for (const handlers of [
+    null,
+    {},
+    { a: null },
+    { a: batch(() => []) },
+    { a: { shema: paid, handle } },
+    { a: { schema: {}, handle } },
+  ])
+    assert.throws(() => byType(handlers as never, { others: "ignore" }), { code: "invalid-option" });
+  assert.throws(() => byType({ a: handle }, undefined as never), /others must say/);
+});
+
+test("a repair must match payloadSchema and the schemas of its type, also nested ones", async (t) => {
+  const { store, inbox } = await testInbox(t);
+  const inner = byType({ paid: { schema: paid, handle: recordEffect } }, { others: "ignore" });
+  const handler = byType({ paid: { schema: closed, handle: inner } }, { others: "ignore" });
+  await inbox.process(message("1", { type: "paid" }), handler);
+  const id = await entryId(store, "1");
+  const admin = createAdmin({ store, handler, payloadSchema: z.object({ shop: z.string() }) });
+  const whole = { shop: "a", reason: "late", amount: 5 };
+  const decider = { by: "ann", why: "fields were missing" };
+  for (const field of Object.keys(whole))
+    await assert.rejects(
+      admin.repair(id, { payload: JSON.stringify({ ...whole, [field]: null }) }, decider),
+      {
+        code: "invalid-payload",
+        message: new RegExp(`schema: ${field}`),
+      },
+    );
+  assert.equal((await admin.previewRepair(id, { type: "ping", payload: '{"shop":"a"}' })).type, "ping");
+  await admin.repair(id, { payload: JSON.stringify(whole) }, decider);
+  assert.equal(await admin.countQuarantine(), 0);
+});
