@@ -93,7 +93,7 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
 }
 
 function begin(
-  { store, name, settings }: LaneContext,
+  { store, name, settings, prepare }: LaneContext,
   batch: Batch,
   { way, lane }: Trial,
 ): Promise<LaneTransaction> {
@@ -106,7 +106,7 @@ function begin(
     connectTimeoutMs,
     workLockTimeoutMs,
     chain: lane?.chain,
-    prepare: true,
+    prepare,
   });
 }
 

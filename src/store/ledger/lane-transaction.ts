@@ -30,6 +30,7 @@ import {
 } from "./claim.ts";
 import { lockEntities, moveEntities, type Entity } from "./entities.ts";
 import { InboxStatement, returnRoleSql, roleColumn, roleIn, takeRoleSql } from "./own-role.ts";
+import type { PrepareGuard } from "./prepare-guard.ts";
 import { findResults, keepResults, type KeptResult } from "./results.ts";
 
 export type IsolationLevel = "read committed" | "repeatable read" | "serializable";
@@ -43,8 +44,8 @@ export interface BeginOptions {
   readonly connectTimeoutMs: number;
   /** Where the transactions of a lane get their connections. Default: from the pool. */
   readonly chain?: Chain | undefined;
-  /** Whether an ORM's own statements may be prepared. The caller must then try again after `outOfDate`. */
-  readonly prepare?: boolean | undefined;
+  /** Set if the statements of handlers and of their ORM may be prepared. The caller must then try again after `outOfDate`. */
+  readonly prepare?: PrepareGuard | undefined;
 }
 
 /**
@@ -153,6 +154,7 @@ export function beginTransaction(
 ): LaneTransaction {
   const { isolation } = options;
   void connection.query(isolation === "read committed" ? "begin" : `begin isolation level ${isolation}`);
+  options.prepare?.look(connection);
   return laneTransaction(store, connection, name, options);
 }
 
@@ -318,7 +320,11 @@ export function laneTransaction(
     query(statement, prepare) {
       if (statement instanceof InboxStatement) return sendBehind(statement);
       const { text, values, rowMode, types } = statement;
-      return connection.query(text, values, { rowMode, types, prepare });
+      return connection.query(text, values, {
+        rowMode,
+        types,
+        prepare: prepare === true && options.prepare?.allows === true,
+      });
     },
     sendsAll: () => connection.sendsAll?.() === true,
     healthy(suspect) {

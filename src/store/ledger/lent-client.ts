@@ -16,8 +16,6 @@ export class LentClient {
   send: LaneTransaction["query"] | undefined;
   /** Whether the ORM has ended its transaction. If the inbox has not asked for that, nothing must be committed. */
   ended = false;
-  /** Whether the ORM's statements may be prepared. */
-  prepare = false;
   /** Set if a prepared statement was out of date. It may have written a rounded value, so nothing must be committed. */
   outOfDate: Error | undefined;
   /** Resolves when the statements so far are answered. `undefined` if they are. */
@@ -36,7 +34,7 @@ export class LentClient {
     }
     if (this.send === undefined)
       return Promise.reject(new InboxError("transaction-sealed", "This transaction is over."));
-    const answer = this.send({ text, values: values ?? statement.values, rowMode, types }, this.prepare);
+    const answer = this.send({ text, values: values ?? statement.values, rowMode, types }, true);
     // Answers come in order.
     const answered = (): void => {
       if (this.running === running) this.running = undefined;

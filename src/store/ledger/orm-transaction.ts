@@ -62,7 +62,6 @@ export function storeWith(store: Store, orm: Orm | undefined): Store {
         const ofOrm = lent.isolation?.toLowerCase() as IsolationLevel | undefined;
         const isolation =
           options.isolation === "read committed" ? (ofOrm ?? options.isolation) : options.isolation;
-        lent.prepare = options.prepare === true;
         return lentTransaction(
           beginTransaction(store, connection, name, { ...options, isolation }),
           { ...opened, lent },

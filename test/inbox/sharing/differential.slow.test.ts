@@ -19,7 +19,7 @@ create table meter (id int primary key, ticks int default 0, at timestamptz defa
 create table parent (n int primary key);
 create table child (n int references parent deferrable initially deferred);
 create function sign_in(name text) returns text language sql as $$ select set_config('app.user', name, true) $$;
-create function who() returns text language sql immutable as $$ select nullif(current_setting('app.user', true), '') $$;
+create function who() returns text language sql stable as $$ select nullif(current_setting('app.user', true), '') $$;
 create function sign() returns trigger language plpgsql as $$ begin
   insert into note values (new.n, who()); perform sign_in('trigger ' || new.n); return new; end $$;
 create trigger sign before insert on signing for each row execute function sign();
