@@ -56,6 +56,12 @@ export const isBegin = (text: string): boolean => onlyBegin.test(text);
 /** The SQLSTATEs after which the server closes: connection exceptions, shutdown, termination, session timeouts. */
 export const endsTheSession = (code: string): boolean => /^(?:08...|57P0[12345]|25P0[34])$/.test(code);
 
+/** Whether only a new session ends this error: a PL/pgSQL function keeps the types that columns had when the session first called it. */
+export function spoilsSession(error: unknown): boolean {
+  const { code, routine } = (error ?? {}) as { code?: unknown; routine?: unknown };
+  return code === "42804" && String(routine).startsWith("plpgsql_param_");
+}
+
 /** The error of every statement on a lost connection. `cause` is the driver's error. */
 export function connectionLost(cause: unknown): InboxError {
   return new InboxError("connection-lost", `The connection to PostgreSQL was lost: ${errorToLog(cause)}`, {

@@ -6,7 +6,7 @@ import { within } from "../../util/within.ts";
 import type { QueryResult } from "../statement.ts";
 import type { Driver, DriverConnection, TransactionStatus } from "./driver.ts";
 import { connectInTime } from "./connect-in-time.ts";
-import { connectionLost, refusal, storeUnavailable, type Wire } from "./pending.ts";
+import { connectionLost, refusal, spoilsSession, storeUnavailable, type Wire } from "./pending.ts";
 import { pgBeside } from "./pg-beside.ts";
 import { pgChain } from "./pg-chain.ts";
 import { hasFlights, type PgClientLike, type PgPoolLike } from "./pg-client.ts";
@@ -140,6 +140,7 @@ function hold(client: PgClientLike, session: Session, { memory, wanted }: Holdin
   let lost: InboxError | null = null;
   let held = true;
   let hasFailed = false;
+  let spoiled = false;
   let listeners: ((error: Error) => void)[] = [];
   const events = {
     lost: onLost,
@@ -164,6 +165,7 @@ function hold(client: PgClientLike, session: Session, { memory, wanted }: Holdin
       // its time.
       const reject = (error: unknown) => {
         hasFailed = true;
+        spoiled ||= spoilsSession(error);
         answer.catch(ignore);
         fail(error);
       };
@@ -181,14 +183,16 @@ function hold(client: PgClientLike, session: Session, { memory, wanted }: Holdin
     pid: () => (server === undefined ? undefined : (client.processID ?? undefined)),
     dateStyle: () => session.dateStyle,
     // A pooler may give the server's connection to someone else as soon as it sees the COMMIT's answer.
-    mayChain: () => parts !== null && server !== undefined && !wanted(),
+    mayChain: () => parts !== null && server !== undefined && !spoiled && !wanted(),
     status: () => (lost ? "lost" : status),
     onLost(listener) {
       if (lost) listener(lost);
       else listeners.push(listener);
     },
     release() {
-      giveBack(lost !== null || wire.unanswered() > 0 || (status !== "idle" && status !== "unknown"));
+      giveBack(
+        lost !== null || spoiled || wire.unanswered() > 0 || (status !== "idle" && status !== "unknown"),
+      );
     },
     discard(reason) {
       giveBack(true, reason);

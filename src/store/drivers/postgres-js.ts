@@ -10,6 +10,7 @@ import {
   greeting,
   isBegin,
   refusal,
+  spoilsSession,
   storeUnavailable,
   type PendingStatement,
 } from "./pending.ts";
@@ -158,6 +159,7 @@ function capture(handle: PostgresJsReserved, { open, seen, oneByOne, onUnconvert
   let raw: PostgresJsConnection | Connection4 | null = null;
   let lost: InboxError | null = null;
   let held = true;
+  let spoiled = false;
   let pid: number | null = null;
   let backend: Backend | undefined;
   let listeners: ((error: Error) => void)[] = [];
@@ -236,7 +238,7 @@ function capture(handle: PostgresJsReserved, { open, seen, oneByOne, onUnconvert
     },
     release() {
       if (!held) return;
-      if (lost || unanswered.size > 0 || watch.status() !== "idle") return discard();
+      if (lost || spoiled || unanswered.size > 0 || watch.status() !== "idle") return discard();
       held = false;
       if (pid !== null) letGo();
       else void usable.then(letGo, ignore);
@@ -280,6 +282,7 @@ function capture(handle: PostgresJsReserved, { open, seen, oneByOne, onUnconvert
     } catch (error) {
       if (!unanswered.has(statement)) return;
       if (isBegin(text)) return doubt(error);
+      spoiled ||= spoilsSession(error);
       if (!isConnectionError(error)) onUnconverted();
       if (isServerError(error) && !endsTheSession(error.code)) watch.failed(text);
       // The driver could not convert a value. If other statements are under way, it rejects the wrong one and

@@ -4,11 +4,12 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { test } from "node:test";
 import pg from "pg";
 import postgresJs from "postgres";
-import { postgres, quarantine, sql, type MessageHandler, type Tx } from "../../../src/index.ts";
+import { postgres, quarantine, sql, statement, type MessageHandler, type Tx } from "../../../src/index.ts";
 import { besidePool, query } from "../../../src/store/connection.ts";
 import { message, recordEffect, testInbox } from "../../inbox/support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { testPool } from "../../support/postgres.ts";
+import { postgresJsClient } from "./subject.ts";
 
 for (const pipeline of [false, true]) {
   test(`a copy is a duplicate on a client that went back to the pool busy (pipeline: ${pipeline})`, async (t) => {
@@ -97,6 +98,25 @@ for (const driver of ["pg", "postgres.js"]) {
         );
       }
     }
+  });
+
+  test(`${driver}: after a column's type has changed under a trigger function, the next attempt gets a new session`, async (t) => {
+    const { url, schema, pool, inboxWith } = await testInbox(t);
+    await pool.query(`
+      insert into account values (1);
+      create function audit() returns trigger language plpgsql as 'begin perform new.balance + 1; return new; end';
+      create trigger audit after update on account for each row execute function audit()`);
+    const over = driver === "pg" ? await testPool(t, { max: 1 }) : postgresJsClient(t, url, { max: 1 });
+    const inbox = inboxWith({ store: postgres(over, { schema }) });
+    const pay = async (id: string) =>
+      (
+        await inbox.process(message(id), () =>
+          statement(`update ${schema}.account set balance = balance + 1`),
+        )
+      ).outcome;
+    assert.equal(await pay("a"), "applied");
+    await pool.query("alter table account alter balance type numeric");
+    assert.deepEqual([await pay("b"), await pay("b")], ["failed", "applied"]);
   });
 
   test(`${driver}: DateStyle and type parsers apply to handlers, and not to the inbox's own rows`, async (t) => {
