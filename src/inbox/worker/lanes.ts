@@ -31,6 +31,8 @@ export interface Lane {
 /** Works through a batch. Resolves with messages that it has not begun: they are queued again, in their old places. Never rejects. */
 export type LaneWork = (batch: Batch, lane: Lane) => Promise<Batch | void>;
 
+const lookAgainMs = 100;
+
 /**
  * A free lane takes the oldest message whose key is free, so a slow key holds up no other. It takes more if `planFor` allows it. It never
  * waits for more, so at a low rate a transaction has one message. `count`: where the lanes count their connections.
@@ -45,6 +47,7 @@ export function createLanes(
   let busy = 0;
   let batches = 0;
   let scheduled = false;
+  let again: NodeJS.Timeout | undefined;
 
   /** Starts a lane if there is a message and room for it. */
   function start(chain?: Chain): boolean {
@@ -59,6 +62,12 @@ export function createLanes(
   function startAll(): void {
     scheduled = false;
     while (start());
+    // The pool may get room without any of these lanes ending.
+    if (lines.next !== undefined)
+      again ??= setTimeout(() => {
+        again = undefined;
+        startAll();
+      }, lookAgainMs).unref();
     if (lines.size === 0) for (const resolve of waiting.splice(0)) resolve();
   }
 

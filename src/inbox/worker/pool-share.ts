@@ -7,8 +7,8 @@ const sharesOfPools = new WeakMap<object, Set<PoolShare>>();
 const rememberMs = 50;
 
 /**
- * Decides how many lanes a run may use: at least `lanes`, and up to `mostLanes` while the pool has connections that neither the application
- * nor another run needs. One connection always stays free.
+ * Decides how many lanes a run may use: `lanes`, and up to `mostLanes` while the pool has connections that neither the application nor
+ * another run needs. If the pool is too small for all busy runs, they divide it, and each keeps one lane. One connection stays free.
  */
 export class PoolShare {
   /** How many connections its lanes have, or have asked for. */
@@ -48,19 +48,25 @@ export class PoolShare {
     if (this.#most === this.#least) return this.#least;
     let ofLanes = this.connections;
     let reserved = 0;
+    let busyRuns = 1;
     for (const other of this.#shares) {
       if (other === this) continue;
       ofLanes += other.connections;
+      if (other.connections > 0) busyRuns++;
       reserved += Math.max(other.#least, other.connections);
     }
     // If the driver does not tell, the application gets one more.
     const ofApplication = Math.max(0, (this.#driver.demand?.() ?? ofLanes + 1) - ofLanes);
-    const room = (this.#driver.maxConnections ?? 0) - 1 - reserved - ofApplication;
+    const spare = (this.#driver.maxConnections ?? 0) - 1 - ofApplication;
+    const room = spare - reserved;
     const now = performance.now();
     if (room <= this.#allowed || now - this.#allowedAt > rememberMs) {
       this.#allowed = room;
       this.#allowedAt = now;
     }
-    return Math.max(this.#least, Math.min(this.#most, this.#allowed));
+    // A busy application does not take the last lanes.
+    const forAll = Math.max(this.#least, spare);
+    const part = Math.min(this.#least, Math.floor(forAll / busyRuns), forAll - (ofLanes - this.connections));
+    return Math.max(1, part, Math.min(this.#most, this.#allowed));
   }
 }

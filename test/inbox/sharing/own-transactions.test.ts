@@ -135,6 +135,30 @@ test("lanes leave a connection free beside those of the application and of anoth
   await Promise.all(runs.map((run) => run.stop()));
 });
 
+test("three runs divide a pool that is too small for them, and take more lanes when it has room again", async (t) => {
+  const { inboxWith, pool } = await testInbox(t, {}, { max: 10 });
+  const [early, late] = [gate(), gate()];
+  const running = [0, 0, 0];
+  const runs = running.map((_, at) =>
+    runOf(t, inboxWith({ consumer: `consumer-${at}` }), async () => {
+      running[at]!++;
+      await (at < 2 ? early : late).opened;
+    }),
+  );
+  await Promise.all(runs.map((run) => run.deliver([])));
+  const delivered = runs.slice(0, 2).map((run) => run.deliver(many("a", 10)));
+  await until(() => running[0]! + running[1]! === 8);
+  delivered.push(runs[2]!.deliver(many("a", 10)));
+  await until(() => running[2]! > 0);
+  await pool.query("select 1");
+  assert.deepEqual(running, [4, 4, 1]);
+  early.open();
+  await until(() => running[2]! >= 4);
+  late.open();
+  assert.deepEqual(new Set((await Promise.all(delivered)).flat()), new Set(["ack"]));
+  await Promise.all(runs.map((run) => run.stop()));
+});
+
 test("many duplicates are claimed together, and new messages among them still run alone", async (t) => {
   const one = await testInbox(t, { consumer: "copies", lanes: 1 });
   await one.inbox.processBatch(many("a", 100), readThenWrite);
