@@ -88,7 +88,9 @@ export class Router {
     return {
       bound: [...bound, ...here.flatMap((one) => one.#change.sources)],
       unbound,
-      reserved: reserved.filter((name) => name !== workRoute && !this.#isSameHandler(name)),
+      reserved: reserved
+        .filter((name) => !this.#isSameHandler(name))
+        .map((name) => (name === workRoute ? noSource : name)),
       running: [...running, ...here.map((one) => takerOf(one.#role))],
     };
   }

@@ -246,6 +246,17 @@ test("a worker for everything else leaves a named source to a worker that restar
   assert.deepEqual(await applied(0), ["rest: free", "rest: hook", "rest: behind"]);
 });
 
+test("a worker that names the messages without a source reserves them too", async (t) => {
+  const { inbox, inboxWith, handler, applied } = await service(t);
+  await inbox.work(handler("own"), { sources: [""] }).stop();
+  await inbox.accept(message("bare"));
+  await inbox.accept(message("named"), { source: "other" });
+  await inboxWith({}).work(handler("rest"), { untilDrained: true }).finished;
+  assert.deepEqual(await applied(0), ["rest: named"]);
+  await inboxWith({}).work(handler("own"), { sources: [""], untilDrained: true }).finished;
+  assert.deepEqual(await applied(0), ["rest: named", "own: bare"]);
+});
+
 test("a call has the source of a run with its function, also after another such run has ended", async (t) => {
   const { inbox, pool } = await service(t);
   startRun(t, inbox, { name: "pay", handle: reject });
