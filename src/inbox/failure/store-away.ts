@@ -16,6 +16,15 @@ export async function storeAway(
   error: unknown,
 ): Promise<readonly Batch[]> {
   await context.witness?.close();
+  if (context.signal?.aborted === true) {
+    // The stop closes connections itself, so this says nothing about the database.
+    failUncounted(
+      context,
+      batch,
+      new InboxError("interrupted", "The process is stopping.", { cause: error }),
+    );
+    return [];
+  }
   if (await context.waitForStore(error)) return [batch];
   failUncounted(context, batch, error);
   return [];

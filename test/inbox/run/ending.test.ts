@@ -41,7 +41,7 @@ const payers: Record<string, MessageHandler> = {
 
 for (const [name, handler] of Object.entries(payers))
   test(`a run stops while a statement (${name}) waits for a lock, and its message is applied once`, async (t) => {
-    const { inbox, pool } = await testInbox(t);
+    const { inbox, pool, logged } = await testInbox(t);
     await pool.query("insert into account values (1)");
     const application = await pool.connect();
     try {
@@ -53,6 +53,7 @@ for (const [name, handler] of Object.entries(payers))
       await until(async () => (await application.query(blocked)).rowCount === 1);
       await inTime("the run to stop", run.stop());
       assert.notEqual((await settled)[0], "ack");
+      assert.doesNotMatch(logged.join("\n"), /does not answer|is failing/);
     } finally {
       await application.query("rollback");
       application.release();
