@@ -42,8 +42,8 @@ test("one of four processes cleans up; if it is killed or stopped another one ta
       const left = await count();
       assert.ok(left > 0, "everything was deleted before a process could be killed");
       const { rows } = await pool.query<{ pid: string }>(
-        "select split_part(application_name, ' ', 2) as pid from pg_stat_activity where application_name like 'cleanup %' and backend_xid is not null and strpos(query, $1) > 0",
-        [schema],
+        `select split_part(application_name, ' ', 2) as pid from pg_stat_activity join pg_locks using (pid)
+          where application_name like 'cleanup %' and relation = 'message'::regclass and mode = 'RowExclusiveLock'`,
       );
       const found = cleaners.find(({ child }) => String(child.pid) === rows[0]?.pid);
       if (found !== undefined && left < than && found.child.exitCode === null) return found;
