@@ -18,7 +18,8 @@ const retryable = {
   "store-unavailable": "The inbox could not connect to its database.",
   busy: "Another process is handling the same message.",
   "transaction-conflict": "The transaction met too many deadlocks or serialization failures.",
-  "handler-failed": "The handler threw an error. Its changes were rolled back.",
+  "handler-failed":
+    "The handler threw an error. Its changes were rolled back. The code is stored with the attempt, and process returns the handler's own error.",
   "handler-timeout": "The handler took longer than handlerTimeoutMs. Its changes were rolled back.",
   "handler-deferred": "The handler returned retryIn(…).",
   "consumer-failing":

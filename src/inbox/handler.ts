@@ -1,3 +1,4 @@
+import { isGeneratorObject } from "node:util/types";
 import type { HandlerOutbox } from "./handlers/handler-outbox.ts";
 import type { Message } from "../message/message.ts";
 import { refuseOption } from "../message/refuse-option.ts";
@@ -118,12 +119,16 @@ export const batch = <Data = unknown, Db = unknown>(
 
 /**
  * The statements that a handler returned, or `undefined` if it returned something else. Throws
- * `invalid-handler` for a list with work that would be ignored silently: statements among other entries or in
- * inner lists, promises, queries of an ORM, `retryIn(…)` or `quarantine(…)`.
+ * `invalid-handler` for work that would be ignored silently: statements among other entries, in inner lists or in
+ * another collection, promises, queries of an ORM, `retryIn(…)` or `quarantine(…)`.
  */
 export function statementsOf(value: unknown): readonly BuiltStatement[] | undefined {
   if (isBuiltStatement(value)) return [value];
-  if (!Array.isArray(value)) return undefined;
+  if (!Array.isArray(value)) {
+    const ignored = typeof value === "object" && value !== null ? ignoredWorkOf(value) : undefined;
+    if (ignored === undefined) return undefined;
+    throw new InboxError("invalid-handler", `The handler returned ${ignored}`);
+  }
   // An empty list means that there is nothing to do.
   if (value.every(isBuiltStatement)) return value;
   const ignored = ignoredWorkIn(value, 0);
@@ -136,6 +141,19 @@ const deepestList = 4;
 
 /** The methods that show work which has not been awaited: a promise or a lazy query, a builder of Kysely, a builder of TypeORM. */
 type Unfinished = Partial<Record<"then" | "toOperationNode" | "getQueryAndParameters", unknown>>;
+
+const isUnfinished = ({ then, toOperationNode, getQueryAndParameters }: Unfinished): boolean =>
+  typeof (then ?? toOperationNode ?? getQueryAndParameters) === "function";
+
+/** Says what work another object than a list holds, and what to do instead. `undefined` if it is only a result. */
+function ignoredWorkOf(value: object): string | undefined {
+  if (isUnfinished(value)) return "a query that has not run. Call its execute(), and await that.";
+  const isWork =
+    value instanceof Set || value instanceof Map
+      ? [...value.values()].some(isBuiltStatement)
+      : isGeneratorObject(value);
+  return isWork ? "a generator, or a Set or Map of statements. Return statements in an array." : undefined;
+}
 
 /** Says what work a list holds, and what to do instead. `undefined` if it is only a result. */
 function ignoredWorkIn(list: readonly unknown[], depth: number): string | undefined {
@@ -150,10 +168,8 @@ function ignoredWorkIn(list: readonly unknown[], depth: number): string | undefi
         : "of lists of statements. Return one flat list: use flatMap in place of map.";
     } else if (word in entry) {
       return "that contains retryIn(…) or quarantine(…). Return that alone.";
-    } else {
-      const { then, toOperationNode, getQueryAndParameters } = entry as Unfinished;
-      if (typeof (then ?? toOperationNode ?? getQueryAndParameters) === "function")
-        return "of promises or queries. Await or execute each of them, or return Promise.all(list).";
+    } else if (isUnfinished(entry)) {
+      return "of promises or queries. Await or execute each of them, or return Promise.all(list).";
     }
   }
   return undefined;

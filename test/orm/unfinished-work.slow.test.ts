@@ -145,14 +145,13 @@ for (const name of subjectNames) {
     });
 
     await check("a call that is not awaited fails the message", async () => {
-      const twice = async (db: unknown): Promise<void> => {
-        await addNow(db);
-        await addNow(db);
+      const several = async (db: unknown): Promise<void> => {
+        for (let i = 0; i < 4; i++) await addNow(db);
       };
       const handlers: readonly MessageHandler[] = [
         (_message, { db }) => void addNow(db).catch(ignore),
         async (_message, { db }) => {
-          twice(db).catch(ignore);
+          several(db).catch(ignore);
           await addNow(db);
         },
       ];
@@ -162,6 +161,20 @@ for (const name of subjectNames) {
       }
       assert.equal(await balance(), 0);
     });
+
+    if (name === "Sequelize")
+      await check(
+        "calls that outlast a Promise.all which the handler has caught do not fail it",
+        async () => {
+          const query = (db: unknown, text: string) =>
+            (orm as Sequelize).query(text, { transaction: db as never });
+          const { error } = await inbox.process(message("caught"), async (_message, { db }) => {
+            const missing = query(db, "select 1").then(() => Promise.reject(new Error("not found")));
+            await Promise.all([missing, query(db, "select pg_sleep(0.05)")]).catch(ignore);
+          });
+          assert.ifError(error);
+        },
+      );
 
     if (name === "TypeORM" || name === "Prisma")
       await check("a handler that ends inside a nested transaction fails", async () => {

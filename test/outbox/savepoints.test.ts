@@ -47,6 +47,22 @@ test("effects are stored as if they were inserted when the handler asked for the
     await tx.query("rollback to savepoint s");
   });
 
+  await check("one that reports a failed statement stays", ["rejected"], async (send, { tx }) => {
+    await tx.query("savepoint s");
+    send("payout");
+    await tx.query("select 1 / 0").catch(() => send("rejected"));
+    await tx.query("rollback to savepoint s");
+    await tx.query("savepoint s");
+    send("second payout");
+    await tx.query("rollback to savepoint s");
+  });
+
+  await check("a savepoint need not be awaited before its rollback", [], async (send, { tx }) => {
+    const made = tx.query("savepoint s");
+    send("a");
+    await Promise.all([made, tx.query("rollback to s")]);
+  });
+
   await check("the id of a dropped effect is free again", ["x", "new"], async (send, { tx }) => {
     await tx.query("savepoint s");
     send("x", "same");

@@ -1,5 +1,5 @@
 import type { Answer, RequestMark } from "../../inbox/calls/answers.ts";
-import { statementsOf, type MessageHandler } from "../../inbox/handler.ts";
+import { isQuarantine, isRetryIn, statementsOf, type MessageHandler } from "../../inbox/handler.ts";
 import type { Processed } from "../../inbox/outcome.ts";
 import type { Message } from "../../message/message.ts";
 import type { RequestHandler, VerifiedRequest } from "./http-options.ts";
@@ -44,8 +44,8 @@ export async function processKeeping<Data>(
     if (isResponse(value)) {
       answer = await storedResponse(value, requestLine, settings.maxAnswerBytes);
     } else {
-      // Such as `retryIn(...)` or `quarantine(...)`: nothing will be committed.
-      if (statements === undefined && value !== undefined && value !== null) return value;
+      // Nothing will be committed.
+      if (isRetryIn(value) || isQuarantine(value)) return value;
       answer = await fallback?.();
     }
     if (answer === undefined) return value;

@@ -68,7 +68,7 @@ export async function processInTransaction<Result>(
     if (keepResults || protect.kind === "versions") await joined.rememberRole();
     let value: Result | undefined = await work(message);
     if (isRetryIn(value) || isQuarantine(value)) throw new InboxError("invalid-handler", cannotPutOff);
-    const statements = statementsOf(value);
+    const statements = statementsOf(hasPromises(value) ? await Promise.all(value) : value);
     if (statements !== undefined && statements.length > 0) {
       await runStatements(tx, statements);
       value = undefined;
@@ -82,6 +82,10 @@ export async function processInTransaction<Result>(
   announce(context, item, result);
   return result;
 }
+
+/** `items.map((item) => client.query(…))` has started its statements, so they only need to be awaited. */
+const hasPromises = (value: unknown): value is readonly unknown[] =>
+  Array.isArray(value) && value.some((entry) => entry instanceof Promise);
 
 const cannotPutOff =
   "The work of processInTransaction returned retryIn(…) or quarantine(…), but the inbox cannot roll back your transaction. Roll back. " +

@@ -70,8 +70,11 @@ export async function callHandler<Subject>(
   if (sealed.outOfDate !== undefined) throw new Blame(sealed.outOfDate, item);
   if (isRetryIn(value) || isQuarantine(value)) throw new Blame(value, item);
   const byOrm = tx.db !== undefined;
-  // An ORM needs several promises to get from a call to its statement. They have all run by the next tick.
   if (running === 0 && (byOrm || (sealed.touched && !sealed.used))) {
+    // A handler that catches the error of a Promise.all leaves the other calls running. They count if nothing follows them.
+    const idle = sealed.ormIdle();
+    if (idle !== undefined) await interrupt.race(idle);
+    // An ORM needs several promises to get from a call to its statement. They have all run by the next tick.
     await new Promise(nextTick);
     running = sealed.late;
   }

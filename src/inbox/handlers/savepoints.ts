@@ -1,6 +1,6 @@
 import { hasCode } from "../../errors.ts";
 import type { SealedOutbox } from "./handler-outbox.ts";
-import type { SavepointUse } from "./transaction-control.ts";
+import type { SavepointCommand, SavepointUse } from "./transaction-control.ts";
 
 /**
  * The savepoints of one handler, as the server has them. Effects are stored only when the handler has ended, so the server cannot undo
@@ -10,24 +10,40 @@ export class Savepoints {
   readonly #outbox: SealedOutbox;
   /** Innermost last. `asked`: how many effects the handler had asked for before it. */
   readonly #open: { readonly name: string; readonly asked: number }[] = [];
+  /** How many texts that make a savepoint have no answer yet. */
+  #coming = 0;
+  /** How many effects the handler had asked for when a statement aborted the transaction. Later ones report that failure, and stay. */
+  #abortedAt: number | undefined;
 
   constructor(outbox: SealedOutbox) {
     this.#outbox = outbox;
   }
 
-  /** Whether a text rolls back to a savepoint although the handler has none. */
-  lacksOneFor(use: SavepointUse): boolean {
+  /**
+   * Whether a text rolls back to a savepoint although the handler has none. A savepoint without an answer counts only for the first
+   * handler of a transaction: an earlier one may have aborted it.
+   */
+  lacksOneFor(use: SavepointUse, isFirst: boolean): boolean {
     return (
       this.#open.length === 0 &&
-      use.some(({ command }) => command === "rollback") &&
-      !use.some(({ command }) => command === "savepoint")
+      !(isFirst && this.#coming > 0) &&
+      has(use, "rollback") &&
+      !has(use, "savepoint")
     );
+  }
+
+  /** Call it when the server has answered a statement with an error. */
+  aborted(): void {
+    this.#abortedAt ??= this.#outbox.asked;
   }
 
   /** Call it when a text is sent. Call the returned function with the answer: without an argument, or with the error. */
   sent(use: SavepointUse): (error?: unknown) => void {
     const { asked } = this.#outbox;
+    const makes = has(use, "savepoint") ? 1 : 0;
+    this.#coming += makes;
     return (error) => {
+      this.#coming -= makes;
       // In an aborted transaction, no statement ran.
       if (hasCode(error, "25P02")) return;
       for (const { command, name } of use) {
@@ -41,7 +57,11 @@ export class Savepoints {
   #leave(name: string, undone: boolean, asked: number): void {
     const at = this.#open.findLastIndex((savepoint) => savepoint.name === name);
     // A savepoint that the handler has not made is older than all of its own, and than all of its effects.
-    if (undone) this.#outbox.drop(this.#open[at]?.asked ?? 0, asked);
+    if (undone) this.#outbox.drop(this.#open[at]?.asked ?? 0, Math.min(asked, this.#abortedAt ?? asked));
+    this.#abortedAt = undefined;
     this.#open.length = undone ? at + 1 : Math.max(at, 0);
   }
 }
+
+const has = (use: SavepointUse, wanted: SavepointCommand["command"]): boolean =>
+  use.some(({ command }) => command === wanted);

@@ -4,6 +4,7 @@ import { changesData } from "../../orm/statement-kind.ts";
 import type { Log } from "../../observe/log.ts";
 import { isOutOfDate } from "../../store/drivers/pg-kept-statements.ts";
 import type { LaneTransaction } from "../../store/ledger/lane-transaction.ts";
+import { isFromServer } from "../../store/ledger/orm-connection.ts";
 import { unexpectedRows, type QueryResult, type Statement } from "../../store/statement.ts";
 import type { HandlerTx } from "../handler.ts";
 import type { SealedOutbox } from "./handler-outbox.ts";
@@ -38,7 +39,10 @@ export class SealedTx implements HandlerTx, HandlerWatch {
   #late = 0;
   #savepoints: Savepoints | undefined;
   /** One function for all statements that the ORM sends itself. */
-  #answered: (() => void) | undefined;
+  #answered: Answered | undefined;
+  /** How many of those have no answer yet, and who waits for that. */
+  #ofOrm = 0;
+  #onOrmIdle: (() => void) | undefined;
 
   constructor(parts: SealedTxParts) {
     this.#parts = parts;
@@ -77,7 +81,8 @@ export class SealedTx implements HandlerTx, HandlerWatch {
       (error: unknown) => {
         this.#running--;
         this.#failed ??= error;
-        if (watched !== undefined) (this.#unsent ??= []).push({ answer: watched, error });
+        if (isFromServer(error)) this.#savepoints?.aborted();
+        else if (watched !== undefined) (this.#unsent ??= []).push({ answer: watched, error });
         if (isOutOfDate(error)) this.#outOfDate ??= error;
         turns.failed(turn);
       },
@@ -102,7 +107,7 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     if (ends) throw this.#refused(endsTransaction);
     // Handlers often give their savepoints the same name. A transaction that an earlier message has aborted would
     // work again from that message's savepoint, and everything since then would be lost.
-    if (use !== undefined && this.#ownSavepoints.lacksOneFor(use))
+    if (use !== undefined && this.#ownSavepoints.lacksOneFor(use, this.#parts.turn === 0))
       throw new InboxError("swallowed-error", noSavepoint);
     return use;
   }
@@ -119,13 +124,23 @@ export class SealedTx implements HandlerTx, HandlerWatch {
   sends(text: string): Answered {
     const use = this.#allow(text);
     this.#used = true;
-    this.#running++;
-    if (use === undefined) return (this.#answered ??= () => void this.#running--);
+    this.#ofOrm++;
+    if (use === undefined) return (this.#answered ??= (error) => this.#ormAnswered(error));
     const answered = this.#ownSavepoints.sent(use);
     return (error) => {
-      this.#running--;
       answered(error);
+      this.#ormAnswered(error);
     };
+  }
+
+  #ormAnswered(error: unknown): void {
+    if (error !== undefined && isFromServer(error)) this.#savepoints?.aborted();
+    if (--this.#ofOrm === 0) this.#onOrmIdle?.();
+  }
+
+  /** Resolves when the statements that the ORM has sent itself are answered. `undefined` if they are. */
+  ormIdle(): Promise<void> | undefined {
+    return this.#ofOrm === 0 ? undefined : new Promise((resolve) => (this.#onOrmIdle = resolve));
   }
 
   leaves(): never {

@@ -194,15 +194,16 @@ test("statements and no answer at all are kept as 204; what cannot be kept fails
     if (message.id === "none") return record(message, context);
     if (message.id === "statement") return sql`insert into applied (message_id) values (${message.id})`;
     await record(message, context);
+    if (message.id === "rows") return context.tx.query("select 1") as never;
     return message.id === "large" ? new Response("x".repeat(300_000)) : new Response(null, { status: 503 });
   });
-  for (const key of ["none", "statement"]) {
+  for (const key of ["none", "statement", "rows"]) {
     assert.equal((await send(payment(`"${key}"`))).status, 204);
     const copy = await send(payment(`"${key}"`));
     assert.deepEqual([copy.status, copy.headers["idempotent-replayed"]], [204, "true"], key);
   }
   for (const key of ["large", "unavailable"]) assert.equal((await send(payment(`"${key}"`))).status, 500);
-  assert.deepEqual(await effects(), { none: 1, statement: 1 });
+  assert.deepEqual(await effects(), { none: 1, statement: 1, rows: 1 });
   const { rows } = await pool.query<{ error: string }>("select error from attempt order by at");
   assert.match(rows[0]!.error, /more than 262144 bytes/);
   assert.match(rows[1]!.error, /with status 503/);

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { sql as kyselySql } from "kysely";
 import type pg from "pg";
 import { codeOf, ignore } from "../../../src/errors.ts";
 import { byType, quarantine, retryIn, sql, type MessageHandler } from "../../../src/index.ts";
@@ -17,6 +18,14 @@ test("nothing that a handler returns is ignored", async (t) => {
       [/Promise\.all/, [Promise.resolve(record("a"))]],
       [/Promise\.all/, [[1, { then: ignore }]]],
       [/Return that alone/, [undefined, quarantine("no")]],
+      [/in an array/, new Set([record("a")])],
+      [
+        /in an array/,
+        (function* () {
+          yield record("a");
+        })(),
+      ],
+      [/execute/, kyselySql`insert into applied values ('a')`],
     ];
     for (const [i, [advice, list]] of lists.entries()) {
       assert.equal((await inbox.dryRun(message(`l${i}`), () => list)).answer.kind, "failed");
@@ -54,6 +63,21 @@ test("nothing that a handler returns is ignored", async (t) => {
         );
         await client.query("rollback");
       }
+    } finally {
+      await client.query("rollback");
+      client.release();
+    }
+  });
+
+  await t.test("processInTransaction awaits a list of promises, and runs the statements in it", async () => {
+    const client = await pool.connect();
+    try {
+      await client.query("begin");
+      await inbox.processInTransaction(client, message("a"), () => [
+        client.query("insert into applied values ('a')"),
+      ]);
+      await inbox.processInTransaction(client, message("b"), () => [Promise.resolve(record("b"))]);
+      assert.equal((await client.query("select from applied")).rowCount, 2);
     } finally {
       await client.query("rollback");
       client.release();

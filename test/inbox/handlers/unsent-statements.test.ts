@@ -45,6 +45,19 @@ for (const driver of ["pg", "postgres.js", "postgres.js without prepare"]) {
     assert.match(String(error), /BigInt/);
   });
 
+  test(`${driver}: a handler recovers with a savepoint without awaiting the statements behind the failed one`, async (t) => {
+    const { inbox, debit, balances } = await bank(t, driver);
+    const { error } = await inbox.process(message("a"), async (_, { tx }) => {
+      await tx.query("savepoint s");
+      for (let round = 0; round < 2; round++) {
+        const [failing] = [tx.query("select 1 / 0"), tx.query(debit)];
+        await failing.catch(() => tx.query("rollback to savepoint s"));
+      }
+      await tx.query(debit);
+    });
+    assert.deepEqual([error, await balances()], [undefined, [90, 0]]);
+  });
+
   test(`${driver}: a handler that catches the driver's refusal commits its other statements`, async (t) => {
     const { inbox, debit, balances } = await bank(t, driver);
     const { outcome } = await inbox.process(message("a"), async (_, { tx }) => {
