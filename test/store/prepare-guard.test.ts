@@ -24,11 +24,13 @@ test("a function that is wrongly declared immutable gives each message its own r
     const inbox = createInbox({ store: postgres(pool), consumer, logger });
     const text = `select tenant() as ${consumer}`;
     const seen: unknown[] = [];
-    for (const tenant of tenants)
-      await inbox.process(message(tenant), async (_, { tx }) => {
-        await tx.query("select set_config('app.tenant', $1, true)", [tenant]);
+    await inbox.processBatch(
+      tenants.map((tenant) => message(tenant)),
+      async ({ id }, { tx }) => {
+        await tx.query("select set_config('app.tenant', $1, true)", [id]);
         seen.push((await tx.query(text)).rows[0]![consumer]);
-      });
+      },
+    );
     const { rowCount } = await pool.query("select from pg_prepared_statements where statement = $1", [text]);
     return {
       seen,

@@ -63,7 +63,7 @@ export interface DriverConnection {
    */
   readonly sendsAll?: (() => boolean) | undefined;
   /** Names the server process at the other end. Empty: none has answered yet. `undefined`: a pooler is between. */
-  server?(): string | undefined;
+  readonly server?: (() => string | undefined) | undefined;
   /** The id of the server's process. `undefined` if it is unknown, or a pooler is between. */
   pid?(): number | undefined;
   /** The setting `DateStyle`. */

@@ -84,6 +84,7 @@ export class Chain {
         return connection.query(text, values, format);
       },
       sendsAll: connection.sendsAll,
+      server: connection.server,
       status: connection.status,
       onLost: (listener) => void (link.lost === undefined ? listeners.push(listener) : listener(link.lost)),
       release,
