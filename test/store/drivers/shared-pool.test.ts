@@ -116,7 +116,9 @@ for (const driver of ["pg", "postgres.js"]) {
       ).outcome;
     assert.equal(await pay("a"), "applied");
     await pool.query("alter table account alter balance type numeric");
-    assert.deepEqual([await pay("b"), await pay("b")], ["failed", "applied"]);
+    // The first attempt fails, unless the changes of other tests have made the session drop all of its plans.
+    assert.match(`${await pay("b")}, ${await pay("b")}`, /^(?:failed, applied|applied, duplicate)$/);
+    assert.deepEqual((await pool.query("select balance from account")).rows, [{ balance: "2" }]);
   });
 
   test(`${driver}: DateStyle and type parsers apply to handlers, and not to the inbox's own rows`, async (t) => {
