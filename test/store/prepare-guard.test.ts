@@ -42,5 +42,9 @@ test("a function that is wrongly declared immutable gives each message its own r
   assert.deepEqual(await read("honest"), { seen: tenants, prepared: 1, warnings: 0 });
   await pool.query("alter function tenant immutable");
   assert.deepEqual(await read("wrong"), { seen: tenants, prepared: 0, warnings: 1 });
+  await pool.query(`
+    grant usage on schema inbox to pg_monitor; grant all on all tables in schema inbox to pg_monitor;
+    grant all on all sequences in schema inbox to pg_monitor; revoke select on pg_proc from public; set role pg_monitor`);
+  assert.deepEqual(await read("hidden"), { seen: tenants, prepared: 0, warnings: 0 });
   await pool.end();
 });

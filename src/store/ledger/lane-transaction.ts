@@ -153,8 +153,8 @@ export function beginTransaction(
   options: BeginOptions,
 ): LaneTransaction {
   const { isolation } = options;
-  void connection.query(isolation === "read committed" ? "begin" : `begin isolation level ${isolation}`);
   options.prepare?.look(connection);
+  void connection.query(isolation === "read committed" ? "begin" : `begin isolation level ${isolation}`);
   return laneTransaction(store, connection, name, options);
 }
 

@@ -1,3 +1,4 @@
+import { hasCode } from "../../errors.ts";
 import type { DriverConnection } from "../drivers/driver.ts";
 
 const lookEveryMs = 10_000;
@@ -34,7 +35,7 @@ export class PrepareGuard {
     return this.#allows;
   }
 
-  /** Reads the catalog in a transaction that has just begun, if that is due. */
+  /** Reads the catalog if that is due. Call it before BEGIN, so that an error does not abort the transaction. */
   look(connection: DriverConnection): void {
     const now = performance.now();
     // Behind a pooler, nothing is prepared.
@@ -45,8 +46,11 @@ export class PrepareGuard {
         this.#allows = row?.name === null;
         if (typeof row?.name === "string") this.#onFound(row.name);
       },
-      // The transaction fails too, and reports the error.
-      () => (this.#allows = false),
+      (error: unknown) => {
+        this.#allows = false;
+        // Some installations hide the code of functions. Each try would be an error in the server's log.
+        if (hasCode(error, "42501")) this.#lookAt = Infinity;
+      },
     );
   }
 }
