@@ -95,7 +95,7 @@ export type { Log, Logger } from "./observe/log.ts";
 export { sql, statement } from "./store/statement.ts";
 export type { BuiltStatement, QueryResult, Statement, Tx } from "./store/statement.ts";
 export type { Store } from "./store/store.ts";
-export type { IsolationLevel } from "./store/ledger/lane-transaction.ts";
+export type { IsolationLevel } from "./store/transaction/lane-transaction.ts";
 export type { PayloadKey, PayloadKeys } from "./store/sealer.ts";
 export { postgres, type ManySchemasOptions, type PostgresOptions } from "./store/postgres.ts";
 export type { SchemaOf, SchemaStores, SchemaSubject } from "./store/many-schemas/schema-stores.ts";

@@ -12,7 +12,7 @@ import { createLog, type Log, type Logger } from "../observe/log.ts";
 import { ormFrom, type Orm } from "../orm/orm.ts";
 import { retryPolicies, type RetryOptions, type RetryPolicies } from "../queue/retry.ts";
 import { checkStore } from "../store/check-store.ts";
-import type { BeginOptions, IsolationLevel } from "../store/ledger/lane-transaction.ts";
+import type { BeginOptions, IsolationLevel } from "../store/transaction/lane-transaction.ts";
 import type { SchemaStores } from "../store/many-schemas/schema-stores.ts";
 import type { Store } from "../store/store.ts";
 import { wholeNumber } from "../options/whole-number.ts";

@@ -3,7 +3,7 @@ import { connectionOver, type StoreCore } from "./connection.ts";
 import { driverFor } from "./drivers/detect.ts";
 import type { Driver, DriverConnection } from "./drivers/driver.ts";
 import { leaveGoneServers } from "./drivers/gone-server.ts";
-import { beginTransaction } from "./ledger/lane-transaction.ts";
+import { beginTransaction } from "./transaction/lane-transaction.ts";
 import { raiseSequences } from "./raise-sequences.ts";
 import { createSealer, type PayloadKeys } from "./sealer.ts";
 import { checkSchema } from "./schema/install.ts";

@@ -1,6 +1,6 @@
 import type { StoreCore } from "./connection.ts";
 import type { Driver } from "./drivers/driver.ts";
-import type { BeginOptions, LaneTransaction } from "./ledger/lane-transaction.ts";
+import type { BeginOptions, LaneTransaction } from "./transaction/lane-transaction.ts";
 
 /** Whose messages an operation is about. */
 export interface ConsumerName {

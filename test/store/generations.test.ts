@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createAdmin } from "../../src/operate/admin.ts";
 import type { NotNew } from "../../src/store/ledger/claim.ts";
-import type { IsolationLevel } from "../../src/store/ledger/lane-transaction.ts";
+import type { IsolationLevel } from "../../src/store/transaction/lane-transaction.ts";
 import { quarantineMessage } from "../../src/store/quarantine/quarantine-message.ts";
 import { accept } from "../../src/store/queue/accept.ts";
 import { putOffMessage } from "../../src/store/queue/put-off.ts";

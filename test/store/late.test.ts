@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import type { NotNew } from "../../src/store/ledger/claim.ts";
-import { joinedTransaction } from "../../src/store/ledger/joined-transaction.ts";
-import type { IsolationLevel } from "../../src/store/ledger/lane-transaction.ts";
+import { joinedTransaction } from "../../src/store/transaction/joined-transaction.ts";
+import type { IsolationLevel } from "../../src/store/transaction/lane-transaction.ts";
 import { accept } from "../../src/store/queue/accept.ts";
 import type { StoredMessage } from "../../src/store/queue/stored-message.ts";
 import { listRetention, type RetentionRow } from "../../src/store/retention/list-retention.ts";

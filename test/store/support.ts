@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import type pg from "pg";
 import { identityDigest } from "../../src/message/identity.ts";
-import type { BeginOptions, LaneTransaction } from "../../src/store/ledger/lane-transaction.ts";
+import type { BeginOptions, LaneTransaction } from "../../src/store/transaction/lane-transaction.ts";
 import { postgres, type PostgresOptions } from "../../src/store/postgres.ts";
 import type { QuarantineInsert } from "../../src/store/quarantine/quarantine-message.ts";
 import type { PutOff } from "../../src/store/queue/put-off.ts";

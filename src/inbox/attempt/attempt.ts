@@ -1,5 +1,5 @@
 import { publish } from "../../observe/events.ts";
-import type { LaneTransaction } from "../../store/ledger/lane-transaction.ts";
+import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import { afterFailedClaim, afterRollback } from "../failure/after-rollback.ts";
 import { leaveQueue } from "../failure/leave-queue.ts";
 import { quarantineDoubtful } from "../failure/quarantine-doubtful.ts";

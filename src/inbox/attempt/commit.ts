@@ -1,5 +1,5 @@
 import { hasCode, ignore } from "../../errors.ts";
-import type { LaneTransaction } from "../../store/ledger/lane-transaction.ts";
+import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import { unexpectedRows } from "../../store/statement.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { Blame } from "../failure/blame.ts";

@@ -1,7 +1,7 @@
 import { codeOf, InboxError } from "../../errors.ts";
 import { errorToStore } from "../../message/error-text.ts";
 import { isRejected } from "../../message/message.ts";
-import type { LaneTransaction } from "../../store/ledger/lane-transaction.ts";
+import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import { blameOf } from "../failure/blame.ts";
 import { firstFailed } from "../attempt/commit.ts";
 import { createInterrupt } from "../handlers/interrupt.ts";

@@ -1,8 +1,8 @@
 import { hasCode, InboxError } from "../../errors.ts";
 import { connectionOver } from "../../store/connection.ts";
 import { userTransaction } from "../../store/drivers/user-transaction.ts";
-import { joinedTransaction, type JoinedTransaction } from "../../store/ledger/joined-transaction.ts";
-import { aborted } from "../../store/ledger/open-transaction.ts";
+import { joinedTransaction, type JoinedTransaction } from "../../store/transaction/joined-transaction.ts";
+import { aborted } from "../../store/transaction/check-transaction.ts";
 import { raiseSequences } from "../../store/raise-sequences.ts";
 import type { Store } from "../../store/store.ts";
 import { isDone, type Known } from "../claim/known.ts";

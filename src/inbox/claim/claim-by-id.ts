@@ -1,5 +1,5 @@
 import { ignore } from "../../errors.ts";
-import type { ClaimTransaction } from "../../store/ledger/lane-transaction.ts";
+import type { ClaimTransaction } from "../../store/transaction/lane-transaction.ts";
 import { storedMessage } from "../failure/put-off.ts";
 import { withResults } from "./kept-results.ts";
 import type { Claiming } from "./claiming.ts";

@@ -1,5 +1,5 @@
 import { ignore, InboxError } from "../../errors.ts";
-import type { ClaimTransaction } from "../../store/ledger/lane-transaction.ts";
+import type { ClaimTransaction } from "../../store/transaction/lane-transaction.ts";
 import type { Doubtful } from "../failure/quarantine-doubtful.ts";
 import type { Batch, Item } from "../item.ts";
 import type { VersionsProtection } from "../protection.ts";

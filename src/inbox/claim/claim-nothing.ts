@@ -1,4 +1,4 @@
-import type { ClaimTransaction } from "../../store/ledger/lane-transaction.ts";
+import type { ClaimTransaction } from "../../store/transaction/lane-transaction.ts";
 import { claimById } from "./claim-by-id.ts";
 import type { Claiming } from "./claiming.ts";
 import { findParked } from "./parked.ts";

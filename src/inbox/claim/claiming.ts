@@ -1,4 +1,4 @@
-import type { ClaimTransaction, LaneTransaction } from "../../store/ledger/lane-transaction.ts";
+import type { ClaimTransaction, LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import type { Doubtful } from "../failure/quarantine-doubtful.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";

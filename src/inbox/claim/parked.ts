@@ -1,4 +1,4 @@
-import type { ClaimTransaction } from "../../store/ledger/lane-transaction.ts";
+import type { ClaimTransaction } from "../../store/transaction/lane-transaction.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 

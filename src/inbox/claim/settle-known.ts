@@ -1,4 +1,4 @@
-import type { LaneTransaction } from "../../store/ledger/lane-transaction.ts";
+import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import { quarantineDoubtful } from "../failure/quarantine-doubtful.ts";
 import type { Batch } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";

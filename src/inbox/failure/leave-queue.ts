@@ -1,4 +1,4 @@
-import type { LaneTransaction } from "../../store/ledger/lane-transaction.ts";
+import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import { isDone, type Known } from "../claim/known.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";

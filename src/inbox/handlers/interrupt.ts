@@ -1,5 +1,5 @@
 import { InboxError } from "../../errors.ts";
-import type { LaneTransaction } from "../../store/ledger/lane-transaction.ts";
+import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import type { Batch } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 

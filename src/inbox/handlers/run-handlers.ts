@@ -1,5 +1,5 @@
 import { hasCode } from "../../errors.ts";
-import type { LaneTransaction } from "../../store/ledger/lane-transaction.ts";
+import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import type { BuiltStatement, QueryResult } from "../../store/statement.ts";
 import { collectEffects, type CollectedEffects } from "./handler-outbox.ts";
 import type { BatchHandler, MessageHandler } from "../handler.ts";

@@ -1,7 +1,7 @@
 import { errorToLog } from "../../message/error-text.ts";
 import { showValue } from "../../message/show-value.ts";
-import type { LaneTransaction } from "../../store/ledger/lane-transaction.ts";
-import type { Closable, OrmTransaction } from "../../store/ledger/opened-transaction.ts";
+import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
+import type { Closable, OrmTransaction } from "../../store/transaction/opened-transaction.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { rollbackMs } from "./interrupt.ts";
 

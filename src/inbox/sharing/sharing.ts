@@ -1,5 +1,5 @@
 import { errorToLog } from "../../message/error-text.ts";
-import type { LaneTransaction } from "../../store/ledger/lane-transaction.ts";
+import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import type { Plain } from "../../store/sharing/review.ts";
 import type { Handler } from "../handler.ts";
 import { keyOf, type Batch, type Item } from "../item.ts";

@@ -1,4 +1,4 @@
-import { Chain } from "../../store/ledger/chain.ts";
+import { Chain } from "../../store/transaction/chain.ts";
 import type { Batch, Item } from "../item.ts";
 import { KeyLines } from "./key-lines.ts";
 import { takeBatch, type LanePlan } from "./take-batch.ts";

@@ -1,8 +1,8 @@
 import { invalidOption, type InboxError } from "../../errors.ts";
 import { kindOf } from "../../orm/orm.ts";
 import type { Driver } from "./driver.ts";
-import { pgDriver, type PgDriverOptions } from "./pg.ts";
-import type { PgPoolLike } from "./pg-client.ts";
+import { pgDriver, type PgDriverOptions } from "./pg/pg.ts";
+import type { PgPoolLike } from "./pg/pg-client.ts";
 import { postgresJsDriver } from "./postgres-js.ts";
 import type { PostgresJsLike } from "./postgres-js-client.ts";
 import { describeGiven, shapeOf } from "./shapes.ts";

@@ -10,7 +10,7 @@ import {
 import type { StoreFacts } from "../connection.ts";
 import { userTransaction } from "../drivers/user-transaction.ts";
 import { inSchema } from "../in-schema.ts";
-import { aborted, notATransaction, openTransaction } from "../ledger/open-transaction.ts";
+import { aborted, notATransaction, openTransaction } from "../transaction/check-transaction.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
 import { exceptionList, stated } from "../stated-answer.ts";
 import type { Statement } from "../statement.ts";

@@ -5,7 +5,7 @@ import { inSchema } from "../in-schema.ts";
 import { exceptionList, stated, unclearAnswer } from "../stated-answer.ts";
 import type { Statement } from "../statement.ts";
 import type { ConsumerName } from "../store.ts";
-import { roleColumn } from "./own-role.ts";
+import { roleColumn } from "../transaction/own-role.ts";
 
 /** One message as the claim sees it. */
 export interface Claim {

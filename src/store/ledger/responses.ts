@@ -2,7 +2,7 @@ import { query, withDriverConnection, type StoreCore, type StoreFacts } from "..
 import { inSchema } from "../in-schema.ts";
 import { storedBody, type BodyRow } from "../sealer.ts";
 import { statement, type BuiltStatement } from "../statement.ts";
-import { InboxStatement } from "./own-role.ts";
+import { InboxStatement } from "../transaction/own-role.ts";
 
 /** A response to an HTTP request. */
 export interface Answer {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pgDriver } from "../../../src/store/drivers/pg.ts";
+import { pgDriver } from "../../../src/store/drivers/pg/pg.ts";
 import type { DriverConnection } from "../../../src/store/drivers/driver.ts";
 import { pgbouncerPath, startPgbouncer } from "../../support/pgbouncer.ts";
 import { testDatabase, testPool, testUrl } from "../../support/postgres.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pgDriver } from "../../../src/store/drivers/pg.ts";
+import { pgDriver } from "../../../src/store/drivers/pg/pg.ts";
 import { testDatabase } from "../../support/postgres.ts";
 
 void test("adds one error listener to a pool, however many drivers are made", async (t) => {

@@ -2,8 +2,8 @@ import pg from "pg";
 import postgres from "postgres";
 import postgres4 from "postgres-4";
 import type { Driver } from "../../../src/store/drivers/driver.ts";
-import { pgDriver } from "../../../src/store/drivers/pg.ts";
-import type { PgClientLike, PgPoolLike } from "../../../src/store/drivers/pg-client.ts";
+import { pgDriver } from "../../../src/store/drivers/pg/pg.ts";
+import type { PgClientLike, PgPoolLike } from "../../../src/store/drivers/pg/pg-client.ts";
 import { postgresJsDriver } from "../../../src/store/drivers/postgres-js.ts";
 import { onTestEnd, type Scope } from "../../support/cleanup.ts";
 

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { hasCode } from "../../../src/errors.ts";
 import { settle, type Verdict } from "../../../src/store/effects/settle.ts";
-import type { LaneTransaction } from "../../../src/store/ledger/lane-transaction.ts";
+import type { LaneTransaction } from "../../../src/store/transaction/lane-transaction.ts";
 import { decide } from "../../../src/store/quarantine/decide.ts";
 import { quarantineMessage } from "../../../src/store/quarantine/quarantine-message.ts";
 import { putOffMessage } from "../../../src/store/queue/put-off.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { IsolationLevel } from "../../../../src/store/ledger/lane-transaction.ts";
+import type { IsolationLevel } from "../../../../src/store/transaction/lane-transaction.ts";
 import { accept } from "../../../../src/store/queue/accept.ts";
 import type { StoredMessage } from "../../../../src/store/queue/stored-message.ts";
 import { take } from "../../../../src/store/queue/take.ts";

@@ -27,11 +27,11 @@ import {
   unclaimStatement,
   type Claim,
   type Claimed,
-} from "./claim.ts";
-import { lockEntities, moveEntities, type Entity } from "./entities.ts";
+} from "../ledger/claim.ts";
+import { lockEntities, moveEntities, type Entity } from "../ledger/entities.ts";
 import { InboxStatement, returnRoleSql, roleColumn, roleIn, takeRoleSql } from "./own-role.ts";
 import type { PrepareGuard } from "./prepare-guard.ts";
-import { findResults, keepResults, type KeptResult } from "./results.ts";
+import { findResults, keepResults, type KeptResult } from "../ledger/results.ts";
 
 export type IsolationLevel = "read committed" | "repeatable read" | "serializable";
 

@@ -13,13 +13,13 @@ import {
   unclaimStatement,
   type NotNew,
   type Claimed,
-} from "./claim.ts";
-import { lockEntities, moveEntities } from "./entities.ts";
-import { findKnown } from "./find-known.ts";
+} from "../ledger/claim.ts";
+import { lockEntities, moveEntities } from "../ledger/entities.ts";
+import { findKnown } from "../ledger/find-known.ts";
 import type { ClaimTransaction } from "./lane-transaction.ts";
-import { aborted, notATransaction, openTransaction } from "./open-transaction.ts";
+import { aborted, notATransaction, openTransaction } from "./check-transaction.ts";
 import { returnRoleSql, roleColumn, roleIn, takeRoleSql } from "./own-role.ts";
-import { findResults, keepResults } from "./results.ts";
+import { findResults, keepResults } from "../ledger/results.ts";
 import { isPausedIn } from "../queue/pauses.ts";
 
 /** What is needed to join a transaction. */

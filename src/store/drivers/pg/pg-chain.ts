@@ -1,7 +1,7 @@
-import type { TypeParsers } from "../statement.ts";
-import { ownParser } from "./own-types.ts";
+import type { TypeParsers } from "../../statement.ts";
+import { ownParser } from "../own-types.ts";
 import type { PgClientLike } from "./pg-client.ts";
-import { endsTheSession, isBegin, type PendingStatement, type Wire, type WireEvents } from "./pending.ts";
+import { endsTheSession, isBegin, type PendingStatement, type Wire, type WireEvents } from "../pending.ts";
 
 /**
  * Sends the statements of a client one after another, through its public `query`: for `pg.native`, and for

@@ -1,4 +1,4 @@
-import type { RowFormat } from "../statement.ts";
+import type { RowFormat } from "../../statement.ts";
 import { MessageWriter } from "./pg-messages.ts";
 
 /** The part of a `pg` pool that is used. `Pool` of `pg` 8 satisfies it. */

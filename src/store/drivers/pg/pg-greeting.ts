@@ -1,5 +1,5 @@
-import { ignore } from "../../errors.ts";
-import { greeting } from "./pending.ts";
+import { ignore } from "../../../errors.ts";
+import { greeting } from "../pending.ts";
 import { flightParts, type PgClientLike, type PgFlightParts } from "./pg-client.ts";
 
 /** What is known of a client, as long as it lives. */

@@ -1,5 +1,5 @@
-import type { HandlerFormat } from "../statement.ts";
-import { ownParser, type Parser } from "./own-types.ts";
+import type { HandlerFormat } from "../../statement.ts";
+import { ownParser, type Parser } from "../own-types.ts";
 import type { PgField } from "./pg-client.ts";
 
 /** Makes a row of the values that the server sent. `parserOf`: the application's parsers, for the statements of handlers. */

@@ -1,5 +1,5 @@
-import { sqlStrings } from "../../orm/sql-outline.ts";
-import type { PendingStatement } from "./pending.ts";
+import { sqlStrings } from "../../../orm/sql-outline.ts";
+import type { PendingStatement } from "../pending.ts";
 import type { PgField } from "./pg-client.ts";
 import type { WireValue } from "./pg-messages.ts";
 

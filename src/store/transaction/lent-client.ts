@@ -1,5 +1,5 @@
 import { ignore, InboxError } from "../../errors.ts";
-import { isOutOfDate } from "../drivers/pg-kept-statements.ts";
+import { isOutOfDate } from "../drivers/pg/pg-kept-statements.ts";
 import type { QueryResult, Statement } from "../statement.ts";
 import type { LaneTransaction } from "./lane-transaction.ts";
 

@@ -6,7 +6,7 @@ import type { ConsumerName } from "../store.ts";
 import { laneTransaction, type BeginOptions, type LaneTransaction } from "./lane-transaction.ts";
 import type { LentClient } from "./lent-client.ts";
 import { connectionIn, isFromServer } from "./orm-connection.ts";
-import { overhear, type Overheard } from "./overheard.ts";
+import { overhear, type Overheard } from "../drivers/pg/overheard.ts";
 
 /** An ORM's transaction function that waits for the inbox. */
 export interface Opened {

@@ -1,6 +1,6 @@
 import type { AsyncResource } from "node:async_hooks";
-import { byText } from "../../util/by-text.ts";
-import { isBegin, type PendingStatement } from "./pending.ts";
+import { byText } from "../../../util/by-text.ts";
+import { isBegin, type PendingStatement } from "../pending.ts";
 import type { StatementUse } from "./pg-kept-statements.ts";
 import type { WireValue } from "./pg-messages.ts";
 

@@ -1,7 +1,7 @@
 import { AsyncResource } from "node:async_hooks";
 import { setImmediate } from "node:timers";
-import type { QueryResult } from "../statement.ts";
-import type { PendingStatement, Wire, WireEvents } from "./pending.ts";
+import type { QueryResult } from "../../statement.ts";
+import type { PendingStatement, Wire, WireEvents } from "../pending.ts";
 import type { PgFlightParts } from "./pg-client.ts";
 import { begins, groupsOf, hasBegin, wordingOf, type Entry, type Group } from "./pg-groups.ts";
 import {
