@@ -6,7 +6,7 @@ import { markdownTable } from "./markdown-table.ts";
 
 const head = `# Command line reference
 
-Run a command as \`npx inbox COMMAND\`. \`--help\` adds examples, and \`inbox --version\` prints the version.
+Run a command as \`npx --no-install inbox COMMAND\`. \`--help\` adds examples, and \`inbox --version\` prints the version.
 \`npm run docs\` writes this page from the commands in \`src/cli\`.
 
 Commands find the database by \`DATABASE_URL\`, or by \`PGHOST\` and the other variables of libpq. They write data to stdout and

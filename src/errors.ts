@@ -54,8 +54,8 @@ const final = {
     "processInTransaction or outbox.send needs an open transaction, and got something else. See docs/drivers.md.",
   "transaction-sealed":
     "A handler's tx or outbox was used after the handler had ended. Await everything inside the handler.",
-  "schema-missing": "The inbox's tables do not exist. Run: inbox migrate",
-  "schema-outdated": "The inbox's tables are older than this release. Run: inbox migrate",
+  "schema-missing": "The inbox's tables do not exist. Run: npx --no-install inbox migrate",
+  "schema-outdated": "The inbox's tables are older than this release. Run: npx --no-install inbox migrate",
   "schema-newer": "The inbox's tables are newer than this release. Update the package transactional-inbox.",
   "rights-missing":
     "The database role lacks privileges on the inbox's tables. The message says what to grant. See docs/deploying.md.",
@@ -95,10 +95,11 @@ const final = {
   "effect-conflict":
     "An effect with this id but another payload was asked for before. Nothing was added. Use another id for another effect.",
   "source-in-use": "A process still reads this source. Stop it, then retire the source.",
-  "source-unknown": "No source with this name has reported progress for the consumer. See: inbox status",
+  "source-unknown":
+    "No source with this name has reported progress for the consumer. See: npx --no-install inbox status",
   "identity-unknown": "The consumer has no message with this id.",
   "window-too-short":
-    "Copies of a message may arrive after its id was deleted. Keep ids longer. See: inbox retention plan",
+    "Copies of a message may arrive after its id was deleted. Keep ids longer. See: npx --no-install inbox retention plan",
   "replay-refused":
     "The replay names no policy, or its policy does not allow it. The message says why. Nothing was run.",
   "effect-refused": "The handler asked for an effect in a replay that allows none. The replay stopped there.",

@@ -6,17 +6,17 @@ groups:
         expr: max by (inbox_consumer_name) (inbox_quarantine_open) > 0
         annotations:
           summary: "{{ $value }} messages of {{ $labels.inbox_consumer_name }} are in quarantine."
-          description: "See: inbox quarantine list --groups --consumer {{ $labels.inbox_consumer_name }}"
+          description: "See: npx --no-install inbox quarantine list --groups --consumer {{ $labels.inbox_consumer_name }}"
       - alert: InboxEffectNeedsDecision
         expr: max by (inbox_destination_name) (inbox_outbox_effects{inbox_state="quarantined"}) > 0
         annotations:
           summary: "{{ $value }} effects for {{ $labels.inbox_destination_name }} are in quarantine."
-          description: "See: inbox quarantine list --groups --destination {{ $labels.inbox_destination_name }}"
+          description: "See: npx --no-install inbox quarantine list --groups --destination {{ $labels.inbox_destination_name }}"
       - alert: InboxWrongIds
         expr: sum by (inbox_consumer_name, inbox_producer_name, inbox_finding) (inbox_id_faults_total) > 0
         annotations:
           summary: "The ids of {{ $labels.inbox_producer_name }} look wrong: {{ $labels.inbox_finding }}."
-          description: "See: inbox doctor"
+          description: "See: npx --no-install inbox doctor"
       - alert: InboxFailing
         expr: |
           sum by (inbox_consumer_name) (rate(inbox_handler_failures_total[5m])) > 0
@@ -38,15 +38,15 @@ groups:
         expr: max by (inbox_consumer_name) (inbox_waiting_age_seconds) > 3600
         annotations:
           summary: "A message of {{ $labels.inbox_consumer_name }} has waited for {{ $value | humanizeDuration }}."
-          description: "See: inbox waiting --consumer {{ $labels.inbox_consumer_name }}"
+          description: "See: npx --no-install inbox waiting --consumer {{ $labels.inbox_consumer_name }}"
       # Raise the limit if you ask for effects with a longer delayMs.
       - alert: InboxEffectWaits
         expr: max by (inbox_destination_name) (inbox_outbox_age_seconds) > 3600
         annotations:
           summary: "An effect for {{ $labels.inbox_destination_name }} has waited for {{ $value | humanizeDuration }}."
-          description: "See: inbox status"
+          description: "See: npx --no-install inbox status"
       - alert: InboxIdsNotDeleted
         expr: max by (inbox_consumer_name) (inbox_ledger_overdue_seconds) > 86400
         annotations:
           summary: "Old ids of {{ $labels.inbox_consumer_name }} are not deleted."
-          description: "See: inbox status. It names the source that makes no progress."
+          description: "See: npx --no-install inbox status. It names the source that makes no progress."

@@ -52,7 +52,7 @@ function refuseAnotherCopy(file: string): void {
   }
   if (theirs !== ours) {
     throw new UsageError(
-      `${file} uses the ${packageName} at ${theirs}, this command is another copy. Run that one's: npx inbox run ...`,
+      `${file} uses the ${packageName} at ${theirs}, this command is another copy. Run that one's: npx --no-install inbox run ...`,
     );
   }
 }

@@ -83,6 +83,9 @@ Examples:
   $ inbox quarantine retry 17 --why "the account exists now"
   $ inbox explain order-17
 
+In a project, type "npx --no-install inbox" for "inbox". Keep the flag: without
+it, npx may fetch an unrelated package.
+
 Set DATABASE_URL, or PGHOST and the other variables of libpq. Without them,
 "inbox run" starts the PostgreSQL that npm ships, in .inbox/postgres.
 

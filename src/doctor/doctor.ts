@@ -1,3 +1,4 @@
+import { launcher } from "../message/printed-command.ts";
 import { checkStore } from "../store/check-store.ts";
 import { quoteSchema } from "../store/schema/schema-name.ts";
 import type { Store } from "../store/store.ts";
@@ -42,7 +43,7 @@ export function findingOf(store: Store, code: FindingCode, problem: Problem): Fi
   const commands = (problem.commands ?? []).map((line) =>
     line.endsWith(";")
       ? line.replace(/^update inbox\./, `update ${quoteSchema(store.schema)}.`)
-      : line + place,
+      : `${launcher} ${line}${place}`,
   );
   return { code, about: [], ...problem, commands };
 }

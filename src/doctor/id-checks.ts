@@ -75,7 +75,7 @@ const partOf = ({ consumer, producer, fault, messages, agoMs = 0 }: Seen): Part 
 export function describeIdFault(seen: FaultyIds & { readonly fault: IdFault }): string {
   const { name, details } = partOf(seen);
   const { problem, why } = descriptions[seen.fault](`${name} (${details})`);
-  return `${problem} ${why} See: inbox doctor`;
+  return `${problem} ${why} See: npx --no-install inbox doctor`;
 }
 
 const check =

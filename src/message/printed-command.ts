@@ -1,5 +1,8 @@
 import { shellWord } from "./show-value.ts";
 
+/** Runs the project's own `inbox`. Without `--no-install`, npx would fetch the unrelated package of that name. */
+export const launcher = "npx --no-install";
+
 /** The options of a command by their long names. `--` is its argument, if that is a text from a message. */
 export type CommandOptions = Readonly<Record<string, string | number | undefined>>;
 
@@ -13,7 +16,7 @@ export function commandParts(
   const looksLikeOption = word?.startsWith("-") === true;
   const first = ["inbox", ...words, looksLikeOption ? undefined : word].filter((one) => one !== undefined);
   return [
-    first.map(shellWord).join(" "),
+    `${launcher} ${first.map(shellWord).join(" ")}`,
     ...Object.entries({ ...options, schema: schema === "inbox" ? undefined : schema }).flatMap(
       ([name, value]) => (value === undefined ? [] : `--${name} ${shellWord(String(value))}`),
     ),

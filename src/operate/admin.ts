@@ -286,7 +286,7 @@ export function createAdmin(options: AdminOptions): Admin {
       if (await retireSource(store, consumer, source, checkedDecider(decider))) return;
       throw new InboxError(
         "source-unknown",
-        `${JSON.stringify(consumer)} has no source ${JSON.stringify(source)}. To see its sources, run: inbox status`,
+        `${JSON.stringify(consumer)} has no source ${JSON.stringify(source)}. To see its sources, run: npx --no-install inbox status`,
       );
     },
     erase: async (consumer, identity, decider, { discard = false, effects = [], dryRun = false } = {}) =>

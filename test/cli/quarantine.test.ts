@@ -256,7 +256,7 @@ test("without the inbox's tables, a command says how to create them", async (t) 
     env: { DATABASE_URL: url },
   });
   assert.equal(code, 1);
-  assert.match(stderr, /Run: inbox migrate --schema/);
+  assert.match(stderr, /Run: npx --no-install inbox migrate --schema/);
 });
 
 test("an entry's id belongs to one schema: with several, nothing is decided", async () => {

@@ -282,5 +282,5 @@ test("a schema that is not migrated is refused with --no-migrate", async (t) => 
     { env: { DATABASE_URL: url } },
   );
   assert.equal(code, 1);
-  assert.match(stderr, /Run: inbox migrate/);
+  assert.match(stderr, /Run: npx --no-install inbox migrate/);
 });

@@ -207,7 +207,7 @@ test("inbox run and inbox doctor --alert tell a webhook, whose URL is never show
   const second = await doctor({}, "--alert", secretFile(cwd, `${url}\n`));
   assert.match(
     told[0]!,
-    /^transactional-inbox: There are new messages of "accounting" in quarantine: handler-rejected \(5 so far\)\.\n[^]*\n    inbox quarantine show \d+ --schema /,
+    /^transactional-inbox: There are new messages of "accounting" in quarantine: handler-rejected \(5 so far\)\.\n[^]*\n    npx --no-install inbox quarantine show \d+ --schema /,
   );
   const third = await doctor({ INBOX_ALERT: secretFile(cwd, "s3cr3t") });
   assert.equal(third.code, 2);

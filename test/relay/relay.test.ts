@@ -446,7 +446,7 @@ test("each new kind of failure is logged once at first, without what the destina
   assert.equal(linesOf("email").length, 1);
   assert.match(
     linesOf("email")[0]!,
-    /^error: "email" did not accept the effect "m\d+": it answered 422\. It waits for a decision\. See: inbox quarantine list --schema \w+$/,
+    /^error: "email" did not accept the effect "m\d+": it answered 422\. It waits for a decision\. See: npx --no-install inbox quarantine list --schema \w+$/,
   );
   assert.equal(linesOf("sms").length, 1);
   assert.match(

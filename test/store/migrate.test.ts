@@ -221,7 +221,7 @@ test("finds nothing to do for a role that may only use the tables, and says what
   };
   await refused(
     migrate(limited, { schema: `${schema}_new` }),
-    `. Let the owner of the database run: inbox migrate --schema ${schema}_new --role ${role}. Or `,
+    `. Let the owner of the database run: npx --no-install inbox migrate --schema ${schema}_new --role ${role}. Or `,
   );
   await refused(migrate(limited, { schema }), `grant usage, create on schema "${schema}" to ${role}`);
   await migrate(pool, { schema });
@@ -313,7 +313,7 @@ test("refuses a database whose encoding cannot hold every id", async (t) => {
 test("says what is wrong with a schema that is not installed", async (t) => {
   const { pool, schema } = await testDatabase(t);
   const check = () => ping(postgres(pool, { schema }));
-  await assert.rejects(check(), { code: "schema-missing", message: /Run: inbox migrate/ });
+  await assert.rejects(check(), { code: "schema-missing", message: /Run: npx --no-install inbox migrate/ });
   await migrate(pool, { schema });
   await check();
   await pool.query(`delete from ${schema}.migration`);

@@ -1,5 +1,5 @@
 import type pg from "pg";
-// In a project of your own: from "transactional-inbox". Or run: inbox migrate
+// In a project of your own: from "transactional-inbox". Or run: npx --no-install inbox migrate
 import { migrate } from "transactional-inbox";
 
 /** The tables of the ledger's database. */

@@ -154,12 +154,16 @@ function conclude(io: Io, stats: RunStats, opened: RunSource, given: Conclusion)
   for (const [reason, count] of Object.entries(ignored)) io.say(`${count} ignored: ${printable(reason)}.`);
   const flag = given.schema === "inbox" ? "" : ` --schema ${given.schema}`;
   if (quarantined(summary) > 0) {
-    io.say(`${quarantined(summary)} went to quarantine. See: inbox quarantine list --groups${flag}`);
+    io.say(
+      `${quarantined(summary)} went to quarantine. See: npx --no-install inbox quarantine list --groups${flag}`,
+    );
   }
   if (summary.stored > 0)
-    io.say(`Stored before and not applied yet: ${summary.stored}. See: inbox status${flag}`);
+    io.say(`Stored before and not applied yet: ${summary.stored}. See: npx --no-install inbox status${flag}`);
   if (summary.waiting > 0) {
-    io.say(`${summary.waiting} wait for another attempt, or for a decision. See: inbox waiting${flag}`);
+    io.say(
+      `${summary.waiting} wait for another attempt, or for a decision. See: npx --no-install inbox waiting${flag}`,
+    );
   }
   if (unsettled > 0 && fromStdin) {
     io.say(`${unsettled} messages were read from stdin and not applied: send them again.`);

@@ -34,7 +34,9 @@ export const statusCommand = (io: Io): Command =>
       withStore(io, options, async (opened) => {
         if (options.watch && options.json) throw new UsageError("Use either --watch or --json.");
         if (options.watch && io.manySchemas)
-          throw new UsageError("--watch shows one schema. To watch several, use: inbox console");
+          throw new UsageError(
+            "--watch shows one schema. To watch several, use: npx --no-install inbox console",
+          );
         const read = (): Promise<Status> => withLockNotice(io, opened.store, () => readStatus(opened));
         if (options.watch)
           return showLive(io, async () => {

@@ -34,7 +34,7 @@ async function list(call: Call): Promise<void> {
 }
 
 const missing = (): InboxError =>
-  new InboxError("entry-missing", "No waiting message has this id. See: inbox explain");
+  new InboxError("entry-missing", "No waiting message has this id. See: npx --no-install inbox explain");
 const nameOf = ({ consumer, tenant, producer, messageId: id }: PendingRow): ConsumersMessage => ({
   consumer,
   tenant,

@@ -140,7 +140,7 @@ async function declareWindows(store: Store, windowsMs: Readonly<Record<string, n
       await setWindow(store, { consumer }, windowMs, { by: "createCleanup", why: "its option windowsMs" });
     if (storedMs > windowMs)
       warnOfOption(
-        `windowsMs.${consumer} is shorter than the stored window, which stays. See: inbox retention set`,
+        `windowsMs.${consumer} is shorter than the stored window, which stays. See: npx --no-install inbox retention set`,
       );
   }
 }

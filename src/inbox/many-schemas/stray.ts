@@ -4,7 +4,7 @@ import type { SchemaStores } from "../../store/many-schemas/schema-stores.ts";
 import { quarantine, retryIn, type MessageHandler } from "../handler.ts";
 
 export const missingSchema = (schema: string): string =>
-  `Schema "${schema}" holds no inbox. Run: inbox migrate --schema ${schema}`;
+  `Schema "${schema}" holds no inbox. Run: npx --no-install inbox migrate --schema ${schema}`;
 
 /**
  * Handles messages that had no schema when they came. They fail until it exists. Then `handOver` gives them to it, and resolves with false

@@ -40,4 +40,4 @@ export const isOverdue = (row: RetentionRow, everyMs: number = cleanupEveryMs): 
 /** One line for people. */
 export const describeOverdue = ({ consumer, overdueMs }: RetentionRow): string =>
   `Cleanup is behind: the oldest ids of ${JSON.stringify(consumer)} should have been deleted ${showDuration(overdueMs)} ago. ` +
-  "It now works up to half of the time. If that is not enough, delete whole generations: inbox retention clean --rotate";
+  "It now works up to half of the time. If that is not enough, delete whole generations: npx --no-install inbox retention clean --rotate";

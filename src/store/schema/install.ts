@@ -90,7 +90,7 @@ async function migrateOnce(
     checkEncoding(place);
     // Not "if not exists": that asks for the right to create even if the thing is there.
     if (!place.schema) {
-      advice = `Let the owner of the database run: inbox migrate${schemaFlag(name)} --role ${place.role}. Or let the owner grant the right to create schemas: grant create on database ${place.database} to ${place.role};`;
+      advice = `Let the owner of the database run: npx --no-install inbox migrate${schemaFlag(name)} --role ${place.role}. Or let the owner grant the right to create schemas: grant create on database ${place.database} to ${place.role};`;
       await connection.query(`create schema ${schema}`);
     }
     if (!place.installed) {
@@ -199,13 +199,13 @@ export async function checkSchema(
   if (!place.installed) {
     throw new InboxError(
       "schema-missing",
-      `Schema ${schema} holds no inbox. Run: inbox migrate${schemaFlag(name)}`,
+      `Schema ${schema} holds no inbox. Run: npx --no-install inbox migrate${schemaFlag(name)}`,
     );
   }
   if (place.unconverted) {
     throw new InboxError(
       "schema-outdated",
-      `Schema ${schema} is from an earlier release and must be converted. Do not use a new schema: old messages would be applied again. Stop the old processes. Run: inbox migrate${schemaFlag(name)}`,
+      `Schema ${schema} is from an earlier release and must be converted. Do not use a new schema: old messages would be applied again. Stop the old processes. Run: npx --no-install inbox migrate${schemaFlag(name)}`,
     );
   }
   const installed = await readInstalled(connection, schema, release).catch((error: unknown) => {
@@ -214,7 +214,7 @@ export async function checkSchema(
   if (installed.version < release.steps.length) {
     throw new InboxError(
       "schema-outdated",
-      `Schema ${schema} is at version ${installed.version}, this release needs ${release.steps.length}. Run: inbox migrate${schemaFlag(name)}`,
+      `Schema ${schema} is at version ${installed.version}, this release needs ${release.steps.length}. Run: npx --no-install inbox migrate${schemaFlag(name)}`,
     );
   }
   refuseTooOld(name, installed, release);
@@ -285,7 +285,7 @@ function checkEncoding({ database, encoding }: Place): void {
 }
 
 const useAdvice = (name: string, { role }: Place): string =>
-  `Run as the role that owns the tables: inbox migrate${schemaFlag(name)} --role ${role}`;
+  `Run as the role that owns the tables: npx --no-install inbox migrate${schemaFlag(name)} --role ${role}`;
 
 interface Installed {
   readonly version: number;

@@ -228,7 +228,7 @@ test("names what to run when the schema is not there", async (t) => {
   assert.equal(result.outcome, "failed");
   assert.match(
     result.error?.message ?? "",
-    /Schema "?no_inbox_here"? holds no inbox\. Run: inbox migrate --schema no_inbox_here/,
+    /Schema "?no_inbox_here"? holds no inbox\. Run: npx --no-install inbox migrate --schema no_inbox_here/,
   );
 });
 

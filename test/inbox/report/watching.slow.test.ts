@@ -101,7 +101,7 @@ test("a conflict and a failure are logged whichever way the message came", async
   );
   assert.match(
     logged[1]!,
-    /^error: Consumer "accounting" put message "two" into quarantine: .*another payload.*\. See: inbox quarantine list --groups --schema \w+$/,
+    /^error: Consumer "accounting" put message "two" into quarantine: .*another payload.*\. See: npx --no-install inbox quarantine list --groups --schema \w+$/,
   );
 });
 

@@ -224,7 +224,7 @@ test("it says what became of the effects that a message requested, also before a
   const lines = explanationLines(explained).filter((line) => line.startsWith("effect"));
   const about = (text: string): string => lines.find((line) => line.includes(text)) ?? "";
   assert.match(about('"ledger"'), /^effect +"[0-9a-f]{32}-0" to "ledger": sent/);
-  assert.match(about('"receipt/m7"'), /to "email": quarantined.*: inbox quarantine show 1$/);
+  assert.match(about('"receipt/m7"'), /to "email": quarantined.*: npx --no-install inbox quarantine show 1$/);
   assert.match(about('"call m7"'), /to "sms": ready/);
 });
 

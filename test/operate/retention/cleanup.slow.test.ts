@@ -119,7 +119,7 @@ test("tells once that a source was not read for over a day, and what to do", asy
   assert.equal(logged.length, 1);
   assert.match(
     logged[0]!,
-    /run: inbox retention retire 'orders \$\(id\)' --consumer accounting --schema \w+$/,
+    /run: npx --no-install inbox retention retire 'orders \$\(id\)' --consumer accounting --schema \w+$/,
   );
   assert.equal(await count(), 10);
 });
