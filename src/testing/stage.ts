@@ -5,7 +5,7 @@ import { openDatabases, type Databases } from "./databases.ts";
 import { differencesBetween, type Difference } from "./differences.ts";
 import type { OutsideCall } from "./outside-calls.ts";
 import { createPlay, HandlerFailed, type Play } from "./play.ts";
-import { readTables, steadyFor, type Tables } from "./tables.ts";
+import { readSerials, readTables, steadyFor, type Serials, type Tables } from "./tables.ts";
 
 export interface StageParts {
   readonly consumer: Consumer;
@@ -24,16 +24,21 @@ export interface Played {
   readonly outside: readonly OutsideCall[];
 }
 
+/** What the prepared tables hold before the first message. */
+interface Prepared {
+  readonly tables: Tables;
+  readonly serials: Serials;
+}
+
 /** Where cases are played, each in a database of its own. */
 export class Stage {
   readonly #parts: StageParts;
   readonly #databases: Databases;
-  /** What the prepared tables hold before the first message. */
-  readonly #before: Tables;
+  readonly #before: Prepared;
   #reference: Promise<Played> | undefined;
   #unsteady: Promise<readonly Difference[]> | undefined;
 
-  private constructor(parts: StageParts, databases: Databases, before: Tables) {
+  private constructor(parts: StageParts, databases: Databases, before: Prepared) {
     this.#parts = parts;
     this.#databases = databases;
     this.#before = before;
@@ -41,7 +46,10 @@ export class Stage {
 
   static async open(parts: StageParts): Promise<Stage> {
     const databases = await openDatabases(parts.url, parts.consumer.prepare);
-    const before = await databases.withCopy((_, client) => readTables(client, parts.ignore));
+    const before = await databases.withCopy(async (_, client) => ({
+      tables: await readTables(client, parts.ignore),
+      serials: await readSerials(client),
+    }));
     return new Stage(parts, databases, before);
   }
 
@@ -89,18 +97,18 @@ export class Stage {
   }
 
   async #refuseNoChange(tables: Tables): Promise<void> {
-    if (differencesBetween(this.#before, tables).length > 0) return;
+    if (differencesBetween(this.#before.tables, tables).length > 0) return;
     throw new HandlerFailed(
       "The messages change no table, so there is nothing to certify. Does prepare insert the rows that the handler changes?",
     );
   }
 
   #steady(period: Parameters<typeof steadyFor>[2]): ReturnType<typeof steadyFor> {
-    const values = [...this.#before.values()]
+    const values = [...this.#before.tables.values()]
       .flatMap(({ rows }) => rows.flat())
       .filter((one) => one !== null);
     const known = [...values, ...this.#parts.messages.map(textOf)].join("\n");
-    return steadyFor(known, new Set(values), period);
+    return steadyFor(known, this.#before.serials, period);
   }
 }
 

@@ -13,13 +13,13 @@ const mostRows = 10_000;
 
 /** Ids that a sequence gives depend on the order of transactions. So do the foreign keys that point to them. */
 const columnsSql = `
-with recursive serial (relid, attnum) as (
-  select a.attrelid, a.attnum
+with recursive serial (relid, attnum, origin) as (
+  select a.attrelid, a.attnum, format('select %I::text as id from %s', a.attname, a.attrelid::regclass)
     from pg_attribute a
     left join pg_attrdef d on d.adrelid = a.attrelid and d.adnum = a.attnum
    where a.attidentity <> '' or pg_get_expr(d.adbin, d.adrelid) like 'nextval(%'
   union
-  select k.conrelid, f.here
+  select k.conrelid, f.here, s.origin
     from serial s
     join pg_constraint k on k.contype = 'f' and k.confrelid = s.relid
    cross join unnest(k.conkey, k.confkey) as f (here, there)
@@ -28,7 +28,7 @@ with recursive serial (relid, attnum) as (
 select c.oid::regclass::text as "table",
        json_agg(json_build_object(
          'name', quote_ident(a.attname),
-         'serial', exists (select from serial s where s.relid = c.oid and s.attnum = a.attnum)) order by a.attnum) as columns
+         'origins', array(select s.origin from serial s where s.relid = c.oid and s.attnum = a.attnum)) order by a.attnum) as columns
   from pg_class c
   join pg_namespace n on n.oid = c.relnamespace
   join pg_attribute a on a.attrelid = c.oid and a.attnum > 0 and not a.attisdropped
@@ -39,7 +39,8 @@ select c.oid::regclass::text as "table",
 
 interface Column {
   readonly name: string;
-  readonly serial: boolean;
+  /** For a serial id or a foreign key to one: queries for the ids that it may stand for. */
+  readonly origins: readonly string[];
 }
 
 const unpackSql =
@@ -50,7 +51,21 @@ select array[substr(queue, 2), message_key, message_type, encode(payload, 'escap
   from inbox.waiting where queue like '>%'`;
 
 /** A value that is the same in each run only by chance. */
-export type Steady = (value: string, serial: boolean) => string;
+export type Steady = (value: string, origins: Column["origins"]) => string;
+
+/** The ids in each serial column, by the query that reads them. */
+export type Serials = ReadonlyMap<string, ReadonlySet<string>>;
+
+/** Reads the serial ids that exist, also those of ignored tables: a compared table may point to them. */
+export async function readSerials(client: Client): Promise<Serials> {
+  const { rows: found } = await client.query<{ columns: Column[] }>(columnsSql);
+  const serials = new Map<string, ReadonlySet<string>>();
+  for (const origin of new Set(found.flatMap(({ columns }) => columns.flatMap(({ origins }) => origins)))) {
+    const { rows } = await client.query<{ id: string }>(origin);
+    serials.set(origin, new Set(rows.map(({ id }) => id)));
+  }
+  return serials;
+}
 
 /** Reads all tables but those of the inbox, and without what `ignore` names: `table` or `table.column`. */
 export async function readTables(
@@ -70,7 +85,7 @@ export async function readTables(
     tables.set(name, {
       columns: columns.map((column) => column.name),
       rows: rows.map(({ row }) =>
-        row.map((value, at) => (value === null ? null : steady(value, columns[at]!.serial))),
+        row.map((value, at) => (value === null ? null : steady(value, columns[at]!.origins))),
       ),
     });
   };
@@ -82,7 +97,7 @@ export async function readTables(
   }
   if (!ignore.has("outbox")) {
     await client.query(unpackSql);
-    const columns = ["destination", "key", "type", "payload"].map((name) => ({ name, serial: false }));
+    const columns = ["destination", "key", "type", "payload"].map((name) => ({ name, origins: [] }));
     await read("outbox", effectsSql, columns);
   }
   return tables;
@@ -101,9 +116,9 @@ export interface Period {
 
 /**
  * Replaces what differs in each run by its nature: new serial numbers, new random UUIDs, and times within `period`. Texts in `known`
- * were there before, so they stay.
+ * and ids in `serials` were there before, so they stay.
  */
-export function steadyFor(known: string, serials: ReadonlySet<string>, period: Period): Steady {
+export function steadyFor(known: string, serials: Serials, period: Period): Steady {
   // The clocks of the handler and of the server may differ a little.
   const [from, to] = [period.from.getTime() - 2_000, period.to.getTime() + 2_000];
   // A column without a time zone holds the local time of whoever wrote it. All zones are whole quarters of an hour apart.
@@ -118,8 +133,9 @@ export function steadyFor(known: string, serials: ReadonlySet<string>, period: P
     ),
     unless(milliseconds, "now", (time) => Number(time) >= from && Number(time) <= to),
   ];
-  return (value, serial) => {
-    if (serial) return serials.has(value) ? value : "a new number";
+  return (value, origins) => {
+    if (origins.length > 0)
+      return origins.some((origin) => serials.get(origin)?.has(value)) ? value : "a new number";
     return replace.reduce((text, one) => one(text), value);
   };
 }
