@@ -14,12 +14,20 @@ export type { FingerprintOptions } from "./message/fingerprint.ts";
 export type { Origin } from "./message/origin.ts";
 export type { IdTime } from "./message/id-time.ts";
 export * as formats from "./compat/formats.ts";
-export type { Given } from "./inbox/create-inbox.ts";
+export type { Given, JsonMessageInput } from "./inbox/inbox.ts";
 export type { Answer, Answers, RequestMark } from "./inbox/calls/answers.ts";
 export type { Around, AroundContext } from "./inbox/handlers/around.ts";
 export { byType, type ByTypeOptions, type TypeHandler } from "./inbox/handlers/by-type.ts";
 export { batch, quarantine, retryIn } from "./inbox/handler.ts";
-export type { BatchHandler, Handler, HandlerContext, HandlerTx, MessageHandler } from "./inbox/handler.ts";
+export type {
+  BatchHandler,
+  Handler,
+  HandlerContext,
+  HandlerTx,
+  MessageHandler,
+  OrmHandler,
+} from "./inbox/handler.ts";
+export type { DbOf } from "./orm/db-of.ts";
 export type { ErrorClass, ErrorClassifier } from "./inbox/failure/classify-error.ts";
 export type {
   DryRun,
@@ -51,6 +59,7 @@ export type { Work, WorkHealth, WorkOptions, WorkStats } from "./inbox/run/work.
 export type { WorkerOptions } from "./inbox/worker/worker.ts";
 export type { HandlerEffect, HandlerOutbox, OutboxSettings } from "./inbox/handlers/handler-outbox.ts";
 export { createOutbox, type Outbox, type OutboxOptions } from "./outbox/outbox.ts";
+export type { Destinations } from "./outbox/destinations.ts";
 export type { EffectInput, SentEffect } from "./outbox/effect.ts";
 export { effectIdOf, effectResults, type EffectName, type EffectResult } from "./operate/effect-results.ts";
 export { createAdmin } from "./operate/admin.ts";

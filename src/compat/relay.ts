@@ -9,6 +9,7 @@ import type { NatsHeaders } from "../brokers/nats/jetstream.ts";
 import type { AmqplibConnection } from "../brokers/rabbitmq/amqplib.ts";
 import * as rabbitmq from "../brokers/rabbitmq/destination.ts";
 import * as sqs from "../brokers/sqs/destination.ts";
+import type { Destinations, IfDeclared } from "../outbox/destinations.ts";
 import * as relay from "../relay/create-relay.ts";
 import type * as current from "../relay/destination.ts";
 import * as inbox from "../relay/inbox-destination.ts";
@@ -30,7 +31,9 @@ interface OldDelivery {
 export interface DeliveryOptions extends current.DeliveryOptions, OldDelivery {}
 
 /** Where a relay sends effects. It has `deliver` or `deliverBatch`. */
-export interface Destination extends current.Destination, OldDelivery {}
+export interface Destination<Json = unknown> extends current.Destination<Json>, OldDelivery {}
+
+type DestinationOf<Json> = Destination<Json> | current.DeliverFunction<Json>;
 
 function delivery<Options extends DeliveryOptions>(options: Options): Options {
   const {
@@ -67,8 +70,12 @@ const rules = {
 };
 
 /** The options of `createRelay`. */
-export interface RelayOptions extends relay.RelayOptions, OptionsOf<typeof rules> {
-  readonly destinations: Readonly<Record<string, Destination | current.DeliverFunction>>;
+export interface RelayOptions extends Omit<relay.RelayOptions, "destinations">, OptionsOf<typeof rules> {
+  /** Where effects go, by name. Effects for other names wait for a relay that has them. */
+  readonly destinations: IfDeclared<
+    { readonly [Name in keyof Destinations]?: DestinationOf<Destinations[Name]> },
+    Readonly<Record<string, DestinationOf<unknown>>>
+  >;
   /** @deprecated Use `workerLeaseMs`. */
   readonly leaseMs?: number | undefined;
 }

@@ -2,6 +2,7 @@ import { isGeneratorObject } from "node:util/types";
 import type { HandlerOutbox } from "./handlers/handler-outbox.ts";
 import type { Message } from "../message/message.ts";
 import { refuseOption } from "../message/refuse-option.ts";
+import type { DbOf } from "../orm/db-of.ts";
 import { InboxError } from "../errors.ts";
 import {
   isBuiltStatement,
@@ -90,6 +91,9 @@ export type MessageHandler<Data = unknown, Result = unknown, Db = unknown> = (
   message: Message<Data>,
   context: HandlerContext<Db>,
 ) => HandlerReturn<Result> | Promise<HandlerReturn<Result>>;
+
+/** A handler whose `db` is your ORM in the message's transaction: `OrmHandler<typeof db>`. `Data`: the type of `message.data`. */
+export type OrmHandler<Orm, Data = unknown, Result = void> = MessageHandler<Data, Result, DbOf<Orm>>;
 
 /** Handles all new messages of a transaction at once. */
 export interface BatchHandler<Data = unknown, Db = unknown> {

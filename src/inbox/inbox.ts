@@ -11,8 +11,17 @@ import type { Source } from "./source.ts";
 import type { Work, WorkOptions } from "./run/work.ts";
 import type { CallOptions } from "./routing/known-handlers.ts";
 
+/** The parts of a message, with `json` in place of `payload`. */
+export interface JsonMessageInput extends Omit<MessageInput, "payload"> {
+  /**
+   * The body as a value, which is written as JSON. Values that JSON cannot hold, such as a Map or NaN, are refused. If you have the
+   * bytes that arrived, pass those as `payload`: parsing rounds large numbers.
+   */
+  readonly json: unknown;
+}
+
 /** A message that you pass to the inbox: its parts, or what `createMessage` or a source made. */
-export type Given = MessageInput | Received;
+export type Given = MessageInput | JsonMessageInput | Received;
 
 /** What the consumer's schema makes of a payload. `unknown` without a schema. */
 export type DataOf<Schema> = Schema extends StandardSchemaV1 ? StandardSchemaV1.InferOutput<Schema> : unknown;

@@ -7,6 +7,7 @@ import type { NewEffect } from "../store/effects/effect.ts";
 import { sendEffects } from "../store/effects/send.ts";
 import type { Store } from "../store/store.ts";
 import { checkEffect } from "./check-effect.ts";
+import type { ToDestination } from "./destinations.ts";
 import type { EffectInput, SentEffect } from "./effect.ts";
 import { warnOfNames } from "../options/known-options.ts";
 
@@ -30,9 +31,9 @@ export interface Outbox {
    * Rejects with `effect-conflict` if the id was used at this destination with another payload, with `invalid-effect`,
    * and with `not-a-transaction` before anything is written.
    */
-  send(tx: unknown, effect: EffectInput): Promise<SentEffect>;
+  send(tx: unknown, effect: ToDestination<EffectInput>): Promise<SentEffect>;
   /** Stores many effects in one statement. If it rejects, roll back, because some of them may be stored. */
-  sendAll(tx: unknown, effects: readonly EffectInput[]): Promise<readonly SentEffect[]>;
+  sendAll(tx: unknown, effects: readonly ToDestination<EffectInput>[]): Promise<readonly SentEffect[]>;
 }
 
 /** Creates an outbox. Throws `invalid-option`. */

@@ -28,22 +28,22 @@ export interface DeliveryOptions {
 }
 
 /** Where effects go. Has either `deliver` or `deliverBatch`. Answer `sent` only if the other side has confirmed the effect. */
-export interface Destination extends DeliveryOptions {
+export interface Destination<Json = unknown> extends DeliveryOptions {
   /** Sends one effect. If it throws, the error says how it failed. */
-  deliver?(effect: Effect, context: DeliveryContext): Promise<Answer>;
+  deliver?(effect: Effect<Json>, context: DeliveryContext): Promise<Answer>;
   /**
    * Sends many effects and answers in the same order. Effects with the same key must arrive in the order given. Answer
    * `undefined` for an effect that you did not try because an earlier one with its key failed.
    */
   deliverBatch?(
-    effects: readonly Effect[],
+    effects: readonly Effect<Json>[],
     context: DeliveryContext,
   ): Promise<readonly (Answer | undefined)[]>;
   /**
    * Names the recipient of an effect, if one destination has many, such as customers with their own URLs. A recipient that does
    * not answer is paused alone, for 5 minutes at most. Each has a sixteenth of the calls at a time. Only with `deliver`.
    */
-  readonly recipientOf?: ((effect: Effect) => string) | undefined;
+  readonly recipientOf?: ((effect: Effect<Json>) => string) | undefined;
   /** Called before the first effect is sent. */
   open?(): Promise<void>;
   /** Called when no call is running any more. */
@@ -55,4 +55,4 @@ export interface Destination extends DeliveryOptions {
  * `again(error)` or `refused(error)` to say otherwise. If it throws, the effect is sent again, and a PermanentError sends it to
  * quarantine.
  */
-export type DeliverFunction = (effect: Effect, context: DeliveryContext) => unknown;
+export type DeliverFunction<Json = unknown> = (effect: Effect<Json>, context: DeliveryContext) => unknown;

@@ -1,11 +1,12 @@
 import { InboxError } from "../errors.ts";
 import { showValue } from "../message/show-value.ts";
 import { decodeUtf8 } from "../message/utf8.ts";
+import type { AsJson } from "../outbox/destinations.ts";
 import { digestToSend } from "../store/converted-effect.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
 
-/** An effect as its destination gets it. */
-export interface Effect {
+/** An effect as its destination gets it. `Json`: the type of the `json` that it was requested with. */
+export interface Effect<Json = unknown> {
   readonly destination: string;
   readonly tenant: string;
   readonly producer: string;
@@ -25,7 +26,7 @@ export interface Effect {
   /** The payload as strict UTF-8, `null` for none. Throws `malformed` for other bytes. */
   text(): string | null;
   /** The payload through JSON.parse, `null` for none. Throws `malformed`. */
-  json(): unknown;
+  json(): AsJson<Json>;
 }
 
 /** The same for effects that must stay in order: those of one tenant with the same key. */

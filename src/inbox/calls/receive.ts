@@ -1,8 +1,9 @@
 import { invalidOption } from "../../errors.ts";
 import { checkPayload } from "../../message/check-message.ts";
 import { receiveMessage } from "../../message/create-message.ts";
-import type { Received } from "../../message/message.ts";
-import type { Given } from "../inbox.ts";
+import type { MessageInput, Received } from "../../message/message.ts";
+import { jsonText, type NotJsonError } from "../../outbox/json-text.ts";
+import type { Given, JsonMessageInput } from "../inbox.ts";
 
 /**
  * Makes a message, or a rejected one, of what the caller passed. A payload of a wrong type is a mistake in
@@ -10,7 +11,20 @@ import type { Given } from "../inbox.ts";
  */
 export function receive(given: Given): Received {
   if ("rejected" in given || "bytes" in given) return given;
-  const fault = checkPayload(given.payload);
+  const input = isJsonInput(given) ? withPayload(given) : given;
+  const fault = checkPayload(input.payload);
   if (fault !== undefined) throw invalidOption(fault.text);
-  return receiveMessage(given);
+  return receiveMessage(input);
+}
+
+// A caller's object may have a member `json` of its own beside the payload.
+const isJsonInput = (given: Partial<MessageInput & JsonMessageInput>): given is JsonMessageInput =>
+  given.payload === undefined && given.json !== undefined;
+
+function withPayload({ json, ...parts }: JsonMessageInput): MessageInput {
+  try {
+    return { ...parts, payload: jsonText(json) };
+  } catch (error) {
+    throw invalidOption(`The message's json cannot be written as JSON. ${(error as NotJsonError).message}`);
+  }
 }

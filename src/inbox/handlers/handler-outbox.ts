@@ -2,6 +2,7 @@ import { InboxError } from "../../errors.ts";
 import { showValue } from "../../message/show-value.ts";
 import { newEffect, readEffect } from "../../outbox/check-effect.ts";
 import { derivedEffectId, isDerivedEffectId } from "../../outbox/effect-id.ts";
+import type { ToDestination } from "../../outbox/destinations.ts";
 import type { EffectInput } from "../../outbox/effect.ts";
 import type { AskedEffect, NewEffect } from "../../store/effects/effect.ts";
 
@@ -21,7 +22,7 @@ export interface HandlerOutbox {
    * Asks for an effect and returns its id. Throws `invalid-effect`. If the id was used before with another
    * payload, the message is rejected (`effect-conflict`).
    */
-  send(effect: HandlerEffect): string;
+  send(effect: ToDestination<HandlerEffect>): string;
 }
 
 /** What all effects of a consumer have in common. */

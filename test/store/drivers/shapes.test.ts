@@ -41,6 +41,7 @@ void test("says what was given instead of a pool, and what to give", async (t) =
     [new (class Thing {})(), /object of class Thing/],
     [Object.create(null), /given an object/],
     [() => 1, /given a function/],
+    [{ query() {}, execProtocol() {}, dumpDataDir() {} }, /given PGlite.*createTestKit/],
     [new pg.Client(), /single pg client.*Pool/],
     [client, /single pg client.*Pool/],
     [reserved, /reserved connection of postgres\.js.*sql/],

@@ -1,0 +1,107 @@
+// Each text is a user's file. `@ts-expect-error` is an error itself if the next line compiles.
+import assert from "node:assert/strict";
+import test from "node:test";
+import { generatePrismaClient } from "./orm/prisma-client.ts";
+import { compileErrors } from "./support/compile-examples.ts";
+
+const handlerFile = (orm: string, use: string): string => `
+import { byType, createInbox, type DbOf, type HandlerContext, type OrmHandler, type Source, type Store } from "transactional-inbox";
+import { httpReceiver } from "transactional-inbox/http";
+import { z } from "zod";
+declare const orm: ${orm}, store: Store, source: Source;
+
+const plain: OrmHandler<typeof orm> = async (_, { db }) => {
+  await ${use};
+  // @ts-expect-error
+  db.nothing();
+};
+const withData: OrmHandler<typeof orm, { cents: number }> = async ({ data }, { db }) => void [data.cents.toFixed(), ${use}];
+const withContext = async (_: unknown, { db }: HandlerContext<DbOf<typeof orm>>) => void ${use};
+const routed: OrmHandler<typeof orm> = byType(
+  {
+    paid: { schema: z.object({ cents: z.number() }), handle: withData },
+    refunded: { schema: z.object({ why: z.string() }), handle: ({ data }, { db }) => void [data.why.trim(), ${use}] },
+    closed: plain,
+  },
+  { others: "ignore" },
+);
+const mismatched: OrmHandler<typeof orm> = byType(
+  // @ts-expect-error
+  { paid: { schema: z.object({ cents: z.string() }), handle: withData } },
+  { others: "ignore" },
+);
+
+const inbox = createInbox({ store, consumer: "shop", orm });
+for (const handler of [plain, withContext, routed]) {
+  inbox.run(source, handler);
+  void inbox.process({ producer: "shop", id: "1", json: { cents: 5 } }, handler);
+  httpReceiver({ inbox, identity: "cloudevents", handler });
+}
+// @ts-expect-error
+createInbox({ store, consumer: "shop" }).run(source, plain);`;
+
+test("a handler in its own file has the db of each ORM, and fits run, process, byType and a receiver", async () => {
+  const files = [
+    handlerFile(`import("../${await generatePrismaClient()}").PrismaClient`, "db.account.findMany()"),
+    handlerFile('import("drizzle-orm/node-postgres").NodePgDatabase', 'db.execute("select 1")'),
+    handlerFile('import("drizzle-orm/postgres-js").PostgresJsDatabase', 'db.execute("select 1")'),
+    handlerFile('import("kysely").Kysely<{ account: { id: string } }>', 'db.deleteFrom("account").execute()'),
+    handlerFile('import("knex").Knex', 'db("account").delete()'),
+    handlerFile('import("typeorm").DataSource', 'db.increment("account", {}, "balance", 1)'),
+    handlerFile('import("@mikro-orm/postgresql").MikroORM', "db.flush()"),
+    handlerFile('import("sequelize").Sequelize', 'orm.query("select 1", { transaction: db })'),
+    handlerFile('import("pg").Pool', 'db.query("select 1")'),
+  ];
+  assert.deepEqual(compileErrors(files), []);
+});
+
+const sender = `
+import { createOutbox, type HandlerContext, type Store } from "transactional-inbox";
+import { createRelay, httpDestination, sent, type Effect } from "transactional-inbox/relay";
+declare const store: Store, { outbox }: HandlerContext;
+const own = createOutbox({ store, producer: "shop" });
+const http = httpDestination({ url: "http://localhost/" });`;
+
+test("declared destinations type what is sent and what the relay gets", () => {
+  const file = `${sender}
+interface Mail { readonly to: string; readonly at?: Date; readonly lines?: readonly { at: Date }[] }
+declare module "transactional-inbox" {
+  interface Destinations { email: Mail; erp: { order: number }; files: unknown }
+}
+outbox.send({ destination: "email", json: { to: "a", at: new Date() }, key: "a" });
+outbox.send({ destination: "files", payload: "text" });
+void own.sendAll({}, [{ id: "1", destination: "erp", json: { order: 1 } }]);
+// @ts-expect-error
+outbox.send({ destination: "emial", json: { to: "a" } });
+// @ts-expect-error
+outbox.send({ destination: "email", json: { order: 1 } });
+// @ts-expect-error
+outbox.send({ destination: "email", payload: "text" });
+// @ts-expect-error
+void own.send({}, { id: "1", destination: "emial", json: { to: "a" } });
+// @ts-expect-error
+void own.send({}, { destination: "email", json: { to: "a" } });
+
+const sendMail = (effect: Effect<Mail>): string | undefined => effect.json().at ?? effect.json().lines?.[0]?.at;
+const anyEffect = (effect: Effect) => effect.id;
+createRelay({ store, destinations: { email: (effect) => effect.json().to.trim(), erp: http } });
+createRelay({ store, destinations: { email: sendMail, erp: anyEffect } });
+createRelay({ store, destinations: { erp: { deliver: async (effect) => sent(effect.json().order.toFixed()) } } });
+// @ts-expect-error
+createRelay({ store, destinations: { emial: http } });
+// @ts-expect-error
+createRelay({ store, destinations: { erp: sendMail } });
+// @ts-expect-error
+createRelay({ store, destinations: { email: (effect) => effect.json().at?.getTime() } });`;
+  assert.deepEqual(compileErrors([file]), []);
+});
+
+test("without declared destinations, any name compiles and the payload is unknown", () => {
+  const file = `${sender}
+declare const name: string;
+outbox.send({ destination: name, json: { to: "a" } });
+createRelay({ store, destinations: { [name]: http, email: (effect) => effect.json() as { to: string } } });
+// @ts-expect-error
+createRelay({ store, destinations: { email: (effect) => effect.json().to } });`;
+  assert.deepEqual(compileErrors([file]), []);
+});
