@@ -4,7 +4,16 @@ import { test } from "node:test";
 import { thisRelease } from "../../src/store/schema/release.ts";
 
 /** The SHA-256 of each released step, in order. Append to it with each release. */
-const released = ["a9c359ff0476ea576632e4c60dbf42f17e358c0f330fc5bd6ebaca3f69baf53b"];
+const released = [
+  "a9c359ff0476ea576632e4c60dbf42f17e358c0f330fc5bd6ebaca3f69baf53b",
+  "9dc80ea148fde4db993ceee322f9de4d6110ef367a5ad5c59a28f36098b8ce03",
+  "0a74ef04e07f683325d50504209b3d835fa118405a644841853e9d64e0a369b3",
+  "fe3318fde46e95df5218def12a0693836ce116ebf00a92636ba86550057aa4e3",
+  "a87736daa6117cb6da1ce091c2fd8e41f94a1a3c43d6a0f74198e0675a2a67a8",
+  "4b310eba6e1a3a14628889fbd0219c3faafddab9b9997944b7f41b638693b425",
+  "259d3146c048b47447813b99d13f76f25a51be14fadd44af2add462ba46b718f",
+  "bce2676e356882a976ef9388f7ce409e6c191be39feb19bd31168c87753081b9",
+];
 
 test("released steps of the schema never change", () => {
   for (const [i, hash] of released.entries()) {

@@ -4,15 +4,19 @@ import pg from "pg";
 import type { TestDatabase } from "../support/postgres.ts";
 
 /** The commits that were released. */
-export type Released = "1416288" | "4b8679f";
+export type Released = "1416288" | "4b8679f" | "a35947f0";
 
 /** The day on which the dumps were made, and a time at which all of their leases had ended. */
 const timesOfDump = /2026-12-25 [\d:.]+\+00/g;
-const afterDump = Date.parse("2026-12-25T03:00:00Z");
+const afterDump: Readonly<Record<Released, string>> = {
+  "1416288": "2026-12-25T03:00:00Z",
+  "4b8679f": "2026-12-25T03:00:00Z",
+  a35947f0: "2026-12-25T22:00:00Z",
+};
 
 /** Restores what a release stored into a test's schema. Times move with the clock, so that retention never finds the ids old. */
 export async function restoreDump(release: Released, { url, schema }: TestDatabase): Promise<void> {
-  const passedMs = Date.now() - afterDump;
+  const passedMs = Date.now() - Date.parse(afterDump[release]);
   const script = readFileSync(join(import.meta.dirname, release, "dump.sql"), "utf8")
     .replace("CREATE SCHEMA inbox;", "")
     .replace(/"inbox"\.|\b(?:inbox|public)\./g, `${schema}.`)

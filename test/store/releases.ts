@@ -6,12 +6,13 @@ import { pathToFileURL } from "node:url";
 import { build } from "esbuild";
 import { forNode } from "../../scripts/bundle.ts";
 import { buildReleased } from "../releases/build-release.ts";
+import type { Released } from "../releases/restore-dump.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 
 /** The same program, built with three releases of this package. */
 export interface Releases {
-  /** Release 0.1.0, as it was built from its own commit. */
+  /** An earlier release, as it was built from its own commit. */
   readonly now: string;
   /** The last commit, with one more step that adds a column to the busiest tables. `now` can work with them. */
   readonly next: string;
@@ -36,8 +37,8 @@ Object.assign(thisRelease, {
 });
 `;
 
-/** Builds a program of this repository from the last release, and from two that might follow the last commit. */
-export async function buildReleases(program: string): Promise<Releases> {
+/** Builds a program of this repository from a released commit, and from two that might follow the last commit. */
+export async function buildReleases(commit: Released, program: string): Promise<Releases> {
   const clone = mkdtempSync(join(tmpdir(), "inbox-releases-"));
   const bundles = join(root, ".cache/releases", clone.slice(-6));
   mkdirSync(bundles, { recursive: true });
@@ -56,7 +57,7 @@ export async function buildReleases(program: string): Promise<Releases> {
   };
   try {
     return {
-      now: await buildReleased("4b8679f", [relative(root, program)]),
+      now: await buildReleased(commit, [relative(root, program)]),
       next: await release("98.0.0", "note", "0.1.0"),
       breaking: await release("99.0.0", "remark", "99.0.0"),
       remove: () => rmSync(bundles, { recursive: true, force: true }),

@@ -17,8 +17,16 @@ import { testDatabase } from "../support/postgres.ts";
 import { buildReleases } from "./releases.ts";
 import type { Told } from "./upgrade-process.ts";
 
-test("an upgrade and a rollback under load lose nothing, double nothing, and let messages go on", async (t) => {
-  const releases = await buildReleases(join(import.meta.dirname, "upgrade-process.ts"));
+/** The releases that may run beside this one, with the number of their steps. */
+const stepsOf = { "4b8679f": 1, a35947f0: 8 } as const;
+
+for (const commit of ["4b8679f", "a35947f0"] as const)
+  test(`from ${commit}, an upgrade and a rollback under load lose nothing, double nothing, and let messages go on`, (t) =>
+    upgradeAndRollBack(t, commit));
+
+async function upgradeAndRollBack(t: Scope, commit: keyof typeof stepsOf): Promise<void> {
+  const steps = thisRelease.steps.map(({ name }) => name);
+  const releases = await buildReleases(commit, join(import.meta.dirname, "upgrade-process.ts"));
   onTestEnd(t, releases.remove);
   const { pool, url, schema } = await testDatabase(t);
   await createTables(pool);
@@ -42,8 +50,8 @@ test("an upgrade and a rollback under load lose nothing, double nothing, and let
     assert.equal(code, signal === "SIGTERM" ? 0 : null);
   };
   /** One process after another. The first one migrates, while three old ones work. */
-  const replaceAll = async (release: string, steps: readonly string[]): Promise<void> => {
-    assert.deepEqual(await start(release), { migrated: steps });
+  const replaceAll = async (release: string, migrated: readonly string[]): Promise<void> => {
+    assert.deepEqual(await start(release), { migrated });
     await end("SIGKILL");
     for (let i = 0; i < 2; i++) {
       assert.deepEqual(await start(release), { migrated: [] });
@@ -51,7 +59,7 @@ test("an upgrade and a rollback under load lose nothing, double nothing, and let
     }
   };
 
-  assert.deepEqual(await start(releases.now), { migrated: ["baseline"] });
+  assert.deepEqual(await start(releases.now), { migrated: steps.slice(0, stepsOf[commit]) });
   await Promise.all([start(releases.now), start(releases.now)]);
   const operator = startOperator(pool, schema);
   onTestEnd(t, () => operator.stop());
@@ -60,7 +68,7 @@ test("an upgrade and a rollback under load lose nothing, double nothing, and let
   });
   await until(async () => broker.counts().acks > 60);
   const report = longReport(pool, schema);
-  await replaceAll(releases.next, [...thisRelease.steps.slice(1).map(({ name }) => name), "note"]);
+  await replaceAll(releases.next, [...steps.slice(stepsOf[commit]), "note"]);
   await report;
   await replaceAll(releases.now, []);
   await stopFeed();
@@ -79,7 +87,7 @@ test("an upgrade and a rollback under load lose nothing, double nothing, and let
     assert.ok("refused" in told && told.refused === "schema-newer", JSON.stringify(told));
     assert.match(told.text, /needs transactional-inbox 99\.0\.0 or later\. This is /);
   }
-});
+}
 
 async function createTables(pool: pg.Pool): Promise<void> {
   await pool.query("create table applied (message_id text, payload text, amount int)");

@@ -30,7 +30,7 @@ export interface Release {
 
 /** The same as in package.json, which a bundled application does not have. */
 export const thisRelease: Release = {
-  version: "0.2.0",
+  version: "0.3.0",
   steps: [
     {
       name: "baseline",
