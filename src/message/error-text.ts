@@ -1,4 +1,5 @@
 import { causes, codeOf, InboxError } from "../errors.ts";
+import { failedQuery, withoutCopiedValues, withoutOrmValues } from "./orm-text.ts";
 import { printable } from "./show-value.ts";
 
 const longest = 500;
@@ -17,67 +18,107 @@ const withoutPayload = (text: string): string =>
     ? text.slice(0, 16_384).replace(quotedJson, "The text is not valid JSON")
     : text;
 
-/** Hides credentials in URLs, and payloads that JSON.parse quotes. */
-export const withoutSecrets = (text: string): string => withoutCredentials(withoutPayload(text));
+/** Hides credentials in URLs, payloads that JSON.parse quotes, and values that Drizzle and Prisma quote. */
+export const withoutSecrets = (text: string): string =>
+  withoutCredentials(withoutPayload(withoutCopiedValues(text)));
 
-/**
- * Describes an error and its causes for tables and outcomes: with names and codes, without secrets. Accepts any thrown
- * value.
- */
-export function errorToStore(error: unknown): string {
-  const texts: string[] = [];
-  for (const link of causes(error)) {
-    try {
-      const text = withoutSecrets(namedText(link));
-      if (!texts.some((known) => known.includes(text))) texts.push(text);
-    } catch {
-      texts.push("an error that cannot be printed");
-    }
-  }
-  return texts.join("; caused by ") || "unknown error";
+/** Stands between a cause and the error that wraps it. */
+export const whichCaused = "; which caused ";
+
+/** An error or one of its causes, with a message that has no secrets. */
+interface Link {
+  readonly value: unknown;
+  readonly message: string;
 }
 
-function namedText(link: unknown): string {
-  // The code of an InboxError is stored beside the text.
-  if (link instanceof InboxError) return link.message;
-  const code = codeOf(link);
-  const text = link instanceof Error ? nameAndMessage(link) : textOfValue(link);
-  return code === "" || text.includes(code) ? text : `${text} (${code})`;
+/** The error and its causes, innermost first. */
+function linksOf(error: unknown): readonly Link[] {
+  const links: (Link & { readonly original: string })[] = [];
+  for (const value of [...causes(error)].reverse()) {
+    try {
+      const original = value instanceof Error ? value.message : textOfValue(value);
+      let message = value instanceof Error ? ownMessage(value) : original;
+      // A wrapper often repeats the message of its cause.
+      for (const inner of links.toReversed())
+        if (inner.original !== "") message = message.replace(inner.original, () => inner.message);
+      links.push({ value, original, message: withoutSecrets(message) });
+    } catch {
+      links.push({ value: undefined, original: "", message: "an error that cannot be printed" });
+    }
+  }
+  return links.filter((link, at) => at === 0 || !onlyWraps(link));
+}
+
+const onlyWraps = ({ value, message }: Link): boolean =>
+  message === failedQuery || (value instanceof Error && value.name === "DriverAdapterError");
+
+/** For a host with several addresses, Node.js throws an AggregateError with an empty message. */
+function ownMessage(error: Error): string {
+  if (error.message !== "" || !(error instanceof AggregateError)) return withoutOrmValues(error);
+  const errors = error.errors.slice(0, 4).filter((one) => one instanceof Error);
+  return errors.map(withoutOrmValues).join("; ");
 }
 
 /** Prisma's adapters describe a cause with a plain object. */
-function textOfValue(value: unknown): string {
+function messageIn(value: unknown): string | undefined {
   const { message, originalMessage } = Object(value) as Record<string, unknown>;
   const text = message ?? originalMessage;
-  return typeof text === "string" ? text : String(value);
+  return typeof text === "string" ? text : undefined;
 }
 
-function nameAndMessage({ name, message }: Error): string {
+const textOfValue = (value: unknown): string => messageIn(value) ?? String(value);
+
+/**
+ * Describes an error for tables and outcomes: its innermost cause first, with names and codes, without secrets. Accepts any
+ * thrown value.
+ */
+export function errorToStore(error: unknown): string {
+  const links = linksOf(error);
+  const told = links.filter((link, at) => {
+    const [inner, outer] = [links.slice(0, at), links.slice(at + 1)];
+    // The inbox's own errors explain their cause.
+    if (outer.some(({ value, message }) => value instanceof InboxError && message.includes(link.message)))
+      return false;
+    return (
+      link.value instanceof InboxError || !inner.some((one) => isError(one) && one.message === link.message)
+    );
+  });
+  const [first, second] = told;
+  // A cause such as an id or a response explains nothing by itself.
+  if (first === undefined || second === undefined || isError(first))
+    return told.map(namedText).join(whichCaused) || "unknown error";
+  const texts = told.slice(1).map(namedText);
+  if (!second.message.includes(first.message)) texts[0] += `; caused by ${namedText(first)}`;
+  return texts.join(whichCaused);
+}
+
+const isError = ({ value }: Link): boolean => value instanceof Error || messageIn(value) !== undefined;
+
+function namedText({ value, message }: Link): string {
+  // The code of an InboxError is stored beside the text.
+  if (value instanceof InboxError) return message;
+  const code = codeOf(value);
+  const text = value instanceof Error ? withName(value.name, message) : message;
+  return code === "" || text.includes(code) ? text : `${text} (${code})`;
+}
+
+function withName(name: string, message: string): string {
   if (message === "") return name;
   // pg names its errors "error".
   return name === "Error" || name === "error" ? message : `${name}: ${message}`;
 }
 
-/** Describes an error and its causes on one short line, without secrets. Accepts any thrown value. */
+/** Describes what failed and why on one short line, without secrets. Accepts any thrown value. */
 export function errorToLog(error: unknown): string {
   const texts: string[] = [];
-  for (const link of causes(error)) {
-    const text = withoutPayload(messageOf(link));
-    if (text !== "" && !texts.some((known) => known.includes(text))) texts.push(text);
+  for (const link of linksOf(error).toReversed()) {
+    const { value, message } = link;
+    if (!isError(link) && typeof value !== "string") continue;
+    const text = message || codeOf(value) || (value instanceof Error ? value.name : "");
+    if (!texts.some((known) => known.includes(text))) texts.push(text);
   }
-  const text = texts.join(": ").slice(0, 4 * longest) || "unknown error";
-  return printable(withoutCredentials(text).slice(0, longest));
+  return oneLine(texts.join(": ") || "unknown error");
 }
 
-function messageOf(link: unknown): string {
-  try {
-    if (!(link instanceof Error)) return typeof link === "string" ? link : "";
-    // For a host with several addresses, Node.js throws an AggregateError with an empty message.
-    const texts = link instanceof AggregateError ? link.errors.slice(0, 4).map(ownText) : [];
-    return link.message || texts.join("; ") || (link as { code?: string }).code || link.name;
-  } catch {
-    return "";
-  }
-}
-
-const ownText = (error: unknown): string => (error instanceof Error ? error.message : "");
+/** The start of a text, as one line of a log. */
+export const oneLine = (text: string): string => printable(text.slice(0, longest).replace(/\s*\n\s*/g, " "));

@@ -11,7 +11,7 @@ const isForeign = (path: string): boolean =>
 export function placeOf(error: unknown): string | undefined {
   for (const link of causes(error)) {
     if (link instanceof InboxError) continue;
-    for (const line of stackOf(link)) {
+    for (const line of framesOf(link)) {
       const path = frame.exec(line)?.[1];
       if (path !== undefined && !isForeign(path)) return printable(path);
     }
@@ -19,9 +19,13 @@ export function placeOf(error: unknown): string | undefined {
   return undefined;
 }
 
-function stackOf(link: unknown): readonly string[] {
+function framesOf(link: unknown): readonly string[] {
   try {
-    const { stack, message } = link as Error;
+    const { name, stack, message } = link as Error;
+    // Prisma's stack ends in its runtime. Its message names the call, if it knows it.
+    if (name === "DriverAdapterError") return [];
+    if (name.startsWith("PrismaClient"))
+      return [` at ${/` invocation in\n(.{1,400})\n/.exec(message)?.[1] ?? ""}`];
     // The message may contain lines that look like frames.
     const from = stack!.indexOf(message) + message.length;
     return stack!

@@ -1,4 +1,5 @@
 import { hash } from "node:crypto";
+import { whichCaused } from "../message/error-text.ts";
 
 /** An error without what is different from message to message, and the short name of all errors of that shape. */
 export interface ErrorShape {
@@ -35,10 +36,10 @@ const masks: readonly (readonly [RegExp, string])[] = [
 
 /**
  * The shape of an error: numbers, ids, quoted texts, addresses and UUIDs are masked, so that thousands of failures with
- * one cause are one group. Takes any text; reads its first 1,000 characters.
+ * one cause are one group. Only the innermost cause counts. Takes any text; reads its first 1,000 characters.
  */
 export function errorShape(code: string, error: string): ErrorShape {
-  const text = error.slice(0, readCharacters).toWellFormed();
+  const text = error.slice(0, readCharacters).split(whichCaused, 1)[0]!.toWellFormed();
   // The group does not depend on what is kept, so it stays that of entries which earlier releases have stored.
   const group = hash("sha256", `${code}\n${masked(text, () => false)}`, "hex").slice(0, 16);
   return { shape: masked(text, isKept), group };

@@ -6,6 +6,7 @@ import {
   withoutCredentials,
   withoutSecrets,
 } from "../../src/message/error-text.ts";
+import { errorShape } from "../../src/store/error-shape.ts";
 
 test("no error shows a password, and none is longer than a few lines or more than one", () => {
   const error = new Error("connect to amqp://app:s3cr3t@broker/vhost failed\nand\u001b[31m more", {
@@ -26,7 +27,7 @@ test("a stored error has the names and codes of all its causes, and no password"
   const error = new TypeError("no rate", { cause: refused });
   assert.equal(
     errorToStore(error),
-    "TypeError: no rate; caused by connect to http://***@shop/ failed (ECONNREFUSED)",
+    "connect to http://***@shop/ failed (ECONNREFUSED); which caused TypeError: no rate",
   );
   const hostile = { toString: () => assert.fail("it was printed") };
   for (const value of [undefined, null, 7, hostile, new Error("")]) assert.ok(errorToStore(value) !== "");
@@ -89,5 +90,24 @@ test("a hostile text is searched in a time that grows with its length only", () 
 
 test("a cause that is a plain object is described by its message", () => {
   for (const cause of [{ message: "no stock" }, { originalMessage: "no stock" }])
-    assert.equal(errorToStore(new Error("failed", { cause })), "failed; caused by no stock");
+    assert.equal(errorToStore(new Error("failed", { cause })), "no stock; which caused failed");
+});
+
+test("the innermost cause decides the group, whatever wraps it", () => {
+  const groupOf = (city: string, reason: string): string => {
+    const error = new Error(`no parcel for ${city}: ${reason}`, { cause: new Error(reason) });
+    return errorShape("c", errorToStore(error)).group;
+  };
+  assert.equal(groupOf("Oslo", "no stock"), groupOf("Lima", "no stock"));
+  assert.equal(groupOf("Oslo", "no stock"), errorShape("c", "no stock").group);
+  assert.notEqual(groupOf("Oslo", "no stock"), groupOf("Oslo", "no driver"));
+});
+
+test("a cause that is only a value does not lead", () => {
+  assert.equal(errorToStore(new Error("no account", { cause: "a-7" })), "no account; caused by a-7");
+});
+
+test("a dash in an error that no ORM wrote stays, and line breaks become spaces in the log", () => {
+  assert.equal(errorToStore(new Error("update failed - no stock")), "update failed - no stock");
+  assert.equal(errorToLog(new Error("two\n  lines")), "two lines");
 });

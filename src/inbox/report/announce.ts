@@ -1,7 +1,7 @@
 import { causes, codeOf, InboxError } from "../../errors.ts";
-import { errorToStore } from "../../message/error-text.ts";
+import { errorToStore, oneLine, withoutSecrets } from "../../message/error-text.ts";
 import type { Message } from "../../message/message.ts";
-import { printable, showValue } from "../../message/show-value.ts";
+import { showValue } from "../../message/show-value.ts";
 import { errorShape } from "../../store/error-shape.ts";
 import { listened, publish } from "../../observe/events.ts";
 import { placeOf } from "../../observe/place-of.ts";
@@ -13,7 +13,6 @@ import { printedCommand } from "../../message/printed-command.ts";
 
 type Announced = Pick<Processed, "outcome" | "error">;
 
-const maxErrorCharacters = 500;
 // These are part of normal work: the handler asked to wait, the process is stopping, or another process has
 // the message.
 const ordinary: ReadonlySet<string> = new Set([
@@ -96,14 +95,15 @@ function logFailure(
 }
 
 // The inbox's own errors contain the text of their cause.
-const textOf = (error: Error): string => (error instanceof InboxError ? error.message : errorToStore(error));
+const textOf = (error: Error): string =>
+  error instanceof InboxError ? withoutSecrets(error.message) : errorToStore(error);
 
 /**
  * An error as one short line. Its text may quote a payload, so if the store seals payloads this only names
  * the error.
  */
 export function failureText({ store }: LaneContext, error: Error): string {
-  if (!store.sealer.seals) return printable(textOf(error).slice(0, maxErrorCharacters));
+  if (!store.sealer.seals) return oneLine(textOf(error));
   return `${[...causes(error)].map(nameOf).join(": ")} (the text may quote a payload; inbox explain shows it)`;
 }
 

@@ -1,0 +1,59 @@
+/** What is left of Drizzle's error. Its cause says why. */
+export const failedQuery = "Failed query";
+
+interface OrmError extends Error {
+  readonly severity?: unknown;
+  readonly detail?: unknown;
+  readonly hint?: unknown;
+}
+
+/** By the name of an error: where its values begin. */
+const valuesFrom: Readonly<Record<string, RegExp>> = {
+  // TypeORM
+  EntityNotFoundError: / matching: /,
+  // MikroORM
+  NotFoundError: /(?<=^\w{1,200} not found) \(/,
+  ValidationError: /\nentity: |(?<=^Trying to set \S{1,200} of type '\w{1,50}') to /,
+  // Sequelize
+  Error: /(?<=^Invalid value) [{[] /,
+};
+
+/** Returns an error's message without the statement, the values and the source code that an ORM has put into it. */
+export function withoutOrmValues(error: OrmError): string {
+  const { name, message } = error;
+  if (name.startsWith("PrismaClient")) return prismaReason(message);
+  if (typeof error.severity === "string" || "sqlState" in error) return withoutStatement(error);
+  const at = Object.hasOwn(valuesFrom, name) ? message.search(valuesFrom[name]!) : -1;
+  return at < 0 ? message : message.slice(0, at);
+}
+
+/** Drizzle's and Prisma's texts can also be recognised where a handler has copied them into an error of its own. */
+export function withoutCopiedValues(text: string): string {
+  const query = text.indexOf(`${failedQuery}: `);
+  if (query >= 0 && text.includes("\nparams: ", query)) return text.slice(0, query) + failedQuery;
+  const call = text.search(/\nInvalid `[^\n]{1,500}` invocation/);
+  return call < 0 ? text : text.slice(0, call) + prismaReason(text.slice(call));
+}
+
+/** Prisma prints the call with its arguments, or numbered lines of source code, before the reason. */
+const prismaReason = (message: string): string =>
+  (message.trim().split("\n\n").at(-1) ?? "")
+    .split("\n")
+    .filter((line) => !/^[→ ] +\d+(?: |$)/.test(line))
+    .join(" ")
+    .trim();
+
+const statementStart = /^\s*(?:\(|--|\/\*|(?:select|insert|update|delete|merge|with|values|call|do)\s)/i;
+
+/** Knex and MikroORM write "statement - reason". MikroORM fills in the values, and appends the row that failed. */
+function withoutStatement({ message, detail, hint }: OrmError): string {
+  let text = message;
+  for (const [name, value] of Object.entries({ detail, hint }))
+    if (typeof value === "string") text = text.replace(`\n - ${name}: ${value}`, "");
+  if (!statementStart.test(text)) return text;
+  // The last one outside of quotes, because a statement may subtract.
+  let reasonAt = 0;
+  for (const { 0: token, index } of text.matchAll(/'[^']*'|"[^"]*"| - /g))
+    if (token === " - ") reasonAt = index + token.length;
+  return text.slice(reasonAt);
+}
