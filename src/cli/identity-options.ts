@@ -12,6 +12,7 @@ import {
 import { decoded, type Decoder } from "../message/formats/decoded.ts";
 import type { Format } from "../message/formats/format.ts";
 import type { IdRule } from "../message/formats/header-value.ts";
+import type { PartOptions } from "../message/formats/parts.ts";
 import { UsageError } from "./exit-codes.ts";
 import { importModule } from "./import-module.ts";
 
@@ -25,7 +26,7 @@ export const isDocumentFormat = (name: IdentityName): name is DocumentFormatName
   (documentFormatNames as readonly string[]).includes(name);
 
 /** Where messages have their ids. */
-export interface IdentityOptions {
+export interface IdentityOptions extends PartOptions {
   readonly identity?: IdentityName;
   readonly producer?: string;
   /** The producer if the format needs one and none is given. */
@@ -33,10 +34,6 @@ export interface IdentityOptions {
   readonly idPath?: string;
   readonly idHeader?: string;
   readonly idRule?: IdRule;
-  readonly keyPath?: string;
-  readonly typePath?: string;
-  readonly timePath?: string;
-  readonly tenantPath?: string;
   /** The function of the module that `--decoder` names. */
   readonly decode?: Decoder;
 }
@@ -48,7 +45,7 @@ export const addIdentityOptions = (command: Command): Command =>
       new Option(
         "--identity <name>",
         "the format of the messages (default: guessed from the first lines)",
-      ).choices([...formatNames, ...documentFormatNames].sort()),
+      ).choices(allFormats.toSorted()),
     )
     .option("--id-path <path>", "the field with the id: /order/id or order.id")
     .option("--id-header <name>", "the header with the id")
@@ -58,6 +55,10 @@ export const addIdentityOptions = (command: Command): Command =>
     .option("--type-path <path>", "the field with the type")
     .option("--time-path <path>", "the field with the time at which the message was sent")
     .option("--tenant-path <path>", "the field with the tenant")
+    .option("--key-header <name>", "the header with the key")
+    .option("--type-header <name>", "the header with the type")
+    .option("--time-header <name>", "the header with the time")
+    .option("--tenant-header <name>", "the header with the tenant")
     .option("--decoder <file>", "a module that decodes each body first, such as Avro")
     .hook("preAction", loadDecoder);
 
@@ -106,16 +107,22 @@ export function givenFormat(options: IdentityOptions): NamedFormat | undefined {
 
 type Flag = Exclude<keyof IdentityOptions, "identity" | "decode" | "usualProducer">;
 
+const allFormats: readonly IdentityName[] = [...formatNames, ...documentFormatNames];
+
 /** The formats that use each option. */
 const usedBy: Readonly<Record<Flag, readonly IdentityName[]>> = {
   producer: [...formatNames.filter(needsProducer), "github", "shopify", "standard-webhooks", "stripe"],
   idPath: ["json", "sqs"],
   idHeader: ["header", "debezium-outbox"],
   idRule: ["header", "debezium-outbox", "nats"],
-  keyPath: ["json"],
-  typePath: ["json"],
-  timePath: ["json"],
-  tenantPath: ["json"],
+  keyPath: allFormats,
+  typePath: allFormats,
+  timePath: allFormats,
+  tenantPath: allFormats,
+  keyHeader: allFormats,
+  typeHeader: allFormats,
+  timeHeader: allFormats,
+  tenantHeader: allFormats,
 };
 
 const givenFlags = (options: IdentityOptions): readonly Flag[] =>
@@ -134,15 +141,12 @@ export const ignoredFlags = (name: IdentityName, options: IdentityOptions): read
  * asks for something that the format would not do.
  */
 export function makeFormat(name: IdentityName, options: IdentityOptions): Format {
-  if (name !== "json" && (options.keyPath ?? options.typePath) !== undefined)
-    throw new UsageError(`--key-path and --type-path go with --id-path alone, not with ${name}.`);
   const used = givenFlags(options).filter((flag) => usedBy[flag].includes(name));
   const values = used.map((flag) => [flag, flag.endsWith("Path") ? asPointer(options[flag]) : options[flag]]);
   const standIn = options.usualProducer ?? (lacksProducer(name, options) ? "?" : undefined);
   if (options.producer === undefined && needsProducer(name)) values.push(["producer", standIn]);
-  const format = isDocumentFormat(name)
-    ? documentFormats[name]()
-    : formatByName(name, Object.fromEntries(values) as FormatOptions[FormatName]);
+  const own = Object.fromEntries(values) as FormatOptions[FormatName];
+  const format = isDocumentFormat(name) ? documentFormats[name](own) : formatByName(name, own);
   const wrong = givenFlags(options).find(
     (flag) => !used.includes(flag) && !isHarmless(flag, options[flag]!, format),
   );

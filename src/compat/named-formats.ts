@@ -15,7 +15,7 @@ export interface DebeziumOutboxOptions extends current.DebeziumOutboxOptions, He
 
 /** The options of each format, by its name. */
 export type FormatOptions = Omit<current.FormatOptions, "debezium-change" | "debezium-outbox"> & {
-  readonly "debezium-change": HeartbeatOption;
+  readonly "debezium-change": HeartbeatOption & current.PartOptions;
   readonly "debezium-outbox": DebeziumOutboxOptions;
   readonly as4: edi.As4Options;
   readonly edifact: edi.EdifactOptions;
@@ -38,7 +38,10 @@ export type WithNames<Options, More = never> = {
 };
 
 /** Changes of rows from Debezium. */
-export const debeziumChange = ({ heartbeatPrefix, ...options }: HeartbeatOption = {}): Format =>
+export const debeziumChange = ({
+  heartbeatPrefix,
+  ...options
+}: FormatOptions["debezium-change"] = {}): Format =>
   withoutHeartbeats(current.debeziumChange(options), heartbeatPrefix);
 
 /** Events from Debezium's outbox event router, with the id of the outbox row in a header. */

@@ -4,7 +4,7 @@ import { createIdentityDigest } from "../message/identity.ts";
 import type { Message } from "../message/message.ts";
 import { originText } from "../message/origin.ts";
 import { fingerprintOf } from "../message/same-payload.ts";
-import { sentAt } from "../message/sent-at.ts";
+import { earliestTime, sentAt } from "../message/sent-at.ts";
 import type { Claim } from "../store/ledger/claim.ts";
 
 /**
@@ -27,6 +27,6 @@ export function createIdentify(
     id: message.id,
     fingerprint: fingerprintOf(message, mode),
     origin: keepOrigin && message.origin !== undefined ? originText(message.origin) : undefined,
-    sentAt: sentAt(message.time, brokerTime, idTimeOf?.(message.id)),
+    sentAt: sentAt(earliestTime(message), brokerTime, idTimeOf?.(message.id)),
   });
 }

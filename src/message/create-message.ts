@@ -48,8 +48,18 @@ export function withData<Data>(message: Message, data: Data): Message<Data> {
 export function withKey(message: Message, key: string): Message {
   const { tenant, producer, id, type, time, headers, bytes } = message;
   return message instanceof CheckedMessage
-    ? message.withKey(key)
+    ? message.withEnvelope({ tenant, producer, id, key, type, time, headers })
     : build({ tenant, producer, id, payload: bytes, key, type, time, headers });
+}
+
+/** Returns the same message with other parts. It keeps its notes, and is rejected if a part cannot be stored. */
+export function changeMessage(message: Message, parts: Partial<Envelope>): Received {
+  const { tenant, producer, id, key, type, time, headers } = message;
+  const envelope = { tenant, producer, id, key, type, time, headers, ...parts };
+  const fault = checkIdentity(envelope) ?? checkContent({ payload: null, type: envelope.type });
+  return fault === undefined && message instanceof CheckedMessage
+    ? message.withEnvelope(envelope)
+    : receiveMessage({ ...envelope, payload: message.bytes });
 }
 
 /** Adds where a message came from. */
@@ -200,13 +210,10 @@ class CheckedMessage<Data> implements Message<Data> {
     return new CheckedMessage(this, this.#body, data);
   }
 
-  withKey(key: string): CheckedMessage<Data> {
-    const { tenant, producer, id, type, time, headers } = this;
-    return new CheckedMessage(
-      { tenant, producer, id, key: storableKey(key), type, time, headers },
-      this.#body,
-      this.data,
-    );
+  withEnvelope(envelope: Envelope): CheckedMessage<Data> {
+    const { former } = this.#body.notes ?? {};
+    if (former !== undefined) this.note({ former: { ...former, tenant: envelope.tenant } });
+    return new CheckedMessage({ ...envelope, key: storableKey(envelope.key) }, this.#body, this.data);
   }
 
   #name(): string {

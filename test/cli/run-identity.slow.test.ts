@@ -196,10 +196,7 @@ test("inbox run refuses flags that do not fit together, and names what fits", as
     [["--source", "-", "--identity", "edifact"], /edifact has whole documents: give a file/],
     [["--source", cwd], /is a directory: --identity must say/],
     [["--source", "x", "--id-rule", "uuid"], /--id-rule needs --id-header/],
-    [
-      ["--source", "x", "--identity", "sqs", "--type-path", "/a"],
-      /--type-path go with --id-path alone, not with sqs/,
-    ],
+    [["--source", "x", "--identity", "stripe", "--id-path", "/a"], /stripe does not use --id-path/],
   ];
   for (const [args, expected] of wrong) {
     const { code, stderr } = await run(...args);

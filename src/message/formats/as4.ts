@@ -13,8 +13,9 @@ import { noId } from "./no-id.ts";
 import { mimeParts, multipartBoundary, splitHeaders, type MimePart } from "./mime.ts";
 import { noted } from "./notes.ts";
 import { readTimed } from "./timed.ts";
+import { partNames, withParts, type PartOptions } from "./parts.ts";
 
-export interface As4Options {
+export interface As4Options extends PartOptions {
   /** The most bytes of all payload parts after decompression. Default 64 MiB. A larger message is `too-large`. */
   readonly maxPayloadBytes?: number | undefined;
 }
@@ -34,10 +35,10 @@ const why: Why = {
  * requests) are ignored.
  */
 export function as4(options: As4Options = {}): Format {
-  warnOfNames("as4: ", options, { maxPayloadBytes: true });
+  warnOfNames("as4: ", options, { ...partNames, maxPayloadBytes: true });
   const { maxPayloadBytes = 64 * 1024 * 1024 } = options;
   if (!(maxPayloadBytes >= 0)) refuseOption("maxPayloadBytes must be a number of bytes", maxPayloadBytes);
-  return {
+  return withParts(options, {
     name: "as4",
     read(delivery) {
       const reading = readDelivery(delivery, maxPayloadBytes);
@@ -51,7 +52,7 @@ export function as4(options: As4Options = {}): Format {
       while (step.done !== true) step = reading.next(await unpack(step.value));
       return step.value;
     },
-  };
+  });
 }
 
 /** A compressed part. The reading generator yields it, and continues with the decompressed bytes. */

@@ -10,6 +10,7 @@ import { fault, ignored, malformed, refused, tooManyMessages } from "./format.ts
 import type { Format, RawDelivery, ReadItem, Why } from "./format.ts";
 import { keyText, optionalHeader } from "./header-value.ts";
 import { parseMediaType } from "./media-type.ts";
+import { partNames, withParts, type PartOptions } from "./parts.ts";
 
 const why: Why = {
   identity: "the source and id attributes, which CloudEvents makes unique together",
@@ -23,10 +24,10 @@ const why: Why = {
  * (`application/cloudevents+json`) or batch (`application/cloudevents-batch+json`). Otherwise the event is in binary mode if
  * it has attributes in headers, or else a structured event.
  */
-export function cloudevents(options?: Readonly<Record<string, never>>): Format {
-  warnOfNames("cloudevents: ", options, {});
+export function cloudevents(options?: PartOptions): Format {
+  warnOfNames("cloudevents: ", options, partNames);
   const names = createAttributeNames();
-  return {
+  return withParts(options, {
     name: "cloudevents",
     identityHeaders: ["ce-id", "ce-source"],
     read(delivery, maxMessages) {
@@ -42,7 +43,7 @@ export function cloudevents(options?: Readonly<Record<string, never>>): Format {
       }
       return mode === "batch" ? readBatch(delivery, maxMessages) : [readStructured(delivery, delivery.body)];
     },
-  };
+  });
 }
 
 type Mode = "structured" | "batch" | "other" | "undeclared";

@@ -12,6 +12,7 @@ import { joinName, joinNameWithin } from "./join-name.ts";
 import { isHeartbeat, unwrapSchema } from "./debezium-schema.ts";
 import { carryingFingerprint, noted } from "./notes.ts";
 import { withFormerIdentity } from "../former-identity.ts";
+import { partNames, withParts, type PartOptions } from "./parts.ts";
 
 /** The fields of `source` that hold the change's position in the database's log. */
 const positions: Readonly<Record<string, readonly string[]>> = {
@@ -35,20 +36,23 @@ const why: Why = {
  * heartbeats and transaction markers are ignored. The fingerprint leaves out what describes the connector, such as
  * `ts_ms`, the time at which it read the change.
  */
-export function debeziumChange(options?: Readonly<Record<string, never>>): Format {
-  warnOfNames("debeziumChange: ", options, {});
-  return carryingFingerprint({
-    name: "debezium-change",
-    fingerprint: {
-      by: "json",
-      except: ["/source/sequence", "/source/version", "/ts_ms", "/ts_ns", "/ts_us"],
-    },
-    read(delivery) {
-      if (isHeartbeat(delivery)) return ignored("a Debezium heartbeat");
-      if (delivery.body === null) return ignored("a tombstone, which only lets Kafka compact its log");
-      return readChange(delivery, delivery.body);
-    },
-  });
+export function debeziumChange(options?: PartOptions): Format {
+  warnOfNames("debeziumChange: ", options, partNames);
+  return withParts(
+    options,
+    carryingFingerprint({
+      name: "debezium-change",
+      fingerprint: {
+        by: "json",
+        except: ["/source/sequence", "/source/version", "/ts_ms", "/ts_ns", "/ts_us"],
+      },
+      read(delivery) {
+        if (isHeartbeat(delivery)) return ignored("a Debezium heartbeat");
+        if (delivery.body === null) return ignored("a tombstone, which only lets Kafka compact its log");
+        return readChange(delivery, delivery.body);
+      },
+    }),
+  );
 }
 
 function readChange(delivery: RawDelivery, body: Uint8Array | string): readonly ReadItem[] {

@@ -6,8 +6,9 @@ import { headerNames, noId } from "./no-id.ts";
 import { showValue } from "../show-value.ts";
 import { decodeUtf8 } from "../utf8.ts";
 import { isHeartbeat, unwrapSchema } from "./debezium-schema.ts";
+import { partNames, withParts, type PartOptions } from "./parts.ts";
 
-export interface DebeziumOutboxOptions extends NamedProducer {
+export interface DebeziumOutboxOptions extends NamedProducer, PartOptions {
   /** How the id is read, default `text`. Use `uuid` if the converter may change between text and bytes. */
   readonly idRule?: IdRule | undefined;
   /** The header with the id of the outbox row. Default `id`. */
@@ -21,7 +22,7 @@ export interface DebeziumOutboxOptions extends NamedProducer {
  * heartbeats are ignored.
  */
 export function debeziumOutbox(options: DebeziumOutboxOptions = {}): Format {
-  warnOfNames("debeziumOutbox: ", options, { producer: true, idRule: true, idHeader: true });
+  warnOfNames("debeziumOutbox: ", options, { ...partNames, producer: true, idRule: true, idHeader: true });
   const idRule = oneOf("idRule", options.idRule ?? undefined, ["text", "uuid"]);
   const producerOf = producerReader(options);
   const { idHeader = "id" } = options;
@@ -31,7 +32,7 @@ export function debeziumOutbox(options: DebeziumOutboxOptions = {}): Format {
     key: "the Kafka key, which is the aggregate's id",
     time: "none: the router's timestamp is a setting of the topic",
   };
-  return {
+  return withParts(options, {
     name: "debezium-outbox",
     read(delivery) {
       if (isHeartbeat(delivery)) return ignored("a Debezium heartbeat");
@@ -55,7 +56,7 @@ export function debeziumOutbox(options: DebeziumOutboxOptions = {}): Format {
         headers,
       });
     },
-  };
+  });
 }
 
 /** Returns the inner JSON, or anything else as it came. */

@@ -7,11 +7,12 @@ import { joinName } from "./join-name.ts";
 import { inOneLine, isWrapped, layoutsOf } from "./edi-lines.ts";
 import { noted } from "./notes.ts";
 import { withFormerIdentity } from "../former-identity.ts";
+import { partNames, withParts, type PartOptions } from "./parts.ts";
 
 /** How long a partner's control references are unique: forever, or within the year, month or day of the UNB. */
 export type ReferencePeriod = "ever" | "year" | "month" | "day";
 
-export interface EdifactOptions {
+export interface EdifactOptions extends PartOptions {
   /**
    * How long references are unique, for all partners or by partner. Default `ever`. The period is part of the identity. Set it
    * before you go live, because old interchanges are new again when it changes.
@@ -42,17 +43,17 @@ const why: Why = {
  * decoded: pass the header `edifact-charset` to `edifactDecoder` for that.
  */
 export function edifact(options: EdifactOptions = {}): Format {
-  warnOfNames("edifact: ", options, { period: true, test: true });
+  warnOfNames("edifact: ", options, { ...partNames, period: true, test: true });
   if (typeof options.period !== "function") oneOf("period", options.period, periods);
   orWarn(() => oneOf("test", options.test, ["ignore", "accept"]), "ignore");
-  return {
+  return withParts(options, {
     name: "edifact",
     settings: JSON.stringify([options.period ?? "ever", options.test ?? "ignore"]),
     read(delivery, maxMessages) {
       const items = collectItems(delivery, readAll(partsOf(delivery), options), maxMessages);
       return items.length === 0 ? ignored("a file without interchanges") : items;
     },
-  };
+  });
 }
 
 function* readAll(

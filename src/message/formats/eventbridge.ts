@@ -7,6 +7,7 @@ import { eventId } from "./json-field.ts";
 import { fieldNames, noId } from "./no-id.ts";
 import { sqsGroup } from "./sqs-fields.ts";
 import { readTimed } from "./timed.ts";
+import { partNames, withParts, type PartOptions } from "./parts.ts";
 
 const why: Why = {
   identity:
@@ -17,9 +18,9 @@ const why: Why = {
 };
 
 /** Events from Amazon EventBridge, through a queue or HTTP. */
-export function eventbridge(options?: Readonly<Record<string, never>>): Format {
-  warnOfNames("eventbridge: ", options, {});
-  return {
+export function eventbridge(options?: PartOptions): Format {
+  warnOfNames("eventbridge: ", options, partNames);
+  return withParts(options, {
     name: "eventbridge",
     read(delivery) {
       const event = readJson(delivery.body);
@@ -44,5 +45,5 @@ export function eventbridge(options?: Readonly<Record<string, never>>): Format {
         time,
       });
     },
-  };
+  });
 }

@@ -2,7 +2,7 @@ import type { Fault, MessageCandidate } from "../check-message.ts";
 import { receiveMessage, storeText } from "../create-message.ts";
 import type { FingerprintOptions } from "../fingerprint.ts";
 import type { Origin } from "../origin.ts";
-import { isRejected, type Received, type RejectedMessage } from "../message.ts";
+import { isRejected, type Message, type Received, type RejectedMessage } from "../message.ts";
 import { maxMessagesPerDelivery } from "../limits.ts";
 import { rejectMessage } from "../reject-message.ts";
 import { headerTexts, keyText } from "./header-value.ts";
@@ -54,6 +54,8 @@ export interface Format {
   readonly idTokens?: readonly string[] | undefined;
   /** The options that decide what the format reads, as a text. If it changes, files that were done are read again. */
   readonly settings?: string | undefined;
+  /** Finds the type of a message that was stored without one, in its payload and headers. */
+  typeOf?(stored: Pick<Message, "bytes" | "headers">): string | undefined;
   /** A delivery with more than `maxMessages` (default 10,000) is rejected as a whole (`too-large`). */
   read(delivery: RawDelivery, maxMessages?: number): readonly ReadItem[];
   /** Like `read`, but decompresses without blocking the process. */

@@ -3,6 +3,7 @@ import { invalidOption } from "../../errors.ts";
 import { checkIdentity } from "../check-message.ts";
 import { printable, showValue } from "../show-value.ts";
 import { refuseInvisible } from "../check-name.ts";
+import { partNames, type PartOptions } from "./parts.ts";
 
 /** For formats whose messages do not name their producer. */
 export interface RequiredProducer {
@@ -14,7 +15,7 @@ export interface RequiredProducer {
 }
 
 /** For webhooks. */
-export interface ProducerOption {
+export interface ProducerOption extends PartOptions {
   /** Who sends the webhooks. Needed only if several senders use the same format. Default: the format's name, or the shop. */
   readonly producer?: string | undefined;
 }
@@ -30,7 +31,7 @@ export interface NamedProducer {
 
 /** Checks the options of a format for webhooks. Throws `invalid-option`. */
 export function checkProducerOption(format: string, options: ProducerOption): void {
-  warnOfNames(`${format}: `, options, { producer: true });
+  warnOfNames(`${format}: `, options, { ...partNames, producer: true });
   producerReader({ producer: options.producer ?? undefined });
 }
 

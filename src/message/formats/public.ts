@@ -12,6 +12,7 @@ export type { FormatChoice, FormatName, FormatOptions, SourceIdentity } from "./
 export { header, nats, type HeaderOptions } from "./header.ts";
 export type { IdRule } from "./header-value.ts";
 export { json, type JsonOptions } from "./json.ts";
+export type { PartOptions } from "./parts.ts";
 export type { ProducerOption, RequiredProducer } from "./producer.ts";
 export { rabbitmq } from "./rabbitmq.ts";
 export { s3 } from "./s3.ts";

@@ -7,6 +7,7 @@ import { partitionKey } from "./partition-key.ts";
 import { producerReader, type NamedProducer } from "./producer.ts";
 import { property, propertyText } from "../property.ts";
 import { unixTime } from "../read-time.ts";
+import { partNames, withParts, type PartOptions } from "./parts.ts";
 
 const why: Why = {
   identity:
@@ -20,10 +21,10 @@ const why: Why = {
  * RabbitMQ messages with the property `message_id` (`messageId` in clients). A message without it has no id: the delivery
  * tag changes with each delivery, and two equal payments have the same hash.
  */
-export function rabbitmq(options: NamedProducer = {}): Format {
-  warnOfNames("rabbitmq: ", options, { producer: true });
+export function rabbitmq(options: NamedProducer & PartOptions = {}): Format {
+  warnOfNames("rabbitmq: ", options, { ...partNames, producer: true });
   const producerOf = producerReader(options);
-  return {
+  return withParts(options, {
     name: "rabbitmq",
     read(delivery) {
       const producer = producerOf(delivery.channel);
@@ -44,7 +45,7 @@ export function rabbitmq(options: NamedProducer = {}): Format {
         time: amqpTime(property(properties, "timestamp")),
       });
     },
-  };
+  });
 }
 
 /** Reads a timestamp in seconds, or a Date from some clients. Many publishers write milliseconds instead. */

@@ -9,6 +9,7 @@ import { fieldNames, noId } from "./no-id.ts";
 import { snsNotification } from "./sns-envelope.ts";
 import { carryingFingerprint, noted } from "./notes.ts";
 import { readTimed } from "./timed.ts";
+import { partNames, withParts, type PartOptions } from "./parts.ts";
 
 const why: Why = {
   identity: "the event's name, sequencer, version and object key, in the bucket's name: the record has no id",
@@ -21,31 +22,34 @@ const why: Why = {
  * S3 event notifications, directly in a queue or through SNS. Each record is a message. Object keys are decoded. The test event
  * of a new configuration is ignored.
  */
-export function s3(options?: Readonly<Record<string, never>>): Format {
-  warnOfNames("s3: ", options, {});
-  return carryingFingerprint({
-    name: "s3",
-    // It is part of the id, and may be padded in another way.
-    fingerprint: { by: "json", except: ["/s3/object/sequencer"] },
-    read(delivery, maxMessages = maxMessagesPerDelivery) {
-      const outer = readJson(delivery.body);
-      if (typeof outer === "string") return unreadable(delivery, outer);
-      const sns = snsNotification(outer);
-      const document = sns === undefined ? outer : readJson(sns.message);
-      if (typeof document === "string") return unreadable(delivery, document);
-      if (document.text(["Event"]) === "s3:TestEvent")
-        return ignored("the test event that S3 sends for a new configuration");
-      const records = document.items(["Records"], maxMessages + 1);
-      if (records === undefined) {
-        const place = "the list Records of an S3 notification";
-        return refused(delivery, noId(place, undefined, fieldNames(document.value)));
-      }
-      if (records.length === 0) return ignored("an S3 notification without records");
-      if (records.length > maxMessages) return tooManyMessages(delivery, maxMessages);
-      const own = partsOf(delivery);
-      return records.flatMap((record) => readRecord(own, record));
-    },
-  });
+export function s3(options?: PartOptions): Format {
+  warnOfNames("s3: ", options, partNames);
+  return withParts(
+    options,
+    carryingFingerprint({
+      name: "s3",
+      // It is part of the id, and may be padded in another way.
+      fingerprint: { by: "json", except: ["/s3/object/sequencer"] },
+      read(delivery, maxMessages = maxMessagesPerDelivery) {
+        const outer = readJson(delivery.body);
+        if (typeof outer === "string") return unreadable(delivery, outer);
+        const sns = snsNotification(outer);
+        const document = sns === undefined ? outer : readJson(sns.message);
+        if (typeof document === "string") return unreadable(delivery, document);
+        if (document.text(["Event"]) === "s3:TestEvent")
+          return ignored("the test event that S3 sends for a new configuration");
+        const records = document.items(["Records"], maxMessages + 1);
+        if (records === undefined) {
+          const place = "the list Records of an S3 notification";
+          return refused(delivery, noId(place, undefined, fieldNames(document.value)));
+        }
+        if (records.length === 0) return ignored("an S3 notification without records");
+        if (records.length > maxMessages) return tooManyMessages(delivery, maxMessages);
+        const own = partsOf(delivery);
+        return records.flatMap((record) => readRecord(own, record));
+      },
+    }),
+  );
 }
 
 const unreadable = (delivery: RawDelivery, reason: string): readonly ReadItem[] =>

@@ -13,8 +13,9 @@ import { withFormerIdentity } from "../former-identity.ts";
 import { mapReceived } from "./undecoded.ts";
 import { snsHeaders, snsNotification, type SnsNotification } from "./sns-envelope.ts";
 import { sqsGroup, sqsMessageId } from "./sqs-fields.ts";
+import { partNames, withParts, type PartOptions } from "./parts.ts";
 
-export interface SqsOptions extends NamedProducer {
+export interface SqsOptions extends NamedProducer, PartOptions {
   /**
    * The JSON pointer to the event's id in the message, such as `/eventId`. Only this id protects you if the producer sends an
    * event twice. Default: the id of a CloudEvent in binary mode, else the SNS MessageId, else the SQS MessageId.
@@ -37,13 +38,13 @@ const fromQueue = whyOf(
 
 /** Messages from an SQS queue, sent directly or through SNS. */
 export function sqs(options: SqsOptions = {}): Format {
-  warnOfNames("sqs: ", options, { producer: true, idPath: true });
+  warnOfNames("sqs: ", options, { ...partNames, producer: true, idPath: true });
   const producerOf = producerReader(options);
   const { idPath } = options;
   const tokens = idPath === undefined ? undefined : parsePointer(idPath, "idPath");
   const names = createAttributeNames();
   const fromPath = whyOf(`the field ${idPath} of the message, which the producer chose`);
-  return {
+  return withParts(options, {
     name: "sqs",
     read(given) {
       const document = readJson(given.body);
@@ -85,7 +86,7 @@ export function sqs(options: SqsOptions = {}): Format {
       if (isFault(id)) return refused(delivery, id, { producer });
       return readAs(delivery, fromPath, { ...common(delivery, sns), producer, id, payload });
     },
-  };
+  });
 }
 
 const common = (

@@ -5,6 +5,7 @@ import { eventId } from "./json-field.ts";
 import { checkProducerOption, type ProducerOption } from "./producer.ts";
 import { carryingFingerprint, noted } from "./notes.ts";
 import { readTimed } from "./timed.ts";
+import { withParts } from "./parts.ts";
 
 const why: Why = {
   identity:
@@ -20,30 +21,33 @@ const why: Why = {
  */
 export function stripe(options: ProducerOption = {}): Format {
   checkProducerOption("stripe", options);
-  return carryingFingerprint({
-    name: "stripe",
-    // It counts the deliveries of the event that are still open.
-    fingerprint: { by: "json", except: ["/pending_webhooks"] },
-    read(delivery) {
-      const producer = options.producer ?? "stripe";
-      const event = readJson(delivery.body);
-      if (typeof event === "string") {
-        return malformed(delivery, `The Stripe event cannot be read: ${event}.`, { producer });
-      }
-      const id = eventId(event);
-      if (isFault(id)) return refused(delivery, id, { producer });
-      const items = readTimed(delivery, why, {
-        producer,
-        id,
-        payload: delivery.body,
-        key: event.text(["data", "object", "id"]) ?? event.text(["related_object", "id"]),
-        type: event.text(["type"]),
-        time: event.text(["created"]) ?? event.raw(["created"]),
-      });
-      const { body } = delivery;
-      return noted(items, { otherPayloads: () => withOtherCounts(readJson(body) as JsonDocument) });
-    },
-  });
+  return withParts(
+    options,
+    carryingFingerprint({
+      name: "stripe",
+      // It counts the deliveries of the event that are still open.
+      fingerprint: { by: "json", except: ["/pending_webhooks"] },
+      read(delivery) {
+        const producer = options.producer ?? "stripe";
+        const event = readJson(delivery.body);
+        if (typeof event === "string") {
+          return malformed(delivery, `The Stripe event cannot be read: ${event}.`, { producer });
+        }
+        const id = eventId(event);
+        if (isFault(id)) return refused(delivery, id, { producer });
+        const items = readTimed(delivery, why, {
+          producer,
+          id,
+          payload: delivery.body,
+          key: event.text(["data", "object", "id"]) ?? event.text(["related_object", "id"]),
+          type: event.text(["type"]),
+          time: event.text(["created"]) ?? event.raw(["created"]),
+        });
+        const { body } = delivery;
+        return noted(items, { otherPayloads: () => withOtherCounts(readJson(body) as JsonDocument) });
+      },
+    }),
+  );
 }
 
 const mostPendingWebhooks = 20;

@@ -6,13 +6,17 @@ import { joinName } from "./join-name.ts";
 import { headerNames, noId } from "./no-id.ts";
 import { checkProducerOption, type ProducerOption } from "./producer.ts";
 import { readTimed } from "./timed.ts";
+import { withParts } from "./parts.ts";
+import { readJson } from "../json-document.ts";
+import { usableType } from "./stored-type.ts";
 
 /*
  * Webhooks with their id in a header. Check their signatures first: a forged delivery would use up the id of a real one.
  */
 
 /**
- * Standard Webhooks and Svix. `webhook-id` stays the same on every attempt; the timestamp and the signature change.
+ * Standard Webhooks and Svix. `webhook-id` stays the same on every attempt; the timestamp and the signature change. The
+ * type is the field `type` of the body.
  */
 export function standardWebhooks(options: ProducerOption = {}): Format {
   checkProducerOption("standardWebhooks", options);
@@ -22,7 +26,7 @@ export function standardWebhooks(options: ProducerOption = {}): Format {
     key: "none",
     time: "none: webhook-timestamp is the attempt's",
   };
-  return {
+  return withParts(options, {
     name: "standard-webhooks",
     identityHeaders: ["webhook-id", "svix-id"],
     // The producer is never the request's path: it has several spellings, and the signature does not cover it.
@@ -30,8 +34,15 @@ export function standardWebhooks(options: ProducerOption = {}): Format {
       readHeaders(delivery, ["webhook-id", "svix-id"], why, {
         producer: options.producer ?? "standard-webhooks",
         formerProducer: options.producer ?? delivery.channel,
+        type: typeInBody(delivery),
       }),
-  };
+  });
+}
+
+/** The standard only recommends the field `type`, so a body without it is not refused. */
+function typeInBody({ body }: RawDelivery): string | undefined {
+  const document = readJson(body);
+  return typeof document === "string" ? undefined : usableType(document.text(["type"]));
 }
 
 /**
@@ -47,7 +58,7 @@ export function github(options: ProducerOption = {}): Format {
     key: "the repository, organisation or app the hook belongs to (X-GitHub-Hook-Installation-Target-ID)",
     time: "none",
   };
-  return {
+  return withParts(options, {
     name: "github",
     identityHeaders: ["x-github-delivery", "x-github-hook-id"],
     read(delivery) {
@@ -61,7 +72,7 @@ export function github(options: ProducerOption = {}): Format {
         type: optionalHeader(delivery.headers, "x-github-event"),
       });
     },
-  };
+  });
 }
 
 /**
@@ -77,7 +88,7 @@ export function shopify(options: ProducerOption = {}): Format {
     key: "none",
     time: "the X-Shopify-Triggered-At header",
   };
-  return {
+  return withParts(options, {
     name: "shopify",
     identityHeaders: ["x-shopify-webhook-id", "x-shopify-shop-domain"],
     read(delivery) {
@@ -90,7 +101,7 @@ export function shopify(options: ProducerOption = {}): Format {
         time,
       });
     },
-  };
+  });
 }
 
 interface Rest {

@@ -16,8 +16,9 @@ import { noId } from "./no-id.ts";
 import { joinName } from "./join-name.ts";
 import { inOneLine, isWrapped, layoutsOf } from "./edi-lines.ts";
 import { noted } from "./notes.ts";
+import { partNames, withParts, type PartOptions } from "./parts.ts";
 
-export interface X12Options {
+export interface X12Options extends PartOptions {
   /** Whether each interchange is a message (the default), or each functional group. */
   readonly unit?: "interchange" | "group" | undefined;
   /** `ignore` (the default) skips test interchanges (usage indicator T). `accept` handles them, with their own identities. */
@@ -49,18 +50,18 @@ const whyOf = (unit: "interchange" | "group"): Why => ({
 
 /** ANSI X12 files. An interchange is `malformed` if its trailers do not match its headers. */
 export function x12(options: X12Options = {}): Format {
-  warnOfNames("x12: ", options, { unit: true, test: true });
+  warnOfNames("x12: ", options, { ...partNames, unit: true, test: true });
   const unit = oneOf("unit", options.unit, ["interchange", "group"]);
   const test = oneOf("test", options.test, ["ignore", "accept"]);
   const why = whyOf(unit);
-  return {
+  return withParts(options, {
     name: "x12",
     settings: JSON.stringify([unit, test]),
     read(delivery, maxMessages) {
       const items = collectItems(delivery, readAll(partsOf(delivery)), maxMessages);
       return items.length === 0 ? ignored("a file without interchanges") : items;
     },
-  };
+  });
 
   function* readAll(whole: RawDelivery & { readonly body: Uint8Array | null }): Generator<ReadItem, void> {
     const file = whole.body ?? new Uint8Array();

@@ -1,6 +1,6 @@
 import { createIdentityDigest } from "../../message/identity.ts";
 import type { Message } from "../../message/message.ts";
-import { sentAt } from "../../message/sent-at.ts";
+import { earliestTime, sentAt } from "../../message/sent-at.ts";
 import {
   countApplied,
   databaseTime,
@@ -198,9 +198,10 @@ function countOwn(
 }
 
 /** Whether a message says that it was sent before the horizon of its producer. */
-function isBeyond({ producer, time }: Message, rows: readonly RetentionRow[]): boolean {
+function isBeyond(message: Message, rows: readonly RetentionRow[]): boolean {
+  const { producer } = message;
   const row = rows.find((one) => one.producer === producer) ?? rows.find((one) => one.producer === undefined);
-  const sent = sentAt(time);
+  const sent = sentAt(earliestTime(message));
   return row?.horizon !== undefined && sent !== undefined && sent < row.horizon.getTime();
 }
 

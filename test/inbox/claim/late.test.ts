@@ -6,6 +6,8 @@ import { createAdmin } from "../../../src/operate/admin.ts";
 import type { Delivery, Intake, Settlement, Source } from "../../../src/inbox/source.ts";
 import type { MessageInput } from "../../../src/message/message.ts";
 import { createMessage } from "../../../src/message/create-message.ts";
+import { json } from "../../../src/message/formats/json.ts";
+import { readOne } from "../../message/formats/read.ts";
 import { moveHorizon } from "../../support/horizon.ts";
 import { gate, message, recordEffect, testInbox, type TestInbox } from "../support.ts";
 
@@ -39,6 +41,15 @@ test("a late message among others is kept, and the others are applied", async (t
   assert.deepEqual(await effects(), { a: 1, c: 1 });
   assert.deepEqual(await codes(tested), [["late", "b"]]);
   assert.equal((await inbox.process(old("b"), recordEffect)).outcome, "stored");
+});
+
+test("a time without a zone does not make an old message look new", async (t) => {
+  const { inbox } = await withHorizon(t);
+  const format = json({ idPath: "/id", timePath: "/at", producer: "shop" });
+  // An hour ago, on a clock in Tokyo.
+  const at = new Date(longAgo.getTime() + 9 * 3_600_000).toISOString().slice(0, 19);
+  const received = readOne(format, { body: JSON.stringify({ id: "a", at }) });
+  assert.equal((await inbox.process(received, recordEffect)).outcome, "late");
 });
 
 test("a late message waits for nobody's key and lets its key go on", async (t) => {

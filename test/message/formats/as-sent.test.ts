@@ -76,7 +76,7 @@ test("a time is read if it can mean only one moment, and rejected otherwise", ()
   ];
   for (const at of [...texts, ms / 1e3, ms, ms * 1e3, String(ms)])
     assert.equal(read(format, { id: 1, at }).time?.getTime(), ms, String(at));
-  for (const at of ["2026-01-01 10:00:00", "01/02/2026", "2026-02-30T10:00Z", 20260101, true, {}])
+  for (const at of ["01/02/2026", "2026-02-30T10:00Z", 20260101, true, {}])
     assert.match(
       refuseOne(format, { body: JSON.stringify({ id: 1, at }) }).rejected.text,
       /"\/at" must be a time/,

@@ -1,0 +1,163 @@
+import { warnOfOption, type OptionNames } from "../../options/known-options.ts";
+import type { Fault } from "../check-message.ts";
+import { addNotes, changeMessage } from "../create-message.ts";
+import { readJson, type JsonDocument } from "../json-document.ts";
+import { isRejected, type Message, type Received, type RejectedMessage } from "../message.ts";
+import { timeRule } from "../read-time.ts";
+import { rejectMessage } from "../reject-message.ts";
+import { fault, isFault, type Format, type RawDelivery, type ReadItem, type Why } from "./format.ts";
+import { noId } from "./no-id.ts";
+import { fieldPlace, headerPlace, type Content, type Place } from "./place.ts";
+import { noTimeWarning, withTime } from "./timed.ts";
+import { mapReceived } from "./undecoded.ts";
+
+/** Where any format finds the type, key, tenant and time. A path is a JSON pointer (RFC 6901) into the payload. */
+export interface PartOptions {
+  /** The field with the type, such as `/type`. Default: the format's own type, if it has one. */
+  readonly typePath?: string | undefined;
+  /** The header with the type. */
+  readonly typeHeader?: string | undefined;
+  /** The field with the key. Default: the format's own key, or the broker's. */
+  readonly keyPath?: string | undefined;
+  /** The header with the key. */
+  readonly keyHeader?: string | undefined;
+  /** The field with the tenant, which each message must have. Use it only if other tenants cannot write this field. */
+  readonly tenantPath?: string | undefined;
+  /** The header with the tenant, if only your own services can set it. Default: the tenant of the source. */
+  readonly tenantHeader?: string | undefined;
+  /** The field with the time: ISO 8601, an HTTP date or a Unix time. A message with anything else there is rejected. */
+  readonly timePath?: string | undefined;
+  /** The header with the time. */
+  readonly timeHeader?: string | undefined;
+}
+
+export const partNames: OptionNames<PartOptions> = {
+  typePath: true,
+  typeHeader: true,
+  keyPath: true,
+  keyHeader: true,
+  tenantPath: true,
+  tenantHeader: true,
+  timePath: true,
+  timeHeader: true,
+};
+
+type Part = "type" | "key" | "tenant" | "time";
+type Places = Readonly<Record<Part, Place | undefined>>;
+
+/** Returns the JSON document of a payload. A format that has parsed it already gives its own. */
+type DocumentOf = (received: Pick<Received, "bytes">) => JsonDocument | string;
+
+const parsePayload: DocumentOf = ({ bytes }) => readJson(bytes);
+
+/** Makes a format take the parts that the options name from there. Throws `invalid-option`. */
+export function withParts(
+  options: PartOptions | undefined,
+  format: Format,
+  documentOf = parsePayload,
+): Format {
+  const given = options ?? {};
+  const places: Places = {
+    type: placeOf("type", given, format),
+    key: placeOf("key", given, format),
+    tenant: placeOf("tenant", given, format),
+    time: placeOf("time", given, format),
+  };
+  const { type, key, tenant, time } = places;
+  if ((type ?? key ?? tenant ?? time) === undefined) return format;
+  const contentOf = (received: Pick<Received, "bytes" | "headers">, delivery?: RawDelivery): Content => {
+    let document: JsonDocument | string | undefined;
+    return { headers: received.headers, delivery, document: () => (document ??= documentOf(received)) };
+  };
+  const place = (items: readonly ReadItem[], delivery: RawDelivery): readonly ReadItem[] =>
+    items.map((item) =>
+      mapReceived(explained(item, places), (one) => readParts(one, contentOf(one, delivery), places)),
+    );
+  const readAsync = format.readAsync?.bind(format);
+  return {
+    ...format,
+    settings: format.settings ?? ((tenant ?? time) && JSON.stringify([tenant?.name, time?.name])),
+    read: (delivery, most) => place(format.read(delivery, most), delivery),
+    ...(readAsync && {
+      readAsync: async (delivery, most) => place(await readAsync(delivery, most), delivery),
+    }),
+    ...(type && {
+      typeOf: (stored) => textOf(type.text({ ...contentOf(stored), document: () => parsePayload(stored) })),
+    }),
+  };
+}
+
+function placeOf(part: Part, options: PartOptions, format: Format): Place | undefined {
+  const path = options[`${part}Path`];
+  const header = options[`${part}Header`];
+  if (header === undefined) return path === undefined ? undefined : fieldPlace(path, `${part}Path`);
+  if (path === undefined) return headerPlace(header, `${part}Header`);
+  // Each format keeps the one that it has always read, because another tenant would make stored ids new.
+  const readsHeader = format.name === "header";
+  warnOfOption(
+    `Give either ${part}Path or ${part}Header. ${part}${readsHeader ? "Path" : "Header"} is ignored.`,
+  );
+  return readsHeader ? headerPlace(header, `${part}Header`) : fieldPlace(path, `${part}Path`);
+}
+
+function explained(item: ReadItem, { key, time }: Places): ReadItem {
+  if (item.kind === "ignored" || (key ?? time) === undefined) return item;
+  const why: Why = { ...item.why, key: key?.name ?? item.why.key, time: time?.name ?? item.why.time };
+  return { ...item, why };
+}
+
+const textOf = (found: string | undefined | Fault): string | undefined =>
+  isFault(found) ? undefined : found;
+
+function readParts(received: Received, content: Content, places: Places): Received {
+  const type = places.type === undefined ? received.type : places.type.text(content);
+  const key = places.key === undefined ? received.key : places.key.text(content);
+  const tenant = places.tenant?.text(content);
+  const found = { type: textOf(type), key: textOf(key), tenant: textOf(tenant) || undefined };
+  // A repair gives it an id later, and keeps these parts.
+  if (isRejected(received)) return withFound(received, found);
+  const wrong = [key, type, tenant].find(isFault) ?? missingTenant(places.tenant, tenant, content);
+  if (wrong !== undefined) return withFound(reject(received, wrong), found);
+  const message = changeMessage(received, { ...found, tenant: found.tenant ?? received.tenant });
+  if (isRejected(message)) return message;
+  if (places.key !== undefined && key === undefined) {
+    const warning = `A message has no key in ${places.key.name}, so it is handled in any order.`;
+    addNotes(message, { warning });
+  }
+  return places.time === undefined ? message : readSentTime(message, content, places.time);
+}
+
+const missingTenant = (place: Place | undefined, found: unknown, content: Content): Fault | undefined =>
+  place === undefined || found ? undefined : noId(place.quoted, found, place.neighbours(content), "tenant");
+
+function readSentTime(message: Message, content: Content, place: Place): Received {
+  const written = place.time(content);
+  if (written === undefined) {
+    if (message.time === undefined) addNotes(message, { warning: noTimeWarning(place.name) });
+    return message;
+  }
+  const text = `The time in ${place.quoted} must be ${timeRule}.`;
+  return withTime(message, written, place.name) ?? reject(message, fault("malformed", text));
+}
+
+function reject(message: Message, why: Fault): RejectedMessage {
+  const { tenant, producer, id, key, type, headers, bytes } = message;
+  return rejectMessage({
+    ...why,
+    identity: { tenant: tenant || undefined, producer, id },
+    key,
+    type,
+    headers,
+    bytes,
+  });
+}
+
+const withFound = (
+  rejected: RejectedMessage,
+  { type, key, tenant }: Readonly<Record<"type" | "key" | "tenant", string | undefined>>,
+): RejectedMessage => ({
+  ...rejected,
+  type,
+  key,
+  identity: tenant === undefined ? rejected.identity : { ...rejected.identity, tenant },
+});
