@@ -88,9 +88,12 @@ export function createNatsDestination<Headers extends NatsHeaders>(
 function answerOf({ stream, seq, duplicate }: NatsPublished): Answer {
   // Any subscriber can answer a request, so the answer may come from something else than a stream.
   const isFromStream = typeof stream === "string" && stream !== "" && typeof seq === "number";
-  if (isFromStream && duplicate === true) return sent({ stream, duplicate });
-  if (isFromStream && seq > 0) return sent({ stream, seq });
-  return again(new Error("The answer did not come from a stream."), { ambiguous: true });
+  if (!isFromStream) return again(new Error("The answer did not come from a stream."), { ambiguous: true });
+  if (seq > 0) return sent(duplicate === true ? { stream, duplicate } : { stream, seq });
+  // A replicated stream notes an id before it stores the message, and may keep the id if it then refuses the message.
+  const text =
+    "The stream knows the id, but has not stored the message. It forgets the id after its duplicate window.";
+  return again(new Error(text), { fault: "destination", ambiguous: true });
 }
 
 const headerName = /^[\x21-\x39\x3b-\x7e]+$/;
