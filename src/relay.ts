@@ -1,5 +1,6 @@
 // The public face of transactional-inbox/relay.
 export type { Relay } from "./relay/create-relay.ts";
+export type { RelayStartOptions } from "./relay/relay-life.ts";
 export type { DestinationHealth } from "./relay/destination-health.ts";
 export type { DeliverFunction, DeliveryContext } from "./relay/destination.ts";
 export type { Effect } from "./relay/effect.ts";

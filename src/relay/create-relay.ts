@@ -17,6 +17,7 @@ import type { DeliverFunction, Destination } from "./destination.ts";
 import { relayLimits, type RelayLimits } from "./limits.ts";
 import { pollForWork } from "./poll.ts";
 import type { RelayContext } from "./relay-context.ts";
+import { relayLife, type RelayLife } from "./relay-life.ts";
 import { relaySchemas } from "./relay-schemas.ts";
 import { StoreWatch } from "./store-watch.ts";
 import { tuned } from "../util/tuning.ts";
@@ -45,11 +46,7 @@ export interface RelayOptions {
 }
 
 /** Sends effects to their destinations. Any number of relays, in any number of processes, share the work. */
-export interface Relay extends AsyncDisposable {
-  /** Rejects if the database is unavailable. You may then call it again. */
-  start(): Promise<void>;
-  /** Takes nothing more, waits for running calls, records their results, and gives back the rest. May be called twice. */
-  stop(): Promise<void>;
+export interface Relay extends RelayLife {
   /** Looks for effects now. Call it after a commit in the same process, to save up to 25 ms. */
   wake(): void;
   health(): Readonly<Record<string, DestinationHealth>>;
@@ -100,8 +97,6 @@ function createOneRelay(limits: RelayLimits, options: RelayOptions, store: Store
   );
   let stopPolling: () => void = () => undefined;
   let stopReporting: () => Promise<void> = () => Promise.resolve();
-  let started: Promise<void> | undefined;
-  let stopped: Promise<void> | undefined;
 
   async function start(): Promise<void> {
     await openSlots(store, names.map(destinationQueue));
@@ -115,12 +110,6 @@ function createOneRelay(limits: RelayLimits, options: RelayOptions, store: Store
   }
 
   async function stop(): Promise<void> {
-    // A relay that is still starting comes up first, so that all of it is stopped.
-    const isUp = await (started?.then(
-      () => true,
-      () => false,
-    ) ?? false);
-    if (!isUp) return;
     stopPolling();
     watch.stop();
     await Promise.all(workers.map((worker) => worker.stop(stopTimeoutMs)));
@@ -135,21 +124,11 @@ function createOneRelay(limits: RelayLimits, options: RelayOptions, store: Store
   }
 
   return {
-    start() {
-      started ??= start().catch((error: unknown) => {
-        started = undefined;
-        throw error;
-      });
-      return started;
-    },
-    stop: () => (stopped ??= stop()),
+    ...relayLife({ start, stop, stores: () => Promise.resolve([store]), destinations: names }),
     wake() {
       for (const worker of workers) worker.wake();
     },
     health: () =>
       Object.fromEntries(workers.map((worker) => [worker.name, withProblem(worker.health(), watch.problem)])),
-    [Symbol.asyncDispose]() {
-      return this.stop();
-    },
   };
 }

@@ -11,6 +11,7 @@ import type { Store } from "../store/store.ts";
 import { within } from "../util/within.ts";
 import type { Relay, RelayOptions } from "./create-relay.ts";
 import type { RelayLimits } from "./limits.ts";
+import { relayLife } from "./relay-life.ts";
 import { shareDestination } from "./share-destination.ts";
 import { nothingSent, sumHealths, type Healths } from "./sum-healths.ts";
 
@@ -49,8 +50,6 @@ export function relaySchemas(
   let past: Healths = {};
   const stopping = new AbortController();
   let touring: Promise<void> = Promise.resolve();
-  let started: Promise<void> | undefined;
-  let stopped: Promise<void> | undefined;
 
   function relayOf(schema: string): OpenRelay {
     const { store, cut } = cuttableStore(stores.storeOf(schema));
@@ -95,30 +94,24 @@ export function relaySchemas(
 
   async function stop(): Promise<void> {
     stopping.abort();
-    await started?.catch(ignore);
     await touring;
     await Promise.all([...open].map(([schema, one]) => close(schema, one)));
     for (const { close: closeIt } of shared) await closeIt().catch(ignore);
   }
 
   return {
-    start() {
-      started ??= start().catch((error: unknown) => {
-        started = undefined;
-        throw error;
-      });
-      return started;
-    },
-    stop: () => (stopped ??= stop()),
+    ...relayLife({
+      start,
+      stop,
+      stores: async () => (await stores.list()).map(stores.storeOf),
+      destinations: Object.keys(destinations),
+    }),
     wake() {
       for (const { relay } of open.values()) relay.wake();
     },
     health() {
       const all = sumHealths([past, ...[...open.values()].map(({ relay }) => relay.health())]);
       return Object.fromEntries(shared.map(({ name }) => [name, all[name] ?? nothingSent]));
-    },
-    [Symbol.asyncDispose]() {
-      return this.stop();
     },
   };
 }

@@ -6,8 +6,8 @@ const lastPositionSql = `
 select case when is_called then last_value + 1023 else 0 end::text as position from inbox.position`;
 
 /**
- * Up to a position, or anywhere. A probe of `waiting_ready` for each slot, of `waiting_scheduled`, and of `waiting_line` for
- * each parked key: what waits behind a quarantined message needs a decision.
+ * Up to a position, or anywhere. A probe of `waiting_ready` for each slot, of `waiting_scheduled`, of
+ * `effect_bundle_pkey`, and of `waiting_line` for each parked key: what waits behind a quarantined message needs a decision.
  */
 const waitsSql = `
 select exists (select from generate_series(0, 63) as s (slot)
@@ -17,6 +17,8 @@ select exists (select from generate_series(0, 63) as s (slot)
     or exists (select from inbox.waiting w
                 where w.queue = $1::text and w.state = 'scheduled'
                   and w.position <= coalesce($2::text::bigint, 9223372036854775807))
+    or exists (select from inbox.effect_bundle b
+                where b.queue = $1::text and b.position <= coalesce($2::text::bigint, 9223372036854775807))
     or exists (select from inbox.parked_key k
                 where k.queue = $1::text and k.due_at < 'infinity'
                   and (select w.state = 'behind' and w.position <= coalesce($2::text::bigint, 9223372036854775807)
@@ -28,7 +30,7 @@ select exists (select from generate_series(0, 63) as s (slot)
 /** The last position given out so far, for any queue: a number, as text. */
 export const lastPosition = (store: StoreCore): Promise<string> => onlyValue(query(store, lastPositionSql));
 
-/** Whether any message of the consumer will be handled without a decision. `upTo`: of those up to this position. */
+/** Whether any message or effect of the queue will be handled without a decision. `upTo`: of those up to this position. */
 export const waits = (store: StoreCore, consumer: string, upTo?: string): Promise<boolean> =>
   onlyValue(query(store, waitsSql, [consumer, upTo]));
 

@@ -1,0 +1,69 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { refuseOption } from "../message/refuse-option.ts";
+import { destinationQueue } from "../store/queue/queue-name.ts";
+import { lastPosition, waits } from "../store/queue/waits.ts";
+import type { Store } from "../store/store.ts";
+
+/** How long a relay runs. */
+export interface RelayStartOptions {
+  /**
+   * Whether to stop when every effect that is requested by now is sent, expired or waits for a decision. `start` then resolves
+   * after the stop. It waits for retries, delays and a destination that is down. Default: run until `stop` is called.
+   */
+  readonly untilDrained?: boolean | undefined;
+}
+
+/** The start and the stop of a relay. */
+export interface RelayLife extends AsyncDisposable {
+  /** Rejects if the database is unavailable. You may then call it again, unless `untilDrained` has stopped the relay. */
+  start(options?: RelayStartOptions): Promise<void>;
+  /** Takes nothing more, waits for running calls, records their results, and gives back the rest. May be called twice. */
+  stop(): Promise<void>;
+}
+
+export interface RelayLifeParts {
+  readonly start: () => Promise<void>;
+  /** Called once, and only after `start` has succeeded. */
+  readonly stop: () => Promise<void>;
+  /** The stores of all schemas that the relay serves. */
+  readonly stores: () => Promise<readonly Store[]>;
+  readonly destinations: readonly string[];
+}
+
+const lookEveryMs = 20;
+
+/** Starts and stops a relay once, however often that is asked for. */
+export function relayLife(parts: RelayLifeParts): RelayLife {
+  let started: Promise<void> | undefined;
+  let stopped: Promise<void> | undefined;
+
+  // A relay that is still starting comes up first, so that all of it is stopped.
+  const stop = (): Promise<void> =>
+    (stopped ??= started?.then(parts.stop, () => undefined) ?? Promise.resolve());
+
+  async function drained(store: Store): Promise<void> {
+    // Others may go on requesting effects. These are not waited for.
+    const upTo = await lastPosition(store);
+    for (const queue of parts.destinations.map(destinationQueue))
+      while (stopped === undefined && (await waits(store, queue, upTo))) await sleep(lookEveryMs);
+  }
+
+  return {
+    async start(options) {
+      const untilDrained = options?.untilDrained ?? false;
+      if (typeof untilDrained !== "boolean") refuseOption("untilDrained must be true or false", untilDrained);
+      await (started ??= parts.start().catch((error: unknown) => {
+        started = undefined;
+        throw error;
+      }));
+      if (!untilDrained) return;
+      try {
+        for (const store of await parts.stores()) await drained(store);
+      } finally {
+        await stop();
+      }
+    },
+    stop,
+    [Symbol.asyncDispose]: stop,
+  };
+}
