@@ -8,8 +8,6 @@ import { RecentOutcomes } from "../queue/recent-outcomes.ts";
 import type { IdWatch } from "../observe/id-watch.ts";
 import { checkStore } from "../store/check-store.ts";
 import { storeWith } from "../store/transaction/orm-transaction.ts";
-import { PrepareGuard } from "../store/transaction/prepare-guard.ts";
-import { showValue } from "../message/show-value.ts";
 import type { ConsumerName, Store } from "../store/store.ts";
 import type { Witness } from "../store/witness.ts";
 import { Upkeep } from "./maintenance/upkeep.ts";
@@ -52,8 +50,6 @@ export interface LaneContext {
   readonly usage: HandlerUsage;
   /** Decides which messages share a transaction. */
   readonly sharing: Sharing;
-  /** Set if the driver prepares the statements of handlers. */
-  readonly prepare: PrepareGuard | undefined;
   /** What the last claim said about the consumer. */
   readonly lastClaim: { keysParked: boolean };
   /** Tells whether nearly all messages fail, for `health`. */
@@ -103,6 +99,7 @@ export function createContext(
   const store = storeWith(options.store, settings.orm);
   const mode = fingerprintMode(options.fingerprint);
   const { log } = settings;
+  store.driver.warnThrough?.((text) => log.warnOnce(text));
   const pace = new Pace(settings, limits.slowStart);
   const tally = new OutcomeTally({ store, consumer, everyMs: limits.tallyEveryMs, log });
   const ids = watchIds({ consumer, tally, log });
@@ -134,10 +131,6 @@ export function createContext(
     pace,
     inFlight: new InFlight(),
     usage: createHandlerUsage(consumer, settings.log),
-    prepare:
-      store.driver.prepares === true
-        ? new PrepareGuard((name) => log.warnOnce(misdeclared(name)))
-        : undefined,
     lastClaim: { keysParked: false },
     sharing: new Sharing(settings, pace),
     recent: new RecentOutcomes(),
@@ -161,7 +154,3 @@ export function createContext(
     wholes: new WeakMap(),
   };
 }
-
-const misdeclared = (name: string): string =>
-  `The function ${showValue(name, 200)} is declared immutable, but seems to read a setting, the time or a table. A prepared statement ` +
-  "would keep its first result, so the statements of handlers are not prepared, which is slower. Declare it stable.";

@@ -61,7 +61,9 @@ export const kysely: OrmKind<Kysely, Kysely> = {
   on(db, tx, work) {
     const connection: Connection = {
       async executeQuery({ sql, parameters }) {
-        const { rows, rowCount, command } = await tx.query(sql as never, parameters);
+        const { rows, rowCount, command, all } = await tx.query(sql as never, parameters);
+        // Kysely finds no rows in a list of results.
+        if (all !== undefined) return { rows: [] };
         return changes.has(command) ? { rows, numAffectedRows: BigInt(rowCount ?? 0) } : { rows };
       },
       async *streamQuery(query) {

@@ -1,12 +1,17 @@
 import { ignore } from "../errors.ts";
 import type { Answered, HandlerWatch } from "./handler-scope.ts";
 
+/** The result of a text. If that has several statements, it is the last result, and `all` has the list. */
+export interface Answer {
+  readonly rows: unknown[];
+  readonly rowCount: number | null;
+  readonly command: string;
+  readonly all?: readonly Answer[];
+}
+
 /** Runs statements in a transaction that is open. Takes text with values, or a query object as `pg` knows it. */
 export interface Queries {
-  query(
-    query: never,
-    values?: readonly unknown[],
-  ): Promise<{ readonly rows: unknown[]; readonly rowCount: number | null; readonly command: string }>;
+  query(query: never, values?: readonly unknown[]): Promise<Answer>;
 }
 
 /** Work inside an ORM's own transaction function. It gets what that function passes to its callback. */

@@ -1,6 +1,6 @@
 import { Readable } from "node:stream";
 import { InboxError } from "../errors.ts";
-import type { Queries } from "./orm-kind.ts";
+import type { Answer, Queries } from "./orm-kind.ts";
 
 type Callback = (error: unknown, result?: unknown) => void;
 
@@ -26,12 +26,14 @@ export function pgClientOn(tx: Queries, begun = false): PgClientLike {
       if (!begun && begins.test(text ?? "")) {
         begun = true;
         answer = Promise.resolve({ rows: [], rowCount: null, command: "BEGIN" });
-      } else answer = tx.query(query as never, Array.isArray(values) ? values : undefined);
+      } else answer = tx.query(query as never, Array.isArray(values) ? values : undefined).then(asFromPg);
       if (listener === undefined) return answer;
       answer.then((result) => listener(null, result), listener);
     },
   };
 }
+
+const asFromPg = (answer: Answer): unknown => answer.all ?? answer;
 
 /** A query that writes to the connection itself. One of `pg-query-stream` has a cursor. */
 interface Submittable {

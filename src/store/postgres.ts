@@ -19,7 +19,7 @@ export interface PostgresOptions {
   readonly schema?: string | undefined;
   /** How long the store's own small statements wait for a connection, in milliseconds. Default 5,000. */
   readonly connectTimeoutMs?: number | undefined;
-  /** With `pg`: whether statements that come again are prepared under names. Default true. Behind a pooler they never are. */
+  /** With `pg`: whether the inbox's own statements, and those that you give a `name`, are prepared. Default true. Behind a pooler they never are. */
   readonly prepare?: boolean | undefined;
   /**
    * Keys to encrypt stored bodies with, and what may quote them: responses and error texts (AES-256-GCM). Default: everything

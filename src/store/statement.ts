@@ -4,6 +4,8 @@ import { InboxError } from "../errors.ts";
 export interface Statement {
   readonly text: string;
   readonly values?: readonly unknown[] | undefined;
+  /** Keeps the statement prepared on its connection, as in the query objects of `pg`. Ignored behind a pooler. */
+  readonly name?: string | undefined;
   /** The number of rows the statement must change; another number fails the message (`unexpected-row-count`). */
   readonly expectRows?: number | undefined;
   /** `array`: rows are arrays of values, so columns with the same name are all there. As in the query objects of `pg`. */
@@ -21,11 +23,10 @@ export type RowFormat = Pick<Statement, "rowMode" | "types">;
 
 /** How to send a handler's statement, and to read its rows. */
 export interface HandlerFormat extends RowFormat {
-  /**
-   * Whether it may stay prepared. It may then fail as out of date after it has run, so the caller must have its answer before it
-   * commits.
-   */
-  readonly prepare?: boolean | undefined;
+  /** The name under which the application wants it prepared. */
+  readonly name?: string | undefined;
+  /** Whether messages share its transaction. Only then may it be bound again without a Parse. */
+  readonly shared?: boolean | undefined;
 }
 
 export interface QueryResult<Row = Record<string, unknown>> {

@@ -12,14 +12,14 @@ const insert = "insert into price values ($1)";
 const awaits = (amount: string, db: TestPrismaTransaction) => db.$queryRawUnsafe(insert, amount);
 
 /** An inbox that has booked three times on Prisma's only connection. */
-async function warmedUp(t: TestContext, book: Booking, prepare = true) {
+async function warmedUp(t: TestContext, book: Booking) {
   const { url, pool, schema, inboxWith } = await testInbox(t);
   await pool.query("create table price (amount real)");
   const orm = await prismaClient(
     new PrismaPg({ connectionString: url, max: 1, options: `-c search_path=${schema}` }),
   );
   onTestEnd(t, () => orm.$disconnect());
-  const inbox = inboxWith({ orm, store: postgres(pool, { schema, prepare }) });
+  const inbox = inboxWith({ orm, store: postgres(pool, { schema }) });
   const handler = ({ id }: { id: string }, { db, tx }: HandlerContext) => book(id, db as never, tx);
   for (const amount of ["1", "2", "3"])
     assert.equal((await inbox.process(message(amount), handler)).outcome, "applied");
@@ -41,7 +41,7 @@ const bookings: Record<string, Booking> = {
 for (const [style, book] of Object.entries(bookings)) {
   test(`Prisma: after a change of a column's type, a handler that ${style} stores the exact amount once`, async (t) => {
     const { inbox, handler, pool, prepared } = await warmedUp(t, book);
-    assert.equal(prepared, 1);
+    assert.equal(prepared, 0);
     await pool.query("truncate price; alter table price alter amount type numeric(14, 2)");
     const { outcome, error } = await inbox.process(message("1234567.89"), handler);
     assert.equal(outcome, "applied", String(error));
@@ -53,8 +53,4 @@ test("Prisma: a dry run works after a change of a column's type", async (t) => {
   const { inbox, handler, pool } = await warmedUp(t, awaits);
   await pool.query("alter table price alter amount type numeric(14, 2)");
   assert.equal((await inbox.dryRun(message("4"), handler)).answer.kind, "done");
-});
-
-test("Prisma: prepare: false also holds for its own pool", async (t) => {
-  assert.equal((await warmedUp(t, awaits, false)).prepared, 0);
 });

@@ -82,7 +82,7 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
     if (tx === undefined) return await storeAway(context, batch, error);
     if (claimed === undefined) return await afterFailedClaim(context, batch, error);
     return await afterRollback(context, claimed.open, {
-      error: tx.outOfDate?.() ?? error,
+      error,
       conflictsBefore: conflicts,
     });
   } finally {
@@ -93,7 +93,7 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
 }
 
 function begin(
-  { store, name, settings, prepare }: LaneContext,
+  { store, name, settings }: LaneContext,
   batch: Batch,
   { way, lane }: Trial,
 ): Promise<LaneTransaction> {
@@ -106,7 +106,7 @@ function begin(
     connectTimeoutMs,
     workLockTimeoutMs,
     chain: lane?.chain,
-    prepare,
+    shared: way.shared,
   });
 }
 

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { hasCode } from "../../errors.ts";
-import { isOutOfDate } from "../../store/drivers/pg/pg-kept-statements.ts";
+import { isOutOfDate } from "../../store/drivers/pending.ts";
 import { delayAfter, type Delays } from "../../util/back-off.ts";
 import { blameOf } from "./blame.ts";
 import { OutOfTurn } from "../handlers/turns.ts";

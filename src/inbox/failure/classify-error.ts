@@ -1,6 +1,6 @@
 import { causes, codeOf, InboxError, isPermanent, readable } from "../../errors.ts";
 import { errorToStore } from "../../message/error-text.ts";
-import { isOutOfDate } from "../../store/drivers/pg/pg-kept-statements.ts";
+import { isOutOfDate } from "../../store/drivers/pending.ts";
 import { isOutage } from "../../store/outage.ts";
 
 export { isStoreAway } from "../../store/outage.ts";

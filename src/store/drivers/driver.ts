@@ -11,7 +11,7 @@ export interface Driver {
    * another.
    */
   readonly pipelined: boolean;
-  /** Whether it may prepare the statements of handlers. */
+  /** Whether it may prepare statements under names. */
   readonly prepares?: boolean;
   /** How many connections the pool can give; `undefined` if that is unknown. */
   readonly maxConnections: number | undefined;
@@ -19,6 +19,8 @@ export interface Driver {
   readonly pool?: object;
   /** How many connections of the pool are in use or asked for. Missing if the driver does not tell. */
   demand?(): number;
+  /** Says where the driver's warnings go. It may repeat them. */
+  warnThrough?(warn: (text: string) => void): void;
   /**
    * Takes a connection from the pool. Throws `store-unavailable` after `timeoutMs`. A connection that arrives
    * later goes back to the pool.

@@ -62,6 +62,24 @@ export function spoilsSession(error: unknown): boolean {
   return code === "42804" && String(routine).startsWith("plpgsql_param_");
 }
 
+/**
+ * Whether the server no longer has a prepared statement, or a table has changed under it. The transaction must be rolled back, and the
+ * next attempt parses the text again.
+ */
+export function isOutOfDate(error: unknown): boolean {
+  const { code, routine } = (error ?? {}) as { code?: unknown; routine?: unknown };
+  return code === "26000" || (code === "0A000" && routine === "RevalidateCachedQuery");
+}
+
+/** A text with several statements gives its last result. An ORM gets the list of all from the hidden property `all`. */
+export const withEarlier = <Result extends object>(
+  last: Result,
+  earlier: readonly object[] | undefined,
+): Result =>
+  earlier === undefined || earlier.length === 0
+    ? last
+    : Object.defineProperty(last, "all", { value: [...earlier, last] });
+
 /** The error of every statement on a lost connection. `cause` is the driver's error. */
 export function connectionLost(cause: unknown): InboxError {
   return new InboxError("connection-lost", `The connection to PostgreSQL was lost: ${errorToLog(cause)}`, {

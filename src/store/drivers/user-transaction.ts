@@ -95,7 +95,8 @@ function fromPgClient(client: PgTransactionClient): UserTransaction {
     query: async (text, values) => {
       stopIfRefused(text, values);
       try {
-        const { rows, rowCount } = await client.query(text, values as unknown[] | undefined);
+        // A text with several statements gives a list.
+        const { rows, rowCount } = [await client.query(text, values as unknown[] | undefined)].flat().at(-1)!;
         justFailed = false;
         return { rows: rows as never[], rowCount };
       } catch (error) {

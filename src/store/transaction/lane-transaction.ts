@@ -30,7 +30,6 @@ import {
 } from "../ledger/claim.ts";
 import { lockEntities, moveEntities, type Entity } from "../ledger/entities.ts";
 import { InboxStatement, returnRoleSql, roleColumn, roleIn, takeRoleSql } from "./own-role.ts";
-import type { PrepareGuard } from "./prepare-guard.ts";
 import { findResults, keepResults, type KeptResult } from "../ledger/results.ts";
 
 export type IsolationLevel = "read committed" | "repeatable read" | "serializable";
@@ -44,8 +43,8 @@ export interface BeginOptions {
   readonly connectTimeoutMs: number;
   /** Where the transactions of a lane get their connections. Default: from the pool. */
   readonly chain?: Chain | undefined;
-  /** Set if the statements of handlers and of their ORM may be prepared. The caller must then try again after `outOfDate`. */
-  readonly prepare?: PrepareGuard | undefined;
+  /** Whether several messages share the transaction. See `HandlerFormat`. */
+  readonly shared?: boolean | undefined;
 }
 
 /**
@@ -104,14 +103,12 @@ export interface LaneTransaction {
    * messages that this transaction has claimed, so nobody else can have requested them. `undefined` if bodies are encrypted.
    */
   readonly bundleEffects: ((effects: readonly AskedEffect[]) => Promise<QueryResult>) | undefined;
-  /** Sends a statement of a handler. A rejection that is not awaited does not end the process. `prepare`: see `HandlerFormat`. */
-  query<Row = Record<string, unknown>>(statement: Statement, prepare?: boolean): Promise<QueryResult<Row>>;
+  /** Sends a statement of a handler. A rejection that is not awaited does not end the process. */
+  query<Row = Record<string, unknown>>(statement: Statement, unused?: boolean): Promise<QueryResult<Row>>;
   /** Whether the failure of any statement so far would abort the transaction. If not, the caller must read their answers before it commits. */
   sendsAll(): boolean;
   /** The ORM's own transaction, if an ORM opened this one. */
   readonly db?: object | undefined;
-  /** The error of a prepared statement of that ORM that was out of date. Whatever the ORM or the handler made of it does not count. */
-  outOfDate?(): Error | undefined;
   /** Whether the transaction can still commit. Asks the server only if the driver does not know. */
   healthy(suspect: boolean): Promise<boolean> | boolean;
   onLost(listener: (error: Error) => void): void;
@@ -153,7 +150,6 @@ export function beginTransaction(
   options: BeginOptions,
 ): LaneTransaction {
   const { isolation } = options;
-  options.prepare?.look(connection);
   void connection.query(isolation === "read committed" ? "begin" : `begin isolation level ${isolation}`);
   return laneTransaction(store, connection, name, options);
 }
@@ -317,13 +313,14 @@ export function laneTransaction(
       return { conflict };
     },
     bundleEffects: sealer.seals ? undefined : (effects) => sendBehind(bundleStatement(schema, effects)),
-    query(statement, prepare) {
+    query(statement) {
       if (statement instanceof InboxStatement) return sendBehind(statement);
       const { text, values, rowMode, types } = statement;
       return connection.query(text, values, {
         rowMode,
         types,
-        prepare: prepare === true && options.prepare?.allows === true,
+        name: nameOf(statement),
+        shared: options.shared,
       });
     },
     sendsAll: () => connection.sendsAll?.() === true,
@@ -343,6 +340,10 @@ export function laneTransaction(
     rollback,
   };
 }
+
+/** As in pg, an empty name is no name. A NUL would end it early in the protocol. */
+const nameOf = ({ name }: Statement): string | undefined =>
+  typeof name === "string" && name !== "" && !name.includes("\0") ? name : undefined;
 
 const isServerError = (error: unknown): error is Error & { code: string } =>
   error instanceof Error &&

@@ -1,5 +1,4 @@
 import { ignore, InboxError } from "../../errors.ts";
-import { isOutOfDate } from "../drivers/pg/pg-kept-statements.ts";
 import type { QueryResult, Statement } from "../statement.ts";
 import type { LaneTransaction } from "./lane-transaction.ts";
 
@@ -16,8 +15,6 @@ export class LentClient {
   send: LaneTransaction["query"] | undefined;
   /** Whether the ORM has ended its transaction. If the inbox has not asked for that, nothing must be committed. */
   ended = false;
-  /** Set if a prepared statement was out of date. It may have written a rounded value, so nothing must be committed. */
-  outOfDate: Error | undefined;
   /** Resolves when the statements so far are answered. `undefined` if they are. */
   running: Promise<void> | undefined;
 
@@ -27,22 +24,19 @@ export class LentClient {
   }
 
   query(statement: Statement, values?: readonly unknown[]): Promise<QueryResult> {
-    const { text, rowMode, types } = statement;
+    const { text, name, rowMode, types } = statement;
     if (text === "BEGIN" || text === "COMMIT" || text === "ROLLBACK") {
       this.ended ||= text !== "BEGIN";
       return Promise.resolve({ rows: [], rowCount: null, command: text });
     }
     if (this.send === undefined)
       return Promise.reject(new InboxError("transaction-sealed", "This transaction is over."));
-    const answer = this.send({ text, values: values ?? statement.values, rowMode, types }, true);
+    const answer = this.send({ text, values: values ?? statement.values, name, rowMode, types });
     // Answers come in order.
     const answered = (): void => {
       if (this.running === running) this.running = undefined;
     };
-    const running: Promise<void> = answer.then(answered, (error: Error) => {
-      if (isOutOfDate(error)) this.outOfDate ??= error;
-      answered();
-    });
+    const running: Promise<void> = answer.then(answered, answered);
     this.running = running;
     return answer;
   }

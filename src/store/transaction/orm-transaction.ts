@@ -91,7 +91,6 @@ function lentTransaction(
     supervise(given) {
       (supervisor = given).inUse?.add(connection);
     },
-    outOfDate: () => lent.outOfDate,
     sendsAll: () => false,
     query(statement) {
       if (statement instanceof InboxStatement) return send(statement);
@@ -104,7 +103,6 @@ function lentTransaction(
       if (lent.ended) throw connectionLost(new Error("the ORM was disconnected"));
       lent.send = undefined;
       if (lent.running !== undefined) await lent.running;
-      if (lent.outOfDate !== undefined) throw lent.outOfDate;
       end();
       try {
         await commit();

@@ -1,13 +1,20 @@
-import type { TypeParsers } from "../../statement.ts";
+import type { QueryResult, TypeParsers } from "../../statement.ts";
 import { ownParser } from "../own-types.ts";
-import type { PgClientLike } from "./pg-client.ts";
-import { endsTheSession, isBegin, type PendingStatement, type Wire, type WireEvents } from "../pending.ts";
+import type { PgClientLike, PgOneResult } from "./pg-client.ts";
+import {
+  endsTheSession,
+  isBegin,
+  withEarlier,
+  type PendingStatement,
+  type Wire,
+  type WireEvents,
+} from "../pending.ts";
 
 /**
  * Sends the statements of a client one after another, through its public `query`: for `pg.native`, and for
  * clients in a wrapper that hides the protocol. pg deprecates a `query` while another one is running.
  */
-export function pgChain(client: PgClientLike, events: WireEvents): Wire {
+export function pgChain(client: PgClientLike, events: WireEvents, mayName: boolean): Wire {
   const waiting: PendingStatement[] = [];
   let running: PendingStatement | null = null;
   const ownTypes: TypeParsers | undefined = client.getTypeParser && {
@@ -35,18 +42,18 @@ export function pgChain(client: PgClientLike, events: WireEvents): Wire {
       running = statement;
       try {
         const { text, values, format } = statement;
-        const query = format === undefined ? { text, types: ownTypes } : { ...format, text };
+        const name = mayName ? format?.name : undefined;
+        const query = { text, name, rowMode: format?.rowMode, types: format ? format.types : ownTypes };
         const answer = await client.query(query, values as unknown[] | undefined);
-        const { rows, rowCount, command, fields } = Array.isArray(answer)
-          ? answer[answer.length - 1]!
-          : answer;
-        events.ready(client.getTransactionStatus?.() ?? undefined);
-        statement.resolve({
+        const resultOf = ({ rows, rowCount, command, fields }: PgOneResult): QueryResult<never> => ({
           rows: rows as never[],
           rowCount,
           command: command ?? "",
           ...(format && { fields }),
         });
+        const results = [answer].flat().map(resultOf);
+        events.ready(client.getTransactionStatus?.() ?? undefined);
+        statement.resolve(withEarlier(results.pop()!, results));
       } catch (error) {
         if (endsTheConnection(error) || isBegin(statement.text)) events.lost(error);
         else {

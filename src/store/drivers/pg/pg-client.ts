@@ -1,4 +1,7 @@
+import { ignore } from "../../../errors.ts";
 import type { RowFormat } from "../../statement.ts";
+import { greeting } from "../pending.ts";
+import { KeptStatements } from "./pg-kept-statements.ts";
 import { MessageWriter } from "./pg-messages.ts";
 
 /** The part of a `pg` pool that is used. `Pool` of `pg` 8 satisfies it. */
@@ -6,10 +9,11 @@ export interface PgPoolLike {
   connect(): Promise<PgClientLike>;
   on(event: "error", listener: (error: Error) => void): unknown;
   on(event: "connect", listener: (client: PgClientLike) => void): unknown;
-  listeners?(event: "error" | "connect" | "acquire"): unknown[];
+  listeners?(event: "error" | "connect" | "acquire" | "release"): unknown[];
   readonly options?:
     | {
         readonly max?: number | undefined;
+        readonly maxUses?: number | undefined;
         readonly onConnect?: unknown;
         readonly verify?: unknown;
       }
@@ -23,7 +27,10 @@ export interface PgPoolLike {
 
 /** The part of a pool's client that is used. */
 export interface PgClientLike {
-  query(query: string | (RowFormat & { text: string }), values?: unknown[]): Promise<PgResultLike>;
+  query(
+    query: string | (RowFormat & { text: string; name?: string | undefined }),
+    values?: unknown[],
+  ): Promise<PgResultLike>;
   on(event: "error", listener: (error: Error) => void): unknown;
   on(event: "end", listener: () => void): unknown;
   on(event: "notice", listener: (notice: { code?: string; message?: string }) => void): unknown;
@@ -43,7 +50,7 @@ export interface PgClientLike {
 /** What `pg` answers to a statement. It is an array if the text contained several. */
 export type PgResultLike = PgOneResult | PgOneResult[];
 
-interface PgOneResult {
+export interface PgOneResult {
   readonly rows: unknown[];
   readonly rowCount: number | null;
   readonly command: string | null;
@@ -59,6 +66,8 @@ export interface PgField {
 /** pg's object for one server connection. pg's own cursor and stream packages use these methods. */
 export interface PgProtocol {
   readonly stream: { readonly writable: boolean; write(message: Uint8Array): boolean; destroy?(): void };
+  /** The texts of the named statements. */
+  readonly parsedStatements: Record<string, string | undefined>;
   sendCopyFail?(reason: string): unknown;
   on<Name extends keyof PgMessages>(event: Name, listener: (message: PgMessages[Name]) => void): unknown;
   removeListener<Name extends keyof PgMessages>(
@@ -69,7 +78,8 @@ export interface PgProtocol {
 
 interface PgMessages {
   readonly readyForQuery: { status?: string } | undefined;
-  readonly parameterDescription: { readonly dataTypeIDs: readonly number[] };
+  readonly parseComplete: unknown;
+  readonly commandComplete: { readonly text: string };
   readonly parameterStatus: { readonly parameterName: string; readonly parameterValue: string };
 }
 
@@ -77,6 +87,7 @@ interface PgMessages {
 export interface PgFlightParts {
   readonly protocol: PgProtocol;
   readonly messages: MessageWriter;
+  readonly statements: KeptStatements;
   /** Converts a value as pg does, and throws where pg would. */
   readonly toWire: (value: unknown) => unknown;
   /** The parser the user chose for a column's type. */
@@ -106,7 +117,7 @@ export function hasFlights(clientClass: unknown): boolean {
 }
 
 /** The parts of `client` that flights need, or null if one is missing. */
-export function flightParts(client: PgClientLike): PgFlightParts | null {
+function flightParts(client: PgClientLike): PgFlightParts | null {
   const inner = client as unknown as {
     connection?: PgProtocol;
     constructor: unknown;
@@ -119,10 +130,11 @@ export function flightParts(client: PgClientLike): PgFlightParts | null {
   if (typeof inner.getTypeParser !== "function" || !hasFlights(inner.constructor)) return null;
   const Query = (inner.constructor as { Query: QueryClass }).Query;
   const toWire = valueMapperOf(Query);
-  if (!toWire || typeof client.readyForQuery !== "boolean") return null;
+  if (!toWire || typeof client.readyForQuery !== "boolean" || !protocol.parsedStatements) return null;
   return {
     protocol,
     messages: new MessageWriter(),
+    statements: new KeptStatements(protocol.parsedStatements),
     toWire,
     parserOf: (typeId) => inner.getTypeParser!(typeId, "text"),
     submit: (receiver) => inner.query(receiver),
@@ -139,7 +151,6 @@ export function flightParts(client: PgClientLike): PgFlightParts | null {
  */
 function valueMapperOf(Query: QueryClass): ((value: unknown) => unknown) | null {
   let mapper: unknown;
-  const ignore = () => undefined;
   const listening = {
     parsedStatements: {},
     submittedNamedStatements: {},
@@ -153,4 +164,56 @@ function valueMapperOf(Query: QueryClass): ((value: unknown) => unknown) | null 
   };
   new Query({ text: "select $1", values: [null] }).prepare(listening);
   return typeof mapper === "function" ? (mapper as (value: unknown) => unknown) : null;
+}
+
+/** What is known of a client, as long as it lives. */
+export interface Session {
+  readonly parts: PgFlightParts | null;
+  /** See `DriverConnection.server`. */
+  readonly server: string | undefined;
+  /** The letter of the last ReadyForQuery. Before 8.21, pg does not keep it. */
+  status: string | null;
+  dateStyle: string;
+}
+
+interface GreetingRow {
+  readonly pid: string;
+  readonly server: string;
+  readonly style: string;
+}
+
+const sessions = new WeakMap<PgClientLike, Session>();
+
+/**
+ * The session of a client that is known and idle. A client from the pool may still be busy: pg rejects a query before the server is ready
+ * again, and a query goes on after `query_timeout`. Its answer would be taken for that of our first statement.
+ */
+export const idleSession = (client: PgClientLike): Session | undefined =>
+  client.readyForQuery === false ? undefined : sessions.get(client);
+
+/** Sends a query by pg's own queue, so it resolves when everything before it has ended. */
+export async function greet(client: PgClientLike): Promise<Session> {
+  const known = sessions.get(client);
+  const parts = known === undefined ? flightParts(client) : null;
+  const heard: Pick<Session, "status" | "dateStyle"> = { status: null, dateStyle: "" };
+  parts?.protocol.on("readyForQuery", (message) => (heard.status = message?.status ?? null));
+  parts?.protocol.on("parameterStatus", ({ parameterName, parameterValue }) => {
+    if (parameterName === "DateStyle") heard.dateStyle = parameterValue;
+  });
+  // Some pools reset each client that comes back.
+  parts?.protocol.on("commandComplete", ({ text }) => {
+    if (text === "DISCARD ALL" || text === "DEALLOCATE ALL") parts.statements.forgetAll();
+  });
+  // The pool does not listen while a client is in use.
+  client.on("error", ignore);
+  const answer = await client.query(`select pg_backend_pid()::text as pid, ${greeting}`);
+  client.removeListener("error", ignore);
+  const [row] = Array.isArray(answer) ? [] : (answer.rows as GreetingRow[]);
+  if (row?.pid === undefined) throw new Error("The connection gave the answer to another statement.");
+  if (known !== undefined) return known;
+  // A pooler reports a process id that it made up.
+  const server = Number(row.pid) === client.processID ? row.server : undefined;
+  const session = Object.assign(heard, { parts, server, dateStyle: row.style });
+  sessions.set(client, session);
+  return session;
 }

@@ -1,40 +1,30 @@
 import { AsyncResource } from "node:async_hooks";
 import { setImmediate } from "node:timers";
 import type { QueryResult } from "../../statement.ts";
-import type { PendingStatement, Wire, WireEvents } from "../pending.ts";
-import type { PgFlightParts } from "./pg-client.ts";
+import { ownParser } from "../own-types.ts";
+import { isOutOfDate, withEarlier, type PendingStatement, type Wire, type WireEvents } from "../pending.ts";
+import type { PgField, PgFlightParts } from "./pg-client.ts";
 import { begins, groupsOf, hasBegin, wordingOf, type Entry, type Group } from "./pg-groups.ts";
-import {
-  isOutOfDate,
-  mayBeOutOfDate,
-  outOfDate,
-  unnamed,
-  type KeptStatements,
-} from "./pg-kept-statements.ts";
+import { unnamed } from "./pg-kept-statements.ts";
 import type { WireValue } from "./pg-messages.ts";
-import { createReceiver, type Receiver } from "./pg-receiver.ts";
 
 /**
  * Sends the statements of a `pg` client in flights. All statements that are requested before the event loop
  * turns leave in one write, and the next flight does not wait for their answers.
  *
- * Inside a transaction, the statements of a flight share one Sync, as JDBC's batches do. A statement with the
- * same text as the previous one is bound again instead of parsed again. This uses the unnamed statement, so
- * PgBouncer works in transaction mode. On direct connections, texts that come again are also prepared under names.
+ * Inside a transaction, the statements of a flight share one Sync, as JDBC's batches do. `KeptStatements` says which of them need no Parse.
  *
- * Measured with 4 connections and bursts of 200 updates, on 2 cores shared with PostgreSQL 15: 160,000
- * statements/s and 2.4 µs of processor time each. `pg`'s own pipeline reached 42,000 to 55,000, and took 8 to 9
- * µs. Names do the same for texts that alternate: an insert and an update in turn went from 52,000 to 110,000
- * statements/s.
+ * Measured with 4 connections and bursts of 200 updates in shared transactions, on 2 cores shared with PostgreSQL 15: 160,000
+ * statements/s and 2.4 µs of processor time each. `pg`'s own pipeline reached 42,000 to 55,000, and took 8 to 9 µs.
  *
  * If a tracer has wrapped the client's `query`, each statement has a Sync and a call of `query` of its own, so it gets a span.
  */
 export function pgFlights(
   parts: PgFlightParts,
-  options: { readonly initialStatus: string | null; readonly memory: KeptStatements },
+  options: { readonly initialStatus: string | null; readonly mayName: boolean },
   events: WireEvents,
 ): Wire {
-  const { protocol, toWire, messages } = parts;
+  const { protocol, toWire, messages, statements } = parts;
   const traced = parts.isTraced();
   let waiting: Entry[] = [];
   const sent: Group[] = [];
@@ -45,11 +35,10 @@ export function pgFlights(
   let unanswered = 0;
   let status = options.initialStatus;
   let closedBy: Error | null = null;
-  const { memory } = options;
-  memory.endTransaction();
+  statements.endTransaction();
 
   protocol.on("readyForQuery", onReady);
-  protocol.on("parameterDescription", onParameters);
+  protocol.on("parseComplete", onParsed);
 
   return {
     send(statement) {
@@ -65,7 +54,7 @@ export function pgFlights(
       if (closedBy) return;
       closedBy = error;
       protocol.removeListener("readyForQuery", onReady);
-      protocol.removeListener("parameterDescription", onParameters);
+      protocol.removeListener("parseComplete", onParsed);
       endQuery(error);
       for (const group of sent.splice(0)) for (const { statement } of group.entries) reject(statement, error);
       for (const { statement } of waiting.splice(0)) reject(statement, error);
@@ -87,6 +76,8 @@ export function pgFlights(
       wireValues,
       caller: traced ? new AsyncResource("inbox statement") : undefined,
       use: undefined,
+      parsed: false,
+      earlier: undefined,
       rows: [],
       rowCount: null,
       command: "",
@@ -127,28 +118,26 @@ export function pgFlights(
 
   function write(group: Group): void {
     if (group.kind !== "inside") {
-      memory.endTransaction();
-      for (const name of memory.toClose()) messages.statement("C", name);
+      statements.endTransaction();
+      for (const name of statements.toClose()) messages.close(name);
     }
     // One of the unanswered statements can still fail, and then the following ones are not parsed.
-    else if (group !== sent[0]) memory.forgetUnnamed();
+    else if (group !== sent[0]) statements.forgetUnnamed();
     for (const entry of group.entries) {
       const { text } = entry.statement;
       // The application may have deallocated a prepared BEGIN. In a chain, the connection has not left the inbox.
       const bare = group.kind === "simple" || (group.kind === "control" && begins(entry));
-      const { name, parseAs } = (entry.use = bare
+      const { name, parses, describes } = (entry.use = bare
         ? unnamed()
-        : memory.use(entry.statement, entry.wireValues));
-      if (entry.wording.changesPath) memory.pathChangedBy(text);
+        : statements.use(entry, group, options.mayName));
+      if (bare) statements.forgetUnnamed();
+      if (entry.wording.changesSettings && entry.statement.format) statements.settingsChangedBy(text);
       if (group.kind === "simple") return messages.query(text);
-      if (parseAs !== undefined) {
-        messages.parse(parseAs, text);
-        if (!bare) messages.statement("D", parseAs);
-      }
-      messages.run(name, entry.wireValues);
+      if (parses) messages.parse(name, text);
+      messages.run(name, entry.wireValues, describes && !bare);
     }
     messages.sync();
-    if (group.kind !== "inside") memory.forgetUnnamed();
+    if (group.kind !== "inside") statements.forgetUnnamed();
   }
 
   /** Tells pg that the first group is its query. */
@@ -180,13 +169,9 @@ export function pgFlights(
     events.lost(error);
   }
 
-  function onParameters({ dataTypeIDs }: { readonly dataTypeIDs: readonly number[] }): void {
+  function onParsed(): void {
     const entry = sent[0]?.entries[sent[0].at];
-    if (entry === undefined) return;
-    const known = (entry.use!.description.parameters ??= dataTypeIDs);
-    if (known.every((type, i) => type === dataTypeIDs[i])) return;
-    entry.fault = outOfDate();
-    memory.wasOutOfDate();
+    if (entry !== undefined) entry.parsed = true;
   }
 
   function onReady(message: { status?: string } | undefined): void {
@@ -202,12 +187,9 @@ export function pgFlights(
     if (skippedBegin ? status !== "I" : failed && begins(entries[at])) return events.lost(error);
     sent.shift();
     endQuery(error, entries.at(-1));
-    for (const { statement, use } of entries) memory.answered(statement.text, use!, failed);
-    if (failed) memory.endTransaction();
-    if (entries[0]!.command === "DEALLOCATE") memory.forgetAll();
-    const atFault = failed ? entries[at] : undefined;
-    if (atFault !== undefined && mayBeOutOfDate(atFault.use!, error)) atFault.fault = outOfDate();
-    if (failed && (isOutOfDate(error) || isOutOfDate(atFault?.fault))) memory.wasOutOfDate();
+    for (const entry of entries) statements.answered(entry, failed);
+    if (failed) statements.endTransaction();
+    if (failed && isOutOfDate(error)) statements.forgetAll();
     if (skippedBegin) waiting.unshift(...entries.splice(1));
     if (sent.length > 0) beginQuery();
     if (waiting.length > 0) flushSoon();
@@ -217,17 +199,14 @@ export function pgFlights(
   function settle({ entries, error, at }: Group): void {
     // Outside a transaction, the server commits at the Sync. That can fail after the statement was reported as complete.
     const failedAt = error === undefined ? entries.length : Math.min(at, entries.length - 1);
-    entries.forEach(({ statement, use, fault, rows, rowCount, command }, index) => {
+    entries.forEach((entry, index) => {
+      const { statement, fault, earlier } = entry;
       if (index > failedAt) reject(statement, skipped(error));
-      else if (index === failedAt) reject(statement, isOutOfDate(fault) ? fault : error);
+      else if (index === failedAt) reject(statement, error);
       else if (fault !== undefined) reject(statement, fault);
       else {
         unanswered--;
-        const result: QueryResult<unknown> =
-          statement.format === undefined
-            ? { rows, rowCount, command }
-            : { rows, rowCount, command, fields: use!.description.fields };
-        statement.resolve(result as QueryResult<never>);
+        statement.resolve(withEarlier(resultOf(entry), earlier) as QueryResult<never>);
       }
     });
   }
@@ -246,4 +225,115 @@ function skipped(cause: unknown): Error {
     cause,
   });
   return Object.assign(error, { code: "25P02", severity: "ERROR" });
+}
+
+/** What pg takes for a query. Tracers read its text and values, and replace its callback to hear of the end. */
+interface Receiver {
+  text: string;
+  values: readonly unknown[] | undefined;
+  callback(error: unknown, result?: unknown): void;
+}
+
+/** Makes the object to which pg passes the server's answers. They go to the first group of `sent`. */
+function createReceiver(
+  { protocol, parserOf, receiverPrototype }: PgFlightParts,
+  sent: readonly Group[],
+  lost: (cause: unknown) => void,
+): Receiver {
+  const current = (): Entry | undefined => sent[0]?.entries[sent[0].at];
+
+  function complete(tag: string): void {
+    const entry = current();
+    if (entry === undefined) return lost(new Error("The server answered a statement that was not sent."));
+    if (entry.complete) nextResult(entry);
+    // Such as "COMMIT", "CREATE TABLE" or "INSERT 0 5".
+    let digits = tag.length;
+    while (tag.charCodeAt(digits - 1) >= 0x30 && tag.charCodeAt(digits - 1) <= 0x39) digits--;
+    const space = tag.indexOf(" ");
+    entry.command = space < 0 ? tag : tag.slice(0, space);
+    entry.rowCount = digits === tag.length ? null : Number(tag.slice(digits));
+    entry.complete = true;
+    // The text of a simple group can contain several statements.
+    if (sent[0]!.kind !== "simple") sent[0]!.at++;
+  }
+
+  return Object.assign(Object.create(receiverPrototype ?? Object.prototype) as object, {
+    // OpenTelemetry copies a query that has no such property, to add a comment.
+    name: undefined,
+    text: "",
+    values: undefined,
+    callback() {},
+    submit: () => null, // it was written with its flight
+    handleRowDescription({ fields }: { fields: readonly PgField[] }) {
+      const entry = current();
+      if (entry === undefined) return;
+      if (entry.complete) nextResult(entry);
+      entry.use!.description.fields = fields;
+    },
+    handleDataRow(message: { fields: readonly (string | null)[] }) {
+      const entry = current();
+      if (entry === undefined || entry.fault !== undefined) return;
+      try {
+        entry.rows.push(rowOf(entry, message.fields, parserOf));
+      } catch (error) {
+        entry.fault = error ?? new Error("A type parser threw nothing.");
+      }
+    },
+    handleCommandComplete: (message: { text: string }) => complete(message.text),
+    handleEmptyQuery: () => complete(""),
+    handlePortalSuspended() {},
+    handleCopyInResponse() {
+      protocol.sendCopyFail?.("COPY FROM STDIN cannot be used here");
+    },
+    handleCopyData() {},
+    handleReadyForQuery() {}, // pg leaves it out after an error, so it is taken from the protocol
+    handleError(error: unknown) {
+      const group = sent[0];
+      // After an error of the server, ReadyForQuery or the end of the connection follows. After an error of the
+      // driver, nothing does.
+      if (isServerError(error) && group) group.error ??= error;
+      else lost(error);
+    },
+  });
+}
+
+const isServerError = (error: unknown): boolean =>
+  error instanceof Error && typeof (error as { severity?: unknown }).severity === "string";
+
+const resultOf = ({ statement, use, rows, rowCount, command }: Entry): QueryResult<unknown> =>
+  statement.format === undefined
+    ? { rows, rowCount, command }
+    : { rows, rowCount, command, fields: use!.description.fields };
+
+/** Puts a result aside, because another statement of the same text follows. */
+function nextResult(entry: Entry): void {
+  (entry.earlier ??= []).push(resultOf(entry));
+  entry.use = unnamed();
+  entry.rows = [];
+  entry.complete = false;
+}
+
+/** Makes a row of the values that the server sent. `parserOf`: the application's parsers, for the statements of handlers. */
+function rowOf(
+  { use, statement: { format } }: Entry,
+  values: readonly (string | null)[],
+  parserOf: PgFlightParts["parserOf"],
+): unknown {
+  const { fields } = use!.description;
+  const asArray = format?.rowMode === "array";
+  const list: unknown[] = [];
+  const named: Record<string, unknown> = {};
+  for (let i = 0; i < fields.length; i++) {
+    const { name, dataTypeID } = fields[i]!;
+    const text = values[i] ?? null;
+    let value: unknown = null;
+    if (text !== null) {
+      const chosen =
+        format === undefined ? ownParser(dataTypeID) : format.types?.getTypeParser(dataTypeID, "text");
+      value = (chosen ?? parserOf(dataTypeID))(text);
+    }
+    if (asArray) list.push(value);
+    else named[name] = value;
+  }
+  return asArray ? list : named;
 }

@@ -1,5 +1,6 @@
 import type { AsyncResource } from "node:async_hooks";
 import { byText } from "../../../util/by-text.ts";
+import type { QueryResult } from "../../statement.ts";
 import { isBegin, type PendingStatement } from "../pending.ts";
 import type { StatementUse } from "./pg-kept-statements.ts";
 import type { WireValue } from "./pg-messages.ts";
@@ -14,10 +15,14 @@ export interface Entry {
   readonly caller: AsyncResource | undefined;
   /** How it was sent. */
   use: StatementUse | undefined;
+  /** Whether the server has confirmed a Parse for it. */
+  parsed: boolean;
+  /** The results before the last, if its text has several statements. */
+  earlier: QueryResult<unknown>[] | undefined;
   rows: unknown[];
   rowCount: number | null;
   command: string;
-  /** Why the answer does not count: a value could not be parsed, or the prepared statement was out of date. */
+  /** Why the answer does not count: a value could not be parsed. */
   fault: unknown;
   complete: boolean;
 }
@@ -40,16 +45,21 @@ export interface Group {
 const staysInside = /^\s*(?:insert|update|delete|select|with|merge|values|set|show)\b/i;
 const several = /;\s*\S/;
 
-// A role changes the path through "$user", and any function may set either.
-const mayChangePath = /^\s*set\b|^\s*select\b[^(]*\(|set_config/i;
+// Any function may change a setting.
+const mayChangeSettings = /^\s*set\b|^\s*select\b[^(]*\(|set_config/i;
 
 /** What the text of a statement says about its place in a flight. */
 export interface Wording {
   readonly begins: boolean;
   readonly staysInside: boolean;
   readonly several: boolean;
-  /** Whether the same names may mean other tables after it. */
-  readonly changesPath: boolean;
+  /** Whether the same text may mean other tables or times after it. */
+  readonly changesSettings: boolean;
+  /**
+   * Whether a parameter may be part of a conflict target, as in `on conflict (item) where open = $4 do`. After five runs PostgreSQL tries
+   * a plan for all values, in which that matches no index.
+   */
+  readonly needsValuesToPlan: boolean;
 }
 
 /** Reads the text of a statement. */
@@ -57,8 +67,14 @@ export const wordingOf: (text: string) => Wording = byText((text) => ({
   begins: isBegin(text),
   staysInside: staysInside.test(text),
   several: several.test(text),
-  changesPath: mayChangePath.test(text),
+  changesSettings: mayChangeSettings.test(text),
+  needsValuesToPlan: /\bdo\b/i.test(from(/\$\d/, from(/\bconflict\b/i, text))),
 }));
+
+function from(pattern: RegExp, text: string): string {
+  const at = text.search(pattern);
+  return at < 0 ? "" : text.slice(at);
+}
 
 /** Whether the statement is BEGIN. */
 export const begins = (entry: Entry | undefined): boolean => entry?.wording.begins === true;

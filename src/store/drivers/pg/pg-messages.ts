@@ -25,16 +25,16 @@ export class MessageWriter {
     this.#close(at);
   }
 
-  /** `D` describes a prepared statement, and `C` closes it. */
-  statement(type: "D" | "C", name: string): void {
-    const at = this.#open(type, name.length);
+  /** Closes a prepared statement. */
+  close(name: string): void {
+    const at = this.#open("C", name.length);
     this.#slab[this.#end++] = 0x53;
     this.#name(name);
     this.#close(at);
   }
 
-  /** Bind and Execute, with the unnamed portal. As in pg, bytes are sent in the binary format, and rows come as text. */
-  run(name: string, values: readonly WireValue[]): void {
+  /** Bind, Describe and Execute, with the unnamed portal. As in pg, bytes are sent in the binary format, and rows come as text. */
+  run(name: string, values: readonly WireValue[], describes: boolean): void {
     let length = name.length;
     for (const value of values) length += 2 + (value?.length ?? 0);
     const bind = this.#open("B", length);
@@ -52,6 +52,11 @@ export class MessageWriter {
     }
     this.#int16(0);
     this.#close(bind);
+    if (describes) {
+      const describe = this.#open("D", 0);
+      this.#name("P");
+      this.#close(describe);
+    }
     const execute = this.#open("E", 0);
     this.#name("");
     this.#end = this.#slab.writeInt32BE(0, this.#end);

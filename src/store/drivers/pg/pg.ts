@@ -1,4 +1,3 @@
-import { randomBytes } from "node:crypto";
 import { longestTimerMs } from "../../../util/back-off.ts";
 import { ignore, InboxError } from "../../../errors.ts";
 import { errorToLog } from "../../../message/error-text.ts";
@@ -6,21 +5,30 @@ import { within } from "../../../util/within.ts";
 import type { QueryResult } from "../../statement.ts";
 import type { Driver, DriverConnection, TransactionStatus } from "../driver.ts";
 import { connectInTime } from "../connect-in-time.ts";
-import { connectionLost, refusal, spoilsSession, storeUnavailable, type Wire } from "../pending.ts";
+import {
+  connectionLost,
+  isOutOfDate,
+  refusal,
+  spoilsSession,
+  storeUnavailable,
+  type Wire,
+} from "../pending.ts";
 import { pgBeside } from "./pg-beside.ts";
 import { pgChain } from "./pg-chain.ts";
-import { hasFlights, type PgClientLike, type PgPoolLike } from "./pg-client.ts";
+import {
+  greet,
+  hasFlights,
+  idleSession,
+  type PgClientLike,
+  type PgPoolLike,
+  type Session,
+} from "./pg-client.ts";
 import { pgFlights } from "./pg-flight.ts";
-import { greet, idleSession, type Session } from "./pg-greeting.ts";
 import { pgListen } from "./pg-listen.ts";
-import { KeptStatements, type Preparing } from "./pg-kept-statements.ts";
-
-// Enough for an inbox and its handlers. Further statements are parsed each time.
-const maxKept = 64;
 
 export interface PgDriverOptions {
   /**
-   * Whether statements that come again are prepared under names, so that each connection parses them once. Default true.
+   * Whether the inbox's own statements, and those that the application names, are prepared. Default true.
    * Behind a pooler they never are, because the next transaction may use another server process.
    */
   readonly prepare?: boolean | undefined;
@@ -28,8 +36,8 @@ export interface PgDriverOptions {
 
 /** What a held client needs beside its session. */
 interface Holding {
-  readonly memory: KeptStatements;
-  /** Whether the pool needs the client back. */
+  readonly mayName: boolean;
+  /** Whether the client must go back to the pool after this transaction. */
   readonly wanted: () => boolean;
 }
 
@@ -39,17 +47,10 @@ interface Holding {
  */
 export function pgDriver(pool: PgPoolLike, options: PgDriverOptions = {}): Driver {
   survive(pool);
-  // Another driver on the same pool uses other names.
-  const preparing: Preparing = { prefix: `inbox_${randomBytes(4).toString("hex")}`, pausedUntil: 0 };
-  const memories = new WeakMap<Session, KeptStatements>();
+  let warn: ((text: string) => void) | undefined;
+  const hasHooks = hooksOf(pool);
   const demand = (): number => (pool.totalCount ?? 0) - (pool.idleCount ?? 0) + (pool.waitingCount ?? 0);
-  const wanted = (): boolean => demand() > (pool.options?.max ?? 0) || pool.ending === true;
-
-  function memoryOf(session: Session): KeptStatements {
-    const most = session.server !== undefined && options.prepare !== false ? maxKept : 0;
-    if (!memories.has(session)) memories.set(session, new KeptStatements(preparing, most));
-    return memories.get(session)!;
-  }
+  const wanted = (): boolean => demand() > (pool.options?.max ?? 0) || pool.ending === true || hasHooks();
 
   return {
     name: "pg",
@@ -58,6 +59,7 @@ export function pgDriver(pool: PgPoolLike, options: PgDriverOptions = {}): Drive
     maxConnections: pool.options?.max,
     pool,
     demand,
+    warnThrough: (given) => void (warn = given),
     ...(typeof pool.Client === "function" && {
       listen: (channel, onNotification, onLost) => pgListen(pool, channel, onNotification, onLost),
       beside() {
@@ -78,7 +80,9 @@ export function pgDriver(pool: PgPoolLike, options: PgDriverOptions = {}): Drive
           // Our statements would become part of that transaction.
           if (["T", "E"].includes(letterOf(client, session) ?? ""))
             throw new Error("The connection was given back inside an open transaction.");
-          return hold(client, session, { memory: memoryOf(session), wanted });
+          if (session.parts === null) warn?.(slowFallback);
+          const mayName = session.server !== undefined && options.prepare !== false;
+          return hold(client, session, { mayName, wanted });
         } catch (error) {
           client.release(error as Error);
           // A goodbye would wait for the running statement, which may never end.
@@ -88,6 +92,25 @@ export function pgDriver(pool: PgPoolLike, options: PgDriverOptions = {}): Drive
         }
       }
     },
+  };
+}
+
+const slowFallback =
+  "The clients of this pool are not those of pg 8 as the inbox knows it: they are native, wrapped, or of another version. " +
+  "Statements are sent one after another, which is correct but slower.";
+
+/** Tells whether the pool does something each time that it hands out a client or takes one back. A chain of transactions would skip that. */
+function hooksOf(pool: PgPoolLike): () => boolean {
+  const hasListener = (event: "acquire" | "release"): boolean => (pool.listeners?.(event).length ?? 1) > 0;
+  let connect: unknown;
+  let isReplaced = false;
+  return () => {
+    const current: unknown = Reflect.get(pool, "connect");
+    // These words are in pg's own function.
+    if (current !== connect) isReplaced = !String((connect = current)).includes("after calling end");
+    return (
+      isReplaced || hasListener("acquire") || hasListener("release") || Number.isFinite(pool.options?.maxUses)
+    );
   };
 }
 
@@ -133,7 +156,7 @@ function ignoreLostIdleClient(): void {
   // The pool has removed the client already; the next connect makes a new one.
 }
 
-function hold(client: PgClientLike, session: Session, { memory, wanted }: Holding): DriverConnection {
+function hold(client: PgClientLike, session: Session, { mayName, wanted }: Holding): DriverConnection {
   const { parts, server } = session;
   const initialStatus = letterOf(client, session);
   let status = statusOf(initialStatus);
@@ -148,7 +171,9 @@ function hold(client: PgClientLike, session: Session, { memory, wanted }: Holdin
       status = statusOf(letter);
     },
   };
-  const wire: Wire = parts ? pgFlights(parts, { initialStatus, memory }, events) : pgChain(client, events);
+  const wire: Wire = parts
+    ? pgFlights(parts, { initialStatus, mayName }, events)
+    : pgChain(client, events, mayName);
   const onEnd = () => onLost(new Error("Connection terminated"));
   client.on("error", onLost);
   client.on("end", onEnd);
@@ -165,7 +190,8 @@ function hold(client: PgClientLike, session: Session, { memory, wanted }: Holdin
       // its time.
       const reject = (error: unknown) => {
         hasFailed = true;
-        spoiled ||= spoilsSession(error);
+        // pg never prepares a name again.
+        spoiled ||= spoilsSession(error) || (format?.name !== undefined && isOutOfDate(error));
         answer.catch(ignore);
         fail(error);
       };
