@@ -71,6 +71,11 @@ export interface Intake {
    * waits for it needs no limit itself. Never rejects.
    */
   deliver(deliveries: readonly Delivery[]): Promise<void>;
+  /**
+   * For brokers whose consumers compete for messages: how many more the run can begin soon. Take no more, so that other processes get
+   * the rest. Ask again after `settle` and `resume`. Negative if the run has too many, and 0 while the source is paused, also in `start`.
+   */
+  readonly room?: (() => number) | undefined;
   /** Logs a warning: at once, then at most once a minute for the same text. */
   warn(message: string): void;
   /**
@@ -134,6 +139,13 @@ export interface Source {
   stop(): Promise<void>;
   /** Sends the last settlements and closes the connection. May be called twice. */
   close(): Promise<void>;
+  /**
+   * Takes nothing more from the broker, because the consumer is paused. Resolves when nothing more arrives. The run then releases what
+   * it has not begun. Without this, deliveries stay in hand during a pause, which is fine if the broker does not count or time them.
+   */
+  pause?(): Promise<void>;
+  /** Takes messages again. */
+  resume?(): Promise<void>;
   /**
    * Keeps the broker from giving deliveries in hand to another consumer. Leave it out if the broker has no
    * such limit.

@@ -1,7 +1,8 @@
-import { InboxError } from "../../errors.ts";
+import { ignore, InboxError } from "../../errors.ts";
 import type { Delivery, Intake, KnownLogs, SettledNote, Settlement } from "../../inbox/source.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import type { RawDelivery } from "../../message/formats/format.ts";
+import { Wake } from "../../util/wake.ts";
 import { within } from "../../util/within.ts";
 import { readKey } from "../message-key.ts";
 import { pauseAfterFailure } from "../pause-after-failure.ts";
@@ -48,6 +49,10 @@ export class NatsSession {
   readonly #stopping = new AbortController();
   #consumer: NatsConsumer | undefined;
   #pulling: Promise<void> = Promise.resolve();
+  readonly #freed = new Wake();
+  readonly #openPulls = new Set<Promise<unknown>>();
+  /** What arrived after the stop. If it went back at once, the same pull would get it again and again. */
+  readonly #late: NatsMessage[] = [];
   readonly #log: string;
   /** The history of the database server. `undefined`: ask it before the next pull. */
   #history: string | undefined;
@@ -90,7 +95,17 @@ export class NatsSession {
       else if (quarantined) message.term();
       else acks.push(message);
     }
+    this.#freed.wake();
     await this.#confirm(acks);
+  }
+
+  /** The run has no room during a pause, so no new pull begins. */
+  async pause(): Promise<void> {
+    await Promise.allSettled(this.#openPulls);
+  }
+
+  resume(): void {
+    this.#freed.wake();
   }
 
   /** Tells the server that the messages in hand are still being worked on. */
@@ -128,11 +143,17 @@ export class NatsSession {
 
   async stop(): Promise<void> {
     this.#stopping.abort();
+    this.#freed.wake();
     await this.#pulling;
   }
 
   async close(): Promise<void> {
     await this.stop();
+    try {
+      for (const message of this.#late.splice(0)) message.nak();
+    } catch {
+      // The connection is closed. They come again after ack_wait.
+    }
     // When the server answers this, it has processed everything that was sent before.
     const answered = this.#consumer?.info().catch(() => undefined);
     if (answered !== undefined)
@@ -148,7 +169,8 @@ export class NatsSession {
       try {
         this.#consumer ??= await settings.jetstream.consumers.get(settings.stream, settings.consumer);
         if (this.#history === undefined) await this.#findLost(this.#consumer);
-        if (this.#second === undefined) await this.#pull(this.#consumer);
+        if (this.#pullSize() < 1) await this.#freed.wait(pullMs);
+        else if (this.#second === undefined) await this.#pull(this.#consumer);
         else await this.#pullAgain(this.#second, this.#consumer);
         failures = 0;
         missingSince = undefined;
@@ -244,26 +266,37 @@ export class NatsSession {
     // From the client's cache. If the limit is lowered, a pull fails, and the consumer is looked up again.
     const { max_batch: limit = 0 } = (await consumer.info(true)).config;
     const size = Math.min(this.#pullSize(), limit > 0 ? limit : Infinity);
+    if (size < 1) return;
+    const pull = this.#fetch(consumer, size);
+    this.#openPulls.add(pull);
+    const { room } = await pull.finally(() => this.#openPulls.delete(pull));
+    await room;
+  }
+
+  /** Resolves when the last message has arrived. */
+  async #fetch(consumer: NatsConsumer, size: number): Promise<{ readonly room: Promise<void> }> {
     const messages = await consumer.fetch({ max_messages: size, expires: pullMs });
     // If the connection was lost, the server has forgotten the pull, and the client would wait for its end forever.
-    const overdue = setTimeout(() => void messages.close().catch(() => undefined), pullMs + pullGraceMs);
+    const overdue = setTimeout(() => void messages.close().catch(ignore), pullMs + pullGraceMs);
     let room: Promise<void> = Promise.resolve();
     try {
       for await (const message of messages) {
-        if (this.#stopping.signal.aborted) message.nak();
+        if (this.#stopping.signal.aborted) this.#late.push(message);
         else room = this.#parts.intake.deliver(this.#take(message));
       }
     } finally {
       clearTimeout(overdue);
     }
-    await room;
+    return { room };
   }
 
   #pullSize(): number {
-    const { maxInHand, maxInHandBytes } = this.#parts.intake.facts;
+    const { facts, room } = this.#parts.intake;
+    const { maxInHand, maxInHandBytes } = facts;
     const fitting =
       this.#largeBytes === 0 ? firstBatch : Math.floor(maxInHandBytes / pullShare / this.#largeBytes);
-    return Math.max(1, Math.min(tuned(this.#parts.settings, limits).mostInPull, maxInHand, fitting));
+    const { mostInPull } = tuned(this.#parts.settings, limits);
+    return Math.min(mostInPull, room?.() ?? maxInHand, Math.max(1, fitting));
   }
 
   #take(message: NatsMessage): readonly Delivery[] {

@@ -59,6 +59,8 @@ export function createNatsSource(options: NatsOptions, missingConsumerMs: number
       session.start();
     },
     settle: async (settlements) => session?.settle(settlements),
+    pause: async () => session?.pause(),
+    resume: async () => session?.resume(),
     stop: async () => session?.stop(),
     close: async () => session?.close(),
     extend: async () => session?.extend(),

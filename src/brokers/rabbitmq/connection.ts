@@ -67,16 +67,14 @@ export class RabbitmqConnection {
   }
 
   /**
-   * Counts the ready messages of a queue. Resolves with `undefined` if the broker does not answer, or has no such queue. Uses
+   * Counts the ready messages of a queue. Rejects if the broker does not answer, or has no such queue. Uses
    * a channel of its own, because the broker closes the channel that asks for a queue that does not exist.
    */
-  async countReady(queue: string): Promise<number | undefined> {
+  async countReady(queue: string): Promise<number> {
     const opening = this.open((connection) => connection.createChannel(), ignore);
     const counting = opening.then(({ channel }) => channel.checkQueue(queue));
     try {
       return (await answerWithin(counting, countTimeoutMs, "counting messages")).messageCount;
-    } catch {
-      return undefined;
     } finally {
       void opening.then(({ close }) => close()).catch(ignore);
     }

@@ -8,11 +8,13 @@ export interface WindowOptions {
 
 const firstSize = 32;
 const growth = 4;
+// Messages that have waited for longer show that other consumers could have handled them sooner.
+const slowMs = 5_000;
 
 /**
  * How many unacknowledged messages the broker may send ahead. It starts small and grows while messages turn out to be small
- * and fast. A large prefetch of large messages would not fit in memory, and slow messages would wait here until the broker's
- * acknowledgement timeout.
+ * and fast. A large prefetch of large messages would not fit in memory, and slow messages would wait here while other
+ * consumers are idle, or until the broker's acknowledgement timeout.
  */
 export class PrefetchWindow {
   readonly #options: WindowOptions;
@@ -44,8 +46,8 @@ export class PrefetchWindow {
     this.#longestMs = Math.max(this.#longestMs, inHandMs);
   }
 
-  /** Adapts the size to the unacknowledged messages. Returns whether it changed. */
-  adapt(unacked: number, unackedBytes: number): boolean {
+  /** Adapts the size to the unacknowledged messages, and to the `room` of the run. Returns whether it changed. */
+  adapt(unacked: number, unackedBytes: number, room = Infinity): boolean {
     const { most, mostBytes, ackTimeoutMs } = this.#options;
     const size = this.#size;
     // Half of what would fit, in case larger messages follow.
@@ -53,9 +55,13 @@ export class PrefetchWindow {
       return this.#resize(Math.min(size / 2, (mostBytes * unacked) / unackedBytes / 2));
     }
     if (this.#longestMs > ackTimeoutMs / 2) return this.#resize(size / 2);
+    // Finished messages also take room until they are acknowledged.
+    const useful = Math.max(firstSize, 2 * (unacked + room));
+    if (this.#longestMs > slowMs && useful <= size / 2) return this.#resize(useful);
     // Growing helps only if the whole window was used.
     if (this.#done < size || this.#arrivals === 0 || unacked < size / 2) return false;
-    const larger = Math.min(most, size * growth);
+    const larger = Math.min(most, size * growth, useful);
+    if (larger < Math.min(most, 2 * size)) return false;
     const fits = (this.#arrivedBytes / this.#arrivals) * larger <= mostBytes / 2;
     const isFast = this.#longestMs * (larger / size) <= ackTimeoutMs / 4;
     return fits && isFast && this.#resize(larger);

@@ -54,7 +54,7 @@ export class RabbitmqSession {
   readonly #ackTimeoutMs: number;
   readonly #window: PrefetchWindow;
   readonly #connection: RabbitmqConnection;
-  readonly #subscription: QueueSubscription;
+  #subscription: QueueSubscription;
   readonly #queue: DeliveryQueue;
   readonly #delayed = new DelayedEntries<Part>((part) => this.#delayIsOver(part));
   readonly #inHand = new Map<Delivery, Part>();
@@ -63,6 +63,9 @@ export class RabbitmqSession {
    * So a stop keeps the consumer and its messages until the channel closes, which hands both over in one step.
    */
   readonly #mayHaveStandby: boolean;
+  /** During a pause, the channel closes once the inbox has settled all it has. That returns the rest in one step. */
+  #isPaused = false;
+  #earlierLostChannels = 0;
   #askedForStream = false;
   #flushTimer: NodeJS.Timeout | undefined;
   #lateSettlements = 0;
@@ -70,7 +73,7 @@ export class RabbitmqSession {
 
   constructor(parts: SessionParts) {
     const { settings, facts, intake } = parts;
-    const { client, answerTimeoutMs, now } = settings;
+    const { client, answerTimeoutMs } = settings;
     this.#parts = parts;
     this.#ackTimeoutMs = facts.acknowledgementTimeoutMs ?? defaultAcknowledgementTimeoutMs;
     this.#mayHaveStandby =
@@ -79,21 +82,16 @@ export class RabbitmqSession {
     this.#connection = new RabbitmqConnection(client, answerTimeoutMs, (reason) =>
       intake.warn(blockedText(reason)),
     );
-    this.#subscription = new QueueSubscription(settings, this.#connection, {
-      prefetch: () => this.#window.size,
-      message: (tracker, message) => this.#receive(tracker, message),
-      done: ({ arrivedAt, delayed }) => this.#window.done(delayed ? 0 : now() - arrivedAt),
-      lost: (tracker) => this.#forget(tracker),
-      warn: (text) => intake.warn(text),
-      failed: (error) => intake.end(error),
-    });
+    this.#subscription = this.#newSubscription();
     this.#queue = new DeliveryQueue(intake);
   }
 
   async start(): Promise<void> {
     const { settings, facts, intake } = this.#parts;
     try {
-      await this.#subscription.start();
+      this.#isPaused = intake.room?.() === 0;
+      if (this.#isPaused) await this.#connection.countReady(settings.queue);
+      else await this.#subscription.start();
     } catch (error) {
       const text = `Cannot take messages from the queue ${settings.queue}: ${errorToLog(error)}`;
       throw new InboxError("source-failed", text, { cause: error });
@@ -115,6 +113,24 @@ export class RabbitmqSession {
       else part.tracker.settle(part.message, settlement.kind !== "ack");
     }
     for (const tracker of trackers) this.#flush(tracker);
+    this.#leaveIfPaused();
+  }
+
+  async pause(): Promise<void> {
+    this.#isPaused = true;
+    await this.#subscription.stop();
+    this.#delayed.remove();
+    for (const delivery of this.#queue.remove()) this.#inHand.delete(delivery);
+    this.#leaveIfPaused();
+  }
+
+  async resume(): Promise<void> {
+    await this.#leave();
+    if (this.#stopped !== undefined) return;
+    this.#earlierLostChannels += this.#subscription.lostChannels;
+    this.#isPaused = false;
+    this.#subscription = this.#newSubscription();
+    this.#subscription.resume();
   }
 
   /** Hands nothing more over. Messages that the inbox has not taken go back to the queue, at the latest in `close`. */
@@ -130,9 +146,9 @@ export class RabbitmqSession {
 
   async lag(): Promise<number | undefined> {
     const { tracker } = this.#subscription;
-    if (tracker === undefined || this.#stopped !== undefined) return undefined;
-    const ready = await this.#connection.countReady(this.#parts.settings.queue);
-    return ready === undefined ? undefined : ready + tracker.count;
+    if ((tracker === undefined && !this.#isPaused) || this.#stopped !== undefined) return undefined;
+    const ready = await this.#connection.countReady(this.#parts.settings.queue).catch(() => undefined);
+    return ready === undefined ? undefined : ready + (tracker?.count ?? 0);
   }
 
   progress() {
@@ -143,8 +159,31 @@ export class RabbitmqSession {
       held: this.#delayed.count,
       prefetch: this.#window.size,
       lateSettlements: this.#lateSettlements,
-      lostChannels,
+      lostChannels: this.#earlierLostChannels + lostChannels,
     };
+  }
+
+  #newSubscription(): QueueSubscription {
+    const { settings, intake } = this.#parts;
+    return new QueueSubscription(settings, this.#connection, {
+      prefetch: () => this.#window.size,
+      message: (tracker, message) => this.#receive(tracker, message),
+      done: ({ arrivedAt, delayed }) => this.#window.done(delayed ? 0 : settings.now() - arrivedAt),
+      lost: (tracker) => this.#forget(tracker),
+      warn: (text) => intake.warn(text),
+      failed: (error) => intake.end(error),
+    });
+  }
+
+  #leaveIfPaused(): void {
+    if (this.#isPaused && this.#inHand.size === 0) void this.#leave();
+  }
+
+  /** Sends the last acknowledgements and closes the channel. */
+  #leave(): Promise<void> {
+    const { tracker } = this.#subscription;
+    if (tracker !== undefined) this.#flush(tracker);
+    return this.#subscription.close();
   }
 
   #receive(tracker: AckTracker, message: AmqpMessage): void {
@@ -166,7 +205,7 @@ export class RabbitmqSession {
   }
 
   #keepsUntilClosed(): boolean {
-    return this.#mayHaveStandby && this.#stopped !== undefined;
+    return this.#isPaused || (this.#mayHaveStandby && this.#stopped !== undefined);
   }
 
   async #refuseIfStream(): Promise<void> {
@@ -205,7 +244,7 @@ export class RabbitmqSession {
 
   /** Sends acknowledgements, and looks again soon if some of them wait for earlier messages. */
   #flush(tracker: AckTracker): void {
-    this.#lateSettlements += tracker.flush(this.#stopped !== undefined);
+    this.#lateSettlements += tracker.flush(this.#stopped !== undefined || this.#isPaused);
     if (tracker.unsent > 0) {
       this.#flushTimer ??= setTimeout(() => {
         this.#flushTimer = undefined;
@@ -217,8 +256,9 @@ export class RabbitmqSession {
 
   #adaptPrefetch(): void {
     const { tracker } = this.#subscription;
-    if (tracker === undefined || this.#stopped !== undefined) return;
-    if (this.#window.adapt(tracker.count, tracker.bytes)) this.#subscription.resize();
+    if (tracker === undefined || this.#stopped !== undefined || this.#isPaused) return;
+    if (this.#window.adapt(tracker.count, tracker.bytes, this.#parts.intake.room?.()))
+      this.#subscription.resize();
   }
 
   /** The channel is gone. Messages that the inbox has not taken come again; those in its hand are settled late. */
@@ -235,7 +275,7 @@ export class RabbitmqSession {
   async #withdraw(): Promise<void> {
     this.#queue.stop();
     await this.#subscription.stop();
-    if (!this.#mayHaveStandby) await this.#subscription.cancel();
+    if (!this.#keepsUntilClosed()) await this.#subscription.cancel();
     const release = { kind: "release" } as const;
     this.settle(this.#queue.remove().map((delivery) => [delivery, release]));
     for (const part of this.#delayed.remove()) this.#giveBack(part);

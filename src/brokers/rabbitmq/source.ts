@@ -68,6 +68,8 @@ export function createRabbitmqSource(
       await session.start();
     },
     settle: async (settlements) => session?.settle(settlements),
+    pause: async () => session?.pause(),
+    resume: async () => session?.resume(),
     stop: async () => session?.stop(),
     close: async () => session?.close(),
     lag: async () => session?.lag(),

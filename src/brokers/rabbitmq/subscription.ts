@@ -68,6 +68,11 @@ export class QueueSubscription {
     return this.#subscribe();
   }
 
+  /** Subscribes after a pause, and tries until that works. */
+  resume(): void {
+    this.#work = this.#subscribeAgain();
+  }
+
   /** Asks the broker for the current prefetch. */
   resize(): void {
     const consumer = this.#consumer;

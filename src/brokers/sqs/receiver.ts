@@ -2,6 +2,7 @@ import { within } from "../../util/within.ts";
 import { pauseAfterFailure } from "../pause-after-failure.ts";
 import type { RawMessage } from "./raw-message.ts";
 import { errorName } from "./sdk-error.ts";
+import { waitSeconds } from "./sqs-api.ts";
 
 export interface ReceiverParts {
   /** How many requests run at once while the queue is full. Default 8. */
@@ -21,11 +22,11 @@ export interface ReceiverParts {
 const maxMessages = 10;
 /** How many requests run at once while the queue is full. */
 export const maxRequests = 8;
-// Messages that SQS sends while a request is being aborted are invisible until their visibility timeout is over.
-const stopGraceMs = 300;
+// Messages that SQS sends to an aborted request are invisible until their visibility timeout is over.
+const stopGraceMs = waitSeconds * 1_000 + 2_000;
 
 /**
- * Receives messages while there is room. A quiet queue gets one long poll at a time, which costs three requests a minute.
+ * Receives messages while there is room. A quiet queue gets one long poll at a time.
  * Each full answer adds another request, and each partial one removes one.
  */
 export class Receiver {
@@ -57,11 +58,16 @@ export class Receiver {
     }
   }
 
-  /** Aborts the waiting requests, and resolves when none is left. */
+  /** Resolves when the current requests have ended, and their messages are handed over. */
+  async answered(): Promise<void> {
+    await Promise.allSettled(this.#requests);
+  }
+
+  /** Lets the current requests end, and aborts those that SQS does not answer. */
   async stop(): Promise<void> {
     this.#stopping.abort();
-    const ended = Promise.allSettled(this.#requests);
-    await within(ended, stopGraceMs, { ref: false });
+    const ended = this.answered();
+    await within(ended, stopGraceMs);
     this.#aborting.abort();
     await ended;
   }

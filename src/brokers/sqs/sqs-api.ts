@@ -34,7 +34,7 @@ export interface ReceiveOptions {
 /** The calls for one queue. Read their errors with `errorName`, and never print them: they can contain the signed request. */
 export interface SqsApi {
   attributes(names: readonly string[]): Promise<Readonly<Record<string, string>>>;
-  /** Waits up to 20 seconds for the first message. */
+  /** Waits up to `waitSeconds` for the first message. */
   receive(options: ReceiveOptions): Promise<readonly RawMessage[]>;
   /** Deletes up to 10 messages. Answers by position; `undefined` means deleted. */
   delete(handles: readonly string[]): Promise<readonly (EntryFailure | undefined)[]>;
@@ -51,7 +51,8 @@ export const notAnswered = "not answered";
 
 // Including the SDK's own retries, which have no limit in time by default.
 const callTimeoutMs = 5_000;
-const waitSeconds = 20;
+/** SQS keeps a poll open when its client hangs up, and gives it the next messages. So a stop waits for its end, and it must be short. */
+export const waitSeconds = 2;
 
 /** Loads the SDK and returns the calls for one queue. Rejects with `missing-package` if the SDK is not installed. */
 export async function connectSqs(client: SqsClient, queueUrl: string): Promise<SqsApi> {

@@ -104,6 +104,15 @@ export class SqsSession {
     await Promise.all([this.#settler.delete(done), this.#settler.change(returned)]);
   }
 
+  /** The run has no room during a pause, so no new request begins. */
+  pause(): Promise<void> {
+    return this.#receiver.answered();
+  }
+
+  resume(): void {
+    this.#receiver.fill();
+  }
+
   /** Stops receiving, and returns messages that no handler has started with. */
   stop(): Promise<void> {
     return (this.#stopped ??= this.#stopReceiving());
@@ -135,8 +144,9 @@ export class SqsSession {
   }
 
   #room(): number {
-    const { maxInHand, maxInHandBytes } = this.#parts.intake.facts;
-    return this.#inHand.bytes < maxInHandBytes ? maxInHand - this.#inHand.count : 0;
+    const { facts, room } = this.#parts.intake;
+    if (this.#inHand.bytes >= facts.maxInHandBytes) return 0;
+    return Math.min(facts.maxInHand - this.#inHand.count, room?.() ?? Infinity);
   }
 
   /** Hands received messages to the inbox. Resolves when it has room for more. */

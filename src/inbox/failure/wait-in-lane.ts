@@ -23,11 +23,15 @@ export async function waitInLane(
   if (delayMs === undefined) return false;
   // The message has no outcome yet, but its lane stands still: log that.
   announce(context, item, { outcome: "failed", error: failure.error });
-  await context.aside(() => pause(delayMs, stopping).then(() => context.pause.over(stopping)));
-  if (!stopping.aborted) return true;
-  // Later messages of the lane must not run either. They join this one, and the stop gives all of them back.
   const key = item.order;
-  if (item.pending === undefined && key !== undefined) stash.add(item, key, 0);
+  const canStash = item.pending === undefined && key !== undefined;
+  await context.aside(async () => {
+    await pause(delayMs, stopping);
+    if (!canStash) await context.pause.over(stopping);
+  });
+  if (!stopping.aborted && !(canStash && context.pause.isOn)) return true;
+  // Later messages of the lane must not run either. They join this one, and a stop or a pause gives all of them back.
+  if (canStash) stash.add(item, key, 0);
   else leave(context, item);
   return false;
 }

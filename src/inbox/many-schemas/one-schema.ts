@@ -9,7 +9,7 @@ import type { Trouble } from "../report/health.ts";
 import type { Item } from "../item.ts";
 import { answer } from "../settle.ts";
 import { Detour } from "./detour.ts";
-import { answers, isAway, type SchemasRun } from "./schemas-run.ts";
+import { answers, isAway, isPausedAlone, type SchemasRun } from "./schemas-run.ts";
 import { SchemaWorker } from "./schema-worker.ts";
 import { missingSchema } from "./stray.ts";
 
@@ -53,7 +53,8 @@ export class OneSchema {
   }
 
   trouble(): Trouble {
-    return this.#state === "away" ? { status: "store-away" } : (this.#worker?.trouble() ?? { status: "ok" });
+    if (this.#state !== "away") return this.#worker?.trouble() ?? { status: "ok" };
+    return { status: isPausedAlone(this.#shared, this.#schema) ? "ok" : "store-away" };
   }
 
   submit(item: Item): void {
@@ -168,7 +169,9 @@ export class OneSchema {
         await this.#keep();
         await this.#moved.wait(askAt - performance.now());
       }
-      if (!stopping.aborted && !(await isAway(this.#shared, this.#schema)))
+      if (stopping.aborted || (await isAway(this.#shared, this.#schema))) continue;
+      await this.#shared.inboxOf(this.#schema).context.pause.refresh();
+      if (!isPausedAlone(this.#shared, this.#schema))
         return log.repeated("warn", `${this.#schema} back`, `Schema "${this.#schema}" is back.`);
     }
   }

@@ -12,7 +12,7 @@ import type { Processed } from "../outcome.ts";
 import { answer, settle } from "../settle.ts";
 import { createWorker, type Worker } from "../worker/worker.ts";
 import type { Detour } from "./detour.ts";
-import { isAway, type SchemasRun } from "./schemas-run.ts";
+import { isAway, isPausedAlone, type SchemasRun } from "./schemas-run.ts";
 import { shareLanes } from "./share-lanes.ts";
 import { sourceOfTaken } from "../routing/source-names.ts";
 
@@ -122,11 +122,12 @@ export class SchemaWorker {
     return this.#worker.trouble();
   }
 
-  /** Throws if the schema does not answer, or if another consumer took over from this one. */
+  /** Throws if the schema does not answer or is paused, or if another consumer took over from this one. */
   check(): void {
     const retired = this.#worker.retired();
     if (retired !== undefined) throw retired;
     if (this.#isAway) throw new Error("it does not answer");
+    if (this.isStuck && isPausedAlone(this.#shared, this.#schema)) throw new Error("it is paused");
   }
 
   /** Handles a message, or stores it first. */

@@ -56,6 +56,10 @@ export async function isAway({ stores }: SchemaInboxes, schema: string): Promise
   return locks.length > 0;
 }
 
+/** Whether only this schema is paused. The source goes on for the others, so its messages cannot wait at the broker. */
+export const isPausedAlone = ({ run, inboxOf }: SchemasRun, schema: string): boolean =>
+  run.mode === "inline" && inboxOf(schema).context.pause.isOn && !run.context.pause.isOn;
+
 /** The consumer under which the messages of a schema wait in `home` while the schema is away. */
 export const detourName = (consumer: string, schema: string): string => `${consumer}@${schema}`;
 

@@ -32,6 +32,8 @@ export function decodingSource(source: Source): Source {
     settle: (settlements) => line.settle(settlements),
     stop: () => line.stop(),
     close: () => line.close(),
+    ...(source.pause && { pause: source.pause.bind(source) }),
+    ...(source.resume && { resume: source.resume.bind(source) }),
     ...(source.extend && { extend: (deliveries) => source.extend!(line.inHand(deliveries)) }),
     ...(source.lag && { lag: async () => line.lag(await source.lag!()) }),
     ...(source.settledRecords && { settledRecords: source.settledRecords.bind(source) }),

@@ -9,13 +9,18 @@ import type { LaneContext } from "../lane-context.ts";
 import { newItem } from "../new-item.ts";
 import type { Processed } from "../outcome.ts";
 import { settle } from "../settle.ts";
-import type { Delivery, Intake } from "../source.ts";
+import type { Appetite } from "./appetite.ts";
+import { SourcePause } from "./source-pause.ts";
+import type { Delivery, Intake, Source } from "../source.ts";
 import { ownLog } from "../../store/logs/own-log.ts";
 
 export interface RunIntakeParts {
   readonly context: LaneContext;
   readonly handler: Handler;
+  readonly source: Source;
   readonly inHand: InHand;
+  /** `undefined`: the run takes as much as fits in hand. */
+  readonly appetite: Appetite | undefined;
   readonly acknowledgements: Acknowledgements;
   /** Puts a message into its lane. */
   readonly begin: (item: Item) => void;
@@ -25,11 +30,13 @@ export interface RunIntakeParts {
 
 /** Takes the deliveries of a run in, and makes sure that each is acknowledged exactly once. */
 export class RunIntake {
+  readonly pause: SourcePause;
   readonly #parts: RunIntakeParts;
   #unreadable: Promise<unknown> = Promise.resolve();
 
   constructor(parts: RunIntakeParts) {
     this.#parts = parts;
+    this.pause = new SourcePause({ ...parts, release: (delivery) => this.#acknowledge(delivery, notBegun) });
   }
 
   /** What the source gets from the run. */
@@ -51,6 +58,7 @@ export class RunIntake {
         for (const delivery of deliveries) this.#take(delivery);
         await inHand.room();
       },
+      room: () => this.#room(),
       takeLog: (log) => ownLog(store, name.consumer, log),
       takeCursor: (log, ask) => takeLog(store, name.consumer, log, ask),
       markEnd: (position, part, end) => markEnd(store, name.consumer, position, part, end),
@@ -67,17 +75,22 @@ export class RunIntake {
     await this.#unreadable;
   }
 
+  #room(): number {
+    const { inHand, appetite } = this.#parts;
+    if (this.pause.isOn) return 0;
+    return Math.min(inHand.most.deliveries - inHand.size, appetite?.room(inHand.size) ?? Infinity);
+  }
+
   /** The message of a delivery goes to its lane, unless a copy of it is being handled. */
   #take(delivery: Delivery): void {
-    const { context, handler, inHand, begin } = this.#parts;
+    const { context, handler, inHand, appetite, begin } = this.#parts;
     const { received } = delivery;
     inHand.add(delivery);
     if (isRejected(received)) return this.#quarantine(delivery, received);
     const onSettled = this.#onSettled;
-    context.inFlight.enter(
-      newItem(context, received, { handler, source: context.source, delivery, onSettled }),
-      begin,
-    );
+    const item = newItem(context, received, { handler, source: context.source, delivery, onSettled });
+    appetite?.taken(delivery, item);
+    context.inFlight.enter(item, begin);
   }
 
   /** One after another, so that a flood of unreadable deliveries does not take every connection. */
@@ -88,13 +101,17 @@ export class RunIntake {
   }
 
   readonly #onSettled = (processed: Processed, { delivery }: Item): void => {
-    if (delivery !== undefined) this.#acknowledge(delivery, processed);
+    if (delivery === undefined) return;
+    if (processed === notBegun) this.pause.giveBack(delivery);
+    else this.#acknowledge(delivery, processed);
   };
 
   #acknowledge(delivery: Delivery, processed: Processed): void {
-    const { inHand, acknowledgements, onRetried } = this.#parts;
+    const { inHand, appetite, acknowledgements, onRetried } = this.#parts;
     inHand.remove(delivery);
     const { kind } = acknowledgements.add(delivery, processed);
+    appetite?.settled(delivery, kind === "ack");
     if (kind !== "ack") onRetried();
+    if (kind !== "release") this.pause.releaseIfDone();
   }
 }

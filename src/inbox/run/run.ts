@@ -11,7 +11,10 @@ export interface RunOptions extends WorkerOptions {
    * `inline`.
    */
   readonly mode?: "inline" | "store-first" | undefined;
-  /** The most deliveries in flight, being handled or waiting for a lane. Default: two full batches for each lane. */
+  /**
+   * The most deliveries in flight, being handled or waiting for a lane. Default: two full batches for each lane. From RabbitMQ, NATS and
+   * SQS, only as many of these as the run can begin soon, so that replicas share a backlog.
+   */
   readonly maxInHand?: number | undefined;
   /** The most payload bytes in flight. One larger message is taken alone. Default 64 MiB. */
   readonly maxInHandBytes?: number | undefined;

@@ -7,6 +7,7 @@ import { leaveSource, reportProgress } from "../../store/sources/progress.ts";
 import { endSource } from "../../store/sources/retire-source.ts";
 import { within } from "../../util/within.ts";
 import { Acknowledgements } from "./acknowledgements.ts";
+import { Appetite } from "./appetite.ts";
 import { decodingSource } from "./decoding-source.ts";
 import { createEnding, type Ending } from "./ending.ts";
 import type { Handler } from "../handler.ts";
@@ -26,6 +27,8 @@ import type { KnownHandlers } from "../routing/known-handlers.ts";
 import { Router } from "../routing/router.ts";
 
 const firstLookMs = 1_000;
+/** A run takes what it can begin within about this time. */
+const soonMs = 2_000;
 
 export interface RunParts {
   readonly context: LaneContext;
@@ -55,6 +58,8 @@ export class SourceRun implements Run {
   readonly #sourceEnded: Promise<Error | undefined>;
   readonly #ending: Ending<RunStats>;
   #endSource: (error?: Error) => void = () => undefined;
+  /** Aborted when the source is stopped. */
+  readonly #leaving = new AbortController();
   #over = false;
   #isExhausted = false;
   /** How long the broker keeps messages. */
@@ -90,15 +95,21 @@ export class SourceRun implements Run {
       router: this.#router,
       isEnding: () => source.temporary === true || this.#isExhausted,
       maxInHand: most.deliveries,
+      givesBack: () => this.#intake.pause.isOn,
       onPendingSettled: ({ outcome }) => this.#pending.add(outcome),
       onRetired: () => this.#endSource(),
     });
     const { stopping } = this.#worker;
     this.#inHand = new InHand(most, stopping);
     this.#acknowledgements = new Acknowledgements(source, settings.log);
+    // With many schemas, the messages of a slow one would fill a small hand.
+    const adapts = options.maxInHand === undefined && this.#worker.hasOneStore;
+    const periodMs = Math.max(soonMs, 2 * settings.maxTransactionMs);
     this.#intake = new RunIntake({
       context: this.#worker.context,
       handler,
+      source,
+      appetite: adapts ? new Appetite(2 * settings.mostLanes, periodMs) : undefined,
       inHand: this.#inHand,
       acknowledgements: this.#acknowledgements,
       begin: (item) => this.#worker.submit(item),
@@ -162,13 +173,15 @@ export class SourceRun implements Run {
   }
 
   async #run(): Promise<RunStats> {
-    const { context, source } = this.#parts;
+    const { context, source, mode } = this.#parts;
     let extending: NodeJS.Timeout | undefined;
     let firstLook: NodeJS.Timeout | undefined;
     let recorded: Promise<void> | undefined;
     try {
       await this.#worker.start();
-      await this.#startSource();
+      // A run that stores keeps doing so during a pause.
+      if (mode === "inline") await this.#intake.pause.start(() => this.#startSource(), this.#leaving.signal);
+      else await this.#startSource();
       // Not awaited here: a stop must not wait for it.
       recorded = context.upkeep.record();
       this.#progress.start();
@@ -180,6 +193,7 @@ export class SourceRun implements Run {
       return this.stats();
     } finally {
       this.#over = true;
+      this.#leaving.abort();
       this.#router.end();
       this.#parts.handlers.ended(context.source, this.#parts.handler);
       await this.#progress.stop(false);
@@ -234,6 +248,7 @@ export class SourceRun implements Run {
   async #finish(error: Error | undefined): Promise<void> {
     const { source, mode } = this.#parts;
     const { stopping } = this.#worker;
+    this.#leaving.abort();
     // A source that has read everything may wait for room first.
     await (error === undefined && !stopping.aborted ? source.stop() : this.#inTime("stop", source.stop()));
     const atItsEnd = error === undefined && !stopping.aborted;
@@ -243,6 +258,7 @@ export class SourceRun implements Run {
     this.#worker.stop();
     const release: RunIntake["release"] = (items) => this.#intake.release(items);
     await Promise.all([this.#worker.finish(release), this.#intake.quarantined()]);
+    this.#intake.pause.releaseAll();
     await this.#inTime("send its acknowledgements", this.#acknowledgements.sent());
     if (error !== undefined)
       throw new InboxError("source-failed", `${source.name} ended: ${error.message}`, { cause: error });

@@ -69,11 +69,14 @@ export class Pause {
 
   /** Resolves with true when the consumer is resumed, and with false if `stopping` is aborted first. */
   async over(stopping: AbortSignal): Promise<boolean> {
-    while (this.isOn && !stopping.aborted) {
-      await sleep(freshMs / 2, undefined, { signal: stopping }).catch(ignore);
-      await this.refresh();
-    }
+    while (this.isOn && !stopping.aborted) await this.askSoon(stopping);
     return !stopping.aborted;
+  }
+
+  /** Waits a moment, and asks again. */
+  async askSoon(stopping: AbortSignal): Promise<void> {
+    await sleep(freshMs / 2, undefined, { signal: stopping }).catch(ignore);
+    await this.refresh();
   }
 
   #isStale(): boolean {

@@ -28,6 +28,8 @@ import { createStash } from "../failure/stash.ts";
 import type { LanePlan } from "./take-batch.ts";
 import type { Wakers } from "./wakers.ts";
 import { runsInGroup, workGuarded } from "./work-guarded.ts";
+import { notBegun } from "../run/acknowledgements.ts";
+import { settle } from "../settle.ts";
 import type { Router } from "../routing/router.ts";
 
 /** How `run` and `work` handle messages from the waiting queue. */
@@ -103,6 +105,8 @@ export interface WorkerParts {
   readonly isEnding: () => boolean;
   /** The most messages of the source in hand. */
   readonly maxInHand?: number | undefined;
+  /** Whether messages of the source go back to it instead of waiting for the end of a pause. */
+  readonly givesBack?: (() => boolean) | undefined;
   /** Called with the outcome of each message from the queue. */
   readonly onPendingSettled: (processed: Processed) => void;
   /** Called when the worker stops because the consumer is retired. */
@@ -110,6 +114,8 @@ export interface WorkerParts {
 }
 
 export type CreateWorker = (parts: WorkerParts) => Worker;
+
+const isOfSource = ({ pending }: Item): boolean => pending === undefined;
 
 export function createWorker({
   context,
@@ -119,6 +125,7 @@ export function createWorker({
   wakers,
   router,
   isEnding,
+  givesBack = () => false,
   ...told
 }: WorkerParts): Worker {
   const { settings, store, name } = context;
@@ -198,18 +205,38 @@ export function createWorker({
   }
 
   function work(batch: Batch, lane: Lane): Promise<Batch | void> {
-    return paused.length === 0 && !context.pause.isOn && batch[0]!.pending === undefined
+    return paused.length === 0 && !isPaused() && batch[0]!.pending === undefined
       ? workGuarded(guard, inLane, { batch, lane })
       : workPausedOrStored(batch, lane);
   }
 
   async function workPausedOrStored(batch: Batch, lane: Lane): Promise<Batch> {
     let left: Batch = [];
-    if (paused.length === 0 && (!context.pause.isOn || (await context.pause.over(stopping.signal))))
+    if (paused.length === 0 && (!isPaused() || (await waitOutPause(batch))))
       left = (await workGuarded(guard, inLane, { batch, lane })) ?? [];
-    else paused.push(...batch.filter(({ pending }) => pending === undefined));
+    else paused.push(...batch.filter((item) => isOfSource(item) && item.processed === undefined));
     for (const item of batch) if (!left.includes(item)) feed.done(item);
     return left;
+  }
+
+  function isPaused(): boolean {
+    return context.pause.isOn || givesBack();
+  }
+
+  /** Resolves with true when the batch may begin, and with false if it was given back or the worker stops. */
+  async function waitOutPause(batch: Batch): Promise<boolean> {
+    while (isPaused() && !stopping.signal.aborted) {
+      if (givesBack()) {
+        // Stored messages may hold all lanes, so each lane gives back what waits for one.
+        for (const item of [...batch.filter(isOfSource), ...stash.takeAll(), ...lanes.takeUnstarted()]) {
+          if (isOfSource(item)) settle(running, item, notBegun);
+          else lanes.submit(item);
+        }
+        if (isOfSource(batch[0]!)) return false;
+      }
+      await context.pause.askSoon(stopping.signal);
+    }
+    return !stopping.signal.aborted;
   }
 
   function retire(error: InboxError): void {
@@ -263,7 +290,7 @@ export function createWorker({
       }
       await Promise.all([done, stored]);
       // Not earlier: what is in hand may still fail, and nobody may get a later message with its key before that.
-      giveBack([...stash.takeAll(), ...paused, ...unstarted.filter(({ pending }) => pending === undefined)]);
+      giveBack([...stash.takeAll(), ...paused, ...unstarted.filter(isOfSource)]);
     },
     async close() {
       stop();

@@ -9,6 +9,8 @@ export const wrappedSource = (source: Source, otherwise: Partial<Source>): Sourc
   settle: (settlements) => source.settle(settlements),
   stop: () => source.stop(),
   close: () => source.close(),
+  ...(source.pause === undefined ? {} : { pause: () => source.pause!() }),
+  ...(source.resume === undefined ? {} : { resume: () => source.resume!() }),
   ...(source.extend === undefined ? {} : { extend: (deliveries) => source.extend!(deliveries) }),
   ...(source.lag === undefined ? {} : { lag: () => source.lag!() }),
   ...otherwise,

@@ -84,6 +84,22 @@ test("whatever happens, the size is from 1 to what the protocol and the options 
   );
 });
 
+test("it grows only as far as the run can begin messages soon, and shrinks when the handler has become slow", () => {
+  const window = new PrefetchWindow(options);
+  const round = (inHandMs: number, wanted: number): number => {
+    const { size } = window;
+    for (let i = 0; i < size; i++) {
+      window.arrived(300);
+      window.done(inHandMs);
+    }
+    window.adapt(size, size * 300, wanted - size);
+    return window.size;
+  };
+  assert.deepEqual([round(20_000, 24), round(20_000, 24)], [32, 32]);
+  assert.deepEqual([round(5, 4_000), round(5, 4_000), round(5, 24)], [128, 512, 512]);
+  assert.equal(round(20_000, 24), 48);
+});
+
 test("a size that the user chose stays", () => {
   const window = new PrefetchWindow({ ...options, least: 17, most: 17 });
   window.arrived(1e9);

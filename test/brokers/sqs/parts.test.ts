@@ -154,7 +154,7 @@ test("a quiet queue has one request, a full one as many as allowed, and failures
   while (longPoll === undefined) await sleep(10);
   assert.equal(open, 1);
   await receiver.stop();
-  assert.ok(longPoll.aborted, "waiting requests of 20 s are ended");
+  assert.ok(longPoll.aborted, "a request that SQS does not answer is ended");
   assert.equal(open, 0);
 });
 

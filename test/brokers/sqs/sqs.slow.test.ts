@@ -134,7 +134,7 @@ test("a retry waits in whole seconds at the queue, never less than asked; a rele
   await queue.empty();
 });
 
-test("a stop ends the long poll and gives back at once what nobody has begun", async (t) => {
+test("a stop gives back at once what nobody has begun", async (t) => {
   const queue = await testQueue(t, { visibilitySeconds: 60 });
   if (queue === undefined) return;
   const { inbox } = await testInbox(t, { lanes: 1, maxBatch: 1 });
@@ -161,7 +161,7 @@ test("a stop ends the long poll and gives back at once what nobody has begun", a
   const stopping = run.stop();
   open();
   const { outcomes } = await stopping;
-  assert.equal(emptyPolls, 0, "no long poll of 20 s is waited for");
+  assert.equal(emptyPolls, 0, "a run without room has no poll to wait for");
   await queue.until({ waiting: 30 - outcomes.applied, inFlight: 0 });
   assert.equal(begun, outcomes.applied);
   assert.ok(outcomes.applied < 30);
@@ -354,4 +354,25 @@ test("options that break their rules are refused by name", () => {
     );
   }
   assert.equal(sqs({ client, queueUrl, identity }).name, "sqs:orders");
+});
+
+test("a stop lets the last poll end, so that no message goes to a process that is gone", async (t) => {
+  const queue = await testQueue(t, { visibilitySeconds: 900 });
+  if (queue === undefined) return;
+  const { inbox } = await testInbox(t);
+  let openPolls = 0;
+  const client: SqsClient = {
+    async send(command) {
+      const isPoll = (command as object).constructor.name === "ReceiveMessageCommand";
+      if (isPoll) openPolls++;
+      // Without the signal: SQS does not end a poll when its client hangs up.
+      return queue.client.send(command).finally(() => isPoll && openPolls--);
+    },
+  };
+  const run = inbox.run(sqs({ ...queue, client, identity }), recordEffect);
+  while (openPolls === 0) await new Promise((resolve) => setTimeout(resolve, 10));
+  await run.stop();
+  assert.equal(openPolls, 0);
+  await queue.send([body("after")]);
+  await queue.until({ waiting: 1, inFlight: 0 });
 });

@@ -76,6 +76,23 @@ test("a pause in the schema inbox holds for all schemas", async (t) => {
   assert.equal(joined, "consumer-paused");
 });
 
+test("the messages of a paused schema are kept and acknowledged, while the others go on", async (t) => {
+  const { pool } = await tenantDatabase(t, ["a", "b"]);
+  const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}` });
+  const inbox = () => createInbox({ store, consumer: "accounting", logger: keepLog().logger });
+  await inbox().process(payment("a", "before"), () => []);
+  const admin = createAdmin({ store: store.storeOf("tenant_a") });
+  await admin.pause("accounting", ann);
+  const handled: string[] = [];
+  const run = runOf(t, inbox(), ({ id }) => void handled.push(id));
+  const settled = await run.deliver([payment("a", "a1"), payment("b", "b1")]);
+  assert.deepEqual([settled, handled], [["ack", "ack"], ["b1"]]);
+  assert.equal((await run.health()).status, "ok");
+  await admin.resume("accounting", ann);
+  await until(() => handled.includes("a1"));
+  await run.stop();
+});
+
 test("inbox pause and inbox resume need a known consumer and a reason, and status tells of them", async (t) => {
   const { store, inbox } = await testDesk(t);
   await createInbox({ store, consumer: "accounting" }).process(message("1"), () => []);
