@@ -1,11 +1,18 @@
 import type { Routes } from "../../store/queue/routes.ts";
-import { noSource } from "./source-names.ts";
+import { noSource, workRoute } from "./source-names.ts";
+
+/** What a run knows of the other handlers. */
+export interface OtherHandlers {
+  readonly isSameHandler: (source: string) => boolean;
+  /** Whether the consumer was in use with release 0.1.0, in which any run took any waiting message. */
+  readonly isOld: boolean;
+}
 
 /** The other sources that a run takes. Where several handlers could be meant, it takes none. */
 export function inheritedBy(
   own: readonly string[],
   { bound, unbound, reserved, running }: Routes,
-  isSameHandler: (source: string) => boolean,
+  { isSameHandler, isOld }: OtherHandlers,
 ): readonly string[] {
   const isFree = (name: string): boolean =>
     !reserved.includes(name) && !running.some(({ owns }) => owns.includes(name));
@@ -16,7 +23,9 @@ export function inheritedBy(
   const isOnlyHandler = bound.every(
     (name) => own.includes(name) || earlier.includes(name) || isSameHandler(name),
   );
-  return isOnlyHandler ? [...earlier, noSource, ...unbound].filter(isFree) : earlier;
+  if (isOnlyHandler) return [...earlier, noSource, ...unbound].filter(isFree);
+  const hasOnlyRuns = reserved.length === 0 && !bound.includes(workRoute);
+  return isOld && hasOnlyRuns && isFree(noSource) ? [...earlier, noSource] : earlier;
 }
 
 /** The name of a Kafka source lists its topics, so it changes when a topic is added. */

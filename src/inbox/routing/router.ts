@@ -9,7 +9,9 @@ import {
   type Sources,
   type Taker,
 } from "../../store/queue/routes.ts";
+import { isOlderThanSources } from "../../store/queue/former-release.ts";
 import { waits, waitsOf } from "../../store/queue/waits.ts";
+import { FormerRelease } from "./former-release.ts";
 import { inheritedBy } from "./inherited-by.ts";
 import type { LeftByCalls } from "./left-by-calls.ts";
 import { callerSource, noSource, workRoute } from "./source-names.ts";
@@ -56,6 +58,8 @@ export class Router {
   #stored: Routes = { bound: [], unbound: [], reserved: [], running: [] };
   #reading: Promise<void> | undefined;
   #isRecorded = false;
+  /** Set if the consumer was in use with release 0.1.0. */
+  #former: FormerRelease | undefined;
 
   constructor({ store, name: { consumer }, job }: Place, { kind, sources }: Role, siblings: Siblings) {
     this.#siblings = siblings;
@@ -74,7 +78,10 @@ export class Router {
     const { sources } = this.#role;
     const own = takerOf(this.#role);
     if (this.isRun) {
-      const inherited = inheritedBy(sources, this.#routes, (name) => this.#isSameHandler(name));
+      const inherited = inheritedBy(sources, this.#routes, {
+        isSameHandler: (name) => this.#isSameHandler(name),
+        isOld: this.#former !== undefined,
+      });
       return { ...own, takes: [...new Set([...sources, ...inherited])] };
     }
     const leaves = own.takes === "all" ? this.#unattended : [];
@@ -150,6 +157,8 @@ export class Router {
     if (change.change !== "mention")
       for (const name of change.sources) handlerOf.set(name, this.#job.handler);
     if (change.sources.length > 0) await changeRoutes(this.#store, this.#consumer, change);
+    if (await isOlderThanSources(this.#store, this.#consumer))
+      this.#former = new FormerRelease(this.#consumer);
     await this.refresh();
     // Otherwise the name of each file that was ever read would stay.
     const { bound } = this.#routes;
@@ -176,6 +185,7 @@ export class Router {
 
   /** The sources to take from a queue. */
   async sourcesIn(store: StoreCore, queue: string): Promise<Sources> {
+    await this.#former?.look(store);
     if (this.#role.kind !== "rest") return this.taker.takes;
     const { reserved, running } = this.#routes;
     const owned = new Set([...reserved, ...running.flatMap(({ owns }) => owns)]);

@@ -43,13 +43,17 @@ export const readRoutes = async (store: StoreCore, consumer: string): Promise<Ro
   JSON.parse(await onlyValue<string>(query(store, readSql, [consumer]))) as Routes;
 
 /** By primary key, in one order for all. */
-const writeSql = `
+const insertSql = `
 insert into inbox.route as r (consumer, source, bound, reserved)
 select $1::text, s.name, $3::text in ('bind', 'reserve'), $3::text = 'reserve'
-  from unnest($2::text::text[]) as s (name) order by s.name
+  from unnest($2::text::text[]) as s (name) order by s.name`;
+
+/** Two statements, because Citus takes no parameter in the `on conflict` of an `insert … select`. */
+const mentionSql = `${insertSql}
+on conflict (consumer, source) do nothing`;
+const writeSql = `${insertSql}
 on conflict (consumer, source) do update
-   set bound = excluded.bound, reserved = excluded.reserved or (excluded.bound and r.reserved)
- where $3::text <> 'mention'`;
+   set bound = excluded.bound, reserved = excluded.reserved or (excluded.bound and r.reserved)`;
 
 /**
  * `bind`: the sources have a handler. `reserve`: no other handler may stand in for it either. `unbind`: they no longer have one.
@@ -64,7 +68,10 @@ export interface RouteChange {
 export const routeStatement = (
   consumer: string,
   { change, sources }: RouteChange,
-): [string, readonly string[]] => [writeSql, [consumer, textArray(sources), change]];
+): [string, readonly string[]] => [
+  change === "mention" ? mentionSql : writeSql,
+  [consumer, textArray(sources), change],
+];
 
 /** Records whether sources have a handler of their own. */
 export async function changeRoutes(store: StoreCore, consumer: string, change: RouteChange): Promise<void> {

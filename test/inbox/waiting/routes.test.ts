@@ -220,6 +220,45 @@ test("accepted messages go to a run only if the consumer has no other handler", 
   assert.deepEqual(await applied(0), ["pay: unclear", "both: clear"]);
 });
 
+/** Makes the consumer one that release 0.1.0 has used, and that has read two queues. */
+async function upgradedService(t: TestContext) {
+  const made = await service(t);
+  for (const name of ["rabbitmq:payments", "rabbitmq:dead"]) await made.read(name);
+  await made.pool.query(`insert into source (consumer, source, every_ms)
+    values ('accounting', 'rabbitmq:payments', 15000), ('accounting', 'rabbitmq:dead', 15000) on conflict do nothing`);
+  await made.pool.query("update source set since = '2000-01-01'");
+  return made;
+}
+
+test("what an old process stores after the migration goes to the run that its origin names, in order", async (t) => {
+  const { inbox, pool, read, applied } = await upgradedService(t);
+  for (const id of ["first", "second"]) await inbox.accept(message(id, { key: "k" }));
+  await pool.query("update message set origin = 'payments'");
+  await read("rabbitmq:dead");
+  assert.deepEqual(await applied(0), []);
+  await read("rabbitmq:payments");
+  assert.deepEqual(await applied(0), ["rabbitmq:payments: first", "rabbitmq:payments: second"]);
+});
+
+test("any run of an upgraded consumer takes messages without a source, until it has a worker", async (t) => {
+  const { inbox, admin, read, handler, applied, retryAll } = await upgradedService(t);
+  await inbox.accept(message("webhook"));
+  await read("rabbitmq:dead", [], reject);
+  await inbox.accept(message("accepted"));
+  await retryAll();
+  await read("rabbitmq:payments");
+  assert.deepEqual((await applied(0)).toSorted(), [
+    "rabbitmq:payments: accepted",
+    "rabbitmq:payments: webhook",
+  ]);
+  const worker = inbox.work(handler("work"), { sources: ["hooks"] });
+  await until(async () => (await admin.consumers())[0]?.state === "running");
+  await worker.stop();
+  await inbox.accept(message("unclear"));
+  await read("rabbitmq:payments");
+  assert.equal((await applied(0)).length, 2);
+});
+
 test("a run leaves accepted messages to a worker that restarts, until the worker is retired", async (t) => {
   const { inbox, admin, read, handler, applied } = await service(t);
   await inbox.work(handler("work")).stop();

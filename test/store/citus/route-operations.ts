@@ -1,6 +1,7 @@
 import { PermanentError } from "../../../src/errors.ts";
 import { groupHistory } from "../../../src/store/quarantine/group-history.ts";
-import { changeSource, forgetRoute, nextSources } from "../../../src/store/queue/routes.ts";
+import { deriveSources, hasFormerWorker } from "../../../src/store/queue/former-release.ts";
+import { changeRoutes, changeSource, forgetRoute, nextSources } from "../../../src/store/queue/routes.ts";
 import { recallSpared } from "../../../src/store/queue/spared.ts";
 import { until } from "../../support/wait.ts";
 import type { Operations } from "./message-operations.ts";
@@ -31,6 +32,11 @@ export const routeOperations: Operations = {
     await changeSource(store, consumer, { bodies: [`${"0".repeat(32)} 00`], from: "process", to: "a" }),
     await nextSources(store, consumer),
   ],
+  "find the sources of what an earlier release stores": async ({ store }) => {
+    await changeRoutes(store, consumer, { change: "mention", sources: ["a", "c"] });
+    await deriveSources(store, consumer);
+    return hasFormerWorker(store, consumer);
+  },
   "pause, resume and probe": async ({ admin, store }) => [
     await admin.pause(consumer, ann),
     await admin.resume(consumer, ann),

@@ -82,6 +82,9 @@ function faultsIn({ fields }: TreeNode, catalog: Catalog): readonly string[] {
     const { onConflictSet, onConflictWhere } = onConflict.fields;
     if (worstIn([onConflictSet, onConflictWhere], catalog) !== "i")
       faults.push("a function in on conflict that is not immutable");
+    // Citus 13.2 sends it on without its type.
+    if (subqueries.length > 0 && [...nodesIn([onConflictSet, onConflictWhere])].some(isParameter))
+      faults.push("a parameter in on conflict of an insert that selects");
   }
   if (worstIn(returningList, catalog) !== "i") faults.push("a function in returning that is not immutable");
   return faults;
@@ -107,6 +110,8 @@ function farFunctions(tree: TreeValue, catalog: Catalog): readonly string[] {
 
 const isTable = ({ kind, fields }: TreeNode): boolean =>
   kind === "RANGETBLENTRY" && fields["rtekind"] === "0";
+
+const isParameter = ({ kind, fields }: TreeNode): boolean => kind === "PARAM" && fields["paramkind"] === "0";
 
 const hasColumn = (node: TreeNode): boolean =>
   [...nodesIn(Object.values(node.fields))].some(({ kind }) => kind === "VAR");

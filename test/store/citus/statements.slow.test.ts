@@ -41,6 +41,8 @@ const refusedStatements = {
     "a stable function of a column in a subquery without offset 0",
   "insert into bookmark values ('', '', '') on conflict (consumer, source) do update set updated_at = now()":
     "a function in on conflict that is not immutable",
+  "insert into bookmark select s, s, s from unnest(array['a']) s on conflict (consumer, source) do update set position = $1::text":
+    "a parameter in on conflict of an insert that selects",
   "insert into bookmark values ('', 'other', (select coalesce(max(source), '') from source))":
     "a subquery in an insert of values",
   "insert into bookmark select consumer, source, '', now() from source":
@@ -59,8 +61,8 @@ test("statements that Citus refuses are found", async (t) => {
   const catalog = await readCatalog(pool, schema);
   const found: Record<string, string> = {};
   for (const text of Object.keys(refusedStatements)) {
-    await pool.query(text);
-    const { tree } = statements.find((one) => one.text === text)!;
+    await pool.query(text, text.includes("$1") ? ["a"] : []);
+    const { tree } = statements.find((one) => one.text.endsWith(text))!;
     found[text] = faultsOf(tree, catalog).join(", ");
   }
   assert.deepEqual(found, refusedStatements);
