@@ -79,8 +79,8 @@ export interface InboxOptions<
   readonly lanes?: number | undefined;
   /**
    * Whether messages may share a transaction. `own`: never. `shared`: whenever several wait, so settings, locks and `now()` of one handler
-   * hold for the next. `auto`: only for `batch` handlers, and for statements that cannot tell the difference. See docs/transactions.md.
-   * Default `auto`.
+   * hold for the next. `auto`: only for `batch` handlers, and for plain statements that a handler returns without a promise. See
+   * docs/transactions.md. Default `auto`.
    */
   readonly transactions?: "auto" | "own" | "shared" | undefined;
   /** Most messages in a shared transaction. Default 500. */

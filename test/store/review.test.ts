@@ -11,19 +11,14 @@ create function own(int) returns int language sql immutable as 'select $1';
 create function nothing() returns trigger language plpgsql as 'begin return new; end';
 create table "Orders" (id serial primary key, ref uuid default gen_random_uuid(), state mood, tags text[], total numeric(12, 2) check (total >= 0));
 create table dated (id int primary key, at timestamptz default current_timestamp);
-create table once_a_time (id int, at timestamptz default now() unique);
-create table by_number (id int, at_us bigint default extract(epoch from now()) * 1e6, unique (id, at_us));
-create table by_expression (id int, gone int, at timestamp);
-alter table by_expression drop gone;
-create unique index on by_expression (id, date_trunc('second', at));
-create table indexed (id int primary key, at timestamp not null default now(), who text default current_user);
+create table by_number (id int, at_us bigint default extract(epoch from now()) * 1e6);
+create table by_text (id int, at timestamptz default 'now'::text::timestamptz);
+create table indexed (id int primary key, at timestamp, who text default current_user);
 create unique index on indexed (who, (id + 1));
 create index on indexed (at, date_trunc('day', at));
-create table checked (due timestamptz, at timestamptz default now(), check (at < due));
+create table day (at timestamptz primary key);
+create table of_day (at timestamptz default now() references day on delete set default);
 create table in_the_past (at timestamptz check (at <= now()));
-create table apart (during tstzrange default tstzrange(now(), now(), '[]'), exclude using gist (during with &&));
-create table monthly (id int, at timestamptz default now()) partition by range (at);
-create table monthly_1 partition of monthly default;
 create table watched (id int references account on delete cascade);
 create trigger watch before delete on watched for each row execute function nothing();
 create table late (id int unique deferrable initially deferred);
@@ -49,44 +44,25 @@ test("a review allows only what cannot tell a shared transaction from one of its
       /^plain$/,
     ],
     ["insert into applied (message_id) values ('set_config(') -- own(1)", /^plain$/],
-    ["insert into dated (id) values ($1)", /^timed$/],
-    ["update applied set at = now() where message_id = $1", /^timed$/],
-    ["insert into applied values ($1, 'now')", /^timed$/],
-    ["insert into indexed (id, at) values ($1, default), ($2, now()) returning id", /^timed$/],
-    [`update "dated" set "at" = CURRENT_TIMESTAMP(3) where "dated"."id" = $1 * 2`, /^timed$/],
-    ["update dated d set id = case when d.id > 0 then 1 end, at = now() + interval '1 day'", /^timed$/],
-    ["insert into dated values ($1, now()) on conflict (id) do update set at = excluded.at", /^timed$/],
+    ["update dated set id = id + 1 where at < $1 returning *", /^plain$/],
+    ["delete from dated where id = $1", /^plain$/],
+    ["insert into indexed (id, at) values ($1, clock_timestamp())", /^plain$/],
+    ["insert into dated (id) values ($1)", /default or a constraint of dated uses the time/],
+    ["update dated set at = DEFAULT", /of dated uses the time/],
     [
-      "insert into dated as d values ($1) on conflict (id) do update set at = now() where d.id > 0",
-      /^timed$/,
+      "merge into dated d using account a on false when not matched then insert values (1)",
+      /of dated uses the time/,
     ],
-    ["delete from dated where id = $1", /^timed$/],
-    ["update by_expression set at = $1 where at < $1 returning *", /^plain$/],
-    ["update applied set message_id = $1 where at < now()", /more with the time/],
-    ["update applied set message_id = $1 where at < 'now()'", /more with the time/],
-    ["update applied set message_id = $1 where at < 'today 10:00'", /more with the time/],
-    ["merge into dated d using account a on d.at < now() when matched then do nothing", /more with the time/],
-    ["update applied set at = greatest(at, now())", /more with the time/],
-    ["update applied set message_id = (at).age", /more with the time/],
-    ["update account set balance = 1 returning id, now()", /more with the time/],
-    ["update applied set at = now() where at < $1", /may read/],
-    ["update applied set message_id = now() where message_id < $1", /may read/],
-    ["merge into dated d using account a on d.at < $1 when matched then update set at = now()", /may read/],
-    ["insert into dated (id) select id + 1 from dated order by at desc limit 1", /may read/],
-    [
-      "insert into dated values ($1) on conflict (id) do update set id = 0 where dated = excluded",
-      /may read/,
-    ],
-    ["update dated d set at = now() returning d.to_jsonb", /may read/],
-    ["update dated d set at = now() returning d.*", /may read/],
-    ["update account set balance = 1 from dated as d (a, b) where b > $1", /may read/],
-    ["insert into once_a_time (id) values (1) on conflict do nothing", /once_a_time.at gets the time/],
-    ["insert into by_number (id) values (1)", /by_number.at_us gets the time/],
-    ["insert into by_expression values (1, now())", /by_expression.at gets the time/],
-    ["insert into checked (due) values ($1)", /checked.at gets the time/],
-    ["insert into apart default values", /apart.during gets the time/],
-    ["insert into monthly (id) values (1)", /monthly.at gets the time/],
-    ["insert into monthly_1 (id) values (1)", /monthly.at gets the time/],
+    ["insert into by_number (id) values (1)", /of by_number uses the time/],
+    ["insert into by_text (id) values (1)", /of by_text uses the time/],
+    ["delete from day", /of of_day uses the time/],
+    ["update applied set at = now() where message_id = $1", /statement uses the time/],
+    ["insert into applied values ($1, 'now')", /statement uses the time/],
+    [`update "dated" set "at" = CURRENT_TIMESTAMP(3)`, /statement uses the time/],
+    ["update applied set message_id = $1 where at < 'now()'", /statement uses the time/],
+    ["update applied set message_id = $1 where at < 'today 10:00'", /statement uses the time/],
+    ["update applied set message_id = (at).age", /statement uses the time/],
+    ["update account set balance = 1 returning id, pg_catalog.now()", /statement uses the time/],
     ["insert into in_the_past values ($1)", /constraint of in_the_past uses the time/],
     ["select from account for update skip locked", /does not wait/],
     ["select from account for update nowait", /does not wait/],
@@ -115,7 +91,7 @@ test("a review allows only what cannot tell a shared transaction from one of its
   ];
   for (const [text, verdict] of expected) {
     const review = await transaction(store, (connection) => reviewStatements(connection, new Set([text])));
-    const found = review.reason === undefined ? (review.timed ? "timed" : "plain") : review.reason;
+    const found = review.reason ?? "plain";
     assert.match(found, verdict, `${text}: ${found}`);
   }
 });

@@ -24,7 +24,7 @@ export async function checkShared(
   const blame = await firstFailed(statements);
   if (blame !== undefined) throw blame;
   if ((await holds) !== false) return;
-  sharing.habitOf(ran[0]!.handler).outdated(plain);
+  sharing.profileOf(ran[0]!.handler).outdated(plain);
   throw new OutOfTurn();
 }
 

@@ -21,7 +21,7 @@ export async function handle(
   try {
     const aside = behind.size > 0 || (later !== undefined && later.size > 0);
     const fresh = aside ? open.filter((item) => !behind.has(item) && later?.has(item) !== true) : open;
-    const reading = readPayloads(context, fresh);
+    const reading = readPayloads(context, fresh, way);
     const readable = reading instanceof Promise ? await reading : reading;
     const work = workOf(claimed, readable, await runHandlers(context, { tx, interrupt, way }, readable));
     publish("handled", { consumer: context.name.consumer, size: work.ran.length, ms: work.workMs });

@@ -5,6 +5,8 @@ import { validateData } from "../../message/schema.ts";
 import { parksKey } from "../failure/blocked-keys.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
+import { obstacles } from "../sharing/handler-profile.ts";
+import { ownWay, type Way } from "../sharing/sharing.ts";
 
 /** A message whose payload does not fit the consumer's schema. */
 export interface Unreadable {
@@ -24,9 +26,13 @@ export interface Readable {
  * Reads the payloads with the consumer's schema, before any handler runs. Messages that must wait for an
  * unreadable one are left out.
  */
-export function readPayloads(context: LaneContext, batch: Batch): Readable | Promise<Readable> {
+export function readPayloads(
+  context: LaneContext,
+  batch: Batch,
+  way: Way = ownWay,
+): Readable | Promise<Readable> {
   const schema = context.payloadSchema;
-  if (schema !== undefined) return validated(context, batch, schema);
+  if (schema !== undefined) return validated(context, batch, { schema, way });
   const messages: Message[] = [];
   for (const { message } of batch) messages.push(message);
   return { items: batch, messages, unreadable: [] };
@@ -35,7 +41,7 @@ export function readPayloads(context: LaneContext, batch: Batch): Readable | Pro
 async function validated(
   context: LaneContext,
   batch: Batch,
-  schema: NonNullable<LaneContext["payloadSchema"]>,
+  { schema, way }: { readonly schema: NonNullable<LaneContext["payloadSchema"]>; readonly way: Way },
 ): Promise<Readable> {
   const items: Item[] = [];
   const messages: Message[] = [];
@@ -45,6 +51,11 @@ async function validated(
     if (blocked.has(item.order)) continue;
     const pending = validateData(schema, item.message);
     const validation = "then" in pending ? await pending : pending;
+    if ("then" in pending && context.settings.transactions === "auto") {
+      context.sharing.profileOf(item.handler).note(obstacles.schema);
+      // It may have read the database, where the messages before it are not committed yet.
+      if (way.plain !== undefined && items.length > 0) break;
+    }
     if (validation.ok) {
       items.push(item);
       messages.push(withData(item.message, validation.data));

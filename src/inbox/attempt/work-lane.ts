@@ -18,6 +18,8 @@ export async function workLane(context: LaneContext, batch: Batch, lane?: Lane):
   const { conflicts } = pace;
   const next: Batch[] = [batch];
   for (let part = next.shift(); part !== undefined; part = next.shift()) {
+    const abandoned = sharing.abandonedCalls(context, part);
+    if (abandoned !== undefined) await abandoned;
     const ready = context.failures.ready(withoutWithdrawn(context, part));
     if (ready.length === 0) continue;
     const way = sharing.wayFor(ready);

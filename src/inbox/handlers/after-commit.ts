@@ -4,6 +4,7 @@ import { showValue } from "../../message/show-value.ts";
 import { outsideHandlers } from "../../orm/handler-scope.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
+import { waitForHandler } from "./wait-for-handler.ts";
 
 /** A function that a handler gave to `afterCommit`. It is forgotten with the work of a transaction that does not commit. */
 export interface CommitCallback {
@@ -32,19 +33,13 @@ export async function runAfterCommit(
   context: LaneContext,
   callbacks: readonly CommitCallback[],
 ): Promise<void> {
-  const { signal, settings } = context;
-  let stopWaiting!: () => void;
-  const over = new Promise<void>((resolve) => (stopWaiting = resolve));
-  const timer = setTimeout(() => {
-    const text = `The afterCommit callbacks of consumer ${showValue(context.name.consumer)} took longer than ${settings.handlerTimeoutMs} ms. The inbox no longer waits for them.`;
-    settings.log.repeated("warn", "slow afterCommit", text);
-    stopWaiting();
-  }, settings.handlerTimeoutMs);
-  if (signal?.aborted === true) stopWaiting();
-  signal?.addEventListener("abort", stopWaiting);
-  for (const callback of callbacks) await Promise.race([runOne(context, callback), over]);
-  clearTimeout(timer);
-  signal?.removeEventListener("abort", stopWaiting);
+  const timedOut = await waitForHandler(context, async (over) => {
+    for (const callback of callbacks) await Promise.race([runOne(context, callback), over]);
+  });
+  if (!timedOut) return;
+  const { settings, name } = context;
+  const text = `The afterCommit callbacks of consumer ${showValue(name.consumer)} took longer than ${settings.handlerTimeoutMs} ms. The inbox no longer waits for them.`;
+  settings.log.repeated("warn", "slow afterCommit", text);
 }
 
 async function runOne({ settings, name }: LaneContext, { call, item }: CommitCallback): Promise<void> {

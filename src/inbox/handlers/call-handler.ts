@@ -1,6 +1,7 @@
 import { InboxError } from "../../errors.ts";
 import type { Message } from "../../message/message.ts";
 import type { BuiltStatement } from "../../store/statement.ts";
+import { obstacles } from "../sharing/handler-profile.ts";
 import { callAround } from "./around.ts";
 import type { SealedOutbox } from "./handler-outbox.ts";
 import { isQuarantine, isRetryIn, statementsOf, type HandlerContext } from "../handler.ts";
@@ -24,6 +25,9 @@ export interface HandlerCall<Subject> {
   readonly turn: number;
 }
 
+/** The result of a handler that did more than return plain statements in a transaction that is shared unasked. Nothing of it was sent. */
+export const mustRunAlone: unique symbol = Symbol("must run alone");
+
 /**
  * Runs a handler to its end, and seals its `tx` and its outbox. Sends the statements that it returns without
  * waiting for their answers; resolves with any other result. Throws a `Blame` if the work cannot be
@@ -31,15 +35,24 @@ export interface HandlerCall<Subject> {
  */
 export async function callHandler<Subject>(
   context: LaneContext,
-  { tx, interrupt, statements, turns, callbacks, way, habit }: Stage,
+  { tx, interrupt, statements, turns, callbacks, way, profile }: Stage,
   { handler, subject, item, outbox, turn }: HandlerCall<Subject>,
 ): Promise<unknown> {
-  const sealed = new SealedTx({ transaction: tx, outbox, log: context.settings.log, turns, turn });
-  const { orm, around } = context.settings;
+  const { orm, around, log, transactions } = context.settings;
+  const unasked = way.plain !== undefined;
+  const mayOverlap = transactions === "shared";
+  const use = unasked ? "refused" : mayOverlap ? "watched" : "free";
+  const sealed = new SealedTx({ transaction: tx, outbox, log, turns, turn, use });
+  /** What keeps this message from sharing a transaction unasked. */
+  let obstacle: string | undefined;
   let value: unknown;
   let running: number;
-  const afterCommit = (call: () => unknown): void =>
-    void callbacks.push(commitCallback(call, item, sealed.ended));
+  const afterCommit = (call: () => unknown): void => {
+    const callback = commitCallback(call, item, sealed.ended);
+    obstacle ??= obstacles.afterCommit;
+    if (mayOverlap) profile.noteCallback();
+    if (!unasked) callbacks.push(callback);
+  };
   const run = (db: unknown): unknown => {
     // For many handlers, one signal is cheaper than a getter each.
     const given = way.shared
@@ -56,18 +69,25 @@ export async function callHandler<Subject>(
       if (tx.db === undefined && db instanceof Promise) db = (await db) as object;
     }
     value = orm === undefined ? run(db) : orm.call(sealed, db!, run);
+    if (isThenable(value)) obstacle = obstacles.promise;
+    else if (sealed.used || sealed.touched) obstacle = obstacles.tx;
+    if (obstacle !== undefined && transactions === "auto") profile.note(obstacle);
+    if (obstacle !== undefined && unasked) {
+      sealed.abandon();
+      if (isThenable(value)) context.sharing.abandon(item!, value);
+      return mustRunAlone;
+    }
     if (isThenable(value)) {
       sealed.watch();
       value = await interrupt.race(value);
     }
     if (orm?.flush !== undefined) await interrupt.race(orm.call(sealed, db!, orm.flush) as Promise<void>);
   } catch (thrown) {
-    throw new Blame(sealed.outOfDate ?? thrown ?? new Error("The handler threw nothing at all."), item);
+    throw new Blame(thrown ?? new Error("The handler threw nothing at all."), item);
   } finally {
     running = sealed.seal();
     outbox.seal();
   }
-  if (sealed.outOfDate !== undefined) throw new Blame(sealed.outOfDate, item);
   if (isRetryIn(value) || isQuarantine(value)) throw new Blame(value, item);
   const byOrm = tx.db !== undefined;
   if (running === 0 && (byOrm || (sealed.touched && !sealed.used))) {
@@ -84,18 +104,20 @@ export async function callHandler<Subject>(
   const returned = returnedStatements(value, item);
   context.usage.settled(sealed.used || outbox.asked > 0 || returned !== undefined, sealed.touched);
   // What a handler does through such an ORM is not seen here, so it never runs beside others.
-  if (item !== undefined && !byOrm) habit.noted(sealed.atOnce);
+  if (mayOverlap && !byOrm) profile.note(sealed.atOnce ? undefined : obstacles.waits);
+  else if (transactions === "auto" && obstacle === undefined && typeof item?.handler === "function") {
+    if (!profile.noteReturned(returned ?? [], way.plain) && unasked) return mustRunAlone;
+  }
   const healthy = !(byOrm || sealed.used) || tx.healthy(byOrm || sealed.failed !== undefined);
   if (healthy !== true && !(await healthy)) throw new Blame(swallowedError(sealed.failed), item);
   if (sealed.overlooked !== undefined) throw new Blame(sealed.overlooked, item);
   // An empty list is a result if a query may have found no rows. Otherwise it is a list of no statements.
   if (returned === undefined || (returned.length === 0 && sealed.used)) return value;
   for (const statement of returned) {
-    if (!turns.take(turn, statement)) throw new Blame(new OutOfTurn(), item);
+    if (!turns.take(turn)) throw new Blame(new OutOfTurn(), item);
     const savepoints = outbox.asked > 0 ? controlIn(String(statement.text)).savepoints : undefined;
     if (savepoints !== undefined) sealed.returns(savepoints);
-    // Only a shared transaction waits for these answers before it commits.
-    statements.push({ statement, answer: tx.query(statement, way.shared), atFault: item, ofHandler: true });
+    statements.push({ statement, answer: tx.query(statement), atFault: item, ofHandler: true });
   }
   return undefined;
 }

@@ -3,13 +3,13 @@ import type { LaneTransaction } from "../../store/transaction/lane-transaction.t
 import type { BuiltStatement, QueryResult } from "../../store/statement.ts";
 import { collectEffects, type CollectedEffects } from "./handler-outbox.ts";
 import type { BatchHandler, MessageHandler } from "../handler.ts";
-import type { Batch, Item } from "../item.ts";
+import { keyOf, type Batch, type Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import type { Habit } from "../sharing/habit.ts";
+import { obstacles, type HandlerProfile } from "../sharing/handler-profile.ts";
 import { overlappingParts } from "../sharing/overlap.ts";
 import { ownWay, type Way } from "../sharing/sharing.ts";
 import type { CommitCallback } from "./after-commit.ts";
-import { callHandler } from "./call-handler.ts";
+import { callHandler, mustRunAlone } from "./call-handler.ts";
 import { firstFailed } from "../attempt/commit.ts";
 import type { Interrupt } from "./interrupt.ts";
 import type { Readable } from "../attempt/read-payloads.ts";
@@ -20,7 +20,7 @@ import { OutOfTurn, Turns } from "./turns.ts";
 
 /** What the handlers of one transaction did. */
 export interface Ran {
-  /** The messages whose handlers ran, in that order. Not all of them if time ran out before the rest. */
+  /** The messages whose handlers ran, in that order. The others need another transaction. */
   readonly ran: Batch;
   /** What the handlers returned, in the same order. */
   readonly results: readonly unknown[];
@@ -53,7 +53,7 @@ export interface Stage {
   readonly callbacks: CommitCallback[];
   readonly turns: Turns;
   readonly way: Way;
-  readonly habit: Habit;
+  readonly profile: HandlerProfile;
 }
 
 /** Runs the handlers of a batch. Throws a `Blame` for the first that fails. */
@@ -70,20 +70,21 @@ export async function runHandlers(
   const startedAt = performance.now();
   if (handler === undefined) return { ran: [], results: [], statements, callbacks, startedAt, workMs: 0 };
   if (tx.db !== undefined) superviseOrm(context, tx);
-  const habit = context.sharing.habitOf(handler);
+  const profile = context.sharing.profileOf(handler);
   const stage: Stage = {
     tx,
     interrupt,
     effects,
     statements,
     callbacks,
-    turns: new Turns(habit, way.plain),
+    turns: new Turns(),
     way,
-    habit,
+    profile,
   };
   try {
     let done: Done;
     if (typeof handler !== "function") done = await runBatch(context, stage, { items, messages, handler });
+    else if (way.plain !== undefined) done = await runPlain(context, stage, { items, messages, handler });
     else if (items.length > 1) done = await runEach(context, stage, { items, messages, handler });
     else {
       const item = items[0]!;
@@ -103,7 +104,10 @@ export async function runHandlers(
       workMs: performance.now() - startedAt,
     };
   } catch (failure) {
-    if (stage.turns.broken) throw new OutOfTurn();
+    if (stage.turns.broken) {
+      profile.note(obstacles.waits);
+      throw new OutOfTurn();
+    }
     // A statement that was sent before may be the real reason. After the first failure, all others fail too.
     const earlier = await firstFailed(statements);
     throw earlier === undefined || hasCode(earlier.failure, "25P02") ? failure : earlier;
@@ -111,6 +115,34 @@ export async function runHandlers(
 }
 
 type Done = Pick<Ran, "ran" | "results">;
+type Messages = Omit<Readable, "unreadable"> & { readonly handler: MessageHandler };
+
+/** Runs handlers in a transaction that is shared unasked, up to the first that does more than return plain statements. */
+async function runPlain(
+  context: LaneContext,
+  stage: Stage,
+  { items, messages, handler }: Messages,
+): Promise<Done> {
+  const endsAt = performance.now() + context.settings.maxTransactionMs;
+  const results: unknown[] = [];
+  for (const [turn, item] of items.entries()) {
+    if (turn % 8 === 7 && performance.now() > endsAt) break;
+    const outbox = stage.effects.open(turn, item.digest);
+    const result = await callHandler(context, stage, {
+      handler,
+      subject: messages[turn]!,
+      item,
+      outbox,
+      turn,
+    });
+    if (result === mustRunAlone) {
+      outbox.drop(0, outbox.asked);
+      break;
+    }
+    results.push(result);
+  }
+  return { ran: items.slice(0, results.length), results };
+}
 
 /**
  * Runs the handlers one after another, or several at the same time if they send their statements at once.
@@ -120,7 +152,7 @@ type Done = Pick<Ran, "ran" | "results">;
 async function runEach(
   context: LaneContext,
   stage: Stage,
-  { items, messages, handler }: Omit<Readable, "unreadable"> & { readonly handler: MessageHandler },
+  { items, messages, handler }: Messages,
 ): Promise<Done> {
   const { maxTransactionMs, lanes } = context.settings;
   const startedAt = performance.now();
@@ -133,11 +165,19 @@ async function runEach(
     return callHandler(context, stage, { handler, subject: messages[at]!, item, outbox, turn });
   };
   // Otherwise a lane would make many HTTP calls at a time where its user expects one.
-  const parts = stage.habit.atOnce ? overlappingParts(items, lanes === 1) : items.map((_, at) => [at]);
+  const parts = stage.profile.fits ? overlappingParts(items, lanes === 1) : items.map((_, at) => [at]);
+  const keysWithCallbacks = new Set<string>();
+  let callbacksSeen = 0;
   for (const [index, part] of parts.entries()) {
     // Handlers may become slower from one message to the next. The rest then runs in another transaction.
     const look = index > 0 && (part.length > 1 || index % 8 === 0);
     if (look && performance.now() - startedAt > maxTransactionMs) break;
+    // The callbacks of a message run before the next handler of its key.
+    for (; callbacksSeen < stage.callbacks.length; callbacksSeen++) {
+      const key = keyOf(stage.callbacks[callbacksSeen]!.item!);
+      if (key !== undefined) keysWithCallbacks.add(key);
+    }
+    if (callbacksSeen > 0 && part.some((at) => keysWithCallbacks.has(keyOf(items[at]!) ?? ""))) break;
     if (part.length === 1) results.push(await run(part[0]!));
     else results.push(...(await together(stage, ran.length, part.map(run))));
   }

@@ -2,7 +2,6 @@ import { ignore, InboxError } from "../../errors.ts";
 import type { Answered, HandlerWatch } from "../../orm/handler-scope.ts";
 import { changesData } from "../../orm/statement-kind.ts";
 import type { Log } from "../../observe/log.ts";
-import { isOutOfDate } from "../../store/drivers/pg/pg-kept-statements.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import { isFromServer } from "../../store/transaction/orm-connection.ts";
 import { unexpectedRows, type QueryResult, type Statement } from "../../store/statement.ts";
@@ -21,6 +20,8 @@ export interface SealedTxParts {
   readonly turns: Turns;
   /** The position of the handler in the transaction. */
   readonly turn: number;
+  /** `refused`: the transaction is shared unasked, so the handler may only return statements. `watched`: `atOnce` is needed. */
+  readonly use: "free" | "refused" | "watched";
 }
 
 /** A handler's `tx`, which notes how it is used. */
@@ -29,13 +30,13 @@ export class SealedTx implements HandlerTx, HandlerWatch {
   #sealed = false;
   #running = 0;
   #failed: unknown;
-  #outOfDate: unknown;
   #fault: InboxError | undefined;
   /** Statements that failed, and that the server may never have seen. */
   #unsent: { readonly answer: WatchedAnswer<unknown>; readonly error: unknown }[] | undefined;
   #used = false;
   #touched = false;
-  #atOnce = true;
+  #atOnce: boolean;
+  #abandoned = false;
   #late = 0;
   #savepoints: Savepoints | undefined;
   /** One function for all statements that the ORM sends itself. */
@@ -46,6 +47,7 @@ export class SealedTx implements HandlerTx, HandlerWatch {
 
   constructor(parts: SealedTxParts) {
     this.#parts = parts;
+    this.#atOnce = parts.use === "watched";
   }
 
   query<Row = Record<string, unknown>>(
@@ -60,11 +62,11 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     } catch (error) {
       return rejected(error as InboxError);
     }
-    if (!turns.take(turn, statement)) return rejected(new OutOfTurn());
+    if (!turns.take(turn)) return rejected(new OutOfTurn());
     if (this.#used && this.#running === 0) this.#atOnce = false;
     this.#used = true;
     this.#running++;
-    const answer = transaction.query<Row>(statement, true);
+    const answer = transaction.query<Row>(statement);
     if (use !== undefined) {
       const answered = this.#ownSavepoints.sent(use);
       answer.then(() => answered(), answered);
@@ -83,7 +85,6 @@ export class SealedTx implements HandlerTx, HandlerWatch {
         this.#failed ??= error;
         if (isFromServer(error)) this.#savepoints?.aborted();
         else if (watched !== undefined) (this.#unsent ??= []).push({ answer: watched, error });
-        if (isOutOfDate(error)) this.#outOfDate ??= error;
         turns.failed(turn);
       },
     );
@@ -92,6 +93,10 @@ export class SealedTx implements HandlerTx, HandlerWatch {
 
   /** Throws if the handler must not run this statement. Returns what the statement does with savepoints. */
   #allow(text: string): SavepointUse | undefined {
+    if (this.#sealed ? this.#abandoned : this.#parts.use === "refused") {
+      this.#used = true;
+      throw new OutOfTurn();
+    }
     if (this.#sealed) {
       this.#late++;
       // The handler may not await this call, and then only the log says that its statement did not run.
@@ -193,6 +198,11 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     return this.#running;
   }
 
+  /** Called when the handler may still be running, but its message runs again. Its statements are refused without a warning. */
+  abandon(): void {
+    this.#abandoned = true;
+  }
+
   get ended(): boolean {
     return this.#sealed;
   }
@@ -214,11 +224,6 @@ export class SealedTx implements HandlerTx, HandlerWatch {
   /** Whether the handler ran a statement. */
   get used(): boolean {
     return this.#used;
-  }
-
-  /** The error of a prepared statement that was out of date. Whatever the handler made of it does not count. */
-  get outOfDate(): unknown {
-    return this.#outOfDate;
   }
 
   /** Whether it sent all of its statements at once, and then waited for nothing but their answers. */
@@ -246,7 +251,14 @@ export class SealedTx implements HandlerTx, HandlerWatch {
 const queryObject = (text: string | Statement, values: readonly unknown[] | undefined): Statement =>
   typeof text === "string"
     ? { text, values }
-    : { text: text.text, values, expectRows: text.expectRows, rowMode: text.rowMode, types: text.types };
+    : {
+        text: text.text,
+        values,
+        name: text.name,
+        expectRows: text.expectRows,
+        rowMode: text.rowMode,
+        types: text.types,
+      };
 
 const noSavepoint =
   "The handler rolls back to a savepoint, but it has none: the savepoint failed, was released, or belongs to another message.";

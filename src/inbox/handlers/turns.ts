@@ -1,29 +1,18 @@
 import { InboxError } from "../../errors.ts";
-import type { Plain } from "../../store/sharing/review.ts";
-import type { Statement } from "../../store/statement.ts";
-import type { Habit } from "../sharing/habit.ts";
 
 /**
  * Keeps the statements of handlers that run at the same time in order, as if one handler ran after another.
  * The server runs statements in the order they are sent. So the order holds until a handler sends a statement
- * after a later handler has sent one. If the transaction relies on a review, only the reviewed statements have a turn.
+ * after a later handler has sent one.
  */
 export class Turns {
-  readonly #habit: Habit;
-  readonly #plain: Plain | undefined;
   #latest = 0;
   #failed: number | undefined;
   #broken = false;
 
-  constructor(habit: Habit, plain: Plain | undefined) {
-    this.#habit = habit;
-    this.#plain = plain;
-  }
-
   /** Called before a handler sends a statement. Returns false if it must not. */
-  take(turn: number, statement: Statement): boolean {
-    if (turn < this.#latest) this.#habit.noted(false);
-    if (!this.#habit.admits(statement, this.#plain) || turn < this.#latest) this.#broken = true;
+  take(turn: number): boolean {
+    if (turn < this.#latest) this.#broken = true;
     else this.#latest = turn;
     return !this.#broken;
   }

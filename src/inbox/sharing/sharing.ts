@@ -1,13 +1,15 @@
+import { ignore } from "../../errors.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import type { Plain } from "../../store/sharing/review.ts";
 import type { Handler } from "../handler.ts";
-import { keyOf, type Batch, type Item } from "../item.ts";
+import { waitForHandler } from "../handlers/wait-for-handler.ts";
+import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { InboxSettings } from "../options.ts";
 import type { Pace } from "../worker/pace.ts";
 import type { LanePlan } from "../worker/take-batch.ts";
-import { Habit } from "./habit.ts";
+import { HandlerProfile } from "./handler-profile.ts";
 
 /** Whether the messages of a run have transactions of their own, and why. */
 export interface TransactionsHealth {
@@ -34,12 +36,14 @@ const manyDuplicates = 8;
 
 /**
  * Decides which messages share a transaction. A handler must give the result that it would give in a transaction of its own. So messages
- * share one only if the user asks for it, or if their statements are known to be plain.
+ * share one only if the user asks for it, or if each of them only returns plain statements.
  */
 export class Sharing {
   readonly #settings: InboxSettings;
   readonly #pace: Pace;
-  readonly #habits = new WeakMap<Handler, Habit>();
+  readonly #profiles = new WeakMap<Handler, HandlerProfile>();
+  /** Calls of handlers that were abandoned, until they settle. */
+  readonly #abandoned = new Map<Item, Promise<unknown>>();
   #lastCaller: Handler | undefined;
   #duplicates = 0;
 
@@ -48,22 +52,22 @@ export class Sharing {
     this.#pace = pace;
   }
 
-  habitOf(handler: Handler): Habit {
-    let habit = this.#habits.get(handler);
-    if (habit === undefined) this.#habits.set(handler, (habit = new Habit()));
-    return habit;
+  profileOf(handler: Handler): HandlerProfile {
+    let profile = this.#profiles.get(handler);
+    if (profile === undefined) this.#profiles.set(handler, (profile = new HandlerProfile()));
+    return profile;
   }
 
   /** How lanes take messages like this one. `lanes`: how many the pool has room for. */
   planFor({ handler, delivery, pending }: Item, lanes: number): LanePlan {
     if (delivery === undefined && pending === undefined) this.#recognize(handler);
-    const { shared, plain } = this.#wayOf(handler);
+    const { shared } = this.#wayOf(handler);
     if (shared)
       return {
         lanes,
         batches: this.#pace.batches,
         size: this.#pace.size,
-        distinctKeys: plain?.timed === true,
+        distinctKeys: typeof handler === "function" && this.profileOf(handler).hasCallbacks,
       };
     const size = this.#duplicates < manyDuplicates ? 1 : Math.min(this.#duplicates, this.#settings.maxBatch);
     return { lanes, batches: this.#settings.lanes, size, distinctKeys: false };
@@ -73,10 +77,23 @@ export class Sharing {
   wayFor(batch: Batch): Way | undefined {
     if (batch.length === 1) return ownWay;
     const way = this.#wayOf(batch[0]!.handler);
-    if (!way.shared) return this.#duplicates < manyDuplicates ? undefined : ownWay;
-    if (way.plain?.timed !== true) return way;
-    const keys = batch.flatMap((item) => keyOf(item) ?? []);
-    return new Set(keys).size === keys.length ? way : undefined;
+    if (way.shared) return way;
+    return this.#duplicates < manyDuplicates ? undefined : ownWay;
+  }
+
+  /** Called when a handler has returned a promise in a transaction that it may not share. Its message runs again. */
+  abandon(item: Item, call: PromiseLike<unknown>): void {
+    const settled = Promise.resolve(call).catch(ignore);
+    this.#abandoned.set(item, settled);
+    void settled.then(() => this.#abandoned.delete(item));
+  }
+
+  /** Waits for abandoned calls of these messages, so that a handler never overlaps itself. Returns a promise only if there may be one. */
+  abandonedCalls(context: LaneContext, batch: Batch): Promise<unknown> | undefined {
+    if (this.#abandoned.size === 0) return undefined;
+    const calls = batch.flatMap((item) => this.#abandoned.get(item) ?? []);
+    for (const item of batch) this.#abandoned.delete(item);
+    return waitForHandler(context, (over) => Promise.race([Promise.all(calls), over]));
   }
 
   /** Called after each claim of `size` messages, of which `fresh` need their handler. */
@@ -86,9 +103,9 @@ export class Sharing {
 
   /** Has the handler's statements reviewed if that is due, and returns a promise only then. Never rejects. */
   review({ store, name, settings }: LaneContext, handler: Handler): Promise<void> | undefined {
-    const habit = this.habitOf(handler);
-    if (!habit.needsReview || this.#decided(handler) !== undefined) return undefined;
-    return habit.reviewBy(async (texts) => {
+    const profile = this.profileOf(handler);
+    if (!profile.needsReview || this.#decided(handler) !== undefined) return undefined;
+    return profile.reviewBy(async (texts) => {
       let tx: LaneTransaction | undefined;
       try {
         // In a transaction like the handler's, so that names mean the same.
@@ -103,12 +120,12 @@ export class Sharing {
   }
 
   health(handler: Handler): TransactionsHealth {
-    const { plain, reason } = this.habitOf(handler);
+    const { plain, reason } = this.profileOf(handler);
     return (
       this.#decided(handler) ??
       (plain === undefined
         ? { mode: "own", reason }
-        : { mode: "shared", reason: "the handler sends plain statements at once" })
+        : { mode: "shared", reason: "the handler returns plain statements" })
     );
   }
 
@@ -116,20 +133,20 @@ export class Sharing {
   #recognize(handler: Handler): void {
     const last = this.#lastCaller;
     this.#lastCaller = handler;
-    if (typeof last !== "function" || typeof handler !== "function" || this.#habits.has(handler)) return;
-    if (last.toString() === handler.toString()) this.#habits.set(handler, this.habitOf(last));
+    if (typeof last !== "function" || typeof handler !== "function" || this.#profiles.has(handler)) return;
+    if (last.toString() === handler.toString()) this.#profiles.set(handler, this.profileOf(last));
   }
 
   #wayOf(handler: Handler): Way {
     const decided = this.#decided(handler);
     if (decided !== undefined) return decided.mode === "own" ? ownWay : asked;
-    const { plain } = this.habitOf(handler);
+    const { plain } = this.profileOf(handler);
     return plain === undefined ? ownWay : { shared: true, plain };
   }
 
   /** The choice, if it does not depend on the handler's statements. */
   #decided(handler: Handler): TransactionsHealth | undefined {
-    const { transactions, maxBatch, orm } = this.#settings;
+    const { transactions, maxBatch, orm, around } = this.#settings;
     if (transactions === "own") return { mode: "own", reason: "the option transactions says so" };
     if (maxBatch === 1) return { mode: "own", reason: "maxBatch is 1" };
     if (this.#pace.contended) return { mode: "own", reason: "shared transactions met the locks of others" };
@@ -137,6 +154,7 @@ export class Sharing {
     if (typeof handler !== "function") return { mode: "shared", reason: "it is a batch handler" };
     if (orm !== undefined && orm.on === undefined)
       return { mode: "own", reason: "the ORM opens the transactions" };
+    if (around !== undefined) return { mode: "own", reason: "the option around may use the transaction" };
     return undefined;
   }
 }

@@ -3,14 +3,11 @@ import type { Connection } from "../connection.ts";
 import type { DriverConnection } from "../drivers/driver.ts";
 import { unclearAnswer } from "../stated-answer.ts";
 import { statementWords } from "./statement-words.ts";
-import { timeUse, type Column } from "./time-use.ts";
 
 /** Statements that do in a shared transaction what they do in one of their own, as long as the catalog stays the same. */
 export interface Plain {
   readonly reason?: undefined;
   readonly texts: ReadonlySet<string>;
-  /** Whether they, or the defaults of their tables, use the time of the transaction. */
-  readonly timed: boolean;
   /** Whether they may turn a part of a parameter, such as a JSON field, into a time. */
   readonly parsesTimes: boolean;
   /** Reads the stamp again. */
@@ -22,9 +19,9 @@ export interface Plain {
 /** What a review found: plain statements, or why they are not. */
 export type Review = Plain | { readonly reason: string };
 
-/** Built-in functions that are not immutable, and yet neither read nor leave anything in the transaction, except its time. */
+/** Built-in functions that are not immutable, and yet neither read nor leave anything in the transaction. */
 const harmless = `^(${[
-  "now|transaction_timestamp|age|clock_timestamp|statement_timestamp",
+  "clock_timestamp|statement_timestamp",
   "nextval|random|gen_random_uuid|uuidv[47]|uuid_generate_v[14]",
   "date|time|timestamp|timestamptz|timezone|date_trunc|date_part|extract|make_timestamptz|generate_series",
   "to_char|to_date|to_number|to_timestamp|to_tsvector|numeric|money|text|length|concat|concat_ws|format",
@@ -82,18 +79,18 @@ with recursive reached (oid) as (
   -- A row that is written straight to a partition must still fit the keys of the tables above it.
   select oid from reached
   union select i.inhparent from lineage l join pg_inherits i on i.inhrelid = l.oid
-), expressions (relid, tree, fills, decides, keys) as (
-  -- fills: the column of a default. keys: the columns that it uses outside its tree.
-  select adrelid, adbin::text, case when attgenerated = '' then adnum end, attgenerated <> '', null::int2[]
-    from pg_attrdef join pg_attribute on attrelid = adrelid and attnum = adnum, tables where adrelid = any (ids)
+), expressions (relid, tree) as (
+  -- An update computes no default unless it says so, or a foreign key does.
+  select adrelid, adbin::text from pg_attrdef join pg_attribute on attrelid = adrelid and attnum = adnum, tables
+   where adrelid = any (ids)
+     and (attgenerated <> '' or $1::text::name[] && '{insert,default}'
+          or exists (select from pg_constraint where conrelid = adrelid and 'd' in (confupdtype, confdeltype)))
   union all
-  select conrelid, conbin::text, null, contype <> 'n', conkey from pg_constraint, tables where conrelid = any (ids)
+  select conrelid, conbin::text from pg_constraint, tables where conrelid = any (ids)
   union all
-  select indrelid, concat(indexprs::text, indpred::text), null, indisunique or indisexclusion, indkey::int2[]
-    from pg_index, tables where indrelid = any (ids)
+  select indrelid, concat(indexprs::text, indpred::text) from pg_index, tables where indrelid = any (ids)
   union all
-  select partrelid, partexprs::text, null, true, partattrs::int2[]
-    from pg_partitioned_table where partrelid = any (array(select oid from lineage))
+  select partrelid, partexprs::text from pg_partitioned_table where partrelid = any (array(select oid from lineage))
 ), functions as (
   select p.oid, p.proname, p.provolatile, p.prolang, p.prokind from pg_proc p
    where p.proname = any ($1::text::name[]) and (pg_function_is_visible(p.oid) or ${named("p.pronamespace")})
@@ -104,23 +101,10 @@ with recursive reached (oid) as (
    where p.oid = any (array(select (regexp_matches(tree, ':funcid ([0-9]+)', 'g'))[1]::oid from expressions))
 ), timed as (
   -- A text that is cast to a time may be 'now'.
-  select relid, fills from expressions
+  select relid from expressions
    where tree ~ 'SQLVALUEFUNCTION :op [0-8] |:resulttype (108[23]|11[18]4|1266|3908|391[02]) '
       or exists (select from functions f
                   where f.proname in ('now', 'transaction_timestamp', 'age') and tree like '%:funcid ' || f.oid || ' %')
-), deciding (relid, attnum) as (
-  select relid, unnest(keys) from expressions where decides and keys is not null
-  except select relid, 0 from expressions
-  union all
-  -- Here 0 stands for the whole row.
-  select relid, (regexp_matches(tree, ':varattno ([0-9]+)', 'g'))[1]::int from expressions where decides
-), columns as (
-  select c.relname as "table", a.attname as name,
-         row_number() over (partition by c.oid order by a.attnum) - 1 as position,
-         (c.oid, a.attnum) in (select relid, fills from timed where fills is not null) as timed,
-         (c.oid, a.attnum) in (select * from deciding) or (c.oid, 0) in (select * from deciding) as decides
-    from pg_class c join pg_attribute a on a.attrelid = c.oid
-   where c.oid = any (array(select oid from lineage)) and a.attnum > 0 and not a.attisdropped
 ), compiled as (
   select oid from pg_language where lanname in ('c', 'internal')
 ), reasons (reason) as (
@@ -142,8 +126,8 @@ with recursive reached (oid) as (
   select 'the foreign key ' || conname || ' is not valid' from pg_constraint, tables
    where conrelid = any (ids) and contype = 'f' and not convalidated
   union all
-  select 'a constraint of ' || c.relname || ' uses the time of the transaction'
-    from timed join pg_class c on c.oid = relid where fills is null
+  select 'a default or a constraint of ' || c.relname || ' uses the time of the transaction'
+    from timed join pg_class c on c.oid = relid
   union all
   select 'a statement or its table uses the function ' || proname from functions
    where (provolatile <> 'i' and proname !~ '${harmless}')
@@ -164,14 +148,11 @@ with recursive reached (oid) as (
      and p.provolatile <> 'i' and p.prolang not in (select oid from compiled)
 )
 select (select min(reason) from reasons) as reason,
-       (select coalesce(json_agg(columns), '[]')::text from columns) as columns,
        ids::text as tables, (${stampOf("ids")}) as stamp
   from tables`;
 
 interface ReviewRow {
   readonly reason: string | undefined;
-  /** A JSON array of `Column`. */
-  readonly columns: string;
   readonly tables: string;
   readonly stamp: string;
 }
@@ -191,13 +172,8 @@ export async function reviewStatements(connection: Connection, texts: ReadonlySe
   ]);
   if (typeof row?.stamp !== "string") throw unclearAnswer();
   if (row.reason !== undefined) return { reason: row.reason };
-  const time = timeUse(
-    statements.map((one) => one.tokens),
-    JSON.parse(row.columns) as Column[],
-  );
-  if (time.reason !== undefined) return time;
   const parsesTimes = statements.some((one) => one.parsesTimes);
-  return { texts, timed: time.timed, parsesTimes, stampSql: stampSqlOf(names, row.tables), stamp: row.stamp };
+  return { texts, parsesTimes, stampSql: stampSqlOf(names, row.tables), stamp: row.stamp };
 }
 
 /** Whether a review still holds. Ask after the statements have run: their locks then keep migrations out until the commit. */

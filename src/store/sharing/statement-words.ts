@@ -1,20 +1,7 @@
 import { holdsTheTime } from "./names-the-time.ts";
 
-/** A word, a name, a string, a parameter or a sign. */
-export interface Token {
-  /** In lower case. A string is `'`, a parameter `$`, and a name that cannot be a keyword `"`. */
-  readonly sign: string;
-  /** The name as the catalog has it. Empty if the token is not a name. */
-  readonly name: string;
-  /** Whether it may be the name of a function that the statement calls. */
-  readonly called: boolean;
-  /** Whether it stands for the time of the transaction. */
-  readonly time: boolean;
-}
-
 /** What the text of a statement says about it. The catalog must tell what its names mean. */
 export interface StatementWords {
-  readonly tokens: readonly Token[];
   /** Every word and quoted name. Any of them may be a table, a type or a schema. */
   readonly names: readonly string[];
   /** The names that may be functions. */
@@ -32,7 +19,7 @@ const token =
 const unreadable = /^'[\s\S]*\\|^\/\*[\s\S]*\/\*|^['"$;]$/;
 const command = /^(?:insert|update|delete|merge|select|with|values)$/;
 const systemColumn = /^(?:xmin|xmax|cmin|cmax|ctid)$/;
-const timeWord = /^(?:current_(?:timestamp|time|date)|localtime(?:stamp)?)$/;
+const timeWord = /^(?:current_(?:timestamp|time|date)|localtime(?:stamp)?)$/i;
 const timeFunction = /^(?:now|transaction_timestamp|age)$/;
 const timeParser =
   /^(?:date|time(?:stamp)?(?:tz)?|(?:date|ts|tstz)(?:multi)?range|jsonb?_populate_record(?:set)?)$/;
@@ -44,18 +31,15 @@ export function statementWords(text: string): StatementWords {
   const words = texts.map(nameOf);
   const names = words.filter((word) => word !== "");
   const parsesTimes = names.some((name) => timeParser.test(name));
-  const tokens = texts.map((one, i): Token => {
-    const name = words[i]!;
-    if (name === "") {
-      const time = one.startsWith("'") && holdsTheTime(one, parsesTimes);
-      return { sign: one[0]!, name, called: false, time };
-    }
-    const field = texts[i - 1] === ".";
-    // `(value).name` calls a function too.
-    const called = (texts[i + 1] === "(" && words[i - 1] !== "into") || (field && words[i - 2] === "");
-    const sign = field || one.startsWith('"') ? '"' : name;
-    return { sign, name, called, time: timeWord.test(sign) || (called && timeFunction.test(name)) };
-  });
+  const calls = words.filter(
+    (name, i) =>
+      name !== "" &&
+      // `(value).name` calls a function too.
+      ((texts[i + 1] === "(" && words[i - 1] !== "into") || (texts[i - 1] === "." && words[i - 2] === "")),
+  );
+  const usesTime =
+    calls.some((name) => timeFunction.test(name)) ||
+    texts.some((one) => (one.startsWith("'") ? holdsTheTime(one, parsesTimes) : timeWord.test(one)));
   const first = words[0] ?? "";
   let reason: string | undefined;
   if (all.some((one) => unreadable.test(one)) || /\bu&["']/i.test(text))
@@ -67,8 +51,8 @@ export function statementWords(text: string): StatementWords {
   // Another lane's shared transaction still holds the locks of messages that are done.
   else if (words.some((word, i) => word === "nowait" || (word === "skip" && words[i + 1] === "locked")))
     reason = "a statement does not wait for locks";
-  const calls = tokens.filter(({ called }) => called).map(({ name }) => name);
-  return { tokens, names, calls, parsesTimes, reason };
+  else if (usesTime) reason = "a statement uses the time of the transaction";
+  return { names, calls, parsesTimes, reason };
 }
 
 /** The name as the catalog has it. Empty if the token is not a name. */

@@ -33,7 +33,8 @@ for (const [form, handler] of Object.entries(forms)) {
     const consumer = `few-${form}`;
     const commits = listen(t, "committed", consumer);
     const messages = Array.from({ length: 1_000 }, (_, i) => message(`m${i}`, { key: `k${i % 50}` }));
-    const first = await inboxWith({ consumer }).processBatch(messages, handler);
+    const transactions = form === "tx" ? "shared" : "auto";
+    const first = await inboxWith({ consumer, transactions }).processBatch(messages, handler);
     assert.deepEqual(new Set(outcomesOf(first)), new Set(["applied"]));
     assert.ok(commits.length < 200, `${commits.length} transactions`);
     const again = await inboxWith({ consumer }).processBatch(messages, handler);

@@ -156,12 +156,13 @@ test("generated handlers leave the same tables as with a transaction for each me
     const expected = await look();
 
     await pool.query(reset);
-    const handler: MessageHandler = async (given, { tx }) => {
+    const handler: MessageHandler = (given, { tx }) => {
       const { statements } = bodies[given.json() as number]!;
       if (style === "returned") return statements;
-      if (style === "at once") await Promise.all(statements.map((one) => tx.query(one)));
-      else for (const one of statements) await tx.query(one);
-      return undefined;
+      if (style === "at once") return Promise.all(statements.map((one) => tx.query(one)));
+      return (async () => {
+        for (const one of statements) await tx.query(one);
+      })();
     };
     const messages = bodies.map(({ key }, n) => message(`${round}-${n}`, { key, payload: String(n) }));
     const outcomes = await inboxWith({ lanes }).processBatch(messages, handler);

@@ -13,26 +13,29 @@ const value = async ({ pool }: TestInbox, query: string) =>
 const transactions = (one: TestInbox, name: string) =>
   value(one, `select count(distinct xmin::text) from applied where message_id like '${name}-%'`);
 
+const returnEffect: MessageHandler = ({ id }) => sql`insert into applied (message_id) values (${id})`;
+
 const readThenWrite: MessageHandler = async (given, context) => {
   await context.tx.query("select 1");
   await recordEffect(given, context);
 };
 
-test("a handler that waits between statements has a transaction for each message, and health says why", async (t) => {
+test("a handler that awaits tx.query has a transaction for each message, and health says how to share", async (t) => {
   const one = await testInbox(t);
-  const run = runOf(t, one.inbox, readThenWrite);
+  const run = runOf(t, one.inbox, recordEffect);
   await run.deliver(many("a", 100));
   assert.equal(await transactions(one, "a"), 100);
   assert.deepEqual((await run.health()).transactions, {
     mode: "own",
-    reason: "the handler waits between its statements, or for something else",
+    reason:
+      'the handler returns a promise. To share transactions, return its statements from a function that is not async, or set transactions: "shared"',
   });
   await run.stop();
 });
 
 test("plain statements share transactions until a migration adds a trigger, and not once after it", async (t) => {
   const one = await testInbox(t, { lanes: 1, maxTransactionMs: 60_000 });
-  const run = runOf(t, one.inbox, recordEffect);
+  const run = runOf(t, one.inbox, returnEffect);
   await run.deliver(many("a", 100));
   assert.ok((await transactions(one, "a")) < 50);
   assert.equal((await run.health()).transactions?.mode, "shared");
@@ -53,7 +56,7 @@ test("the option transactions overrides the choice both ways", async (t) => {
   await one.inboxWith({ transactions: "shared" }).processBatch(many("a", 60), readThenWrite);
   assert.ok((await transactions(one, "a")) < 10);
   const own = one.inboxWith({ transactions: "own" });
-  await own.processBatch(many("b", 60), recordEffect);
+  await own.processBatch(many("b", 60), returnEffect);
   await own.processBatch(
     many("c", 60),
     batch((messages) => sql`insert into applied select unnest(${messages.map(({ id }) => id)}::text[])`),

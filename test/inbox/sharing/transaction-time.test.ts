@@ -83,19 +83,28 @@ test("a handler that reads the stored time gets another for each message", async
   }
 });
 
-test("messages that only store the time share transactions", async (t) => {
+test("messages that only store the time each get their own, with or without a key", async (t) => {
+  const { pool, inboxWith } = await testInbox(t, options);
+  await pool.query(stamped);
+  const keyless = messages.map(({ id }) => message(`${id}-keyless`));
+  for (const [at, text] of [insert, "insert into entry values (1, current_timestamp)"].entries())
+    await inboxWith({ consumer: `case-${at}` }).processBatch([...messages, ...keyless], () =>
+      statement(text),
+    );
+  const { rows } = await pool.query("select count(distinct at)::int as times from entry");
+  assert.deepEqual(rows, [{ times: 4 * count }]);
+});
+
+test("an update shares transactions although its table has a default that uses the time", async (t) => {
   const { pool, inbox } = await testInbox(t, options);
-  await pool.query(
-    `${counter}; create table journal (id text primary key, created_at timestamptz default now())`,
+  await pool.query(`${stamped}; insert into entry select generate_series(0, ${count - 1})`);
+  await inbox.processBatch(messages, ({ id }) =>
+    statement("update entry set amount = -1 where amount = $1", [id.slice(1)]),
   );
-  await inbox.processBatch(messages, ({ id }) => [
-    statement("update entry set amount = amount + 1, at = now() where id = $1", [1]),
-    statement("insert into journal (id) values ($1) on conflict do nothing", [id]),
-  ]);
   const { rows } = await pool.query(
-    `select (select amount from entry), count(*)::int, count(distinct xmin::text) < 30 as shared from journal`,
+    "select sum(amount)::int, count(distinct xmin::text) < 30 as shared from entry",
   );
-  assert.deepEqual(rows, [{ amount: count, count, shared: true }]);
+  assert.deepEqual(rows, [{ sum: -count, shared: true }]);
 });
 
 test("a row that breaks a foreign key that is not valid can be updated by many messages", async (t) => {
