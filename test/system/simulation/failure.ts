@@ -1,0 +1,51 @@
+import type { Plan } from "./history.ts";
+import { simulate } from "./simulate.ts";
+import type { Stage } from "./stage.ts";
+import type { Journal, Violation } from "./world/journal.ts";
+
+/** A history and what happened in it. */
+export interface Played {
+  readonly plan: Plan;
+  readonly journal: Journal;
+}
+
+/** The first violation of each promise. */
+export const brokenPromises = ({ violations }: Journal): Violation[] =>
+  violations.filter(
+    ({ promise }, index) => violations.findIndex((other) => other.promise === promise) === index,
+  );
+
+/** Describes a failure: its seed, its steps, and only the events of the messages that broke a promise. */
+export function describeFailure({ plan, journal }: Played, everything = false): string {
+  const broken = brokenPromises(journal);
+  const ids = new Set(broken.map(({ id }) => id));
+  const lines = journal.lines.filter(({ id }) => everything || id === undefined || ids.has(id));
+  const shown = everything || lines.length <= 100 ? lines : [...lines.slice(0, 70), ...lines.slice(-30)];
+  const release = plan.release === "src" ? "" : ` --release ${plan.release}`;
+  return [
+    ...broken.map(
+      ({ promise, id, detail }) =>
+        `seed ${plan.seed} BREAKS "${promise}": ${id === undefined ? "" : `${id}: `}${detail}`,
+    ),
+    `  npm run simulate -- --seed ${plan.seed}${release} --steps ${plan.steps.map(({ number }) => number).join(",")}`,
+    `  ${JSON.stringify(plan.setup)}`,
+    ...shown.map(({ atMs, text }) => `  ${(atMs / 1_000).toFixed(3).padStart(8)}  ${text}`),
+  ].join("\n");
+}
+
+/** Leaves out ever smaller parts of a history, as long as it still breaks the same promise. */
+export async function shrink(failure: Played, stage: Stage): Promise<Played> {
+  const { promise } = failure.journal.violations[0]!;
+  let shortest = failure;
+  for (let size = failure.plan.steps.length >> 1; size > 0; size >>= 1) {
+    for (let end = shortest.plan.steps.length; end > 0; end -= size) {
+      const plan = {
+        ...shortest.plan,
+        steps: shortest.plan.steps.filter((_, index) => index < end - size || index >= end),
+      };
+      const journal = await simulate(plan, stage);
+      if (journal.violations.some((violation) => violation.promise === promise)) shortest = { plan, journal };
+    }
+  }
+  return shortest;
+}

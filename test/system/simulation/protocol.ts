@@ -1,0 +1,91 @@
+// What the simulation and the processes of its service tell each other.
+import type { Setup, Way } from "./setup.ts";
+
+export const consumer = "books";
+export const producer = "shop";
+export const destinationNames = ["mail", "bank"] as const;
+export const maxAttempts = 3;
+
+export type DestinationName = (typeof destinationNames)[number];
+
+/** The payload of a message. */
+export interface Body {
+  readonly id: string;
+  readonly tenant: string;
+  readonly key: string;
+  /** The handler has nothing to do for `viewed`, if it is made with `byType`. */
+  readonly type: "paid" | "viewed";
+  readonly time: string | undefined;
+  readonly version: number;
+  readonly amount: number;
+  /** `flaky` fails once in each process. `poison` always fails. `deadly` kills its process. */
+  readonly nature: "sound" | "flaky" | "poison" | "deadly";
+  readonly effects: readonly Wish[];
+}
+
+/** An effect that a message asks for. */
+export interface Wish {
+  readonly destination: DestinationName;
+  /** A picky destination does not accept it. */
+  readonly odd: boolean;
+  readonly lifetimeMs: number | undefined;
+}
+
+/** The payload of an effect. */
+export interface EffectBody extends Wish {
+  /** The id of the message. */
+  readonly of: string;
+  /** Who requested it: the consumer, a replay, or the application. */
+  readonly by: string;
+}
+
+/** The points at which a process can kill itself. */
+export const points = ["begun", "claimed", "handler", "handled", "committed", "outcome", "settled"] as const;
+
+export type Point = (typeof points)[number];
+
+/** What a process needs to start. */
+export interface Start {
+  readonly setup: Setup;
+  readonly productUrl: string;
+  readonly databaseUrl: string;
+  readonly brokerUrl: string;
+  readonly destinationUrl: string;
+  /** The name of this run. Its schemas and queues begin with it. */
+  readonly name: string;
+  readonly process: number;
+  readonly socket: string;
+  readonly queues: Readonly<Record<string, string>>;
+  /** The sources of queues that were replaced. */
+  readonly retired: readonly string[];
+  readonly broken: boolean;
+}
+
+export type Command = { readonly broken: boolean } | { readonly dieAt: Point };
+
+/** What a process reports. Times come from `now`. */
+export type Report =
+  | { readonly kind: "ready"; readonly sources: Readonly<Record<string, string>> }
+  | { readonly kind: "delivered"; readonly text: string; readonly at: number }
+  | {
+      readonly kind: "acknowledged";
+      readonly text: string;
+      readonly at: number;
+      readonly deliveredAt: number;
+    }
+  | { readonly kind: "failed"; readonly id: string; readonly way: Way; readonly broken: boolean }
+  | { readonly kind: "called"; readonly destination: string; readonly at: number }
+  | {
+      readonly kind: "told to wait";
+      readonly destination: string;
+      readonly at: number;
+      readonly forMs: number;
+    }
+  | { readonly kind: "log"; readonly text: string };
+
+/** Milliseconds on a clock that all processes of this machine share. */
+export const now = (): number => Number(process.hrtime.bigint() / 1_000n) / 1_000;
+
+/** The schema of a tenant's inbox and business table. */
+export const schemaOf = (name: string, tenant: string): string =>
+  tenant === "" ? name : `${name}_${tenant}`;

@@ -1,0 +1,142 @@
+// The user's code: what the service and the replays do with a message.
+import { AsyncLocalStorage } from "node:async_hooks";
+import type {
+  BuiltStatement,
+  Handler,
+  HandlerContext,
+  InboxOptions,
+  Message,
+  MessageHandler,
+  Outbox,
+  formats,
+} from "transactional-inbox";
+import { consumer, producer, schemaOf, type Body, type EffectBody } from "../protocol.ts";
+import type { Product } from "../release.ts";
+import type { Setup } from "../setup.ts";
+
+/** What the handlers of one process or replay have in common. */
+export interface Application {
+  readonly product: Product;
+  readonly setup: Setup;
+  readonly name: string;
+  /** Who handles: the consumer or a replay. */
+  readonly by: string;
+  readonly process: number;
+  readonly outboxOf: (schema: string) => Outbox;
+  /** Called for each message. It may throw. */
+  readonly meet: (body: Body, way: string) => void;
+  /** Runs a statement with the ORM. */
+  readonly throughOrm?:
+    ((db: unknown, text: string, values: readonly unknown[]) => Promise<unknown>) | undefined;
+}
+
+const contexts = new AsyncLocalStorage<HandlerContext>();
+/** The message whose callback ran last in this process, by handler and key. */
+const cache = new Map<string, string>();
+
+export const bodyOf = (message: Message): Body => message.json() as Body;
+
+export function formatOf({ core }: Product, { times, tenants }: Setup): ReturnType<typeof formats.json> {
+  return core.formats.json({
+    idPath: "/id",
+    producer,
+    keyPath: "/key",
+    typePath: "/type",
+    ...(times === "none" ? {} : { timePath: "/time" }),
+    ...(tenants.length === 0 ? {} : { tenantPath: "/tenant" }),
+  });
+}
+
+export const aroundOf = ({ outbox }: Setup): Pick<InboxOptions, "around"> =>
+  outbox === "around" ? { around: (context, next) => contexts.run(context, next) } : {};
+
+/** Returns a handler that books each message as a row, and requests its effects. */
+export function handlerOf(application: Application, way: string): Handler {
+  const { product, setup } = application;
+  const { batch, byType } = product.core;
+  const returning: MessageHandler = (message, context) => {
+    begin(application, way, message, context);
+    for (const effect of effectsOf(application, message)) outboxIn(setup, context).send(effect);
+    return booking(application, way, message, null);
+  };
+  const reading: MessageHandler = (message, context) => readThenBook(application, way, message, context);
+  if (setup.form === "batch" && way !== "http" && application.by === consumer) {
+    return batch(async (messages, context) => {
+      for (const message of messages) await readThenBook(application, way, message, context);
+    });
+  }
+  const handle = setup.form === "statements" ? returning : reading;
+  return setup.byType ? byType({ paid: handle }, { others: "ignore" }) : handle;
+}
+
+/** Counts the rows of the key without a lock, so two handlers that overlap write the same count. */
+async function readThenBook(
+  application: Application,
+  way: string,
+  message: Message,
+  context: HandlerContext,
+): Promise<void> {
+  const { setup, name, by, throughOrm } = application;
+  const { tx, db } = context;
+  const schema = schemaOf(name, message.tenant);
+  const count = `select count(*)::int as seen from ${schema}.booking where by = $1 and key = $2`;
+  const { rows } = await tx.query<{ seen: number }>(count, [by, message.key]);
+  const row = booking(application, way, message, rows[0]!.seen);
+  await (throughOrm === undefined ? tx.query(row) : throughOrm(db, row.text, row.values));
+  begin(application, way, message, context);
+  for (const effect of effectsOf(application, message)) {
+    if (setup.outbox === "own") await application.outboxOf(schema).send(tx, { ...effect, id: effect.id! });
+    else outboxIn(setup, context).send(effect);
+  }
+}
+
+const outboxIn = ({ outbox }: Setup, context: HandlerContext): HandlerContext["outbox"] =>
+  (outbox === "around" ? contexts.getStore()! : context).outbox;
+
+function begin(
+  { setup, name, by, meet }: Application,
+  way: string,
+  message: Message,
+  context: HandlerContext,
+): void {
+  meet(bodyOf(message), way);
+  if (setup.callbacks) context.afterCommit(() => void cache.set(`${name} ${by} ${message.key}`, message.id));
+}
+
+function booking(
+  { product, setup, name, by, process }: Application,
+  way: string,
+  message: Message,
+  seen: number | null,
+): BuiltStatement {
+  const { key, version, amount, tenant } = bodyOf(message);
+  const cached = cache.get(`${name} ${by} ${key}`) ?? null;
+  // With tenants, the inbox must find the table of the message's schema.
+  const table = tenant === "" ? `${name}.booking` : "booking";
+  return product.core.statement(
+    `insert into ${table} (by, id, key, version, amount, way, process, seen, cached, stamp)
+     values ($1, $2, $3, $4, $5, $6, $7, $8, $9, ${setup.stamps ? "now()" : "null"})`,
+    [by, message.id, key, version, amount, way, process, seen, cached],
+  );
+}
+
+function effectsOf(
+  { setup, by }: Application,
+  message: Message,
+): Parameters<HandlerContext["outbox"]["send"]>[0][] {
+  const { id, key, effects } = bodyOf(message);
+  return effects.map((wish) => ({
+    ...(hasGivenIds(setup) ? { id: givenId(id, by) } : {}),
+    destination: wish.destination,
+    tenant: message.tenant,
+    key,
+    lifetimeMs: wish.lifetimeMs,
+    json: { ...wish, of: id, by } satisfies EffectBody,
+  }));
+}
+
+/** A batch handler cannot leave the id out. */
+export const hasGivenIds = ({ effectIds, form }: Setup): boolean => effectIds === "given" || form === "batch";
+
+export const givenId = (id: string, by: string): string =>
+  by === consumer ? `receipt/${id}` : `${by}/${id}`;

@@ -1,0 +1,66 @@
+import pg from "pg";
+import type { Start } from "../protocol.ts";
+import type { Application } from "./application.ts";
+
+/** The pool of a process, and its ORM if it has one. */
+export interface Database extends Pick<Application, "throughOrm"> {
+  readonly pool: unknown;
+  readonly orm?: unknown;
+}
+
+/** Loads only the client that the setup names, because a process must start quickly. */
+export async function openDatabase({ setup, databaseUrl, name }: Start): Promise<Database> {
+  if (setup.client === "postgres.js") {
+    const { default: postgres } = await import("postgres");
+    const connection = { application_name: name };
+    return {
+      pool: postgres(databaseUrl, {
+        max: setup.poolSize,
+        connection,
+        backoff: () => 0.05,
+        onnotice: () => undefined,
+      }),
+    };
+  }
+  const pool = new pg.Pool({ connectionString: databaseUrl, max: setup.poolSize, application_name: name });
+  // Its connections are cut.
+  pool.on("error", () => undefined);
+  switch (setup.client) {
+    case "pg":
+      return { pool };
+    case "drizzle": {
+      const [{ drizzle }, { sql }] = await Promise.all([
+        import("drizzle-orm/node-postgres"),
+        import("drizzle-orm/sql"),
+      ]);
+      const orm = drizzle(pool);
+      const parts = (text: string): TemplateStringsArray =>
+        text.split(/\$\d+/) as unknown as TemplateStringsArray;
+      return {
+        pool,
+        orm,
+        throughOrm: async (db, text, values) => (db as typeof orm).execute(sql(parts(text), ...values)),
+      };
+    }
+    case "kysely": {
+      const { CompiledQuery, Kysely, PostgresDialect } = await import("kysely");
+      const orm = new Kysely({ dialect: new PostgresDialect({ pool }) });
+      return {
+        pool,
+        orm,
+        throughOrm: (db, text, values) =>
+          (db as typeof orm).executeQuery(CompiledQuery.raw(text, [...values])),
+      };
+    }
+    case "knex": {
+      const { default: knex } = await import("knex");
+      const orm = knex({ client: "pg", connection: databaseUrl });
+      return {
+        pool,
+        orm,
+        throughOrm: async (db, text, values) =>
+          (db as typeof orm).raw(text.replaceAll(/\$\d+/g, "?"), values as string[]),
+      };
+    }
+  }
+}

@@ -1,0 +1,42 @@
+import { request } from "node:http";
+import type { Answer, Effect, RelayOptions } from "transactional-inbox/relay";
+import { destinationNames, maxAttempts, now, type Start } from "../protocol.ts";
+import type { Product } from "../release.ts";
+import { report } from "./report.ts";
+
+/** The relay's destinations: the built-in one for HTTP, or functions that call the same server. */
+export function destinationsOf({ relay }: Product, start: Start): RelayOptions["destinations"] {
+  const { setup, destinationUrl } = start;
+  const options = { timeoutMs: setup.callTimeoutMs, retry: { delayMs: 30, maxDelayMs: 300, maxAttempts } };
+  const headers = { "x-process": String(start.process) };
+
+  async function deliver(effect: Effect, { signal }: { readonly signal: AbortSignal }): Promise<Answer> {
+    const { destination, digest, payload } = effect;
+    report({ kind: "called", destination, at: now() });
+    const status = await new Promise<number>((resolve, reject) => {
+      const how = { method: "POST", signal, headers: { ...headers, "idempotency-key": digest } };
+      request(`${destinationUrl}/${destination}`, how, (response) => resolve(response.resume().statusCode!))
+        .on("error", reject)
+        .end(payload);
+    }).catch((error: Error) => error);
+    if (status instanceof Error) return relay.again(status, { ambiguous: true, fault: "destination" });
+    if (status === 200) return relay.sent();
+    const error = new Error(`The destination answered ${status}.`);
+    if (status === 400) return relay.refused(error);
+    if (status !== 429) return relay.again(error);
+    const forMs = 1_000;
+    // By then the relay has read the answer.
+    const at = now();
+    setImmediate(() => report({ kind: "told to wait", destination, at: now(), forMs: at + forMs - now() }));
+    return relay.again(error, { fault: "destination", pauseMs: forMs });
+  }
+
+  return Object.fromEntries(
+    destinationNames.map((name) => [
+      name,
+      setup.destinations === "http"
+        ? relay.httpDestination({ url: `${destinationUrl}/${name}`, headers, ...options })
+        : { deliver, ...options },
+    ]),
+  );
+}

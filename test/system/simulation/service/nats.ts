@@ -1,0 +1,8 @@
+import { jetstream } from "@nats-io/jetstream";
+import { connect } from "@nats-io/transport-node";
+import type { OpenBroker } from "./sources.ts";
+
+export const open: OpenBroker = async (product, url, identity) => {
+  const client = jetstream(await connect({ servers: url, maxReconnectAttempts: -1 }));
+  return (stream) => product.nats.nats({ jetstream: client, stream, consumer: "service", identity });
+};

@@ -1,0 +1,63 @@
+import { seededRandom } from "../../../examples/demo/random.ts";
+import { owedEffects } from "./check/effects.ts";
+import { leftOver, settle } from "./check/liveness.ts";
+import { checkSafety } from "./check/safety.ts";
+import type { Plan } from "./history.ts";
+import { destinationNames } from "./protocol.ts";
+import type { Stage } from "./stage.ts";
+import type { Journal } from "./world/journal.ts";
+import { decide } from "./world/operator.ts";
+import { actions, deploy, setBroken, setPause } from "./world/steps.ts";
+import { GaveUp, World } from "./world/world.ts";
+
+/** Histories with tenants take turns, because each needs the schema `inbox`. */
+let withTenants: Promise<unknown> = Promise.resolve();
+
+/** Plays a history, ends all faults, and checks the promises. The journal has those that were broken. */
+export function simulate(plan: Plan, stage: Stage): Promise<Journal> {
+  if (plan.setup.tenants.length === 0) return playAndCheck(plan, stage);
+  const result = withTenants.then(() => playAndCheck(plan, stage));
+  withTenants = result.catch(() => undefined);
+  return result;
+}
+
+async function playAndCheck(plan: Plan, stage: Stage): Promise<Journal> {
+  const world = new World(plan, stage);
+  const { journal, setup } = world;
+  try {
+    await play(world).catch((error: unknown) => {
+      if (!(error instanceof GaveUp))
+        journal.violate("no operation fails", (error as Error).stack ?? String(error));
+    });
+    await world.fleet.close();
+    const bookings = await world.database.bookings();
+    checkSafety({ setup, journal, bookings, owed: await owedEffects(world, bookings) });
+  } catch (error) {
+    journal.violate("the result can be read", String(error));
+  } finally {
+    await world.close();
+  }
+  return journal;
+}
+
+async function play(world: World): Promise<void> {
+  const { journal, plan } = world;
+  await world.open();
+  for (const { number, kind, seed } of plan.steps) {
+    const random = seededRandom(seed);
+    const line = journal.note(`${number}. ${kind}`);
+    line.text += `: ${(await actions[kind](world, random)) ?? "not possible now"}`;
+  }
+
+  journal.note("all faults end");
+  setBroken(world, false);
+  for (const name of destinationNames) world.destinations.become(name, "well");
+  while (!world.upgraded) await deploy(world);
+  await setPause(world, false);
+  const random = seededRandom(plan.seed);
+  await world.eventually("everything drains, and a healthy system reports nothing", async () => {
+    await settle(world);
+    const decided = await decide(world, random, true);
+    return decided > 0 ? { detail: `${decided} more entries are in quarantine` } : leftOver(world);
+  });
+}

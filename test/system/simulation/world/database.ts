@@ -1,0 +1,77 @@
+import pg from "pg";
+import { schemaOf } from "../protocol.ts";
+import type { Product } from "../release.ts";
+import type { Setup } from "../setup.ts";
+
+/** A row of the business table: one committed run of a handler. */
+export interface Booking {
+  readonly by: string;
+  readonly id: string;
+  readonly key: string;
+  readonly version: number;
+  readonly amount: number;
+  /** Whose handler wrote it. */
+  readonly way: string;
+  readonly process: number;
+  /** How many rows of its key the handler saw, if it looked. */
+  readonly seen: number | null;
+  /** The message of its key whose `afterCommit` callback had run last in the process. */
+  readonly cached: string | null;
+  readonly stamp: string | null;
+}
+
+/** The schemas of one history. It drops only what it has created. */
+export class Database {
+  readonly pool: pg.Pool;
+  /** All schemas with an inbox. A pause is made in the first. */
+  readonly schemas: readonly string[];
+  readonly #business: readonly string[];
+  readonly #created: string[] = [];
+
+  constructor(url: string, name: string, { tenants }: Setup) {
+    this.pool = new pg.Pool({ connectionString: url, max: 4 });
+    this.pool.on("error", () => undefined);
+    this.#business = tenants.length === 0 ? [name] : tenants.map((tenant) => schemaOf(name, tenant));
+    this.schemas = tenants.length === 0 ? [name] : ["inbox", ...this.#business];
+  }
+
+  /** On Citus, it also distributes the schemas. */
+  async create(product: Product): Promise<void> {
+    for (const schema of this.schemas) {
+      await this.pool.query(`create schema ${schema}`);
+      this.#created.push(schema);
+    }
+    await this.migrate(product);
+    const citus = await this.pool.query("select from pg_extension where extname = 'citus'");
+    for (const schema of this.#business) {
+      // No unique key, so that a second commit can be seen.
+      await this.pool.query(`create table ${schema}.booking (
+        n bigserial, by text, id text, key text, version int, amount int, way text, process int, seen int, cached text, stamp timestamptz)`);
+      if (citus.rowCount === 1) await this.pool.query("select citus_schema_distribute($1)", [schema]);
+    }
+  }
+
+  async migrate({ core }: Product): Promise<void> {
+    for (const schema of this.schemas) await core.migrate(this.pool, { schema });
+  }
+
+  /** The rows of each key are in the order in which they were written. */
+  async bookings(): Promise<Booking[]> {
+    const found: Booking[] = [];
+    for (const schema of this.#business) {
+      const columns = "by, id, key, version, amount, way, process, seen, cached, stamp::text";
+      found.push(
+        ...(await this.pool.query<Booking>(`select ${columns} from ${schema}.booking order by n`)).rows,
+      );
+    }
+    return found;
+  }
+
+  async close(): Promise<void> {
+    try {
+      for (const schema of this.#created) await this.pool.query(`drop schema ${schema} cascade`);
+    } finally {
+      await this.pool.end();
+    }
+  }
+}

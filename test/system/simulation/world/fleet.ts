@@ -1,0 +1,87 @@
+import { fork, type ChildProcess } from "node:child_process";
+import { request } from "node:http";
+import { text } from "node:stream/consumers";
+import type { Command, Report, Start } from "../protocol.ts";
+
+/** One process of the service. */
+export interface Member {
+  readonly start: Start;
+  readonly child: ChildProcess;
+  readonly ended: Promise<void>;
+  ready: boolean;
+}
+
+export interface FleetOptions {
+  readonly program: string;
+  readonly replicas: number;
+  /** Says how to start the next process of a replica. */
+  readonly next: (replica: number) => Start;
+  readonly onReport: (report: Report, from: Start) => void;
+  /** `failure` is what a process wrote that ended with an error. */
+  readonly onEnd: (of: Start, signal: string | null, failure: string | undefined) => void;
+}
+
+/** The processes of the service. Each is replaced when it ends, as an orchestrator would do. */
+export class Fleet {
+  readonly members: Member[] = [];
+  readonly #options: FleetOptions;
+  #closed = false;
+
+  constructor(options: FleetOptions) {
+    this.#options = options;
+  }
+
+  start(): void {
+    for (let replica = 0; replica < this.#options.replicas; replica++) this.#start(replica);
+  }
+
+  tell(command: Command, members: readonly Member[] = this.members): void {
+    for (const { child } of members) child.send(command, () => undefined);
+  }
+
+  async close(): Promise<void> {
+    this.#closed = true;
+    for (const { child } of this.members) child.kill("SIGKILL");
+    await Promise.all(this.members.map(({ ended }) => ended));
+  }
+
+  #start(replica: number): void {
+    const { program, next, onReport, onEnd } = this.#options;
+    const start = next(replica);
+    // In so short a life, optimizing code and collecting garbage cost more than they save.
+    const child = fork(program, [JSON.stringify(start)], {
+      execArgv: ["--no-opt", "--single-threaded", "--min-semi-space-size=16"],
+      stdio: ["ignore", "ignore", "pipe", "ipc"],
+    });
+    let said = "";
+    child.stderr!.on("data", (chunk: Buffer) => (said += chunk.toString()));
+    const ended = new Promise<void>((resolve) => {
+      child.once("close", (code, signal) => {
+        member.ready = false;
+        if (!this.#closed) {
+          onEnd(start, signal, code ? said : undefined);
+          this.#start(replica);
+        }
+        resolve();
+      });
+    });
+    const member: Member = { start, child, ended, ready: false };
+    child.on("message", (report: Report) => {
+      if (report.kind === "ready") member.ready = true;
+      onReport(report, start);
+    });
+    this.members[replica] = member;
+  }
+}
+
+/** Posts to a process. Resolves with the body of a 2xx response, and otherwise with `undefined`. */
+export function post({ start }: Member, path: string, body = ""): Promise<string | undefined> {
+  return new Promise<string | undefined>((resolve, reject) => {
+    const headers = { "content-type": "application/json" };
+    request({ socketPath: start.socket, path, method: "POST", headers, agent: false }, (response) => {
+      text(response).then((answer) => resolve(response.statusCode! < 300 ? answer : undefined), reject);
+    })
+      .on("error", reject)
+      .end(body);
+  }).catch(() => undefined);
+}
