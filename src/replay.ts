@@ -5,7 +5,7 @@ export type {
   ReplayMessageHandler,
 } from "./operate/replay/handler-effects.ts";
 export type { KafkaOffsetsAdmin } from "./operate/replay/kafka-range.ts";
-export type { SkipReason } from "./operate/replay/only-applied.ts";
+export type { SkipReason } from "./operate/replay/choose.ts";
 export type { ByVersion, OriginalSide, ReplayPlan, ReplayPlanOptions } from "./operate/replay/plan-replay.ts";
 export { projection } from "./operate/replay/policy.ts";
 export type {

@@ -18,7 +18,7 @@ import type { Store } from "../store/store.ts";
 import { wholeNumber } from "../options/whole-number.ts";
 import { aroundFrom, type Around } from "./handlers/around.ts";
 import type { ErrorClassifier } from "./failure/classify-error.ts";
-import type { OutboxSettings } from "./handlers/handler-outbox.ts";
+import type { GatedSettings, OutboxSettings } from "./handlers/handler-outbox.ts";
 import type { Limits } from "./limits.ts";
 import { checkProtection, type Protection } from "./protection.ts";
 import { tuned } from "../util/tuning.ts";
@@ -155,7 +155,7 @@ export interface InboxSettings {
   readonly order: Order;
   readonly maxCrashes: number;
   readonly classifyError: ErrorClassifier | undefined;
-  readonly outbox: OutboxSettings;
+  readonly outbox: GatedSettings;
   /** `Infinity`: forever. */
   readonly retentionMs: number;
   /** `undefined` if ids contain no time. */
@@ -266,7 +266,11 @@ export function settingsFrom(
     retry: retryPolicies(options.retry ?? {}, limits),
     maxCrashes: wholeNumber("maxCrashes", options.maxCrashes, 3, 1, 1_000),
     classifyError: options.classifyError,
-    outbox: { producer: options.outbox?.producer ?? options.consumer, headers: options.outbox?.headers },
+    outbox: {
+      producer: options.outbox?.producer ?? options.consumer,
+      headers: options.outbox?.headers,
+      ...tuned<Pick<GatedSettings, "gate">>(options, { gate: undefined }),
+    },
     ...tuned(options, { retentionMs: retentionFrom(options.retention) }),
     idTimeOf: options.idTime === undefined ? undefined : idTimeReader(options.idTime),
     log: createLog(options.logger),

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { compareSuccessor, retire } from "../../operate/replay/retire.ts";
+import { compareSuccessor, retire, shortfallOf } from "../../operate/replay/retire.ts";
 import { deciderOf, decisionCommand, withStore, type DecisionOptions } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
@@ -12,9 +12,10 @@ interface Options extends DecisionOptions {
 }
 
 const notes = `
-The successor must have applied every message that the consumer has applied, as
-far as its ids are not deleted. Then the workers of the consumer stop within
-seconds, and no new ones start. Its rows stay.
+The successor must have applied every message that the consumer has applied or
+still holds, as far as its ids are not deleted, and none that was discarded or
+repaired. Then the workers of the consumer stop within seconds, and no new ones
+start. Its rows stay.
 
 Examples:
   $ inbox replay retire balances@2 --successor balances@3 --dry-run
@@ -39,11 +40,12 @@ export const replayRetireCommand = (io: Io): Command =>
           ["applied", found.applied],
           ["missing", found.missing],
           ["stored, not applied", found.stored],
+          ["against a decision", found.overruled],
           ["still waiting", found.waiting],
           ["running processes", found.workers],
         ]);
         io.print(json ? JSON.stringify({ ...found, pending: found.waiting }) : facts.join("\n"));
         if (!dryRun) io.say(`${cell(consumer)} is retired. ${cell(successor)} has taken over.`);
-        if (found.missing + found.stored > allowMissing) io.end(exitCodes.foundSomething);
+        if (shortfallOf(found) > allowMissing) io.end(exitCodes.foundSomething);
       }),
     );

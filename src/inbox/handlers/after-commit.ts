@@ -33,6 +33,8 @@ export async function runAfterCommit(
   context: LaneContext,
   callbacks: readonly CommitCallback[],
 ): Promise<void> {
+  // A replay that stores no effects must not repeat those of callbacks either.
+  if (context.settings.outbox.gate !== undefined) return;
   const timedOut = await waitForHandler(context, async (over) => {
     for (const callback of callbacks) await Promise.race([runOne(context, callback), over]);
   });

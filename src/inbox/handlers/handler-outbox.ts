@@ -4,6 +4,7 @@ import { newEffect, readEffect } from "../../outbox/check-effect.ts";
 import { derivedEffectId, isDerivedEffectId } from "../../outbox/effect-id.ts";
 import type { ToDestination } from "../../outbox/destinations.ts";
 import type { EffectInput } from "../../outbox/effect.ts";
+import type { EffectGate } from "../../store/effects/effect-gate.ts";
 import type { AskedEffect, NewEffect } from "../../store/effects/effect.ts";
 
 /** An effect that a handler asks for. */
@@ -29,6 +30,11 @@ export interface HandlerOutbox {
 export interface OutboxSettings {
   readonly producer: string;
   readonly headers: (() => Readonly<Record<string, string>>) | undefined;
+}
+
+/** The same, and the gate of a replay that stores no effects. */
+export interface GatedSettings extends OutboxSettings {
+  readonly gate?: EffectGate | undefined;
 }
 
 /** The outbox of one handler. It works until it is sealed. */
@@ -75,7 +81,7 @@ const bundleFrom = 16;
 const bundleTo = 1_024;
 const bundleBytes = 4 * 1024 * 1024;
 
-export function collectEffects({ producer, headers }: OutboxSettings): CollectedEffects {
+export function collectEffects({ producer, headers, gate }: GatedSettings): CollectedEffects {
   let asked: Asked[] = [];
   /** Effects that were asked for again. One takes the place of the first if that is dropped. */
   let copies: Asked[] | undefined;
@@ -131,6 +137,10 @@ export function collectEffects({ producer, headers }: OutboxSettings): Collected
           const id = givenId ?? (digest === undefined ? undefined : derivedEffectId(digest, unnamed++));
           if (id === undefined) {
             throw new InboxError("invalid-effect", "A batch handler must give each effect an id.");
+          }
+          if (gate !== undefined) {
+            gate({ id, destination: given.destination });
+            return id;
           }
           const effect = readEffect(producer, id, given, headers?.());
           add({ index, position: own.asked, effect, derived: givenId === undefined || givenId === null });

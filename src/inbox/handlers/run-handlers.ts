@@ -93,7 +93,7 @@ export async function runHandlers(
     }
     // The handler may have caught the error of the statement that was refused.
     if (stage.turns.broken) throw new OutOfTurn();
-    if (effects.any()) await sendEffects(stage, done.ran);
+    if (effects.any()) await sendEffects(context, stage, done.ran);
     if (context.settings.keepResults) await sendResults(stage, done);
     return {
       ran: done.ran,

@@ -3,20 +3,40 @@ import { showValue } from "../../message/show-value.ts";
 import type { NewEffect } from "../../store/effects/effect.ts";
 import { statement, type QueryResult } from "../../store/statement.ts";
 import type { Batch, Item } from "../item.ts";
+import type { LaneContext } from "../lane-context.ts";
+import { asRelativesRequested, descentOf } from "./effect-relatives.ts";
 import type { SentStatement, Stage } from "./run-handlers.ts";
 
 /** Stores all effects that the handlers of a transaction asked for. The answers are not waited for. */
-export async function sendEffects({ tx, effects, statements }: Stage, items: Batch): Promise<void> {
-  const { bundles, single } = effects.toStore(tx.bundleEffects !== undefined);
+export async function sendEffects(
+  context: LaneContext,
+  { tx, effects, statements }: Stage,
+  items: Batch,
+): Promise<void> {
+  const descent = descentOf(context.name.consumer);
+  // Other versions would not find an effect in a bundle.
+  const { bundles, single: own } = effects.toStore(tx.bundleEffects !== undefined && descent === undefined);
   for (const bundle of bundles) statements.push(sent(tx.bundleEffects!(bundle), undefined));
-  if (single.length === 0) return;
+  if (own.length === 0) return;
+  const itemOf = (effect: NewEffect | undefined): Item | undefined => {
+    const index = effect && effects.indexOf(effect.digest);
+    return index === undefined ? undefined : items[index];
+  };
+  const single =
+    descent === undefined
+      ? own
+      : await asRelativesRequested(
+          context,
+          { tx, descent },
+          own.map((effect) => ({ effect, item: itemOf(effect) })),
+        );
   const { conflict } = await tx.sendEffects(single);
   let atFault: Item | undefined;
   const answer = conflict.then((digest): QueryResult => {
     if (digest === undefined) return { rows: [], rowCount: null, command: "SELECT" };
-    const index = effects.indexOf(digest);
-    atFault = index === undefined ? undefined : items[index];
-    throw effectConflict(single.find((effect) => effect.digest === digest));
+    const at = single.findIndex((effect) => effect.digest === digest);
+    atFault = itemOf(own[at]);
+    throw effectConflict(single[at]);
   });
   statements.push(sent(answer, () => atFault));
 }

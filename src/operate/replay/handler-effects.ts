@@ -1,10 +1,10 @@
-import { ignore, InboxError } from "../../errors.ts";
+import { InboxError } from "../../errors.ts";
 import type { BatchHandler, HandlerContext, MessageHandler } from "../../inbox/handler.ts";
-import type { HandlerOutbox } from "../../inbox/handlers/handler-outbox.ts";
+import { callAround, type Around } from "../../inbox/handlers/around.ts";
 import { identityDigest } from "../../message/identity.ts";
 import type { Identity, Message } from "../../message/message.ts";
 import { showValue } from "../../message/show-value.ts";
-import { derivedEffectId } from "../../outbox/effect-id.ts";
+import { openGate, type EffectGate } from "../../store/effects/effect-gate.ts";
 import type { ReplayTarget } from "./policy.ts";
 
 /** What a handler gets in a replay. */
@@ -36,66 +36,56 @@ export interface EffectsWatch {
   refused(error: InboxError): void;
 }
 
-/**
- * The handler with an outbox that does what the policy says. After a refused effect every call fails, even if the handler catches the
- * error. So no message is committed without its effects.
- */
-export function handlerUnder(
-  target: ReplayTarget,
-  handler: ReplayHandler,
-  watch: EffectsWatch,
-): MessageHandler | BatchHandler {
+/** The handler with the context of a replay. */
+export function handlerUnder(target: ReplayTarget, handler: ReplayHandler): MessageHandler | BatchHandler {
   const operationId = (message: Identity): string => identityDigest(target.consumer, message);
+  if (typeof handler === "function")
+    return (message, context) => handler(message, { ...context, operationId });
+  return { handleBatch: (messages, context) => handler.handleBatch(messages, { ...context, operationId }) };
+}
+
+/** What keeps a replay's effects from being stored. */
+export interface EffectGuard {
+  readonly gate: EffectGate;
+  /** Marks the transaction for the gate. After a refused effect every call fails, even if the handler catches the error. */
+  readonly around: Around;
+  close(): void;
+}
+
+/** The guard of a replay that refuses or drops effects. `around`: the user's, which runs inside it. */
+export function guardEffects(
+  target: ReplayTarget,
+  watch: EffectsWatch,
+  around: Around | undefined,
+): EffectGuard {
   let refused: InboxError | undefined;
-
-  /** `digest`: of the single message that is handled. */
-  function outboxFor(digest: string | undefined): HandlerOutbox {
-    let unnamed = 0;
-    return {
-      send(effect) {
-        const id = effect.id ?? (digest === undefined ? undefined : derivedEffectId(digest, unnamed++));
-        if (id === undefined)
-          throw new InboxError("invalid-effect", "A batch handler must give each effect an id.");
-        if (target.effects === "drop") {
-          watch.dropped();
-          return id;
-        }
-        if (refused === undefined) {
-          refused = new InboxError(
-            "effect-refused",
-            `The handler requested the effect ${showValue(id)} for ${showValue(effect.destination)}, but a ${target.kind} ` +
-              "sends no effects. Remove it from the handler, or drop effects.",
-          );
-          watch.refused(refused);
-        }
-        throw refused;
-      },
-    };
-  }
-
-  async function run(
-    context: HandlerContext,
-    digest: string | undefined,
-    call: (context: ReplayContext) => unknown,
-  ): Promise<unknown> {
-    if (target.effects === "send") return call({ ...context, operationId });
-    if (refused !== undefined) throw refused;
-    let answer: unknown;
-    try {
-      // A replay that sends no effects must not repeat those of callbacks either.
-      answer = await call({ ...context, outbox: outboxFor(digest), afterCommit: ignore, operationId });
-    } catch (error) {
-      throw refused ?? error;
+  const gate: EffectGate = ({ id, destination }) => {
+    if (target.effects === "drop") return watch.dropped();
+    if (refused === undefined) {
+      refused = new InboxError(
+        "effect-refused",
+        `The handler requested the effect ${showValue(id)} for ${showValue(destination)}, but a ${target.kind} ` +
+          "sends no effects. Remove it from the handler, or drop effects.",
+      );
+      watch.refused(refused);
     }
-    if (refused !== undefined) throw refused;
-    return answer;
-  }
-
-  if (typeof handler === "function") {
-    return (message, context) => run(context, operationId(message), (given) => handler(message, given));
-  }
+    throw refused;
+  };
+  const open = openGate(gate);
   return {
-    handleBatch: (messages, context) =>
-      run(context, undefined, (given) => handler.handleBatch(messages, given)),
+    gate,
+    async around(context, next) {
+      if (refused !== undefined) throw refused;
+      await open.mark(context.tx);
+      let answer: unknown;
+      try {
+        answer = await (around === undefined ? next() : callAround(around, context, next));
+      } catch (error) {
+        throw refused ?? error;
+      }
+      if (refused !== undefined) throw refused;
+      return answer;
+    },
+    close: () => open.close(),
   };
 }

@@ -10,7 +10,7 @@ import {
 import { listRetention, type RetentionRow } from "../../store/retention/list-retention.ts";
 import type { Store } from "../../store/store.ts";
 import { DigestSet } from "../digest-set.ts";
-import { skipReason, type SkipReason } from "./only-applied.ts";
+import { chooserFor, skipReason, type Chooser, type SkipReason } from "./choose.ts";
 import { replayTarget, type ReplayPolicy, type ReplayTarget } from "./policy.ts";
 import type { ReplaySource } from "./replay-source.ts";
 import { survey } from "./survey.ts";
@@ -34,7 +34,7 @@ export interface ReplayPlan {
   readonly applied: ByVersion;
   /** Stored under the replay's name, and not applied. */
   readonly stored: number;
-  /** Taken under the replay's name with another payload. They would go to quarantine. */
+  /** Taken under the replay's name with another payload, or repaired for the original consumer. They would go to quarantine. */
   readonly conflicting: number;
   /** What the policy leaves out. */
   readonly skipped: Readonly<Record<SkipReason, number>>;
@@ -117,6 +117,7 @@ type Counts<T> = {
 /** What a source is compared with, and what was found so far. */
 interface Comparison {
   readonly target: ReplayTarget;
+  readonly choose: Chooser;
   /** What the original consumer applies later is on neither side. */
   readonly before: Date;
   readonly ownRetention: readonly RetentionRow[];
@@ -134,6 +135,7 @@ async function startComparison(store: Store, target: ReplayTarget): Promise<Comp
   const horizons = originalRetention.flatMap(({ horizon }) => horizon?.getTime() ?? []);
   return {
     target,
+    choose: await chooserFor(store, target),
     before,
     ownRetention: await listRetention(store, consumer),
     originalRetention,
@@ -153,16 +155,18 @@ async function startComparison(store: Store, target: ReplayTarget): Promise<Comp
 }
 
 async function compare(store: Store, comparison: Comparison, messages: readonly Message[]): Promise<void> {
-  const { consumer, of, kind, appliedBy } = comparison.target;
+  const { consumer, of } = comparison.target;
+  const choices = await comparison.choose(messages);
   const own = await findRecordsOf(store, { consumer }, messages);
   const originals =
     of === undefined ? [] : await findRecordsOf(store, { consumer: of, before: comparison.before }, messages);
   for (const [at, message] of messages.entries()) {
     const original = originals[at];
     if (of !== undefined) countOriginal(comparison, message, original);
-    const reason = kind === "compensate" ? skipReason(message, original, appliedBy) : undefined;
-    if (reason === undefined) countOwn(comparison, message, own[at]);
-    else comparison.skipped[reason]++;
+    const choice = choices[at]!;
+    if (choice === "take") countOwn(comparison, message, own[at]);
+    else if (choice === "repaired") comparison.own.conflicting++;
+    else comparison.skipped[choice]++;
   }
 }
 

@@ -4,7 +4,11 @@ import { classifyError } from "../../inbox/failure/classify-error.ts";
 import { createInbox, type Inbox } from "../../inbox/create-inbox.ts";
 import type { InboxOptions } from "../../inbox/options.ts";
 import type { Run, RunStats } from "../../inbox/run/run.ts";
-import type { Source } from "../../inbox/source.ts";
+import { quarantine } from "../../inbox/handler.ts";
+import { aroundFrom, type Around } from "../../inbox/handlers/around.ts";
+import { identityDigest } from "../../message/identity.ts";
+import type { Message } from "../../message/message.ts";
+import { tuning } from "../../util/tuning.ts";
 import { errorToStore } from "../../message/error-text.ts";
 import { showValue } from "../../message/show-value.ts";
 import type { Decider } from "../../store/quarantine/decision.ts";
@@ -13,8 +17,15 @@ import { loadBookmark, saveBookmark } from "../../store/sources/bookmark.ts";
 import type { Store } from "../../store/store.ts";
 import { wholeNumber } from "../../options/whole-number.ts";
 import { checkedDecider } from "../decider.ts";
-import { handlerUnder, type ReplayHandler } from "./handler-effects.ts";
-import { onlyApplied, type SkipReason } from "./only-applied.ts";
+import { chooserFor, type Choice, type SkipReason } from "./choose.ts";
+import { chosenSource } from "./chosen-source.ts";
+import {
+  guardEffects,
+  handlerUnder,
+  type EffectGuard,
+  type EffectsWatch,
+  type ReplayHandler,
+} from "./handler-effects.ts";
 import { paced } from "./paced.ts";
 import { replayTarget, type ReplayPolicy, type ReplayTarget } from "./policy.ts";
 import type { ReplaySource } from "./replay-source.ts";
@@ -105,6 +116,7 @@ export function replay(options: ReplayOptions): Replay {
   if (messagesPerSecond !== undefined)
     wholeNumber("messagesPerSecond", messagesPerSecond, messagesPerSecond, 1, 1_000_000);
   const handlerVersion = options.inbox?.handlerVersion ?? "1";
+  const around = aroundFrom(options.inbox?.around);
   const skipped = { unknown: 0, stored: 0, "other-payload": 0, "other-version": 0 };
   let effectsDropped = 0;
   let refused: InboxError | undefined;
@@ -117,26 +129,30 @@ export function replay(options: ReplayOptions): Replay {
     effectsDropped,
   });
   const stopRun = (): void => void run?.stop().catch(() => undefined);
-  const handler = handlerUnder(target, options.handler, {
+  const handler = handlerUnder(target, options.handler);
+  const repaired = new Set<string>();
+  const onChoice = (choice: Choice, message: Message): void => {
+    if (choice === "repaired") repaired.add(identityDigest(target.consumer, message));
+    else if (choice !== "take") skipped[choice]++;
+  };
+  const watch: EffectsWatch = {
     dropped: () => void effectsDropped++,
     refused(error) {
       refused = error;
       stopRun();
     },
-  });
+  };
 
-  async function runToEnd(resumes: boolean): Promise<void> {
+  async function runToEnd(resumes: boolean, guard: EffectGuard | undefined): Promise<void> {
+    const choose = await chooserFor(store, target);
     const opened = await source.open({
       consumer: target.consumer,
       resumes,
       checkpoints: checkpointsOf(store, target.consumer, resumes),
       planning: false,
     });
-    const chosen = wrappedSource(
-      chosenBy(target, store, opened, (reason) => void skipped[reason]++),
-      { temporary: true },
-    );
-    const inbox = inboxFor(options, target, handlerVersion);
+    const chosen = wrappedSource(chosenSource(opened, { choose, onChoice }), { temporary: true });
+    const inbox = inboxFor(options, target, { handlerVersion, guard, repaired });
     if (messagesPerSecond === undefined) run = inbox.run(chosen, handler);
     else {
       // Few messages wait in this process, so that it does not catch up all at once after a stall of the database.
@@ -157,8 +173,9 @@ export function replay(options: ReplayOptions): Replay {
     const { id } = started;
     const resumes = options.fromStart === true ? undefined : started.resumes;
     const stopNotes = startNotes(() => noteReplay(store, id, counts()));
+    const guard = effects === "send" ? undefined : guardEffects(target, watch, around);
     try {
-      await runToEnd(resumes !== undefined);
+      await runToEnd(resumes !== undefined, guard).finally(() => guard?.close());
     } catch (thrown) {
       const error = refused ?? thrown;
       await stopNotes();
@@ -183,33 +200,40 @@ export function replay(options: ReplayOptions): Replay {
   return { finished, stop, counts, [Symbol.asyncDispose]: async () => void (await stop()) };
 }
 
+interface InboxParts {
+  readonly handlerVersion: string;
+  readonly guard: EffectGuard | undefined;
+  /** The digests of messages that were repaired for the original consumer. */
+  readonly repaired: Set<string>;
+}
+
+const repairedText =
+  "This message was repaired for the original consumer, and the repaired body is not kept. Repair it here too, or retry it to apply it as it is.";
+
 function inboxFor(
   { store, inbox }: ReplayOptions,
   { consumer }: ReplayTarget,
-  handlerVersion: string,
+  { handlerVersion, guard, repaired }: InboxParts,
 ): Inbox {
+  const inner = guard?.around ?? inbox?.around;
+  const around: Around = (context, next) => {
+    const digests = repaired.size === 0 ? [] : context.messages.map((one) => identityDigest(consumer, one));
+    if (digests.some((digest) => repaired.has(digest))) return quarantine(repairedText);
+    return inner === undefined ? next() : inner(context, next);
+  };
+  const constants = { ...(inbox as { readonly [tuning]?: object } | undefined)?.[tuning], gate: guard?.gate };
   return createInbox({
-    ...inbox,
+    ...{ ...inbox, [tuning]: constants },
     store,
     consumer,
     handlerVersion,
+    around,
     // A refused effect is not the message's fault, so it does not count as an attempt.
     classifyError: (error) =>
       error instanceof InboxError && error.code === "effect-refused"
         ? "environment"
         : classifyError(error, inbox?.classifyError),
   });
-}
-
-/** A correction only takes what the original consumer has applied. */
-function chosenBy(
-  { kind, of, appliedBy }: ReplayTarget,
-  store: Store,
-  source: Source,
-  onSkipped: (reason: SkipReason) => void,
-): Source {
-  if (kind !== "compensate" || of === undefined) return source;
-  return onlyApplied(source, { store, of, appliedBy, onSkipped });
 }
 
 const checkpointsOf = (store: Store, consumer: string, resumes: boolean): CheckpointStore => ({

@@ -17,7 +17,7 @@ export interface RetireOptions extends Decider {
   readonly consumer: string;
   /** The consumer that takes over, such as `projection("balances", 3)`. */
   readonly successor: string;
-  /** How many of its messages the successor may not have applied yet. Default 0. */
+  /** How many of its messages the successor may not have applied yet, or have applied against a decision. Default 0. */
   readonly allowMissing?: number | undefined;
 }
 
@@ -26,6 +26,10 @@ export const compareSuccessor = (
   store: Store,
   { consumer, successor }: Pick<RetireOptions, "consumer" | "successor">,
 ): Promise<Succession> => compareConsumers(store, consumer, successor);
+
+/** In how many messages a successor differs from its consumer. */
+export const shortfallOf = ({ missing, stored, overruled }: Succession): number =>
+  missing + stored + overruled;
 
 /**
  * Retires a consumer whose successor has applied all of its messages. Its workers stop within seconds, and no new ones start. Rejects with
@@ -48,11 +52,12 @@ export async function retire(store: Store, options: RetireOptions): Promise<Succ
       `${showValue(consumer)} has not applied any messages. Check the name.`,
     );
   }
-  if (found.missing + found.stored > allowed) {
+  if (shortfallOf(found) > allowed) {
     throw new InboxError(
       "not-caught-up",
       `${showValue(consumer)} has applied ${found.applied} messages. ${showValue(successor)} has never seen ${found.missing} of ` +
-        `them, and has not applied ${found.stored} that it has stored.`,
+        `them and of those that still wait, has not applied ${found.stored} that it has stored, and has applied ${found.overruled} ` +
+        "that were discarded or repaired.",
     );
   }
   await retireConsumer(store, consumer, successor, decider, found);

@@ -14,6 +14,7 @@ import { aborted, notATransaction, openTransaction } from "../transaction/check-
 import { destinationQueue } from "../queue/queue-name.ts";
 import { exceptionList, stated } from "../stated-answer.ts";
 import type { Statement } from "../statement.ts";
+import { gateOf } from "./effect-gate.ts";
 import type { KnownEffect, NewEffect } from "./effect.ts";
 
 /** A whole batch in one call, by `effect_pkey`. A function for the same reasons as the claim. */
@@ -40,6 +41,9 @@ export async function sendEffects(
   const proof = await openTransaction(transaction, caller);
   const { text, values } = await sendStatement(store, proof, effects, false);
   try {
+    const gate = await gateOf(transaction);
+    for (const effect of effects) gate?.(effect);
+    if (gate !== undefined) return [];
     const { rows } = await transaction.query(text, values);
     const known = exceptionList<[digest: string, fingerprint: string | null]>(
       sending.exceptions(rows, values),

@@ -41,13 +41,13 @@ export async function readBodies(
   const messages = await Promise.all(
     rows.map(async ({ digest, payloadHex, keyId, time, headers, ...row }) => {
       const stored = storedBody({ payloadHex, keyId, headers });
-      const body = await store.sealer.open({ consumer, digest }, stored);
+      const { origin = "", ...body } = await store.sealer.open({ consumer, digest }, stored);
       const received = receiveMessage({
         ...row,
         ...body,
         time: time === undefined ? undefined : new Date(time),
       });
-      return withOrigin(received, readOrigin(body.origin ?? ""));
+      return withOrigin(received, readOrigin(origin));
     }),
   );
   return { messages, last: rows.at(-1)?.position };

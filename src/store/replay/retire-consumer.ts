@@ -7,10 +7,12 @@ import { insertDecision, type Decider } from "../quarantine/decision.ts";
 export interface Succession {
   /** How many messages the consumer has applied, as far as they are not deleted. */
   readonly applied: number;
-  /** How many of them the successor has never seen. */
+  /** How many of them, and of those that wait or are in quarantine, the successor has never seen. */
   readonly missing: number;
-  /** How many of them the successor has stored but not applied. */
+  /** How many of them, and of those that wait, the successor has stored but not applied. */
   readonly stored: number;
+  /** How many messages were discarded or repaired for the consumer, and the successor has applied without a decision. */
+  readonly overruled: number;
   /** How many messages wait for the consumer itself. */
   readonly waiting: number;
   /** Running processes of the consumer. */
@@ -19,15 +21,22 @@ export interface Succession {
 
 /** By a scan of the ledger, and its primary keys for each message. */
 const compareSql = `
-select count(*)::float8 as applied, count(*) filter (where s.digest is null)::float8 as missing,
-       count(*) filter (where s.digest is not null and s.processed_at is null)::float8 as stored,
+select count(m.processed_at)::float8 as applied,
+       count(*) filter (where s.digest is null and (m.processed_at is not null or o.state <> 'discarded'))::float8 as missing,
+       count(*) filter (where s.digest is not null and s.processed_at is null
+                          and (m.processed_at is not null or o.state in ('ready', 'scheduled', 'behind')))::float8 as stored,
+       count(*) filter (where s.processed_at is not null
+                          and (m.processed_at is null and coalesce(o.state, 'discarded') = 'discarded'
+                               or exists (select from inbox.quarantine q where q.digest = m.digest and q.status = 'repaired'))
+                          and not exists (select from inbox.quarantine q where q.digest = s.digest))::float8 as overruled,
        (select count(*) from inbox.waiting w
          where w.queue = $1::text and w.state in ('ready', 'scheduled', 'behind'))::float8 as waiting,
        (select count(*) from inbox.worker w
          where w.queue = $1::text and w.source = '' and w.closed_at is null and w.lease_until > clock_timestamp())::int as workers
   from inbox.ledger m
   left join inbox.ledger s on s.digest = inbox.digest_of($2::text, m.tenant, m.producer, m.message_id)
- where m.consumer = $1::text and m.processed_at is not null`;
+  left join inbox.waiting o on o.position = m.position and m.processed_at is null
+ where m.consumer = $1::text`;
 
 /** By decision_retired. */
 const retiredSql = `
@@ -50,9 +59,9 @@ export async function retireConsumer(
   consumer: string,
   successor: string,
   decider: Decider,
-  { applied, missing, stored }: Succession,
+  { applied, missing, stored, overruled }: Succession,
 ): Promise<void> {
-  const subject = { successor, applied, missing: missing + stored };
+  const subject = { successor, applied, missing: missing + stored + overruled };
   try {
     await transaction(store, (connection) =>
       insertDecision(connection, decider, { kind: "retire", queue: consumer, subject }),

@@ -9,7 +9,9 @@ import type { Delivery, Settlement, Source } from "../../../src/inbox/source.ts"
 import { custom, decoded, firstOf, type Format } from "../../../src/message/formats/public.ts";
 import { decodeAll } from "../../../src/message/formats/undecoded.ts";
 import { isRejected } from "../../../src/message/message.ts";
-import { onlyApplied } from "../../../src/operate/replay/only-applied.ts";
+import { chooserFor } from "../../../src/operate/replay/choose.ts";
+import { chosenSource } from "../../../src/operate/replay/chosen-source.ts";
+import { replayTarget } from "../../../src/operate/replay/policy.ts";
 import { runHere } from "../../cli/in-process.ts";
 import { handlerPath, runCase } from "../../cli/run-case.ts";
 import { runInbox } from "../../cli/run-inbox.ts";
@@ -111,8 +113,14 @@ test("a delivery is settled once, and comes again if any message decoded from it
 test("a correction decodes first, and leaves out what the consumer never applied", async (t) => {
   const { inbox, inboxWith, store, effects } = await testInbox(t);
   await inbox.run(batches([["a"]]), () => undefined).finished;
-  const options = { store: store as never, of: inbox.consumer, appliedBy: undefined, onSkipped() {} };
-  await inboxWith({ consumer: "fix" }).run(onlyApplied(batches([["a", "b"]]), options), recordEffect)
+  const options = {
+    choose: await chooserFor(
+      store,
+      replayTarget({ kind: "compensate", of: inbox.consumer, migration: "fix" }),
+    ),
+    onChoice() {},
+  };
+  await inboxWith({ consumer: "fix" }).run(chosenSource(batches([["a", "b"]]), options), recordEffect)
     .finished;
   assert.deepEqual(await effects(), { a: 1 });
 });

@@ -144,7 +144,7 @@ test("a consumer is not retired while its successor lacks something, unless some
   await older.processBatch(payments(10).map(messageOf), handler);
   await newer.processBatch(payments(7).map(messageOf), handler);
   await newer.accept(messageOf(payments(1, 7)[0]!));
-  const standing = { applied: 10, missing: 2, stored: 1, waiting: 0, workers: 0 };
+  const standing = { applied: 10, missing: 2, stored: 1, overruled: 0, waiting: 0, workers: 0 };
   assert.deepEqual(await compareSuccessor(store, { consumer: v2, successor: v3 }), standing);
   const options = { consumer: v2, successor: v3, ...why };
   await assert.rejects(retire(store, { ...options, allowMissing: 2 }), code("not-caught-up"));

@@ -37,6 +37,13 @@ export const routeOperations: Operations = {
     await deriveSources(store, consumer);
     return hasFormerWorker(store, consumer);
   },
+  "request an effect in a version of a projection": async ({ inboxWith }) => {
+    const { outcome } = await inboxWith({ consumer: "routed@2" }).process(
+      { producer: "shop", id: "a", payload: "1" },
+      (_, { outbox }) => void outbox.send({ destination: "versions", json: {} }),
+    );
+    return outcome;
+  },
   "pause, resume and probe": async ({ admin, store }) => [
     await admin.pause(consumer, ann),
     await admin.resume(consumer, ann),

@@ -1,0 +1,71 @@
+import { identityDigest } from "../../message/identity.ts";
+import { effectDigest } from "../../outbox/effect-id.ts";
+import type { NewEffect } from "../../store/effects/effect.ts";
+import { lockAmongVersions, requestedOf } from "../../store/effects/relatives.ts";
+import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
+import type { Item } from "../item.ts";
+import type { LaneContext } from "../lane-context.ts";
+
+/** The name of a version of a projection, `balances@3`, or of a correction, `accounting#rounding`, in its parts. */
+export interface Descent {
+  readonly name: string;
+  readonly version: number | undefined;
+  readonly isCorrection: boolean;
+}
+
+/** An effect, and the message whose handler has requested it. */
+export interface Requested {
+  readonly effect: NewEffect;
+  readonly item: Item | undefined;
+}
+
+/** `undefined` for an ordinary consumer. */
+export function descentOf(consumer: string): Descent | undefined {
+  const [, name = consumer, version, correction] =
+    /^(.+?)(?:@([1-9]\d{0,9}))?(#[^#]+)?$/s.exec(consumer) ?? [];
+  if (name === consumer) return undefined;
+  return {
+    name,
+    version: version === undefined ? undefined : Number(version),
+    isCorrection: correction !== undefined,
+  };
+}
+
+/**
+ * Gives each effect the identity under which another version of the consumer, or the original of a correction, has requested it. Storing it
+ * then changes nothing, or is a conflict. All other effects keep their own identity.
+ */
+export async function asRelativesRequested(
+  { name: { consumer }, store: { schema } }: LaneContext,
+  { tx, descent }: { readonly tx: LaneTransaction; readonly descent: Descent },
+  requested: readonly Requested[],
+): Promise<readonly NewEffect[]> {
+  const { name, version, isCorrection } = descent;
+
+  function asOf(relative: string, { effect, item }: Requested): NewEffect {
+    const isDerived = item !== undefined && effect.id.startsWith(`${item.digest}-`);
+    // A correction's effects without an id are new ones, such as a refund.
+    if (isDerived && isCorrection) return effect;
+    const id = isDerived ? identityDigest(relative, item) + effect.id.slice(item.digest.length) : effect.id;
+    const named = { ...effect, id, producer: effect.producer === consumer ? relative : effect.producer };
+    return { ...named, digest: effectDigest(effect.destination, named) };
+  }
+
+  const common = requested.map((one) => asOf(name, one).digest);
+  const known = await lockAmongVersions(tx, { schema, name }, common);
+  // The database may not have heard of a version that has only just started.
+  const nearest = version === undefined ? [] : [version - 1, version, version + 1].map((n) => `${name}@${n}`);
+  const relatives = [...new Set([name, ...nearest, ...known.filter((one) => isVersionOf(name, one))])];
+  const forms = requested.map((one) => [one.effect, ...relatives.map((relative) => asOf(relative, one))]);
+  const existing = await requestedOf(
+    tx,
+    schema,
+    forms.flat().map(({ digest }) => digest),
+  );
+  return forms.map((own) => own.find(({ digest }) => existing.has(digest)) ?? own[0]!);
+}
+
+function isVersionOf(name: string, consumer: string): boolean {
+  const descent = descentOf(consumer);
+  return descent?.name === name && !descent.isCorrection;
+}

@@ -1,0 +1,67 @@
+import { setTimeout as pause } from "node:timers/promises";
+import { isRejected, type Message } from "../../message/message.ts";
+import { decodingSource } from "../../inbox/run/decoding-source.ts";
+import type { Delivery, Intake, Source } from "../../inbox/source.ts";
+import type { Choice, Chooser } from "./choose.ts";
+import { wrappedSource } from "./wrapped-source.ts";
+
+export interface ChosenSourceOptions {
+  readonly choose: Chooser;
+  /** Called before a message is delivered or left out. */
+  readonly onChoice: (choice: Choice, message: Message) => void;
+}
+
+const retryMs = 1_000;
+
+/** The source, but it only delivers what a replay's policy chooses, and acknowledges the rest. */
+export function chosenSource(given: Source, { choose, onChoice }: ChosenSourceOptions): Source {
+  const source = decodingSource(given);
+  const stopping = new AbortController();
+
+  /** Waits while the database is away. Empty if the replay stops in the meantime. */
+  async function choicesOf(messages: readonly Message[], intake: Intake): Promise<readonly Choice[]> {
+    while (!stopping.signal.aborted) {
+      try {
+        return await choose(messages);
+      } catch (error) {
+        intake.warn(`The ledger of the original consumer cannot be read: ${(error as Error).message}`);
+        await pause(retryMs, undefined, { signal: stopping.signal }).catch(() => undefined);
+      }
+    }
+    return [];
+  }
+
+  async function deliver(intake: Intake, deliveries: readonly Delivery[]): Promise<void> {
+    const messages = deliveries.flatMap(({ received }) => (isRejected(received) ? [] : [received]));
+    const choices = messages.length === 0 ? [] : await choicesOf(messages, intake);
+    if (stopping.signal.aborted) return;
+    const skipped: Delivery[] = [];
+    let next = 0;
+    const chosen = deliveries.filter((delivery) => {
+      // Unreadable messages go to quarantine, where people see them.
+      if (isRejected(delivery.received)) return true;
+      const choice = choices[next++]!;
+      onChoice(choice, delivery.received);
+      if (choice === "take" || choice === "repaired") return true;
+      skipped.push(delivery);
+      return false;
+    });
+    if (skipped.length > 0) await source.settle(skipped.map((delivery) => [delivery, { kind: "ack" }]));
+    if (chosen.length > 0) await intake.deliver(chosen);
+  }
+
+  // One after another, so that neither later deliveries nor the end pass one that waits for the ledger.
+  let turn: Promise<void> = Promise.resolve();
+  return wrappedSource(source, {
+    start: (intake) =>
+      source.start({
+        ...intake,
+        deliver: (deliveries) => (turn = turn.then(() => deliver(intake, deliveries))),
+        end: (error) => (error === undefined ? void turn.then(() => intake.end()) : intake.end(error)),
+      }),
+    async stop() {
+      stopping.abort();
+      await source.stop();
+    },
+  });
+}

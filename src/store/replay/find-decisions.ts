@@ -1,0 +1,44 @@
+import type { Fingerprint } from "../../message/fingerprint.ts";
+import { hexArray } from "../array.ts";
+import { query, type StoreCore } from "../connection.ts";
+
+/** What people have decided about a message of a consumer. */
+export interface Decided {
+  /** The payloads that were repaired, and those that were discarded. */
+  readonly repaired: readonly Fingerprint[];
+  readonly discarded: readonly Fingerprint[];
+  /** Whether the id is known, and nothing of it is applied or can be. That stays so when its entries are purged. */
+  readonly isAbandoned: boolean;
+}
+
+/** By `quarantine_digest` and primary keys. Always one row for each digest, in their order. */
+const decidedSql = `
+select coalesce(d.repaired, '[]') as repaired, coalesce(d.discarded, '[]') as discarded,
+       exists (select from inbox.ledger m
+                where m.digest = c.digest and m.processed_at is null
+                  and not exists (select from inbox.waiting w where w.position = m.position and w.state <> 'discarded')) as "isAbandoned"
+  from unnest($1::text::uuid[]) with ordinality as c (digest, n)
+ cross join lateral (
+   select json_agg(p.payload) filter (where q.status = 'repaired') as repaired,
+          json_agg(p.payload) filter (where q.status = 'discarded') as discarded
+     from inbox.quarantine q
+    cross join lateral (select json_build_object('digest', encode(q.fingerprint, 'hex'), 'mode', q.fingerprint_mode) as payload) p
+    where q.digest = c.digest) d
+ order by c.n`;
+
+/** What was decided about messages, by their digests and in their order. */
+export const findDecided = (store: StoreCore, digests: readonly string[]): Promise<readonly Decided[]> =>
+  query<Decided>(store, decidedSql, [hexArray(digests)]);
+
+/** By a scan of the replays, which are few. */
+const originalSql = `
+select r.of_consumer as consumer from inbox.replay r
+ where r.consumer = $1::text and r.of_consumer is not null order by r.id desc limit 1`;
+
+/** A consumer, the one that it was replayed from, and so on. */
+export async function lineageOf(store: StoreCore, consumer: string): Promise<readonly string[]> {
+  const lineage = new Set([consumer]);
+  for (const one of lineage)
+    for (const row of await query<{ consumer: string }>(store, originalSql, [one])) lineage.add(row.consumer);
+  return [...lineage];
+}

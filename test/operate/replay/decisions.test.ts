@@ -1,0 +1,80 @@
+import assert from "node:assert/strict";
+import test, { type TestContext } from "node:test";
+import { codeOf } from "../../../src/errors.ts";
+import { createAdmin, quarantine, type MessageHandler } from "../../../src/index.ts";
+import { compareSuccessor, planReplay, retire } from "../../../src/replay.ts";
+import { lineOf, messageOf, payments, testReplay, why, type Payment } from "./support.ts";
+
+const history = [
+  { id: "good", account: "a", amount: 5 },
+  { id: "test-order", account: "b", amount: 7_000 },
+  { id: "typo", account: "c", amount: 120_000 },
+];
+const repair = { payload: lineOf({ id: "typo", account: "c", amount: 12 }) };
+const names = { consumer: "balances@2", successor: "balances@3" };
+const version = (number: number) => ({ kind: "projection", name: "balances", version: number }) as const;
+
+/** Version 2 has applied one payment. Someone has discarded the second, and repaired the third. */
+async function decided(t: TestContext) {
+  const made = await testReplay(t);
+  const admin = createAdmin({ store: made.store });
+  const entryOf = async (consumer: string, messageId: string): Promise<string> =>
+    (await admin.listQuarantine({ consumer, messageId }))[0]!.id;
+  const careful: MessageHandler = (one) =>
+    (one.json() as Payment).amount > 1_000 ? quarantine("too much") : [];
+  const inbox = made.inboxWith({ consumer: names.consumer });
+  await inbox.processBatch(history.map(messageOf), careful);
+  await admin.decide("discard", await entryOf(names.consumer, "test-order"), why);
+  await admin.repair(await entryOf(names.consumer, "typo"), repair, why);
+  await inbox.work(careful, { untilDrained: true }).finished;
+  const amounts: number[] = [];
+  const handler: MessageHandler = (one) => void amounts.push((one.json() as Payment).amount);
+  return { ...made, admin, entryOf, amounts, handler, source: made.lines("log.ndjson", history) };
+}
+
+test("a projection leaves out what was discarded, and waits for a decision about what was repaired", async (t) => {
+  const { store, admin, entryOf, replay, source, handler, amounts } = await decided(t);
+  const plan = await planReplay({ store, policy: version(3), source });
+  assert.deepEqual([plan.wouldRun, plan.skipped.stored, plan.conflicting], [1, 1, 1]);
+  const { counts } = await replay({ policy: version(3), source, handler }).finished;
+  assert.deepEqual([amounts, counts.skipped.stored, counts.rejected], [[5], 1, 1]);
+  assert.equal(await retire(store, { ...names, ...why }).catch(codeOf), "not-caught-up");
+
+  await admin.repair(await entryOf(names.successor, "typo"), repair, why);
+  await replay({ policy: version(3), source, handler }).finished;
+  assert.deepEqual(amounts, [5, 12]);
+  await retire(store, { ...names, ...why });
+
+  await replay({ policy: version(4), source, handler }).finished;
+  assert.deepEqual(amounts, [5, 12, 5], "the decisions hold for the version after that, too");
+});
+
+test("a rebuild leaves out a discarded message whose entry is purged", async (t) => {
+  const { pool, replay, lines, handler, amounts } = await decided(t);
+  await pool.query(
+    "delete from quarantine where status = 'discarded'; delete from waiting where state = 'discarded'",
+  );
+  const policy = { kind: "rebuild", of: names.consumer, consumer: "view" } as const;
+  await replay({ policy, source: lines("two.ndjson", history.slice(0, 2)), handler }).finished;
+  assert.deepEqual(amounts, [5]);
+});
+
+test("a consumer is not retired if its successor has applied what was discarded or repaired", async (t) => {
+  const { store, inboxWith, handler } = await decided(t);
+  await inboxWith({ consumer: names.successor }).processBatch(history.map(messageOf), handler);
+  assert.equal(await retire(store, { ...names, ...why, allowMissing: 1 }).catch(codeOf), "not-caught-up");
+  assert.equal((await retire(store, { ...names, ...why, allowMissing: 2 })).overruled, 2);
+});
+
+test("messages that wait or are in quarantine are missing if the successor has never seen them", async (t) => {
+  const { store, inboxWith } = await testReplay(t);
+  const [applied, waiting, failed] = payments(3).map(messageOf);
+  const [older, newer] = Object.values(names).map((consumer) => inboxWith({ consumer }));
+  for (const inbox of [older, newer]) await inbox!.process(applied!, () => []);
+  await older!.accept(waiting!);
+  await older!.process(failed!, () => quarantine("not now"));
+  assert.equal((await compareSuccessor(store, names)).missing, 2);
+  assert.equal(await retire(store, { ...names, ...why }).catch(codeOf), "not-caught-up");
+  await newer!.processBatch([waiting!, failed!], () => []);
+  await retire(store, { ...names, ...why });
+});
