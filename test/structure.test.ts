@@ -50,7 +50,8 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
     "observe",
   ],
   "local-postgres": [],
-  testing: ["options", "local-postgres", "inbox", "orm", "store", "message"],
+  service: ["brokers", "relay", "inbox", "message"],
+  testing: ["options", "local-postgres", "brokers", "inbox", "outbox", "orm", "store", "message"],
   nestjs: ["inbox", "orm", "outbox", "message", "observe"],
   compat: ["*"],
   "entry point": ["*"],
@@ -238,6 +239,7 @@ const clockReaders: Readonly<Record<string, string>> = {
   "brokers/http/receiver": "signatures hold the time of day",
   "doctor/doctor": "compares this clock with the database's",
   "observe/id-watch": "only warns",
+  "testing/signed-request": "signatures hold the time of day",
 };
 
 test("no machine's wall clock decides anything: leases, windows and schedules are the database's", () => {

@@ -14,50 +14,77 @@ export interface Databases {
   close(): Promise<void>;
 }
 
-const prefix = "inbox_certify_";
+/** A server on which tests create databases. */
+export interface TestServer {
+  readonly pg: typeof Pg;
+  readonly url: string;
+  /** The parts of `url`. */
+  readonly address: Pick<Pg.Client, "host" | "port" | "user" | "password" | "ssl">;
+  /** Each use has a connection of its own. One that stays open would keep the process alive. */
+  withClient<Result>(
+    database: string | undefined,
+    use: (client: Pg.Client) => Promise<Result>,
+  ): Promise<Result>;
+  run(text: string): Promise<unknown>;
+  /** Returns a name for a new database, and drops those with this prefix that are older than an hour. */
+  newName(prefix: "inbox_certify_" | "inbox_test_"): Promise<string>;
+  /** Drops the databases whose names begin with one of `newName`. */
+  drop(name: string): Promise<void>;
+}
 
-/** One server for all certifications of this process. */
+/** One server for all tests of this process. */
 const own: { url?: Promise<string> } = {};
+
+/** Uses the server at this URL, or starts the one that npm ships. */
+export async function testServer(given: string | undefined): Promise<TestServer> {
+  const { default: pg } = await importPackage<{ readonly default: typeof Pg }>("pg");
+  const url = given ?? (await (own.url ??= startTestServer()));
+  const { host, port, user, password, database: main, ssl } = new pg.Client({ connectionString: url });
+  const address = { host, port, user, password, ssl };
+
+  const withClient: TestServer["withClient"] = async (database, use) => {
+    const client = new pg.Client({ ...address, database });
+    client.on("error", ignore);
+    await client.connect();
+    return await use(client).finally(() => client.end());
+  };
+  async function dropAll(client: Pg.Client, condition: string): Promise<void> {
+    const text = `select quote_ident(datname) as name from pg_database where ${condition}`;
+    const { rows } = await client.query<{ name: string }>(text);
+    for (const { name } of rows) await client.query(`drop database if exists ${name} with (force)`);
+  }
+  return {
+    pg,
+    url,
+    address,
+    withClient,
+    run: (text) => withClient(main, (client) => client.query(text)),
+    newName: (prefix) =>
+      withClient(main, async (client) => {
+        // A process that was killed, or that ran only some of its tests, leaves its databases.
+        const madeAt = `substring(datname from '^${prefix}([0-9]{10})_[0-9a-f]{8}(?:_[0-9]+)?$')::bigint`;
+        await dropAll(client, `${madeAt} < extract(epoch from now()) - 3600`);
+        const text = "select extract(epoch from now())::bigint::text as now";
+        const { now } = (await client.query<{ now: string }>(text)).rows[0]!;
+        return `${prefix}${now}_${randomBytes(4).toString("hex")}`;
+      }),
+    drop: (name) => withClient(main, (client) => dropAll(client, `starts_with(datname, '${name}')`)),
+  };
+}
 
 /** Prepares a database on this server, or on one that npm ships. Rejects with what `prepare` throws. */
 export async function openDatabases(
   given: string | undefined,
   prepare: (url: string) => Promise<void>,
 ): Promise<Databases> {
-  const { default: pg } = await importPackage<{ readonly default: typeof Pg }>("pg");
-  const connectionString = given ?? (await (own.url ??= startTestServer()));
-  const { host, port, user, password, database: main, ssl } = new pg.Client({ connectionString });
+  const { address, withClient, run, newName, drop } = await testServer(given);
+  const { host, port, user, password, ssl } = address;
   if (ssl) {
     throw invalidOption(
       "A certification cuts connections to the database, so it cannot use TLS. Give it the URL of a local server, or none.",
     );
   }
-
-  /** Each use has a connection of its own. One that stays open would keep the process alive. */
-  async function withClient<Result>(
-    database: string | undefined,
-    use: (client: Pg.Client) => Promise<Result>,
-  ): Promise<Result> {
-    const client = new pg.Client({ host, port, user, password, database });
-    client.on("error", ignore);
-    await client.connect();
-    return await use(client).finally(() => client.end());
-  }
-  const run = (text: string): Promise<unknown> => withClient(main, (client) => client.query(text));
-  const dropAll = (condition: string): Promise<void> =>
-    withClient(main, async (client) => {
-      const text = `select datname as name from pg_database where datname like '${prefix}%' and ${condition}`;
-      const { rows } = await client.query<{ name: string }>(text);
-      for (const { name } of rows) await client.query(`drop database if exists ${name} with (force)`);
-    });
-
-  // A process that was killed, or that ran only some of the cases, leaves its databases.
-  await dropAll(`split_part(datname, '_', 3)::bigint < extract(epoch from now()) - 3600`);
-  const now = await withClient(main, async (client) => {
-    const text = "select extract(epoch from now())::bigint::text as now";
-    return (await client.query<{ now: string }>(text)).rows[0]!.now;
-  });
-  const template = `${prefix}${now}_${randomBytes(4).toString("hex")}`;
+  const template = await newName("inbox_certify_");
   const network = await startFaultProxy(
     host.startsWith("/") ? { path: `${host}/.s.PGSQL.${port}` } : { host, port },
   );
@@ -86,7 +113,7 @@ export async function openDatabases(
     },
     async close() {
       await network.close();
-      await dropAll(`datname like '${template}%'`);
+      await drop(template);
     },
   };
   try {

@@ -1,4 +1,5 @@
 import type { Client } from "pg";
+import { unpackSql } from "./requested-effects.ts";
 
 /** What a table holds. Values are texts, as PostgreSQL writes them. */
 export interface Table {
@@ -42,9 +43,6 @@ interface Column {
   /** For a serial id or a foreign key to one: queries for the ids that it may stand for. */
   readonly origins: readonly string[];
 }
-
-const unpackSql =
-  "select inbox.unpack(queue, 100000) from (select distinct queue from inbox.effect_bundle) b";
 
 const effectsSql = `
 select array[substr(queue, 2), message_key, message_type, encode(payload, 'escape')] as row

@@ -12,6 +12,10 @@ import { certify } from "./certify.ts";
 import { consumerHere, type CertifiedHandler } from "./consumer.ts";
 import { textOfProblem } from "./problem-text.ts";
 
+export { createTestKit, type TestKit, type TestKitOptions, type TestMessage } from "./test-kit.ts";
+export type { RequestedEffect } from "./requested-effects.ts";
+export type { TestWebhook } from "./signed-request.ts";
+
 /** A message to try the handler with. */
 export interface SampleMessage extends Partial<Omit<MessageInput, "payload">> {
   /** An object is sent as JSON. */

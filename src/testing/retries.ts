@@ -1,0 +1,121 @@
+import { ignore } from "../errors.ts";
+import type { Work, WorkOptions } from "../inbox/run/work.ts";
+import { onlyValue, query, transaction, type StoreCore } from "../store/connection.ts";
+import { hint } from "../store/queue/hints.ts";
+import { lookAgain } from "../store/queue/parked.ts";
+import { within } from "../util/within.ts";
+
+/** A delivery that its broker or sender would repeat. */
+export interface Unsettled {
+  /** Later deliveries with the same `line` wait for it. */
+  readonly line?: string | undefined;
+  /** Delivers it again. Resolves with why it is still unsettled, or with `undefined` if it is settled. */
+  readonly again: () => Promise<string | undefined>;
+}
+
+const mostTries = 100;
+const hurryEveryMs = 5;
+
+const waitsSql = `
+select exists (select from inbox.waiting
+                where not starts_with(queue, '>') and state in ('ready', 'scheduled', 'behind')) as waits`;
+
+const hurrySql = `
+update inbox.waiting set due_at = statement_timestamp()
+ where position = any (array(select position from inbox.waiting
+                              where due_at > statement_timestamp() and ($1::boolean or not starts_with(queue, '>'))
+                                for update skip locked))
+returning position::text as "position", queue, coalesce(last_error, last_code, 'It is delayed.') as why`;
+
+interface Hurried {
+  readonly position: string;
+  readonly queue: string;
+  readonly why: string;
+}
+
+/** Stands in for the brokers and senders of a test, and for the time that passes between attempts. */
+export class Retries {
+  readonly #store: StoreCore;
+  #unsettled: Unsettled[] = [];
+  readonly #workers = new Map<object | string, (options: WorkOptions) => Work>();
+
+  constructor(store: StoreCore) {
+    this.#store = store;
+  }
+
+  /** Keeps a delivery for `drain`. */
+  hold(delivery: Unsettled): void {
+    this.#unsettled.push(delivery);
+  }
+
+  /** Whether a later delivery must wait for an earlier one. */
+  holds(line: string | undefined): boolean {
+    return line !== undefined && this.#unsettled.some((one) => one.line === line);
+  }
+
+  /** Notes how to handle the stored messages of a handler or a receiver. */
+  addWorker(owner: object | string, start: (options: WorkOptions) => Work): void {
+    this.#workers.set(owner, start);
+  }
+
+  /** See `TestKit.drain`. */
+  async drain(other: Promise<unknown> | undefined): Promise<void> {
+    const running: Work[] = [];
+    const started = this.#redeliver().then(() => this.#startWorkers(running));
+    const worked = started.then(() => Promise.all(running.map(({ finished }) => finished)));
+    const done = Promise.all([worked, other]);
+    // It may reject while the loop below waits for the database.
+    done.catch(ignore);
+    const tries = new Map<string, number>();
+    try {
+      do {
+        for (const { position, why } of await this.#hurry(other !== undefined)) {
+          tries.set(position, (tries.get(position) ?? 0) + 1);
+          if (tries.get(position)! > mostTries) throw endless(why);
+        }
+      } while (!(await within(done, hurryEveryMs)));
+    } finally {
+      await started.catch(ignore);
+      await Promise.allSettled(running.map((work) => work.stop()));
+    }
+  }
+
+  async #redeliver(): Promise<void> {
+    for (let tries = 1; this.#unsettled.length > 0; tries++) {
+      let why: string | undefined;
+      for (const delivery of this.#unsettled.splice(0)) {
+        if (this.holds(delivery.line)) {
+          this.hold(delivery);
+          continue;
+        }
+        const failure = await delivery.again();
+        if (failure !== undefined) this.hold(delivery);
+        why ??= failure;
+      }
+      if (why !== undefined && tries === mostTries) throw endless(why);
+    }
+  }
+
+  async #startWorkers(running: Work[]): Promise<void> {
+    if (!(await onlyValue<boolean>(query(this.#store, waitsSql)))) return;
+    for (const start of this.#workers.values()) running.push(start({ untilDrained: true }));
+  }
+
+  /** Makes everything that waits for a time due now. */
+  async #hurry(effectsToo: boolean): Promise<readonly Hurried[]> {
+    const hurried = await transaction(this.#store, async (connection) => {
+      const rows = await connection.rows<Hurried>(hurrySql, [effectsToo]);
+      if (rows.length > 0)
+        await lookAgain(
+          connection,
+          rows.map(({ position }) => position),
+        );
+      return rows;
+    });
+    for (const queue of new Set(hurried.map((row) => row.queue))) await hint(this.#store, queue);
+    return hurried;
+  }
+}
+
+const endless = (why: string): Error =>
+  new Error(`drain gave up: something is neither done nor in quarantine after ${mostTries} tries. ${why}`);
