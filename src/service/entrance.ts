@@ -1,0 +1,84 @@
+import { once } from "node:events";
+import { createServer, type Server } from "node:http";
+import type { AddressInfo } from "node:net";
+import { toNodeListener } from "../brokers/http/node-listener.ts";
+import { problemResponse } from "../brokers/http/problem.ts";
+import type { HttpReceiver } from "../brokers/http/receiver.ts";
+import { within } from "../util/within.ts";
+import type { ServiceHealth } from "./service-health.ts";
+
+/** Where a service answers health checks. */
+export const healthPath = "/health";
+
+/** As long as a run waits for its handlers by default. The sender of a request that is cut off sends it again. */
+const stopTimeoutMs = 10_000;
+/** The time for the last answers to leave. */
+const flushMs = 1_000;
+
+/** The HTTP side of a service: passes requests to receivers, and lets them finish when it closes. */
+export class Entrance {
+  readonly #receivers: ReadonlyMap<string, HttpReceiver>;
+  readonly #health: () => Promise<ServiceHealth>;
+  readonly #inHand = new Set<Promise<Response>>();
+  #asking: Promise<ServiceHealth> | undefined;
+  #server: Server | undefined;
+  #isClosed = false;
+
+  constructor(receivers: Readonly<Record<string, HttpReceiver>>, health: () => Promise<ServiceHealth>) {
+    this.#receivers = new Map(Object.entries(receivers));
+    this.#health = health;
+  }
+
+  get port(): number | undefined {
+    return (this.#server?.address() as AddressInfo | null | undefined)?.port;
+  }
+
+  /** See `Service.fetch`. */
+  readonly fetch = async (request: Request): Promise<Response> => {
+    const { pathname } = new URL(request.url);
+    if (pathname === healthPath) return this.#answerHealth();
+    const receiver = this.#receivers.get(pathname);
+    if (receiver === undefined)
+      return problemResponse({ status: 404, code: "not-found", title: "No receiver has this path." });
+    if (this.#isClosed)
+      return problemResponse({
+        status: 503,
+        code: "try-again",
+        title: "The service is stopping.",
+        retryAfterMs: 1_000,
+      });
+    const answer = receiver(request);
+    this.#inHand.add(answer);
+    return answer.finally(() => this.#inHand.delete(answer));
+  };
+
+  /** Rejects if the port is taken. */
+  async listen(port: number, host: string | undefined): Promise<void> {
+    const listener = toNodeListener(this.fetch);
+    const server = createServer((request, response) => {
+      // A connection that is kept alive would hold up the end.
+      response.once("finish", () => this.#isClosed && server.closeIdleConnections());
+      listener(request, response);
+    });
+    await once(server.listen(port, host), "listening");
+    this.#server = server;
+  }
+
+  /** Refuses new requests, and waits for those that have begun. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    const server = this.#server;
+    const closed = new Promise((resolve) => server?.close(resolve));
+    await within(Promise.allSettled(this.#inHand), stopTimeoutMs);
+    if (server !== undefined && !(await within(closed, flushMs))) server.closeAllConnections();
+  }
+
+  /** Anyone who can send a webhook can ask, so the answer has no names or errors, and requests share one question to the brokers. */
+  async #answerHealth(): Promise<Response> {
+    const { status } = await (this.#asking ??= this.#health().finally(() => (this.#asking = undefined)));
+    return Response.json(
+      { status },
+      { status: status === "stopping" ? 503 : 200, headers: { "cache-control": "no-store" } },
+    );
+  }
+}

@@ -1,0 +1,31 @@
+import type { Run, RunHealth } from "../inbox/run/run.ts";
+import type { Work, WorkHealth } from "../inbox/run/work.ts";
+import type { Relay } from "../relay/create-relay.ts";
+import type { DestinationHealth } from "../relay/destination-health.ts";
+
+/** How all parts of a service are doing. */
+export interface ServiceHealth {
+  /** `ok`: all parts work. `degraded`: one does not, and a restart would not help. `stopping`: the service stops, or has stopped. */
+  readonly status: "ok" | "degraded" | "stopping";
+  /** Runs and workers by their name, and the workers of receivers by their path. */
+  readonly runs: Readonly<Record<string, RunHealth | WorkHealth>>;
+  /** The destinations of each relay, in the order of `relays`. */
+  readonly relays: readonly Readonly<Record<string, DestinationHealth>>[];
+}
+
+/** Asks all parts. */
+export async function serviceHealth(
+  running: ReadonlyMap<string, Run | Work>,
+  ownRelays: readonly Relay[],
+  stopping: AbortSignal,
+): Promise<ServiceHealth> {
+  const runs = await Promise.all(
+    [...running].map(async ([name, part]) => [name, await part.health()] as const),
+  );
+  const relays = ownRelays.map((relay) => relay.health());
+  const isWell =
+    runs.every(([, { status }]) => status === "ok") &&
+    relays.flatMap((relay) => Object.values(relay)).every(({ state }) => state === "open");
+  const status = stopping.aborted ? "stopping" : isWell ? "ok" : "degraded";
+  return { status, runs: Object.fromEntries(runs), relays };
+}

@@ -1,0 +1,175 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { httpReceiver } from "../../src/brokers/http/http.ts";
+import {
+  createAdmin,
+  formats,
+  quarantine,
+  type Intake,
+  type MessageHandler,
+  type Source,
+} from "../../src/index.ts";
+import { createRelay } from "../../src/relay.ts";
+import { startService, type ServiceOptions } from "../../src/service/service.ts";
+import { testInbox, type TestInbox } from "../inbox/support.ts";
+import { onTestEnd, type Scope } from "../support/cleanup.ts";
+import { keepLog } from "../support/log.ts";
+import { gate, until } from "../support/wait.ts";
+
+const identity = formats.header({ idHeader: "id", producer: "shop" });
+const post = (id: string): RequestInit => ({ method: "POST", headers: { id }, body: "{}" });
+
+/** A source without messages. `steps` gets what is done to it. */
+function idleSource(steps: string[]): Source & { readonly intake: Promise<Intake> } {
+  let started: (intake: Intake) => void;
+  return {
+    name: "idle",
+    intake: new Promise((resolve) => (started = resolve)),
+    start: async (intake) => started(intake),
+    settle: async () => undefined,
+    stop: async () => void steps.push("source stops"),
+    close: async () => undefined,
+  };
+}
+
+/** A service with a part of each kind. `steps` gets what happens to them. */
+async function startAll(
+  t: Scope,
+  { inbox, store }: TestInbox,
+  handler: MessageHandler<unknown, void>,
+  more: ServiceOptions = {},
+) {
+  const steps: string[] = [];
+  const source = idleSource(steps);
+  const relay = createRelay({ store, destinations: { email: () => undefined }, logger: keepLog().logger });
+  const starting = startService({
+    receivers: { "/hooks": httpReceiver({ inbox, identity, handler }) },
+    runs: { queue: () => (steps.push("run starts"), inbox.run(source, handler)) },
+    relays: [
+      {
+        ...relay,
+        start: () => relay.start().then(() => void steps.push("relay has started")),
+        stop: () => (steps.push("relay stops"), relay.stop()),
+      },
+    ],
+    port: 0,
+    host: "127.0.0.1",
+    close: () => steps.push("close"),
+    ...more,
+  });
+  onTestEnd(t, () => starting.then((service) => service.stop()).catch(() => undefined));
+  return { starting, steps, source };
+}
+
+test("SIGTERM stops the intake, lets a request finish, then stops the relay, and closes last", async (t) => {
+  const [entered, release] = [gate(), gate()];
+  const listeners = process.listeners("SIGTERM");
+  const { starting, steps, source } = await startAll(t, await testInbox(t), async () => {
+    entered.open();
+    await release.opened;
+    steps.push("handler ends");
+  });
+  const service = await starting;
+  await source.intake;
+  const url = `http://127.0.0.1:${service.port}`;
+  assert.deepEqual(await (await fetch(`${url}/health`)).json(), { status: "ok" });
+  assert.equal((await fetch(`${url}/other`, post("0"))).status, 404);
+  const answer = fetch(`${url}/hooks`, post("1"));
+  await entered.opened;
+
+  const [onSignal] = process.listeners("SIGTERM").filter((one) => !listeners.includes(one));
+  onSignal!("SIGTERM");
+  assert.deepEqual(process.listeners("SIGTERM"), listeners, "a second signal ends the process");
+  await until(async () => (await service.health()).runs["queue"]!.status === "ended");
+  assert.equal((await service.fetch(new Request(`${url}/hooks`, post("2")))).status, 503);
+  assert.equal((await service.fetch(new Request(`${url}/health`))).status, 503);
+  release.open();
+  assert.equal((await answer).status, 204);
+  await service.finished;
+  assert.deepEqual(steps, [
+    "relay has started",
+    "run starts",
+    "source stops",
+    "handler ends",
+    "relay stops",
+    "close",
+  ]);
+  await assert.rejects(fetch(`${url}/health`));
+});
+
+test("the service runs the worker of a receiver, which applies a webhook that is retried from quarantine", async (t) => {
+  const at = await testInbox(t);
+  const calls: string[] = [];
+  const { starting } = await startAll(
+    t,
+    at,
+    ({ id }) => (calls.push(id) === 1 ? quarantine("not yet") : undefined),
+    { port: undefined, signals: false },
+  );
+  const service = await starting;
+  assert.equal(service.port, undefined);
+  assert.equal((await service.fetch(new Request("http://localhost/hooks?a=b", post("1")))).status, 202);
+  const admin = createAdmin({ store: at.store });
+  const [entry] = await admin.listQuarantine();
+  await admin.decide("retry", entry!.id, { by: "test", why: "fixed" });
+  await until(() => calls.length === 2);
+});
+
+test("if a run fails, all parts stop and finished rejects with its error", async (t) => {
+  const { starting, steps, source } = await startAll(t, await testInbox(t), () => undefined);
+  const service = await starting;
+  (await source.intake).end(new Error("the queue was deleted"));
+  await assert.rejects(service.finished, { code: "source-failed" });
+  assert.deepEqual(steps.slice(-2), ["relay stops", "close"]);
+  assert.equal((await service.health()).status, "stopping");
+});
+
+test("if the port is taken, what has started is stopped, and the start rejects", async (t) => {
+  const { port } = await (
+    await startAll(t, await testInbox(t), () => undefined, { receivers: {}, runs: {} })
+  ).starting;
+  const listeners = process.listenerCount("SIGINT");
+  const { starting, steps } = await startAll(t, await testInbox(t), () => undefined, { port });
+  await assert.rejects(starting, { code: "EADDRINUSE" });
+  assert.deepEqual(steps.slice(2), ["source stops", "relay stops", "close"]);
+  assert.equal(process.listenerCount("SIGINT"), listeners);
+});
+
+test("an error of close rejects the stop", async (t) => {
+  const close = () => Promise.reject(new Error("no end"));
+  const service = await (await startAll(t, await testInbox(t), () => undefined, { close })).starting;
+  await assert.rejects(service.stop(), /no end/);
+});
+
+test("a part in trouble makes the service degraded, and /health still answers 200, without the error", async (t) => {
+  const at = await testInbox(t);
+  const relay = createRelay({ store: at.store, destinations: { email: () => undefined } });
+  const health = () => ({
+    email: { ...relay.health()["email"]!, state: "paused" as const, lastError: "secret" },
+  });
+  const service = await (await startAll(t, at, () => undefined, { relays: [{ ...relay, health }] })).starting;
+  const { status, runs, relays } = await service.health();
+  assert.deepEqual(
+    [status, Object.keys(runs), relays[0]!["email"]!.lastError],
+    ["degraded", ["/hooks", "queue"], "secret"],
+  );
+  const response = await service.fetch(new Request("http://localhost/health"));
+  assert.deepEqual([response.status, await response.json()], [200, { status: "degraded" }]);
+});
+
+test("wrong options are refused with what to give", async (t) => {
+  const { inbox } = await testInbox(t);
+  const receiver = httpReceiver({ inbox, identity, handler: () => undefined });
+  for (const [options, message] of [
+    [{}, /at least one of/],
+    [{ relay: {} }, /Did you mean relays/],
+    [{ relays: {} }, /list of what createRelay/],
+    [{ receivers: { hooks: receiver } }, /paths such as/],
+    [{ receivers: { "/health": receiver } }, /other than "\/health"/],
+    [{ receivers: { "/hooks": () => undefined } }, /made by httpReceiver/],
+    [{ receivers: { "/hooks": receiver }, port: Number.NaN }, /port/],
+    [{ runs: { queue: {} } }, /must be a function/],
+    [{ runs: { queue: () => undefined } }, /must return what inbox.run/],
+  ] as const)
+    await assert.rejects(startService(options as ServiceOptions), { code: "invalid-option", message });
+});
