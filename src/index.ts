@@ -48,6 +48,7 @@ export type {
   VersionsProtection,
 } from "./inbox/protection.ts";
 export type { ConsumerState } from "./store/consumer-states.ts";
+export type { Stuck } from "./store/stuck/stuck.ts";
 export type { CallOptions } from "./inbox/routing/known-handlers.ts";
 export type { Outcome, Processed } from "./inbox/outcome.ts";
 export type { JoinedResult } from "./inbox/calls/joined-result.ts";

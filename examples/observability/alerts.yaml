@@ -33,18 +33,18 @@ groups:
         annotations:
           summary: "Prometheus gets no numbers from the inbox's database."
           description: "The database is away, or none of the processes with metrics is running."
-      # Raise the limit if your handlers return retryIn(…) with longer waits.
       - alert: InboxMessageWaits
-        expr: max by (inbox_consumer_name) (inbox_waiting_age_seconds) > 3600
+        expr: max by (inbox_consumer_name) (inbox_stuck_messages) > 0
+        for: 5m
         annotations:
-          summary: "A message of {{ $labels.inbox_consumer_name }} has waited for {{ $value | humanizeDuration }}."
-          description: "See: npx --no-install inbox waiting --consumer {{ $labels.inbox_consumer_name }}"
-      # Raise the limit if you ask for effects with a longer delayMs.
+          summary: "{{ $value }} messages of {{ $labels.inbox_consumer_name }} are stuck."
+          description: "See: npx --no-install inbox doctor"
       - alert: InboxEffectWaits
-        expr: max by (inbox_destination_name) (inbox_outbox_age_seconds) > 3600
+        expr: max by (inbox_destination_name) (inbox_stuck_effects) > 0
+        for: 5m
         annotations:
-          summary: "An effect for {{ $labels.inbox_destination_name }} has waited for {{ $value | humanizeDuration }}."
-          description: "See: npx --no-install inbox status"
+          summary: "{{ $value }} effects for {{ $labels.inbox_destination_name }} are stuck."
+          description: "See: npx --no-install inbox doctor"
       - alert: InboxIdsNotDeleted
         expr: max by (inbox_consumer_name) (inbox_ledger_overdue_seconds) > 86400
         annotations:

@@ -7,13 +7,15 @@ import type { QueueStatus } from "../store/queue/queue-status.ts";
 import type { StorageSize } from "../store/storage-size.ts";
 import type { RecentActivity } from "../store/tally.ts";
 import { age, cell, queueName, plainTable } from "./table.ts";
-import { unroutedProblem } from "../doctor/unrouted-problem.ts";
+import { stuckChecks } from "../doctor/stuck-checks.ts";
+import type { Stuck } from "../store/stuck/stuck.ts";
 import type { ConsumerState } from "../store/consumer-states.ts";
 
 /** All that `inbox status` shows. */
 export interface Status {
   readonly queues: readonly QueueStatus[];
   readonly consumers: readonly ConsumerState[];
+  readonly stuck: readonly Stuck[];
   readonly activity: readonly RecentActivity[];
   readonly retention: RetentionStatus;
   readonly storage: readonly StorageSize[];
@@ -37,20 +39,19 @@ export function pageOf({ queues, consumers, activity, retention, storage }: Stat
 }
 
 /** What needs someone's attention, a line each. */
-export function notesOf({ queues, consumers: states, retention, forecast }: Status): readonly string[] {
-  const unattended = queues.filter(isUnattended);
-  const consumers = unattended.flatMap(({ consumer }) => consumer ?? []);
-  const destinations = unattended.flatMap(({ destination }) => destination ?? []);
-  const names = (list: readonly string[]): string => list.map((name) => cell(name)).join(", ");
+export function notesOf({
+  queues,
+  consumers: states,
+  stuck,
+  retention,
+  forecast,
+}: Status): readonly string[] {
   return [
     ...states.flatMap(heldUpLines),
     ...(queues.length === 0 && states.every(({ state }) => state === "stopped")
       ? ["Nothing waits, and no process is running."]
       : []),
-    ...(consumers.length > 0 ? [`No process is running for ${names(consumers)}.`] : []),
-    ...(destinations.length > 0
-      ? [`No relay sends to ${names(destinations)}. Start one that has these destinations.`]
-      : []),
+    ...Object.values(stuckChecks).flatMap((check) => check({ stuck, consumers: states })?.problem ?? []),
     ...retention.sources.flatMap(({ consumer, lost }) =>
       lost === undefined
         ? []
@@ -64,26 +65,21 @@ export function notesOf({ queues, consumers: states, retention, forecast }: Stat
   ];
 }
 
-/** Whether a consumer is paused, is failing, or has messages that no handler takes. */
+/** Whether a consumer is paused or failing. */
 export const isHeldUp = (now: ConsumerState): boolean => heldUpLines(now).length > 0;
 
-function heldUpLines({ consumer, state, pause, unrouted }: ConsumerState): readonly string[] {
+function heldUpLines({ consumer, state, pause }: ConsumerState): readonly string[] {
   const lines = [
     pause && `${cell(pause.by)} paused ${cell(consumer)} ${age(pause.pausedMs)} ago: ${cell(pause.why, 200)}`,
     state === "failing"
       ? `The handler of ${cell(consumer)} keeps failing. "inbox doctor" says what to do.`
       : undefined,
-    unroutedProblem(unrouted)?.problem,
   ];
   return lines.filter((line) => line !== undefined);
 }
 
 const growthLine = ({ bytesPerDay, finalBytes }: Forecast): string =>
   `The ledger grows by ${showBytes(bytesPerDay)} a day${finalBytes === Infinity ? "" : `, to ${showBytes(finalBytes)}`}.`;
-
-/** Whether messages or effects wait, and nothing works on them. */
-export const isUnattended = ({ workers, ready, scheduled, behind }: QueueStatus): boolean =>
-  workers === 0 && ready + scheduled + behind > 0;
 
 type QueueLine = Pick<QueueStatus, "consumer" | "destination"> & Partial<QueueStatus>;
 

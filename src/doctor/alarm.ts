@@ -14,7 +14,8 @@ import { quarantineProblems, type QuarantineProblem } from "../store/doctor/quar
 import { giveTask, takeTask } from "../store/retention/task-lease.ts";
 import type { Store } from "../store/store.ts";
 import { within } from "../util/within.ts";
-import { doctor, findingOf, type Finding, type FindingCode } from "./doctor.ts";
+import { doctor, findingOf, type Finding } from "./doctor.ts";
+import { stuckChecks } from "./stuck-checks.ts";
 
 /**
  * Called once for each new problem: an error that put messages into quarantine, a conflict, or anything else that
@@ -39,13 +40,10 @@ export interface AlarmPace {
 const usualPace: AlarmPace = { everyMs: 60_000, patienceMs: 300_000 };
 
 /** A deployment or a short outage causes these. */
-const mayPass: ReadonlySet<FindingCode> = new Set<FindingCode>([
+const mayPass: ReadonlySet<string> = new Set([
   "consumer-failing",
-  "handler-missing",
-  "consumer-stopped",
   "source-stalled",
-  "relay-stopped",
-  "destination-paused",
+  ...Object.keys(stuckChecks),
 ]);
 /** A problem that comes back earlier is the same one. */
 const forgetMs = 600_000;

@@ -1,4 +1,5 @@
-import { showList } from "../message/show-value.ts";
+import { showList, showValue } from "../message/show-value.ts";
+import type { QueueFilter } from "../store/queue/queue-name.ts";
 import type { Facts } from "./facts.ts";
 
 /** What a check has found. */
@@ -22,6 +23,19 @@ export interface Part {
   readonly name: string;
   readonly details?: string;
 }
+
+/** Where the counts of what waits end, so that they are fast. */
+export const mostCounted = 1_000;
+
+/** `"accounting" (12 messages)`, `"email" (over 1,000 effects)`. */
+export const countedPart = (
+  { consumer, destination }: QueueFilter,
+  count: number,
+  one: string = consumer === undefined ? "effect" : "message",
+): Part => ({
+  name: showValue(consumer ?? destination),
+  details: `${count > mostCounted ? "over 1,000" : count} ${one}${count === 1 ? "" : "s"}`,
+});
 
 /** The problem that these have, if there are any. `list`: the first five, and how many more. */
 export function ifAny(

@@ -1,7 +1,9 @@
 import { launcher } from "../message/printed-command.ts";
+import { wholeNumber } from "../options/whole-number.ts";
 import { checkStore } from "../store/check-store.ts";
 import { quoteSchema } from "../store/schema/schema-name.ts";
 import type { Store } from "../store/store.ts";
+import { stuckAfterMs } from "../store/stuck/stuck.ts";
 import type { Check, Problem } from "./check.ts";
 import { databaseChecks } from "./database-checks.ts";
 import { readFacts } from "./facts.ts";
@@ -21,16 +23,24 @@ export interface Finding extends Required<Problem> {
   readonly code: FindingCode;
 }
 
-/** Only tests need others. */
-const usual = { now: Date.now, oldMs: 3_600_000 };
+export interface DoctorOptions {
+  /** How long something may fail or be overdue before it is a finding. Default: a minute. */
+  readonly stuckAfterMs?: number | undefined;
+  /** For tests: this machine's clock. */
+  readonly now?: (() => number) | undefined;
+  /** For tests: how long a transaction may be open, and a vacuum ago. */
+  readonly oldMs?: number | undefined;
+}
 
 /**
  * Looks for what is wrong with the database, the inbox's processes and its queues. Changes nothing, and takes no longer if the
  * tables are large. Resolves with the findings, the most urgent first.
  */
-export async function doctor(store: Store, { now, oldMs } = usual): Promise<readonly Finding[]> {
+export async function doctor(store: Store, options: DoctorOptions = {}): Promise<readonly Finding[]> {
   checkStore(store);
-  const facts = await readFacts(store, now, oldMs);
+  const { now = Date.now, oldMs = 3_600_000 } = options;
+  const afterMs = wholeNumber("stuckAfterMs", options.stuckAfterMs, stuckAfterMs, 0, 1e12);
+  const facts = await readFacts(store, now, { oldMs, stuckAfterMs: afterMs });
   return (Object.entries(checks) as [FindingCode, Check][]).flatMap(([code, check]) => {
     const found = check(facts);
     return found ? [findingOf(store, code, found)] : [];

@@ -10,14 +10,21 @@ import { listRetention } from "../store/retention/list-retention.ts";
 import { listSources } from "../store/sources/list-sources.ts";
 import type { Store } from "../store/store.ts";
 import { consumerStates } from "../store/consumer-states.ts";
+import { findStuck } from "../store/stuck/stuck.ts";
+import { mostCounted } from "./check.ts";
 import { idFaults } from "./id-checks.ts";
-import { mostCounted } from "./work-checks.ts";
 
 /** What the checks look at. */
 export type Facts = Awaited<ReturnType<typeof readFacts>>;
 
-/** Reads everything first, so that a check needs no database. `oldMs`: how long a transaction may be open, and a vacuum ago. */
-export async function readFacts(store: Store, now: () => number, oldMs: number) {
+interface Ages {
+  /** How long a transaction may be open, and a vacuum ago. */
+  readonly oldMs: number;
+  readonly stuckAfterMs: number;
+}
+
+/** Reads everything first, so that a check needs no database. */
+export async function readFacts(store: Store, now: () => number, { oldMs, stuckAfterMs }: Ages) {
   const askedAt = now();
   const server = await serverFacts(store);
   const answeredAt = now();
@@ -35,6 +42,7 @@ export async function readFacts(store: Store, now: () => number, oldMs: number) 
     tables,
     oldTransaction: await oldTransaction(store, oldMs),
     queues: await rowsOf((from) => queueStatus(from, mostCounted + 1)),
+    stuck: await rowsOf((from) => findStuck(from, stuckAfterMs)),
     consumers: await rowsOf(consumerStates),
     sources: await rowsOf(listSources),
     windows: await rowsOf(listRetention),

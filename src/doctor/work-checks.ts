@@ -1,11 +1,8 @@
 import { showDuration } from "../util/duration.ts";
 import { shellWord, showValue } from "../message/show-value.ts";
 import type { QueueStatus } from "../store/queue/queue-status.ts";
-import { ifAny, type Check, type Part } from "./check.ts";
-import { unroutedProblem } from "./unrouted-problem.ts";
-
-/** Where the counts of what waits end, so that they are fast. */
-export const mostCounted = 1_000;
+import { countedPart, ifAny, type Check, type Part } from "./check.ts";
+import { stuckChecks } from "./stuck-checks.ts";
 
 /** What waits, and will not go on by itself. */
 export const workChecks = {
@@ -42,14 +39,7 @@ export const workChecks = {
     }));
   },
 
-  "handler-missing": ({ consumers }) => unroutedProblem(consumers.flatMap(({ unrouted }) => unrouted)),
-
-  "consumer-stopped": ({ queues }) =>
-    ifAny(counts(queues, "unhandled"), (list) => ({
-      problem: `No process is running for ${list}.`,
-      why: "These messages are stored, and wait until a process handles them.",
-      fix: "Start the consumer. Its log says why it ended. An HTTP receiver needs receiver.work(); process and sqsLambda need inbox.work(handler).",
-    })),
+  ...stuckChecks,
 
   "source-stalled": ({ sources, consumers }) => {
     const paused = consumers.flatMap(({ pause }) => pause?.consumer ?? []);
@@ -92,21 +82,6 @@ export const workChecks = {
       }),
     ),
 
-  "relay-stopped": ({ queues }) =>
-    ifAny(counts(queues, "unsent"), (list) => ({
-      problem: `No relay sends to ${list}.`,
-      why: "These effects were requested, and wait until a relay sends them.",
-      fix: "Start the relay. If one is running, add the destination to its configuration.",
-    })),
-
-  "destination-paused": ({ queues }) =>
-    ifAny(counts(queues, "unsendable"), (list) => ({
-      problem: `Relays cannot send to ${list}.`,
-      why: "These effects wait. Relays try again by themselves.",
-      fix: "Find out what is wrong with the destination. This shows its last error:",
-      commands: ["inbox status"],
-    })),
-
   "quarantine-open": ({ queues }) =>
     ifAny(counts(queues, "quarantined"), (list) => ({
       problem: `Someone has to decide about what is in quarantine: ${list}.`,
@@ -124,28 +99,8 @@ export const workChecks = {
     })),
 } satisfies Record<string, Check>;
 
-const waiting = ({ ready, scheduled }: QueueStatus): number => ready + scheduled;
-
-/** Relays pause a destination after several failures. With few effects, that takes long. */
-const acceptsNothing = ({ destination, workers, error, lastSentMs = Infinity }: QueueStatus): boolean =>
-  destination !== undefined && workers > 0 && error !== undefined && lastSentMs > 60_000;
-
-/** How much does not go on in a queue, for each reason. */
-const stuck = {
-  unhandled: (queue) => (queue.consumer !== undefined && queue.workers === 0 ? waiting(queue) : 0),
-  unsent: (queue) => (queue.destination !== undefined && queue.workers === 0 ? waiting(queue) : 0),
-  unsendable: (queue) => (queue.paused > 0 ? waiting(queue) : acceptsNothing(queue) ? queue.failed : 0),
-  quarantined: (queue) => queue.quarantined,
-  blockedKeys: (queue) => queue.blockedKeys,
-} satisfies Record<string, (queue: QueueStatus) => number>;
-
-/** `"accounting" (12 messages)`, `"email" (over 1,000 effects)`: queues that have some. */
-const counts = (queues: readonly QueueStatus[], name: keyof typeof stuck): readonly Part[] =>
-  queues.flatMap((queue) => {
-    const { consumer, destination } = queue;
-    const count = stuck[name](queue);
-    if (count === 0) return [];
-    const one = name === "blockedKeys" ? "key" : consumer === undefined ? "effect" : "message";
-    const number = count > mostCounted ? "over 1,000" : count;
-    return { name: showValue(consumer ?? destination), details: `${number} ${one}${count === 1 ? "" : "s"}` };
-  });
+/** The queues that have some. */
+const counts = (queues: readonly QueueStatus[], name: "quarantined" | "blockedKeys"): readonly Part[] =>
+  queues
+    .filter((queue) => queue[name] > 0)
+    .map((queue) => countedPart(queue, queue[name], name === "blockedKeys" ? "key" : undefined));

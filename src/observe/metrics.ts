@@ -124,6 +124,20 @@ export const storeMetrics = {
     description: "For how long the oldest of these messages has waited.",
     attributes: [consumer],
   },
+  stuckMessages: {
+    name: "inbox.stuck.messages",
+    type: "gauge",
+    unit: "{message}",
+    description: "Messages that have been failing or overdue for more than a minute.",
+    attributes: [consumer],
+  },
+  stuckEffects: {
+    name: "inbox.stuck.effects",
+    type: "gauge",
+    unit: "{effect}",
+    description: "Effects that have been failing or overdue for more than a minute.",
+    attributes: [destination],
+  },
   quarantineOpen: {
     name: "inbox.quarantine.open",
     type: "gauge",

@@ -30,6 +30,7 @@ import { queueStatus, type QueueStatus } from "../store/queue/queue-status.ts";
 import { erase, type Erased, type ErasedEffect } from "../store/retention/erase.ts";
 import { countOlder, setWindow, type RetentionScope } from "../store/retention/set-window.ts";
 import { retireSource } from "../store/sources/retire-source.ts";
+import { findStuck, stuckAfterMs, type Stuck } from "../store/stuck/stuck.ts";
 import { wholeNumber } from "../options/whole-number.ts";
 import { checkedDecider } from "./decider.ts";
 import { explain, type Explanation, type ExplainRequest } from "./explain.ts";
@@ -88,6 +89,8 @@ export interface Admin {
   status(): Promise<readonly QueueStatus[]>;
   /** What each consumer is doing now, and when it last applied a message. */
   consumers(): Promise<readonly ConsumerState[]>;
+  /** What has been failing or overdue for longer than `afterMs` (default: a minute), whatever the cause. Empty in a healthy system. */
+  stuck(options?: { readonly afterMs?: number | undefined }): Promise<readonly Stuck[]>;
   /**
    * Keeps all processes of a consumer from starting handlers, within two seconds. Resolves with false if it was paused already.
    * Rejects with `invalid-option` for a consumer that has never used this inbox.
@@ -210,6 +213,8 @@ export function createAdmin(options: AdminOptions): Admin {
   return {
     status: () => queueStatus(store),
     consumers: () => consumerStates(store),
+    stuck: async ({ afterMs } = {}) =>
+      findStuck(store, wholeNumber("afterMs", afterMs, stuckAfterMs, 0, 1e12)),
     pause: (consumer, decider) => pauseConsumer(store, { kind: "pause", consumer }, decider),
     resume: (consumer, decider) => pauseConsumer(store, { kind: "resume", consumer }, decider),
     explain: (request) => explain(store, request),

@@ -10,7 +10,7 @@ import { isSchemaStores, type SchemaStores } from "../store/many-schemas/schema-
 import type { Store } from "../store/store.ts";
 import { checkNames, type OptionNames } from "../options/known-options.ts";
 import { wholeNumber } from "../options/whole-number.ts";
-import { reportHealth, withProblem, type DestinationHealth } from "./destination-health.ts";
+import { reportHealth, withProblem, withStuck, type DestinationHealth } from "./destination-health.ts";
 import { destinationSettings } from "./destination-settings.ts";
 import { DestinationWorker } from "./destination-worker.ts";
 import type { DeliverFunction, Destination } from "./destination.ts";
@@ -81,7 +81,7 @@ function createOneRelay(limits: RelayLimits, options: RelayOptions, store: Store
   const leaseMs = wholeNumber("workerLeaseMs", options.workerLeaseMs, 10_000, 100, 86_400_000);
   const stopTimeoutMs = wholeNumber("stopTimeoutMs", options.stopTimeoutMs, 10_000, 0, 86_400_000);
   const log = createLog(options.logger);
-  const watch = new StoreWatch(store, log);
+  const watch = new StoreWatch(store, log, names.map(destinationQueue));
   const alarm = alarmFrom(store, options.onProblem, log);
   const guard = new CrashGuard({
     store,
@@ -129,6 +129,11 @@ function createOneRelay(limits: RelayLimits, options: RelayOptions, store: Store
       for (const worker of workers) worker.wake();
     },
     health: () =>
-      Object.fromEntries(workers.map((worker) => [worker.name, withProblem(worker.health(), watch.problem)])),
+      Object.fromEntries(
+        workers.map((worker) => [
+          worker.name,
+          withProblem(withStuck(worker, watch.stuck.found), watch.problem),
+        ]),
+      ),
   };
 }

@@ -1,3 +1,4 @@
+import type { Stuck } from "../store/stuck/stuck.ts";
 import { reportDestinations } from "../store/workers/report.ts";
 import type { RelayContext } from "./relay-context.ts";
 
@@ -18,6 +19,8 @@ export interface DestinationHealth {
   readonly lastError: string | undefined;
   /** How many of its recipients are paused, such as customers with their own URLs. */
   readonly pausedRecipients: number;
+  /** Its effects that have been failing or overdue for a minute, as of 15 seconds ago at most. Missing if there are none. */
+  readonly stuck?: readonly Stuck[] | undefined;
 }
 
 /** No destination gets anything while the relay's database is away or locked. */
@@ -27,6 +30,12 @@ export const withProblem = (health: DestinationHealth, problem: string | undefin
 interface Reporter {
   readonly name: string;
   health(): DestinationHealth;
+}
+
+/** The health of a destination, with those of `found` that are its own. */
+export function withStuck(reporter: Reporter, found: readonly Stuck[]): DestinationHealth {
+  const stuck = found.filter(({ destination }) => destination === reporter.name);
+  return stuck.length === 0 ? reporter.health() : { ...reporter.health(), stuck };
 }
 
 const everyMs = 2_000;

@@ -1,4 +1,5 @@
 import { lockLookMs, LockWatch } from "../doctor/lock-watch.ts";
+import { stuckLookMs, StuckWatch } from "../doctor/stuck-watch.ts";
 import { codeOf } from "../errors.ts";
 import { errorToLog } from "../message/error-text.ts";
 import { publish } from "../observe/events.ts";
@@ -11,13 +12,15 @@ export class StoreWatch {
   readonly #schema: string;
   readonly #log: Log;
   readonly #locks: LockWatch;
+  readonly stuck: StuckWatch;
   /** Why it is away. */
   #outage: string | undefined;
-  #timer: NodeJS.Timeout | undefined;
+  #timers: readonly NodeJS.Timeout[] | undefined;
 
-  constructor(store: StoreCore, log: Log) {
+  constructor(store: StoreCore, log: Log, queues: readonly string[]) {
     this.#schema = store.schema;
     this.#locks = new LockWatch(store, log);
+    this.stuck = new StuckWatch(store, queues, log);
     this.#log = log;
   }
 
@@ -30,13 +33,16 @@ export class StoreWatch {
     return this.#outage ?? this.#locks.problem;
   }
 
-  /** Looks for locked tables until `stop` is called. */
+  /** Looks for locked tables and stuck effects until `stop` is called. */
   start(): void {
-    this.#timer ??= setInterval(() => void this.#locks.look(), lockLookMs).unref();
+    this.#timers ??= [
+      setInterval(() => void this.#locks.look(), lockLookMs).unref(),
+      setInterval(() => void this.stuck.look(), stuckLookMs).unref(),
+    ];
   }
 
   stop(): void {
-    clearInterval(this.#timer);
+    this.#timers?.forEach(clearInterval);
   }
 
   /** Call it with the error of any statement. */

@@ -18,7 +18,9 @@ export function sumHealths(list: readonly Healths[]): Healths {
   const sums: Record<string, DestinationHealth> = {};
   for (const [name, one] of list.flatMap((healths) => Object.entries(healths))) {
     const sum = sums[name] ?? nothingSent;
+    const stuck = [...(sum.stuck ?? []), ...(one.stuck ?? [])];
     sums[name] = {
+      ...(stuck.length > 0 && { stuck }),
       state: one.state === "open" ? sum.state : one.state,
       inHand: sum.inHand + one.inHand,
       sent: sum.sent + one.sent,

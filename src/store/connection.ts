@@ -119,6 +119,8 @@ export const queryByIndex = <Row>(
   values?: readonly unknown[],
 ): Promise<Row[]> =>
   transaction(store, (connection) => {
+    // Without scans, a small table can look so costly that PostgreSQL would compile the statement, for seconds.
+    void connection.rows("set local jit = off");
     void connection.rows("set local enable_seqscan = off");
     return connection.rows<Row>(sql, values);
   });

@@ -5,13 +5,15 @@ import { countDecided } from "../store/quarantine/decision.ts";
 import { queueStatus } from "../store/queue/queue-status.ts";
 import { listRetention } from "../store/retention/list-retention.ts";
 import { storageSize } from "../store/storage-size.ts";
+import { countStuck, findStuck } from "../store/stuck/stuck.ts";
 import type { Store } from "../store/store.ts";
 
 /** Replaces what the tally knows about the database. After a failure it knows nothing. */
 export async function measureStore(store: Store, tally: Tally): Promise<void> {
   try {
-    const [queues, retention, decided, sizes, recovered, ledgerSeconds] = [
+    const [queues, stuck, retention, decided, sizes, recovered, ledgerSeconds] = [
       await queueStatus(store),
+      await findStuck(store),
       await listRetention(store),
       await countDecided(store),
       await storageSize(store),
@@ -30,6 +32,10 @@ export async function measureStore(store: Store, tally: Tally): Promise<void> {
       tally.record(age, [name], (queue.oldestMs ?? 0) / 1_000);
       if (consumer === undefined) tally.record(waiting, [name, "quarantined"], queue.quarantined);
       else tally.record(metrics.quarantineOpen, [name], queue.quarantined);
+    }
+    for (const queue of [...queues, ...stuck]) {
+      const metric = queue.consumer === undefined ? metrics.stuckEffects : metrics.stuckMessages;
+      tally.record(metric, [queue.consumer ?? queue.destination!], countStuck(stuck, queue));
     }
     for (const [consumer, overdueMs] of longest(retention))
       tally.record(metrics.ledgerOverdue, [consumer], overdueMs / 1_000);

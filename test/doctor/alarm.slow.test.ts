@@ -16,6 +16,7 @@ import { runInbox } from "../cli/run-inbox.ts";
 import { listSource, until } from "../inbox/waiting/support.ts";
 import { consumer, put, putMany, testStore } from "../operate/quarantine/support.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
+import { letTimePass } from "./time-passes.ts";
 import { keepLog } from "../support/log.ts";
 
 /** Makes a time that is remembered of each problem a time long ago. */
@@ -120,11 +121,13 @@ test("short outages are not told: a stopped consumer has to be away for a while"
   const { told, onProblem } = keepTold();
   const alarm = new Alarm({ store, onProblem, log: createLog(keepLog().logger) });
   await inbox.accept({ producer: "shop", id: "1", payload: "{}" });
+  await letTimePass(pool);
   await alarm.look(0);
   await inbox.work(() => undefined, { untilDrained: true }).finished;
   await alarm.look(0);
   await longAgo(pool, "since");
   await inbox.accept({ producer: "shop", id: "2", payload: "{}" });
+  await letTimePass(pool);
   await alarm.look(0);
   assert.equal(told.length, 0);
   await longAgo(pool, "since");

@@ -17,6 +17,8 @@ import { reportDestinations } from "../../src/store/workers/report.ts";
 import type { Store } from "../../src/store/store.ts";
 import { runHere } from "../cli/in-process.ts";
 import { consumer, put, putMany } from "../operate/quarantine/support.ts";
+import { letTimePass } from "./time-passes.ts";
+import { keepLog } from "../support/log.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { pgbouncerPath, startPgbouncer } from "../support/pgbouncer.ts";
 import { installInbox, ownServer, testDatabase, testPool, type TestDatabase } from "../support/postgres.ts";
@@ -54,6 +56,14 @@ async function requestEffect({ store, pool }: Pick<Given, "store" | "pool">): Pr
   });
   await client.query("commit");
   client.release();
+}
+
+async function waitBesideWorker({ store, pool }: Given): Promise<void> {
+  await createInbox({ store, consumer }).accept(message("1"));
+  await pool.query(
+    "insert into worker (id, queue, lease_until) values (gen_random_uuid(), $1, now() + interval '1 hour')",
+    [consumer],
+  );
 }
 
 /** What processes have counted a minute ago. */
@@ -101,12 +111,6 @@ const faults: Record<FindingCode, (given: Given) => Promise<Planted | "skipped" 
     );
   },
   "consumer-stopped": async ({ store }) => void (await createInbox({ store, consumer }).accept(message("1"))),
-  "source-stalled": async ({ store, pool }) => {
-    await reportProgress(store, reader, progress);
-    await pool.query("update source set advanced_at = now() - interval '1 hour'");
-  },
-  "messages-expire": ({ store }) =>
-    reportProgress(store, reader, { ...progress, behindMs: 5 * dayMs, keptMs: 7 * dayMs }),
   "relay-stopped": requestEffect,
   "destination-paused": async (given) => {
     await requestEffect(given);
@@ -114,6 +118,23 @@ const faults: Record<FindingCode, (given: Given) => Promise<Planted | "skipped" 
     const report = { destination: "email", pausedForMs: 60_000, ...counts };
     await reportDestinations(given.store, randomUUID(), [report], false);
   },
+  "sender-must-retry": async ({ store }) =>
+    void (await createInbox({ store, consumer, logger: keepLog().logger }).process(message("1"), () =>
+      assert.fail("no rate"),
+    )),
+  "keeps-failing": async (given) => {
+    await waitBesideWorker(given);
+    await given.pool.query(
+      "update waiting set state = 'scheduled', due_at = now() + interval '1 hour', last_code = 'handler-failed'",
+    );
+  },
+  overdue: waitBesideWorker,
+  "source-stalled": async ({ store, pool }) => {
+    await reportProgress(store, reader, progress);
+    await pool.query("update source set advanced_at = now() - interval '1 hour'");
+  },
+  "messages-expire": ({ store }) =>
+    reportProgress(store, reader, { ...progress, behindMs: 5 * dayMs, keptMs: 7 * dayMs }),
   "quarantine-open": ({ store }) => put(store, "1"),
   "keys-blocked": async ({ pool }) => {
     await putMany(pool, 3, 1);
@@ -207,6 +228,7 @@ test("the doctor finds each planted fault, and nothing else", { timeout: 120_000
         postgres(await testPool(t, { url, options: `-c ${setting}` }), { schema });
       const planted = (await plant({ ...database, t, store, withSetting })) ?? {};
       if (planted === "skipped") return;
+      await letTimePass(pool);
       const { aheadMs = 0, oldMs = 3_600_000, also = [] } = planted;
       const found = await doctor(planted.store ?? store, { now: () => Date.now() + aheadMs, oldMs });
       assert.deepEqual(
@@ -245,12 +267,14 @@ test("the doctor finds each planted fault, and nothing else", { timeout: 120_000
       await work.stop();
 
       await inbox.accept(message("3"));
+      assert.equal((await run("--json")).stdout, "[]\n");
+      await letTimePass(pool);
       const { code, stdout } = await run("--json");
       const [finding] = JSON.parse(stdout) as Finding[];
       assert.deepEqual([code, finding?.code, finding?.commands], [3, "consumer-stopped", []]);
       assert.match(
         (await run()).stdout,
-        /^consumer-stopped: No process is running for "accounting" \(1 message\)\.\n  \w/,
+        /^consumer-stopped: No process is running for "accounting" \(1 message, for \d+m\)\.\n  \w/,
       );
 
       // Too few effects for relays to pause the destination.
@@ -261,7 +285,8 @@ test("the doctor finds each planted fault, and nothing else", { timeout: 120_000
       const counts = { sent: 0, failed: 1, inHand: 0, lastSentMs: undefined, lastError: "no answer" };
       const report = { destination: "email", pausedForMs: undefined, ...counts };
       await reportDestinations(store, randomUUID(), [report], false);
-      assert.match((await run()).stdout, /Relays cannot send to "email" \(1 effect\)/);
+      await letTimePass(pool);
+      assert.match((await run()).stdout, /Relays cannot send to "email" \(1 effect, for \d+m\)/);
     },
   );
 });

@@ -82,6 +82,11 @@ const contract: Readonly<Record<string, readonly string[]>> = {
     `inbox_waiting_messages{${later},inbox_state="behind"} 0`,
   ],
   "inbox.waiting.age gauge s": [`inbox_waiting_age_seconds{${c}} 0`, `inbox_waiting_age_seconds{${later}} ?`],
+  "inbox.stuck.messages gauge {message}": [
+    `inbox_stuck_messages{${c}} 0`,
+    `inbox_stuck_messages{${later}} 0`,
+  ],
+  "inbox.stuck.effects gauge {effect}": [`inbox_stuck_effects{${d}} 0`],
   "inbox.quarantine.open gauge {entry}": [
     `inbox_quarantine_open{${c}} 1`,
     `inbox_quarantine_open{${later}} 0`,

@@ -2,7 +2,6 @@ import type { Command } from "commander";
 import { forecast } from "../../doctor/growth.ts";
 import { needsAttention as retentionNeedsAttention } from "../../operate/retention/retention-status.ts";
 import { ledgerGrowth } from "../../store/doctor/ledger-growth.ts";
-import type { QueueStatus } from "../../store/queue/queue-status.ts";
 import { storageSize } from "../../store/storage-size.ts";
 import { recentActivity } from "../../store/tally.ts";
 import { storeCommand, withStore, type Opened, type StoreOptions } from "../command.ts";
@@ -10,7 +9,7 @@ import { exitCodes, UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { showLive } from "../live-page.ts";
 import { withLockNotice } from "../lock-notice.ts";
-import { isHeldUp, isUnattended, notesOf, pageOf, type Status } from "../status-page.ts";
+import { isHeldUp, notesOf, pageOf, type Status } from "../status-page.ts";
 
 interface Options extends StoreOptions {
   readonly watch?: true;
@@ -23,7 +22,7 @@ consumers did in the last five minutes, how far their sources are settled, how
 long ids are kept, and what the tables take on disk.
 
 Exit code 3: a consumer is failing or paused, or something needs a decision,
-waits and no process works on it, or keeps ids longer than their window.
+is stuck for a minute, or keeps ids longer than their window.
 "inbox doctor" says what to do.`;
 
 /** `inbox status`: one page of numbers. */
@@ -50,7 +49,8 @@ export const statusCommand = (io: Io): Command =>
         else if (page !== "") io.print(page);
         for (const line of notesOf(status)) io.say(line);
         if (
-          queues.some(needsAttention) ||
+          queues.some(({ quarantined }) => quarantined > 0) ||
+          others.stuck.length > 0 ||
           others.consumers.some(isHeldUp) ||
           retentionNeedsAttention(others.retention)
         )
@@ -63,12 +63,10 @@ async function readStatus({ admin, store }: Opened): Promise<Status> {
   return {
     queues: await admin.status(),
     consumers: await admin.consumers(),
+    stuck: await admin.stuck(),
     activity: await recentActivity(store),
     retention,
     storage: await storageSize(store),
     forecast: forecast(await ledgerGrowth(store), retention.windows),
   };
 }
-
-const needsAttention = (row: QueueStatus): boolean =>
-  row.quarantined > 0 || row.paused > 0 || isUnattended(row);

@@ -1,6 +1,6 @@
 import { firstDelay, nextDelay } from "../../queue/retry.ts";
 import { settle } from "../settle.ts";
-import { countFailure } from "./count-failure.ts";
+import { countFailure, noteUncounted } from "./count-failure.ts";
 import type { FailurePolicy } from "./failure-policy.ts";
 import { quarantineItem } from "./quarantine-item.ts";
 import { spareIfAllFail } from "./spare.ts";
@@ -15,6 +15,7 @@ export const answerCaller: FailurePolicy = {
     const { retry } = context.settings;
     const { error } = failure;
     if (!failure.counts) {
+      await noteUncounted(context, item, failure);
       const retryAfterMs = failure.afterMs ?? firstDelay(retry);
       settle(context, item, { outcome: "failed", settle: "retry", retryAfterMs, error });
       return false;

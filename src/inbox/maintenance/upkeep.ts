@@ -1,5 +1,6 @@
 import type { Alarm } from "../../doctor/alarm.ts";
 import { lockLookMs, LockWatch } from "../../doctor/lock-watch.ts";
+import { stuckLookMs, StuckWatch } from "../../doctor/stuck-watch.ts";
 import type { IdWatch } from "../../observe/id-watch.ts";
 import type { Log } from "../../observe/log.ts";
 import type { StoreCore } from "../../store/connection.ts";
@@ -39,6 +40,7 @@ export class Upkeep {
   readonly #failover: FailoverWatch;
   readonly #cleanup: BackgroundCleanup;
   readonly #locks: LockWatch;
+  readonly stuck: StuckWatch;
   readonly #idMemory: IdMemory;
   #recordedAt = -Infinity;
   #busyAt: number | undefined;
@@ -55,6 +57,7 @@ export class Upkeep {
     this.#failover = new FailoverWatch(store, consumer, log);
     this.#cleanup = new BackgroundCleanup(parts);
     this.#locks = new LockWatch(store, log);
+    this.stuck = new StuckWatch(store, [consumer], log);
     this.#idMemory = new IdMemory(parts);
   }
 
@@ -134,6 +137,7 @@ export class Upkeep {
     this.#timers = [
       setInterval(() => void this.#tick(), this.#parts.pace.everyMs).unref(),
       setInterval(() => void this.#locks.look(), lockLookMs).unref(),
+      setInterval(() => void this.stuck.look(), stuckLookMs).unref(),
       setInterval(() => void this.#idMemory.sync(), this.#parts.lookEveryMs).unref(),
     ];
   }

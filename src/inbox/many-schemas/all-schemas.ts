@@ -131,7 +131,17 @@ export class AllSchemas implements Worker {
     const missing = [...this.#missing].map((schema) => ({ schema, status: "store-away" }));
     const named = [...bad, ...missing].slice(0, mostNamed).map((one) => [one.schema, one.status]);
     const transactions = all[0]?.transactions ?? home.transactions;
-    return { status, lastError, transactions, schemas: Object.fromEntries(named) as Trouble["schemas"] };
+    const ofSchemas = [...this.#schemas].flatMap(([schema, one]) =>
+      (one.trouble().stuck ?? []).map((row) => ({ ...row, schema })),
+    );
+    const stuck = [...(home.stuck ?? []), ...ofSchemas].slice(0, mostNamed);
+    return {
+      status,
+      lastError,
+      transactions,
+      stuck,
+      schemas: Object.fromEntries(named) as Trouble["schemas"],
+    };
   }
 
   listening(): boolean {

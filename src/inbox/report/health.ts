@@ -1,5 +1,6 @@
 import { errorToLog } from "../../message/error-text.ts";
 import type { LostTime } from "../../store/retention/report-use.ts";
+import type { Stuck } from "../../store/stuck/stuck.ts";
 import { failureText } from "./announce.ts";
 import type { CleanupHealth } from "../maintenance/cleanup.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -15,6 +16,11 @@ export interface Health {
   readonly status: "ok" | "failing" | "stalled" | "store-away" | "ended";
   /** Whether someone has paused the consumer. `status` stays `ok` then, so that nothing restarts the process. */
   readonly paused: boolean;
+  /**
+   * The consumer's messages that have been failing or overdue for a minute, in any process, as of 15 seconds ago at most. Missing if
+   * there are none. It does not change `status`: a restart would not help.
+   */
+  readonly stuck?: readonly (Stuck & { readonly schema?: string })[] | undefined;
   /** While `failing`, the last error. If the run `ended` with an error, that one. */
   readonly lastError: string | undefined;
   /** Milliseconds since a message had its outcome, or since the start. */
@@ -38,7 +44,7 @@ export interface Health {
 }
 
 /** What keeps messages from being applied. */
-export interface Trouble extends Pick<Health, "transactions"> {
+export interface Trouble extends Pick<Health, "transactions" | "stuck"> {
   readonly status: "ok" | "failing" | "store-away";
   readonly lastError?: string | undefined;
   readonly schemas?: Readonly<Record<string, "failing" | "store-away">> | undefined;
@@ -49,9 +55,10 @@ export function troubleIn(context: LaneContext, isStoreAway: boolean): Trouble {
   const locked = context.upkeep.locked();
   if (locked !== undefined) return { status: "store-away", lastError: locked };
   const error = context.recent.failing();
+  const stuck = context.upkeep.stuck.found;
   return error === undefined
-    ? { status: "ok" }
-    : { status: "failing", lastError: failureText(context, error) };
+    ? { status: "ok", stuck }
+    : { status: "failing", stuck, lastError: failureText(context, error) };
 }
 
 interface Facts extends Pick<Health, "idleMs" | "inHand"> {
@@ -68,6 +75,7 @@ export function healthOf(context: LaneContext, facts: Facts): Health {
   const health = (status: Health["status"], lastError?: string): Health => ({
     status,
     paused: context.pause.isOn,
+    ...(trouble.stuck?.length ? { stuck: trouble.stuck } : {}),
     lastError,
     schemas: trouble.schemas,
     transactions: trouble.transactions,

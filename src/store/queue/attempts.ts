@@ -1,4 +1,4 @@
-import { transaction, type Connection, type StoreCore } from "../connection.ts";
+import { query, transaction, type Connection, type StoreCore } from "../connection.ts";
 import type { Claim } from "../ledger/claim.ts";
 import { lockRecord } from "../logs/follow.ts";
 import type { RecordPosition } from "../logs/log-position.ts";
@@ -11,6 +11,8 @@ export interface FailedAttempt extends Claim {
   readonly position?: RecordPosition | undefined;
   readonly code: string;
   readonly error: string;
+  /** Whether its sender has to deliver it again. */
+  readonly isAwaited?: boolean | undefined;
 }
 
 export interface AttemptCount {
@@ -21,8 +23,8 @@ export interface AttemptCount {
 }
 
 const insertAttemptSql = `
-insert into inbox.attempt (queue, handler_version, outcome, digest, tenant, producer, message_id, code, error)
-values ($1::text, $2::text, 'failed', $3::text::uuid, $4::text, $5::text, $6::text, $7::text, $8::text)`;
+insert into inbox.attempt (queue, handler_version, outcome, digest, tenant, producer, message_id, code, error, awaited)
+values ($1::text, $2::text, 'failed', $3::text::uuid, $4::text, $5::text, $6::text, $7::text, $8::text, $9::text::uuid)`;
 
 /** By the indexes on digests. A decision about a quarantined message begins a new count. */
 const countAttemptsSql = `
@@ -44,10 +46,10 @@ export async function countAttempts(connection: Connection, digest: string): Pro
 export function insertAttempt(
   connection: Connection,
   { consumer, handlerVersion }: ConsumerName,
-  { digest, tenant, producer, id, code, error }: Omit<FailedAttempt, "fingerprint">,
+  { digest, tenant, producer, id, code, error, isAwaited }: Omit<FailedAttempt, "fingerprint">,
 ): Promise<AttemptCount> {
   const values = [consumer, handlerVersion, digest, tenant, producer, id, code, error];
-  void connection.rows(insertAttemptSql, values);
+  void connection.rows(insertAttemptSql, [...values, isAwaited ? digest : undefined]);
   return countAttempts(connection, digest);
 }
 
@@ -65,4 +67,15 @@ export async function recordAttempt(
     if (attempt.position !== undefined) await lockRecord(connection, name.consumer, attempt.position);
     return insertAttempt(connection, name, { ...attempt, error });
   });
+}
+
+/** Records a failure that does not count, of a message that its sender has to deliver again. */
+export async function recordAwaited(
+  store: StoreCore,
+  { consumer, handlerVersion }: ConsumerName,
+  { digest, tenant, producer, id, code, error }: FailedAttempt,
+): Promise<void> {
+  const sealed = await store.sealer.sealText(safeText(error, errorLimit));
+  const values = [consumer, handlerVersion, undefined, tenant, producer, id, code, sealed, digest];
+  await query(store, insertAttemptSql, values);
 }

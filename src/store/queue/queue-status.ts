@@ -44,7 +44,7 @@ const lists = {
 };
 
 /** One probe for each queue, however many rows it has. */
-const queuesIn = ([name, list]: readonly [string, string]): string => `${name} as (
+export const queuesIn = ([name, list]: readonly [string, string]): string => `${name} as (
   (select t.queue from ${list} order by t.queue limit 1)
   union all
   select (select t.queue from ${list} and t.queue > n.queue order by t.queue limit 1) from ${name} n where n.queue is not null)`;

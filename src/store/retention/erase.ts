@@ -112,9 +112,10 @@ const eraseEntriesSql = eraseEntries("e.id = any ($1::text::bigint[])");
 /** By primary key. A duplicate request then gets the answer of a message without a response. */
 const eraseResponseSql = "delete from inbox.response r where r.digest = $1::text::uuid returning 1";
 
-/** By attempt_digest. */
+/** By attempt_digest, and a scan of attempt_awaited. */
 const eraseAttemptsSql = `
-update inbox.attempt a set error = 'erased' where a.digest = $1::text::uuid and a.error <> 'erased' returning 1`;
+update inbox.attempt a set error = 'erased'
+ where (a.digest = $1::text::uuid or a.awaited = $1::text::uuid) and a.error <> 'erased' returning 1`;
 
 /** Scans: this is done rarely. */
 const eraseEffectsSql = [

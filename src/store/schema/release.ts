@@ -4,6 +4,7 @@ import { managedServers } from "./steps/managed-servers.ts";
 import { restores } from "./steps/restores.ts";
 import { deliveryCount } from "./steps/delivery-count.ts";
 import { repairedBodies } from "./steps/repaired-bodies.ts";
+import { awaitedMessages, failingRows } from "./steps/failing-work.ts";
 import { incidents } from "./steps/incidents.ts";
 import { quickClaims } from "./steps/quick-claims.ts";
 import { routes } from "./steps/routes.ts";
@@ -69,6 +70,18 @@ export const thisRelease: Release = {
       oldestRelease: "0.1.0",
       alters: [],
       sql: (schema) => nameSchema(quickClaims, schema),
+    },
+    {
+      name: "failing-rows",
+      oldestRelease: "0.1.0",
+      alters: ["waiting"],
+      sql: (schema) => nameSchema(failingRows, schema),
+    },
+    {
+      name: "awaited-messages",
+      oldestRelease: "0.1.0",
+      alters: ["attempt"],
+      sql: (schema) => nameSchema(awaitedMessages, schema),
     },
   ],
 };

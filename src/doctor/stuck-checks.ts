@@ -1,0 +1,101 @@
+import { shellWord } from "../message/show-value.ts";
+import { queueOf } from "../store/queue/queue-name.ts";
+import type { ConsumerState } from "../store/consumer-states.ts";
+import { countStuck, type Stuck } from "../store/stuck/stuck.ts";
+import { showDuration } from "../util/duration.ts";
+import { countedPart, ifAny, type Part, type Problem } from "./check.ts";
+import { unroutedProblem } from "./unrouted-problem.ts";
+
+interface StuckFacts {
+  readonly stuck: readonly Stuck[];
+  readonly consumers: readonly ConsumerState[];
+}
+
+/** Puts into words what `findStuck` has found. Each of its rows belongs to one of these. */
+export const stuckChecks = {
+  "handler-missing": ({ stuck, consumers }) =>
+    unroutedProblem(
+      consumers
+        .filter(({ consumer }) =>
+          stuck.some((one) => one.consumer === consumer && one.cause === "no-handler"),
+        )
+        .flatMap(({ unrouted }) => unrouted),
+    ),
+
+  "consumer-stopped": ({ stuck }) =>
+    ifAny(
+      partsOf(stuck.filter((one) => one.cause === "no-process" && one.consumer !== undefined)),
+      (list) => ({
+        problem: `No process is running for ${list}.`,
+        why: "These messages are stored, and wait until a process handles them.",
+        fix: "Start the consumer. Its log says why it ended. An HTTP receiver needs receiver.work(); process and sqsLambda need inbox.work(handler).",
+      }),
+    ),
+
+  "relay-stopped": ({ stuck }) =>
+    ifAny(
+      partsOf(stuck.filter((one) => one.cause === "no-process" && one.consumer === undefined)),
+      (list) => ({
+        problem: `No relay sends to ${list}.`,
+        why: "These effects were requested, and wait until a relay sends them.",
+        fix: "Start the relay. If one is running, add the destination to its configuration.",
+      }),
+    ),
+
+  "destination-paused": ({ stuck }) =>
+    ifAny(partsOf(stuck.filter(({ cause }) => cause === "destination-paused")), (list) => ({
+      problem: `Relays cannot send to ${list}.`,
+      why: "These effects wait. Relays try again by themselves.",
+      fix: "Find out what is wrong with the destination. This shows its last error:",
+      commands: ["inbox status"],
+    })),
+
+  "sender-must-retry": ({ stuck }) =>
+    ifAny(partsOf(withoutCause(stuck, "sender")), (list) => ({
+      problem: `Messages failed, and wait for their sender to try again: ${list}.`,
+      why: "They are not stored. If the sender gives up before they succeed, they are lost.",
+      fix: "Remove the cause, then wait for the sender or ask it to send them again. The page Problems lists them by cause:",
+      commands: ["inbox console"],
+    })),
+
+  "keeps-failing": ({ stuck, consumers }) => {
+    // The finding consumer-failing says more about these.
+    const failing = consumers.filter(({ state }) => state === "failing").map(({ consumer }) => consumer);
+    const rows = withoutCause(stuck, "attempt").filter(({ consumer = "" }) => !failing.includes(consumer));
+    return ifAny(partsOf(rows), (list) => ({
+      problem: `Attempts keep failing: ${list}.`,
+      why: "They are tried again by themselves. Later ones with the same key wait behind them.",
+      fix: "Remove the cause. This shows the errors:",
+      commands: waitingCommands(rows, " --state scheduled"),
+    }));
+  },
+
+  overdue: ({ stuck }) => {
+    const rows = withoutCause(stuck, "turn");
+    return ifAny(partsOf(rows), (list) => ({
+      problem: `Processes are running, but do not get on with ${list}.`,
+      why: "These could be processed now. A handler or a destination may hang, or wait for a lock or a connection.",
+      fix: "Look at the log of these processes. This shows what waits:",
+      commands: waitingCommands(rows, ""),
+    }));
+  },
+} satisfies Record<string, (facts: StuckFacts) => Problem | undefined>;
+
+const withoutCause = (stuck: readonly Stuck[], waitsFor: Stuck["waitsFor"]): readonly Stuck[] =>
+  stuck.filter((one) => one.cause === undefined && one.waitsFor === waitsFor);
+
+/** `"email" (12 effects, for 5m)`, once for each queue. */
+const partsOf = (rows: readonly Stuck[]): readonly Part[] =>
+  rows
+    .filter((row) => row === rows.find((one) => queueOf(one) === queueOf(row)))
+    .map((oldest) => {
+      const { name, details } = countedPart(oldest, countStuck(rows, oldest));
+      const unitMs = oldest.forMs < 120_000 ? 1_000 : 60_000;
+      return { name, details: `${details}, for ${showDuration(Math.ceil(oldest.forMs / unitMs) * unitMs)}` };
+    });
+
+const waitingCommands = (rows: readonly Stuck[], more: string): readonly string[] =>
+  rows.slice(0, 5).map(({ consumer, destination = "" }) => {
+    const flag = consumer === undefined ? "--destination" : "--consumer";
+    return `inbox waiting ${flag} ${shellWord(consumer ?? destination)}${more}`;
+  });

@@ -1,0 +1,67 @@
+import { textArray } from "../array.ts";
+import { queryByIndex, type StoreCore } from "../connection.ts";
+import { openErrors } from "../quarantine/quarantine-row.ts";
+import { queueColumns, queueOf, type QueueFilter } from "../queue/queue-name.ts";
+import { decidedAt, queueNames, runningQueues } from "./queue-names.ts";
+
+/** Where the counts of one consumer or destination end, so that they are fast. */
+export const mostStuck = 1_000;
+
+/** A message or an effect whose last attempt failed, and that is not in quarantine. */
+export interface Failing extends QueueFilter {
+  /** `attempt`: it is stored, and tried again. `sender`: nothing is stored, so its sender must deliver it again. */
+  readonly waitsFor: "attempt" | "sender";
+  readonly tenant: string;
+  readonly producer: string;
+  readonly messageId: string;
+  readonly code: string;
+  readonly error: string | undefined;
+  /** Since its first failure, in milliseconds. */
+  readonly forMs: number;
+  readonly lastFailedAt: Date;
+}
+
+/** By waiting_failing and attempt_digest. A message has no attempt for a failure that does not count. */
+const stored = `
+select w.queue, 'attempt' as waits_for, w.tenant, w.producer, w.message_id, w.last_code as code, w.last_error as error,
+       w.last_failed_at as last_at,
+       greatest(coalesce((select min(a.at) from inbox.attempt a where a.digest = w.digest),
+                         case when w.deferrals = 1 then w.last_failed_at else w.stored_at end),
+                ${decidedAt("w.digest")}) as since
+  from (select w.* from inbox.waiting w
+         where w.queue = n.queue and w.state = 'scheduled' and w.last_code <> 'handler-deferred'
+         order by w.stored_at limit ${mostStuck + 1}) w`;
+
+/**
+ * By attempt_awaited, and the primary keys of the ledger. No sender says that it has given up, so a message counts for a day after
+ * its last attempt.
+ */
+const awaited = `
+select l.queue, 'sender', l.tenant, l.producer, l.message_id, l.code, l.error, l.at,
+       least(l.first_at, (select min(a.at) from inbox.attempt a where a.digest = l.awaited))
+  from (select distinct on (a.awaited) a.*, min(a.at) over (partition by a.awaited) as first_at
+          from (select a.queue, a.awaited, a.at, a.tenant, a.producer, a.message_id, a.code, a.error from inbox.attempt a
+                 where a.queue = n.queue and a.awaited is not null and a.at > statement_timestamp() - interval '1 day'
+                 order by a.at desc limit ${10 * mostStuck}) a
+         order by a.awaited, a.at desc) l
+ where not exists (select from inbox.ledger m where m.digest = l.awaited offset 0)
+   and not exists (select from inbox.quarantine q where q.digest = l.awaited offset 0)
+ order by l.first_at limit ${mostStuck + 1}`;
+
+/** What is failing in the queues `$1`. */
+export const failingSql = `
+select f.*, (extract(epoch from statement_timestamp() - greatest(f.since, n.resumed_at)) * 1000)::float8 as for_ms
+  from ${runningQueues} cross join lateral ((${stored}) union all (${awaited})) f`;
+
+const listSql = `
+select ${queueColumns("f.queue")}, f.waits_for as "waitsFor", f.tenant, f.producer, f.message_id as "messageId", f.code, f.error,
+       f.for_ms as "forMs", f.last_at as "lastFailedAt"
+  from (${failingSql}) f
+ order by f.for_ms desc limit ${5 * mostStuck + 1}`;
+
+/** Lists what is failing, however briefly, the oldest first. */
+export async function listFailing(store: StoreCore, filter: QueueFilter = {}): Promise<readonly Failing[]> {
+  const queue = queueOf(filter);
+  const queues = (await queueNames(store)).filter((name) => name === (queue ?? name));
+  return openErrors(store, await queryByIndex<Failing>(store, listSql, [textArray(queues)]));
+}

@@ -1,0 +1,35 @@
+import { queryByIndex, type StoreCore } from "../connection.ts";
+import { queuesIn } from "../queue/queue-status.ts";
+
+/** Each with the condition of an index that begins with the queue. */
+const lists = {
+  ready: "inbox.waiting t where t.state = 'ready'",
+  scheduled: "inbox.waiting t where t.state = 'scheduled'",
+  behind: "inbox.waiting t where t.state = 'behind'",
+  bundled: "inbox.effect_bundle t where true",
+  awaited: "inbox.attempt t where t.awaited is not null",
+};
+
+const namesSql = `
+with recursive ${Object.entries(lists).map(queuesIn).join(", ")}
+${Object.keys(lists)
+  .map((name) => `select queue from ${name} where queue is not null`)
+  .join(" union ")}`;
+
+/** The queues in which something may wait. */
+export const queueNames = async (store: StoreCore): Promise<readonly string[]> =>
+  (await queryByIndex<{ readonly queue: string }>(store, namesSql)).map(({ queue }) => queue);
+
+/**
+ * The queues `$1` as `n`, without those that are paused. Nothing in them counts as older than `n.resumed_at`. By decision_pause.
+ */
+export const runningQueues = `(
+  select n.queue, d.decided_at as resumed_at
+    from unnest($1::text::text[]) as n (queue)
+    left join lateral (select d.kind, d.decided_at from inbox.decision d
+                        where d.queue = n.queue and d.kind in ('pause', 'resume') order by d.id desc limit 1) d on true
+   where d.kind is distinct from 'pause') n`;
+
+/** When someone last decided about a message or an effect. Its age begins again then. By quarantine_digest. */
+export const decidedAt = (digest: string): string =>
+  `(select max(q.decided_at) from inbox.quarantine q where q.digest = ${digest} or q.repaired_digest = ${digest})`;

@@ -1,0 +1,110 @@
+import { textArray } from "../array.ts";
+import { queryByIndex, type StoreCore } from "../connection.ts";
+import { queueColumns, queueOf, type QueueFilter } from "../queue/queue-name.ts";
+import { queueStatus, type QueueStatus } from "../queue/queue-status.ts";
+import { listUnrouted, type Unrouted } from "../queue/unrouted.ts";
+import { failingSql, mostStuck } from "./failing.ts";
+import { overdueSql } from "./overdue.ts";
+import { queueNames } from "./queue-names.ts";
+
+/** How long something may fail or be overdue before it is stuck, in milliseconds. */
+export const stuckAfterMs = 60_000;
+
+/** Messages of a consumer, or effects for a destination, that have been failing or overdue for too long. */
+export interface Stuck {
+  readonly consumer: string | undefined;
+  readonly destination: string | undefined;
+  /**
+   * `attempt`: they keep failing, and are tried again. `sender`: they failed, and their sender must deliver them again.
+   * `turn`: they could be processed, and nothing takes them.
+   */
+  readonly waitsFor: "attempt" | "sender" | "turn";
+  /** Counted up to 1,001. */
+  readonly count: number;
+  /** For how long the oldest has been failing or overdue, in milliseconds. */
+  readonly forMs: number;
+  /** Why, if that is known. */
+  readonly cause: "no-process" | "no-handler" | "destination-paused" | undefined;
+}
+
+interface Row extends Omit<Stuck, "cause"> {
+  readonly source: string | undefined;
+  readonly drains: boolean;
+}
+
+/** The count of an overdue queue is that of its scheduled rows that are due, by waiting_scheduled. Its ready ones are added later. */
+const stuckSql = `
+select ${queueColumns("s.queue")}, s.waits_for as "waitsFor", s.n::int as count, s.for_ms as "forMs", s.source, s.drains
+  from (select f.queue, f.waits_for, count(*) as n, max(f.for_ms) as for_ms, null as source, false as drains
+          from (${failingSql}) f where f.for_ms > $2::float8 group by f.queue, f.waits_for
+        union all
+        select o.queue, 'turn',
+               (select count(*) from (select from generate_series(0, 63) s (slot) join inbox.waiting w on w.slot = s.slot
+                                       where w.queue = o.queue and w.state = 'scheduled' and w.due_at < statement_timestamp()
+                                       limit ${mostStuck + 1}) due),
+               o.for_ms, o.source, o.drains
+          from (${overdueSql}) o) s
+ order by s.for_ms desc`;
+
+/**
+ * Finds what is stuck by its age, whatever the cause, the oldest first. Health, status, doctor, metrics and console all ask here.
+ * A pause, a delay that was asked for and a backlog that drains are not stuck. `only`: the names of some queues.
+ */
+export async function findStuck(
+  store: StoreCore,
+  afterMs: number = stuckAfterMs,
+  only?: readonly string[],
+): Promise<readonly Stuck[]> {
+  const names = only ?? (await queueNames(store));
+  if (names.length === 0) return [];
+  const rows = await queryByIndex<Row>(store, stuckSql, [textArray(names), afterMs]);
+  if (rows.length === 0) return [];
+  const [queues, unrouted] = [await queueStatus(store, mostStuck + 1), await listUnrouted(store)];
+  const found = new Map<string, Stuck>();
+  for (const row of rows) {
+    const queue = queues.find((one) => queueOf(one) === queueOf(row));
+    const stuck = explained(row, queue, unrouted);
+    const name = `${row.waitsFor} ${queueOf(row)}`;
+    if (stuck !== undefined && !found.has(name)) found.set(name, stuck);
+  }
+  return [...found.values()];
+}
+
+function explained(
+  row: Row,
+  queue: QueueStatus | undefined,
+  unrouted: readonly Unrouted[],
+): Stuck | undefined {
+  const { consumer, destination, waitsFor, count, forMs } = row;
+  const stuck = { consumer, destination, waitsFor, count, forMs, cause: causeOf(row, queue) };
+  if (waitsFor !== "turn") return stuck;
+  // Workers take from the slots of such a source too, but only the messages of other sources.
+  const skipped = unrouted.filter((one) => one.consumer === consumer);
+  if (skipped.some(({ source }) => source === row.source))
+    return { ...stuck, count: upToMost(skipped.map(({ messages }) => messages)), cause: "no-handler" };
+  if (queue === undefined || (row.drains && !acceptsNothing(queue))) return undefined;
+  return { ...stuck, count: upToMost([count, queue.ready]) || queue.behind };
+}
+
+const upToMost = (counts: readonly number[]): number =>
+  Math.min(
+    counts.reduce((sum, count) => sum + count, 0),
+    mostStuck + 1,
+  );
+
+function causeOf({ waitsFor }: Row, queue: QueueStatus | undefined): Stuck["cause"] {
+  if (waitsFor === "sender" || queue === undefined) return undefined;
+  if (queue.workers === 0) return "no-process";
+  return queue.paused > 0 || acceptsNothing(queue) ? "destination-paused" : undefined;
+}
+
+/** Relays pause a destination after several failures. With few effects, that takes long. */
+const acceptsNothing = ({ error, lastSentMs = Infinity }: QueueStatus): boolean =>
+  error !== undefined && lastSentMs > stuckAfterMs;
+
+/** How many are stuck in a queue. A failed one that is overdue counts once. */
+export function countStuck(all: readonly Stuck[], queue: QueueFilter): number {
+  const countOf = (waitsFor: Stuck["waitsFor"]): number =>
+    all.find((one) => one.waitsFor === waitsFor && queueOf(one) === queueOf(queue))?.count ?? 0;
+  return countOf("sender") + Math.max(countOf("attempt"), countOf("turn"));
+}

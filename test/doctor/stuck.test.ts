@@ -1,0 +1,105 @@
+import assert from "node:assert/strict";
+import { test, type TestContext } from "node:test";
+import { StuckWatch } from "../../src/doctor/stuck-watch.ts";
+import { createAdmin, createInbox, quarantine, retryIn } from "../../src/index.ts";
+import { createLog } from "../../src/observe/log.ts";
+import { reportProgress } from "../../src/store/sources/progress.ts";
+import { listFailing } from "../../src/store/stuck/failing.ts";
+import { keepLog } from "../support/log.ts";
+import { testStore } from "../operate/quarantine/support.ts";
+import { gate, until } from "../support/wait.ts";
+import { letTimePass } from "./time-passes.ts";
+
+const consumer = "billing";
+const decider = { by: "ann", why: "a test" };
+const message = (id: string, key?: string) => ({ producer: "shop", id, key, payload: "{}" });
+
+async function setUp(t: TestContext) {
+  const { store, pool } = await testStore(t);
+  const { logger } = keepLog();
+  const inbox = createInbox({
+    store,
+    consumer,
+    logger,
+    retry: { delayMs: 3_600_000, maxDelayMs: 3_600_000 },
+  });
+  const admin = createAdmin({ store });
+  const stuck = async (): Promise<readonly string[]> =>
+    (await admin.stuck()).map(({ count, waitsFor, cause }) => `${count} ${waitsFor} ${cause}`);
+  const stuckLater = (): Promise<readonly string[]> => letTimePass(pool).then(stuck);
+  return { store, pool, logger, inbox, admin, stuck, stuckLater };
+}
+
+const refused = Object.assign(new Error("no rates"), { code: "ECONNREFUSED" });
+
+for (const [kind, error] of Object.entries({ counts: new Error("no rates"), "does not count": refused }))
+  test(`a message whose failure ${kind} is stuck until its sender has delivered it again`, async (t) => {
+    const { store, inbox, admin, stuck, stuckLater } = await setUp(t);
+    const fail = (id: string) => inbox.process(message(id), () => Promise.reject(error));
+    for (const id of ["1", "1", "2", "3"]) await fail(id);
+    await inbox.process(message("later"), () => retryIn(5_000));
+    assert.deepEqual(await stuck(), []);
+    assert.equal((await admin.stuck({ afterMs: 0 }))[0]?.count, 3);
+    assert.deepEqual(await stuckLater(), ["3 sender undefined"]);
+    assert.equal((await fail("1")).attempts, error === refused ? undefined : 3);
+    assert.deepEqual(await stuck(), ["3 sender undefined"]);
+
+    await inbox.process(message("1"), () => undefined);
+    await inbox.process(message("2"), () => quarantine("no such account"));
+    const [left, ...others] = await listFailing(store);
+    assert.deepEqual([left?.messageId, others], ["3", []]);
+    assert.match(left!.error!, /^no rates/);
+    await inbox.process(message("3"), () => undefined);
+    assert.deepEqual(await stuck(), []);
+  });
+
+test("a stored message that keeps failing is stuck, and one that asked for a delay is not", async (t) => {
+  const { store, logger, inbox, admin, stuck, stuckLater } = await setUp(t);
+  for (const id of ["fails", "waits"]) await inbox.accept(message(id));
+  await using _work = inbox.work(({ id }) => (id === "waits" ? retryIn(3_600_000) : assert.fail("no rates")));
+  await until(async () => (await admin.countWaiting({ state: "scheduled" })) === 2);
+  assert.deepEqual(await stuck(), []);
+  assert.deepEqual(await stuckLater(), ["1 attempt undefined"]);
+  const watch = new StuckWatch(store, [consumer], createLog(logger));
+  await watch.look();
+  assert.equal(watch.found[0]?.count, 1);
+});
+
+test("a pause is no problem, and the age begins again at its end", async (t) => {
+  const { inbox, admin, stuck, stuckLater } = await setUp(t);
+  await inbox.accept(message("1"));
+  assert.deepEqual(await stuckLater(), ["1 turn no-process"]);
+  await admin.pause(consumer, decider);
+  assert.deepEqual(await stuckLater(), []);
+  await admin.resume(consumer, decider);
+  assert.deepEqual(await stuck(), []);
+  assert.deepEqual(await stuckLater(), ["1 turn no-process"]);
+});
+
+test("an old backlog is not stuck while it drains, but it is when its handler hangs", async (t) => {
+  const { inbox, admin, stuck, stuckLater } = await setUp(t);
+  for (let id = 0; id < 20; id++) await inbox.accept(message(String(id), "one key"));
+  assert.deepEqual(await stuckLater(), ["20 turn no-process"]);
+  const [begun, goOn] = [gate(), gate()];
+  const work = inbox.work(() => (begun.open(), goOn.opened), { untilDrained: true });
+  await begun.opened;
+  const [draining, hanging] = [await stuck(), await admin.stuck({ afterMs: 0 })];
+  goOn.open();
+  await work.finished;
+  assert.deepEqual([draining, await stuck()], [[], []]);
+  assert.deepEqual(
+    hanging.map(({ count, waitsFor, cause }) => [count, waitsFor, cause]),
+    [[20, "turn", undefined]],
+  );
+});
+
+test("an archive is not stuck, but a consumer whose worker has gone is", async (t) => {
+  const { store, inbox, stuckLater } = await setUp(t);
+  const reader = { consumer, source: "kafka:payments", workerId: crypto.randomUUID() };
+  await reportProgress(store, reader, { behindMs: 0, everyMs: 15_000 });
+  await inbox.accept(message("1"), { source: reader.source });
+  assert.deepEqual(await stuckLater(), []);
+  await inbox.work(() => undefined, { untilDrained: true }).finished;
+  await inbox.accept(message("2"), { source: reader.source });
+  assert.deepEqual(await stuckLater(), ["1 turn no-process"]);
+});
