@@ -1,8 +1,10 @@
 import { doctor, type Finding } from "../doctor/doctor.ts";
 import type { QueueStatus } from "../store/queue/queue-status.ts";
 import type { Store } from "../store/store.ts";
+import { listFailing } from "../store/stuck/failing.ts";
 import { commandLine } from "./command-line.ts";
 import { consumerTable, problemsLink } from "./consumer-table.ts";
+import { failingTable } from "./failing.ts";
 import { headline } from "./headline.ts";
 import { html, type Html } from "./html.ts";
 import { bar, is, type Page } from "./page.ts";
@@ -33,12 +35,14 @@ export async function overview(visit: Visit): Promise<Page> {
   const destinations = queues.flatMap((row) =>
     row.destination === undefined ? [] : destinationRow(visit, row),
   );
+  const failing = await listFailing(store);
   const command = commandLine(visit, ["status"]);
   return {
     title: "Overview",
     tab: "",
-    body: html`<div data-live="alarm">${urgent ?? calm(current)}</div>
+    body: html`<div data-live="alarm">${urgent ?? calm(current.length + failing.length)}</div>
 <div data-live="notes">${notes(visit, current)}</div>
+<div data-live="failing">${failingTable(visit, failing)}</div>
 ${consumers}
 ${
   destinations.length > 0 &&
@@ -61,17 +65,11 @@ ${
   };
 }
 
-const calm = (findings: readonly Finding[]): Html =>
-  html`<div class="title"><h1>${findings.length === 0 ? "Everything is running" : "Nothing needs a decision"}</h1></div>`;
+const calm = (troubles: number): Html =>
+  html`<div class="title"><h1>${troubles === 0 ? "Everything is running" : "Nothing needs a decision"}</h1></div>`;
 
 /** What the page shows in another way. */
-const shownElsewhere = [
-  "quarantine-open",
-  "keys-blocked",
-  "destination-paused",
-  "consumer-stopped",
-  "relay-stopped",
-];
+const shownElsewhere = ["quarantine-open", "keys-blocked"];
 
 function notes(visit: Visit, findings: readonly Finding[]): Html | false {
   const others = findings.filter(({ code }) => !shownElsewhere.includes(code));

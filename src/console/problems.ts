@@ -2,8 +2,10 @@ import { findDecision, unfinishedDecisions, type Decision } from "../store/quara
 import type { QuarantineGroup } from "../store/quarantine/list-quarantine.ts";
 import { openGroups } from "../store/quarantine/open-groups.ts";
 import { isRowId } from "../store/safe-text.ts";
+import { listFailing } from "../store/stuck/failing.ts";
 import { commandLine } from "./command-line.ts";
 import { decidePanel } from "./decide-panel.ts";
+import { failingTable } from "./failing.ts";
 import { html, type Html } from "./html.ts";
 import { bar, empty, type Page } from "./page.ts";
 import { clock, count, counted, mostCounted, problem, shape } from "./show.ts";
@@ -67,7 +69,8 @@ ${
     : await decidePanel(visit, chosen, refused?.why)
 }
 </div>`
-}`,
+}
+<div data-live="failing">${failingTable(visit, await listFailing(store, wanted === null ? queue : {}))}</div>`,
   };
 }
 

@@ -32,7 +32,7 @@ a { color: inherit; text-decoration: underline 1px color-mix(in srgb, currentCol
 a:hover { text-decoration-color: currentColor; }
 :focus-visible { outline: 2px solid var(--focus); outline-offset: 2px; border-radius: 3px; }
 code, pre, textarea { font-family: var(--mono); font-size: .893em; }
-code { overflow-wrap: anywhere; }
+code, h1, h2, p, summary, tbody th, .even td { overflow-wrap: anywhere; }
 time, td, dd { font-variant-numeric: tabular-nums; }
 .skip:not(:focus) { position: absolute; left: -99rem; }
 
@@ -195,6 +195,7 @@ b { font-weight: 600; }
 @media (max-width: 44rem) {
   body > header, main { padding-inline: 16px; }
   main { padding-top: 16px; }
+  nav { flex-wrap: wrap; height: auto; gap: 0 12px; }
   [role=search] { order: 2; width: 100%; margin-top: 8px; }
   input, textarea { font-size: 16px !important; }
   input, button, .button { min-height: 40px; }

@@ -88,7 +88,7 @@ function obstacleTo(
 function turnOf(visit: Visit, { state, dueAt }: WaitingRow, queue: QueueStatus | undefined): Part {
   return {
     ready: queue && whyReady(queue),
-    scheduled: dueAt && time(dueAt, visit.now, true),
+    scheduled: dueAt && dueAt > visit.now ? time(dueAt, visit.now, true) : queue && whyReady(queue),
     behind: "an earlier one with its key",
   }[state];
 }

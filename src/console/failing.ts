@@ -1,0 +1,47 @@
+import { errorShape } from "../store/error-shape.ts";
+import { queueOf } from "../store/queue/queue-name.ts";
+import { mostStuck, type Failing } from "../store/stuck/failing.ts";
+import { html, type Html } from "./html.ts";
+import { messagePath } from "./message.ts";
+import { bar } from "./page.ts";
+import { count, duration, shape, short } from "./show.ts";
+import { table, type Row } from "./table.ts";
+import type { Visit } from "./visit.ts";
+
+const mostCauses = 50;
+
+/** What has failed and is not in quarantine, a line for each cause. `rows`: the oldest first. */
+export function failingTable(visit: Visit, rows: readonly Failing[]): Html | false {
+  const causes = new Map<string, Failing[]>();
+  for (const row of rows) {
+    const name = `${row.waitsFor} ${errorShape(row.code, row.error ?? "").group} ${queueOf(row)}`;
+    if (!causes.has(name)) causes.set(name, []);
+    causes.get(name)!.push(row);
+  }
+  const largest = [...causes.values()].sort((a, b) => b.length - a.length).slice(0, mostCauses);
+  return (
+    rows.length > 0 &&
+    table({
+      kind: "list",
+      heading: bar(`${count(rows.length, mostStuck)} failed, and not in quarantine`),
+      columns: { Error: "", Messages: "n", For: "", "Waits for": "", Oldest: "", Since: "n" },
+      rows: largest.map((same) => causeRow(visit, same)),
+    })
+  );
+}
+
+function causeRow(visit: Visit, same: readonly Failing[]): Row {
+  const oldest = same[0]!;
+  const { consumer, destination, code, error = code, messageId: id } = oldest;
+  const { tenant, producer } = oldest;
+  return {
+    cells: [
+      shape(errorShape(code, error).shape),
+      count(same.length, mostStuck),
+      consumer ?? `→ ${destination}`,
+      oldest.waitsFor === "sender" ? "its sender" : "the next attempt",
+      html`<a href="${messagePath(visit, { consumer, destination, tenant, producer, id })}">${short(id, 60)}</a>`,
+      duration(oldest.forMs),
+    ],
+  };
+}
