@@ -14,6 +14,7 @@ import type { HttpAddress, HttpServer } from "./health-server.ts";
 import type { Io } from "./io.ts";
 import { serveMetrics } from "./metrics-server.ts";
 import { schemaOption } from "./options.ts";
+import { warnOfUnknownConsumers } from "./typed-values.ts";
 
 /** A command with the options that all have. `notes` stand below its options, in lines of at most 80 characters. */
 export const command = (name: string, description: string, notes = ""): Command =>
@@ -69,10 +70,17 @@ export interface Opened {
   readonly description: string;
 }
 
+/** The options that name a consumer which should exist. */
+interface NamedConsumers {
+  readonly consumer?: string | undefined;
+  readonly of?: string | undefined;
+  readonly successor?: string | undefined;
+}
+
 /** Connects, runs `use`, disconnects, and resolves with what `use` did. */
 export async function withStore<Result>(
   io: Io,
-  options: Omit<StoreOptions, "json"> & Partial<OpenOptions>,
+  options: Omit<StoreOptions, "json"> & Partial<OpenOptions> & NamedConsumers,
   use: (opened: Opened) => Promise<Result>,
 ): Promise<Result> {
   const { schema, local = "existing", maxConnections = 1, metrics } = options;
@@ -91,6 +99,7 @@ export async function withStore<Result>(
     const store = stores?.home ?? postgres(pool, { schema, payloadKeys });
     if (metrics !== undefined)
       server = await serveMetrics(io, metrics, stores === undefined ? store : undefined);
+    await warnOfUnknownConsumers(io, store, [options.consumer, options.of, options.successor]);
     const { redact, redactHeaders } = config;
     return await use({
       store,

@@ -56,7 +56,7 @@ export async function openDatabase(io: Io, options: OpenOptions): Promise<Databa
     return { pool, description: where ?? describe(config, io.env), close };
   };
 
-  const url = io.env["DATABASE_URL"];
+  const url = io.env["DATABASE_URL"]?.trim();
   if (url) return open({ connectionString: checkedUrl(url) }, async () => undefined);
   if (libpqVariables.some((name) => io.env[name])) return open({}, async () => undefined);
   if (options.local === "existing" && !existsSync(localDirectory)) {

@@ -1,5 +1,10 @@
 import { PassThrough, pipeline, Readable } from "node:stream";
-import { capturedDeliveries, documentsIn } from "../message/formats/captured.ts";
+import {
+  capturedDeliveries,
+  documentDeliveries,
+  documentsIn,
+  forCaptures,
+} from "../message/formats/captured.ts";
 import type { Format, RawDelivery, ReadItem } from "../message/formats/format.ts";
 import { formatByName } from "../message/formats/formats.ts";
 import { guessFormat } from "../message/formats/guess.ts";
@@ -134,7 +139,11 @@ export function chooseIdentity(
     const error = spread && beginning.length !== beginningBytes ? syntaxErrorIn(text) : undefined;
     if (error !== undefined) say(`warning: ${file} is not valid JSON: ${error}.`);
     for (const warning of ignoredFlags(given.name, options)) say(warning);
-    return { ...given, whole: spread || isDocumentFormat(given.name) };
+    return {
+      name: given.name,
+      format: forCaptures(given.format),
+      whole: spread || isDocumentFormat(given.name),
+    };
   }
   // Whatever comes later is guessed by the next run.
   if (text.trim() === "") return { name: "cloudevents", format: formatByName("cloudevents"), whole: false };
@@ -155,7 +164,7 @@ export function chooseIdentity(
   for (const warning of ignoredFlags(name, options)) say(warning);
   return {
     name,
-    format: makeFormat(name, { ...options, ...(idPath === undefined ? {} : { idPath }) }),
+    format: forCaptures(makeFormat(name, { ...options, ...(idPath === undefined ? {} : { idPath }) })),
     whole: spread || isDocumentFormat(name),
     guessed: because,
   };
@@ -167,7 +176,7 @@ export function deliveriesIn(
   channel: string,
   { whole, format }: FileIdentity,
 ): readonly RawDelivery[] {
-  if (whole) return capturedDeliveries(file, channel, format);
+  if (whole) return documentDeliveries(file, channel, format);
   const splitter = createLineSplitter({ start: 0, maxLineBytes: file.length, keptBytes: 0 });
   const lines = splitter.push(file);
   const last = splitter.finish();
@@ -181,7 +190,7 @@ export async function* streamDeliveries(
   { channel, maxBytes }: { readonly channel: string; readonly maxBytes: number },
   { whole, format }: FileIdentity,
 ): AsyncGenerator<readonly RawDelivery[], void, void> {
-  if (whole) return yield capturedDeliveries(await input.whole(maxBytes), channel, format);
+  if (whole) return yield documentDeliveries(await input.whole(maxBytes), channel, format);
   const splitter = createLineSplitter({ start: 0, maxLineBytes: maxBytes, keptBytes: 0 });
   const deliveriesOf = ({ number, bytes, tooLong }: Line): readonly RawDelivery[] => {
     if (tooLong !== undefined) throw tooLarge(`Line ${number} of ${channel}`, maxBytes);
@@ -195,7 +204,7 @@ export async function* streamDeliveries(
 /** A format for documents that may be captures: what a tool wrote down of deliveries, with their headers. */
 export function captured(format: Format): Format {
   const deliveriesOf = ({ body, channel = "", tenant }: RawDelivery): readonly RawDelivery[] =>
-    capturedDeliveries(Buffer.from(body ?? ""), channel, format).map((delivery) => ({ ...delivery, tenant }));
+    documentDeliveries(Buffer.from(body ?? ""), channel, format).map((delivery) => ({ ...delivery, tenant }));
   return {
     ...format,
     read: (file, most) => deliveriesOf(file).flatMap((delivery) => format.read(delivery, most)),

@@ -6,7 +6,7 @@ import type { Io } from "./io.ts";
 
 /** An environment variable. Throws a usage error if it is not set. */
 export function variable(io: Io, name: string): string {
-  const value = io.env[name];
+  const value = io.env[name]?.trim();
   if (value) return value;
   throw new UsageError(`The environment variable ${name} is not set.`);
 }

@@ -31,6 +31,7 @@ import { runForEachSchema } from "./each-schema.ts";
 import { UsageError, type ExitCode } from "./exit-codes.ts";
 import type { Io } from "./io.ts";
 import { reportError } from "./report-error.ts";
+import { warnOfDurations } from "./typed-values.ts";
 import { addOldCommands } from "../compat/commands/add-old-commands.ts";
 
 const commands: readonly ((io: Io) => Command)[] = [
@@ -106,6 +107,7 @@ export function createProgram(io: Io): Command {
     .version(packageVersion(), "-V, --version")
     .addHelpText("after", examples)
     .showHelpAfterError("(inbox --help shows how)")
+    .hook("preAction", (_, command) => warnOfDurations(io, command))
     .hook("preAction", (_, { parent, args }) => {
       if (io.manySchemas && parent?.name() === "quarantine" && args.length > 0)
         throw new UsageError("Each schema has another entry with this id. Name the schema that you mean.");

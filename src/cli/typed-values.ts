@@ -1,24 +1,52 @@
+import type { Command } from "commander";
 import { showList, showValue } from "../message/show-value.ts";
-import type { Admin } from "../operate/admin.ts";
+import { knownConsumers } from "../store/queue/pauses.ts";
+import { listRetention } from "../store/retention/list-retention.ts";
+import type { Store } from "../store/store.ts";
 import type { Io } from "./io.ts";
+import { duration } from "./options.ts";
 import { counted } from "./table.ts";
 
-/** Warns if other consumers have used the schema, and this one has not. It may be deployed later, so this is not an error. */
-export async function warnOfUnknownConsumer(
+/** Warns of each name that has not used the schema, if others have. It may be deployed later, so this is not an error. */
+export async function warnOfUnknownConsumers(
   io: Io,
-  admin: Admin,
-  consumer: string | undefined,
+  store: Store,
+  names: readonly (string | undefined)[],
 ): Promise<void> {
-  if (consumer === undefined) return;
-  const known = new Set((await admin.retention()).windows.map((one) => one.consumer));
-  if (known.size === 0 || known.has(consumer)) return;
-  const names = showList([...known].map((name) => showValue(name)));
-  io.say(`warning: No consumer ${showValue(consumer)} is known here. Known consumers: ${names}.`);
+  const given = names.filter((name) => name !== undefined);
+  if (given.length === 0) return;
+  // If the tables cannot be read, the command fails next, and explains why.
+  const known = await consumersIn(store).catch(() => new Set<string>());
+  if (known.size === 0) return;
+  const others = showList([...known].map((name) => showValue(name)));
+  for (const name of given.filter((one) => !known.has(one)))
+    io.say(`warning: No consumer ${showValue(name)} is known here. Known consumers: ${others}.`);
 }
 
-/** Warns of an age that may have been meant in months, before something older is deleted. */
+async function consumersIn(store: Store): Promise<ReadonlySet<string>> {
+  const withIds = (await listRetention(store)).map(({ consumer }) => consumer);
+  return new Set([...withIds, ...(await knownConsumers(store))]);
+}
+
+/** Warns of a duration that may have been meant in months. */
 export function warnOfMinutes(io: Io, ms: number): void {
   const minutes = ms / 60_000;
   if (!Number.isInteger(minutes) || minutes < 1 || minutes >= 60) return;
   io.say(`warning: m means minutes. For ${counted(minutes, "month", "months")}, give ${minutes * 31}d.`);
+}
+
+/** Nobody means months with these. */
+const shortByNature: readonly string[] = ["margin", "requestTolerance", "every", "skew"];
+
+/** `warnOfMinutes` for each duration among the options of a command. */
+export function warnOfDurations(io: Io, command: Command): void {
+  for (const option of command.options) {
+    const name = option.attributeName();
+    if (
+      option.parseArg === duration &&
+      command.getOptionValueSource(name) === "cli" &&
+      !shortByNature.includes(name)
+    )
+      warnOfMinutes(io, command.getOptionValue(name) as number);
+  }
 }

@@ -42,12 +42,13 @@ export function jsonParts(text: string, mostItems = Infinity): ReadonlyMap<strin
   return parts;
 }
 
-/** Splits a text into the objects and arrays that follow each other in it, as `jq` prints them. `undefined` for other texts. */
+/** The first `most` of the objects and arrays that follow each other in a text, as `jq` prints them. `undefined` for other texts. */
 export function jsonSequence(text: string, most: number): readonly string[] | undefined {
   const values: string[] = [];
   for (let at = skipSpace(text, 0); at < text.length;) {
     const end = text[at] === "{" || text[at] === "[" ? skipValue(text, at) : undefined;
-    if (end === undefined || values.push(text.slice(at, end)) > most) return undefined;
+    if (end === undefined) return undefined;
+    if (values.push(text.slice(at, end)) === most) break;
     at = skipSpace(text, end);
   }
   return values;

@@ -1,14 +1,24 @@
-import { notesOf } from "./create-message.ts";
+import { notesOf, type FormatNotes } from "./create-message.ts";
 import { computeFingerprint, type Fingerprint, type FingerprintMode } from "./fingerprint.ts";
 import { minimalPointers } from "./json-pointer.ts";
 import type { Message } from "./message.ts";
+
+/** The notes of a format whose copies may be laid out in any way. */
+export interface PayloadNotes extends FormatNotes {
+  /** What to store the fingerprint of, if not of the payload. `otherPayloads` must have it, too. */
+  readonly comparedPayload?: (() => Uint8Array) | undefined;
+}
 
 /**
  * The fingerprint that a consumer stores for a message. It leaves out what the consumer's mode or the message's format leaves
  * out. A consumer that compares bytes always does so.
  */
-export const fingerprintOf = (message: Message, consumerMode: FingerprintMode): Fingerprint =>
-  message.fingerprint(joinModes(consumerMode, notesOf(message)?.mode ?? "j"));
+export function fingerprintOf(message: Message, consumerMode: FingerprintMode): Fingerprint {
+  const notes: PayloadNotes | undefined = notesOf(message);
+  const mode = joinModes(consumerMode, notes?.mode ?? "j");
+  const compared = notes?.comparedPayload?.();
+  return compared === undefined ? message.fingerprint(mode) : computeFingerprint(mode, compared);
+}
 
 function joinModes(consumer: FingerprintMode, format: FingerprintMode): FingerprintMode {
   if (consumer === "j") return format;

@@ -178,7 +178,9 @@ test("a printed command finds its message after a shell has read it", async (t) 
       ...names,
     });
     const words = execFileSync("bash", ["-c", `printf '%s\\0' ${line}`], { encoding: "utf8" }).split("\0");
-    const [found] = objects((await runHere(words.slice(1, -1), { env: desk.env })).stdout);
+    const [found] = objects(
+      (await runHere(words.slice(words.indexOf("inbox") + 1, -1), { env: desk.env })).stdout,
+    );
     assert.deepEqual([found?.["id"], found?.["state"]], [id, "quarantined"]);
   }
 });
@@ -201,4 +203,76 @@ test("a repair that breaks JSON is refused, and mistyped retention gets a warnin
   }
   const { stderr } = await desk.inbox("retention", "set", "6m", "--consumer", "Accounting", ...why);
   assert.match(stderr, /m means minutes.*\n.*Known consumers: "accounting"/);
+});
+
+test("every command warns of a consumer that it does not know, and of minutes", async (t) => {
+  const desk = await testDesk(t);
+  await quarantine(desk);
+  const wrong = ["--consumer", "Accounting"];
+  for (const args of [
+    ["reconcile", ...wrong, "--producer", "shop", "--file", desk.file("sent.txt", "a\n")],
+    [
+      "reconcile",
+      "--consumer",
+      "accounting",
+      "--other-consumer",
+      "Accounting",
+      "--other-schema",
+      desk.store.schema,
+    ],
+    ["explain", "a", ...wrong],
+    ["erase", "a", ...wrong, "--producer", "shop", "--dry-run"],
+    ["quarantine", "retry", ...wrong, "--dry-run"],
+    ["quarantine", "purge", ...wrong, "--decided-before", "90d", "--dry-run"],
+    ["replay", "list", ...wrong],
+    ["replay", "retire", "Accounting", "--successor", "accounting", "--dry-run"],
+    ["waiting", ...wrong],
+  ])
+    assert.match((await desk.inbox(...args)).stderr, /No consumer "Accounting" is known/, args.join(" "));
+  assert.doesNotMatch((await desk.inbox("waiting", "--consumer", "accounting")).stderr, /warning/);
+  const plan = async (flag: string): Promise<string> =>
+    (await desk.inbox("retention", "plan", "--no-measure", flag, "3m")).stderr;
+  assert.match(await plan("--partner-retry"), /m means minutes. For 3 months, give 93d/);
+  assert.doesNotMatch(await plan("--request-tolerance"), /months/);
+});
+
+test("a capture whose body is an object is read with every digit", async (t) => {
+  const desk = await testDesk(t);
+  const body = '{"amount":12345678901234567890}';
+  const capture = `{"headers":{"message-id":"m1"},"body":${body}}`;
+  const kcat = (payload: string): string =>
+    `{"topic":"t","headers":["message-id","m1"],"payload":${payload}}`;
+  const all = [capture, `[${capture}]`, `{"messages":[${capture}]}`, kcat(body), kcat(JSON.stringify(body))];
+  const file = desk.file("captures.ndjson", all.join("\n"));
+  const { stdout } = await identify(file, "--id-header", "message-id", "--producer", "shop");
+  assert.deepEqual(
+    objects(stdout).map(({ id, payloadBytes }) => [id, payloadBytes]),
+    all.map(() => ["m1", body.length]),
+  );
+});
+
+test("identify and run name the limit of a document with too many messages", async (t) => {
+  const desk = await testDesk(t);
+  const items = Array.from({ length: 10_001 }, (_, id) => ({ id }));
+  const handler = desk.file("handler.mjs", "export default () => [];");
+  const format = ["--id-path", "id", "--producer", "shop"];
+  for (const [name, content] of Object.entries({
+    "array.json": JSON.stringify(items, null, 1),
+    "line.json": `${JSON.stringify(items)}\n`,
+    "jq.json": items.map((item) => JSON.stringify(item, null, 1)).join("\n"),
+    "list.json": JSON.stringify(
+      { messages: items.map((item) => ({ rawBody: JSON.stringify(item) })) },
+      null,
+      1,
+    ),
+  })) {
+    const file = desk.file(name, content);
+    const limit = /more than 10000 messages.*jq -c/;
+    assert.match((await identify(file, ...format)).stdout, limit, name);
+    assert.match(
+      (await desk.inbox("run", handler, "--source", file, "--consumer", name, ...format)).stderr,
+      limit,
+      name,
+    );
+  }
 });

@@ -1,5 +1,5 @@
 import { withOrigin } from "../../message/create-message.ts";
-import { capturedDeliveries } from "../../message/formats/captured.ts";
+import { capturedDeliveries, forCaptures } from "../../message/formats/captured.ts";
 import { readCloudEvent } from "../../message/formats/cloudevents.ts";
 import { toFormat, type FormatChoice } from "../../message/formats/formats.ts";
 import { isRejected, type Received } from "../../message/message.ts";
@@ -64,7 +64,7 @@ const openBrace = 0x7b;
 
 function formatReader(identity: FormatChoice, channel: string, tenant: string | undefined) {
   const format = toFormat(identity);
-  const items = createItemReader(format);
+  const items = createItemReader(forCaptures(format));
   return {
     read: (bytes: Buffer): readonly Received[] =>
       // A shortcut for structured events, which takes half the time. In a captured message, the quotes would be escaped.

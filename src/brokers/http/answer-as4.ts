@@ -1,5 +1,6 @@
 import type { Answer } from "../../inbox/calls/answers.ts";
-import { openAs4 } from "../../message/formats/as4.ts";
+import { notesOf } from "../../message/create-message.ts";
+import { openAs4, type As4Notes } from "../../message/formats/as4.ts";
 import { decodeXml } from "../../message/formats/as4-envelope.ts";
 import type { Message } from "../../message/message.ts";
 import { withoutByteOrderMark } from "../../message/utf8.ts";
@@ -19,6 +20,12 @@ import { responseOf, withoutResponse } from "./stored-response.ts";
 export async function answerAs4<Data>(message: Message, verified: VerifiedRequest<Data>): Promise<Response> {
   const { signed, options, settings, now } = verified;
   const { inbox, handler, as4 = {} } = options;
+  // A receipt would tell the sender that everything has arrived.
+  const notes: As4Notes | undefined = notesOf(message);
+  if (notes?.lacksPart) {
+    const title = "The AS4 message names an attachment that the request does not carry.";
+    throw new Refusal({ status: 400, code: "malformed", title });
+  }
   const partsOf = (): SignalParts => ({
     refToMessageId: message.id,
     domain: as4.domain ?? "receiver.invalid",

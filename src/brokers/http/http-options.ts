@@ -9,6 +9,7 @@ import { wholeNumber } from "../../options/whole-number.ts";
 import type { Principal } from "./idempotency-key.ts";
 import { schemes, type SignedRequest } from "./signature-schemes.ts";
 import { createVerify, type Verify, type VerifyOption } from "./verify.ts";
+import { warnOfNames } from "../../options/known-options.ts";
 
 export interface RequestContext<Db = unknown> extends HandlerContext<Db> {
   /** The request, for its method, URL and headers. Its body has been read; it is the payload of the message. In `receiver.work()`, it has only the message's headers. */
@@ -119,6 +120,7 @@ export function receiverSettings<Data>(
   if (typeof inbox?.process !== "function") throw invalidOption("inbox must be made by createInbox.");
   if (typeof handler !== "function")
     throw invalidOption("handler must be a function that takes one message.");
+  warnOfNames("as4.", options.as4, { domain: true, sign: true });
   const maxBodyBytes = wholeNumber("maxBodyBytes", options.maxBodyBytes, 1_048_576, 1, 1_073_741_824);
   const format = identity === "idempotency-key" ? undefined : toFormat(identity);
   if (format === undefined && typeof principal !== "function") {

@@ -1,7 +1,8 @@
 import { KeyObject } from "node:crypto";
 import { InboxError } from "../../errors.ts";
 import { refuseOption } from "../../message/refuse-option.ts";
-import { schemes, type SchemeName, type SignedRequest } from "./signature-schemes.ts";
+import { warnOfNames } from "../../options/known-options.ts";
+import { schemes, type Scheme, type SchemeName, type SignedRequest } from "./signature-schemes.ts";
 
 /** A built-in signature scheme. */
 export interface SchemeOptions {
@@ -45,6 +46,7 @@ export const verifiedBy =
 export function createVerify(option: VerifyOption | undefined, now: () => number): Verify | undefined {
   if (option === undefined || option === false) return undefined;
   if (typeof option === "function") return option;
+  warnOfNames("verify.", option, { scheme: true, secret: true, toleranceMs: true });
   const { scheme: name, secret, toleranceMs = 300_000 } = option;
   if (!Object.hasOwn(schemes, name)) {
     refuseOption(`verify.scheme must be one of ${Object.keys(schemes).join(", ")}`, name);
@@ -54,11 +56,7 @@ export function createVerify(option: VerifyOption | undefined, now: () => number
   }
   const scheme = schemes[name];
   const secrets = typeof secret === "string" ? [secret] : secret;
-  const keys = Array.isArray(secrets)
-    ? secrets.map((one: unknown) =>
-        typeof one === "string" && one !== "" ? (scheme.key(one) ?? scheme.publicKey?.(one)) : undefined,
-      )
-    : [];
+  const keys = Array.isArray(secrets) ? secrets.flatMap((one: unknown) => keysOf(scheme, one)) : [];
   if (keys.length === 0 || keys.some((key) => key === undefined)) {
     throw new InboxError(
       "invalid-option",
@@ -72,4 +70,12 @@ export function createVerify(option: VerifyOption | undefined, now: () => number
     now,
   };
   return (request) => scheme.verify(request, settings);
+}
+
+/** A secret from a file often ends with a line break. If white space can be part of the secret, both forms count. */
+function keysOf(scheme: Scheme, secret: unknown): readonly (Buffer | KeyObject | undefined)[] {
+  if (typeof secret !== "string" || secret.trim() === "") return [undefined];
+  const trimmed = secret.trim();
+  const exact = secret === trimmed ? undefined : scheme.key(secret);
+  return [scheme.key(trimmed) ?? scheme.publicKey?.(trimmed), ...(exact === undefined ? [] : [exact])];
 }

@@ -9,6 +9,7 @@ import { checkClient } from "./connection.ts";
 import { checkManagement, type Management } from "./management.ts";
 import type { QueueFacts } from "./queue-facts.ts";
 import { tuned } from "../../util/tuning.ts";
+import { warnOfNames } from "../../options/known-options.ts";
 
 /** With `producer`, the id of a message is its property `message_id`. Any other way to find the id is an `identity`. */
 export type RabbitmqOptions = SourceIdentity & {
@@ -77,6 +78,13 @@ export function rabbitmqSettings(
   checkKeyOption(key, "routing-key");
   if (prefetch !== undefined) wholeNumber("prefetch", prefetch, 1, 1, 65_535);
   if (management !== undefined) checkManagement(management);
+  warnOfNames("queueFacts.", queueFacts, {
+    type: true,
+    deliveryLimit: true,
+    deadLetterExchange: true,
+    acknowledgementTimeoutMs: true,
+    singleActiveConsumer: true,
+  });
   const { acknowledgementTimeoutMs: timeoutMs } = queueFacts;
   wholeNumber("queueFacts.acknowledgementTimeoutMs", timeoutMs, 1, 1, Number.MAX_SAFE_INTEGER);
   const times = { ...tuned(options, usualTiming), ...timing };

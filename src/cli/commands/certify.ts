@@ -56,7 +56,7 @@ export const certifyCommand = (io: Io): Command =>
         consumer: consumerInChild(["certify", path, "--messages", options.messages]),
         messages,
         ignore: new Set(options.ignore),
-        url: io.env["DATABASE_URL"] || undefined,
+        url: io.env["DATABASE_URL"]?.trim() || undefined,
       });
       try {
         await run(io, certification.cases, options.json);

@@ -9,7 +9,6 @@ import { wholeNumber } from "../options.ts";
 import { addFilter, allEntries, filterOf } from "../quarantine-filter.ts";
 import { counted, printRows, queueName } from "../table.ts";
 import { exportedEvent } from "../../message/formats/exported.ts";
-import { warnOfUnknownConsumer } from "../typed-values.ts";
 
 interface Options extends QuarantineFilter, StoreOptions {
   readonly groups?: true;
@@ -52,14 +51,12 @@ export const quarantineListCommand = (io: Io): Command =>
         if (groups) {
           const rows = await admin.groupQuarantine(filter, limit);
           printRows(io, rows, { ...output, cells: groupCells });
-          if (rows.length === 0) await warnOfUnknownConsumer(io, admin, options.consumer);
           if (rows.length === limit) io.say(`There may be more: the limit is ${limit}.`);
           return;
         }
         const rows = await admin.listQuarantine({ ...filter, limit, after });
         const withOldName = rows.map((row) => ({ ...row, againOf: row.previousId }));
         printRows(io, withOldName, { ...output, cells: entryCells });
-        if (rows.length === 0) await warnOfUnknownConsumer(io, admin, options.consumer);
         if (rows.length === limit) io.say(`There may be more: --after ${rows.at(-1)?.id}`);
       }),
     );

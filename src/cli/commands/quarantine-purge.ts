@@ -6,7 +6,6 @@ import { duration } from "../options.ts";
 import { addQueueOptions } from "../quarantine-filter.ts";
 import { onStopSignals } from "../stop-signals.ts";
 import { counted } from "../table.ts";
-import { warnOfMinutes } from "../typed-values.ts";
 
 interface Options extends DecisionOptions, QueueFilter {
   readonly decidedBefore: number;
@@ -28,7 +27,6 @@ export const quarantinePurgeCommand = (io: Io): Command =>
       withStore(io, options, async ({ admin }) => {
         const { decidedBefore: decidedBeforeMs, consumer, destination, json } = options;
         const chosen = { decidedBeforeMs, consumer, destination };
-        warnOfMinutes(io, decidedBeforeMs);
         if (options.dryRun) {
           const entries = await admin.countPurgeable(chosen);
           if (json) io.print(JSON.stringify({ entries }));

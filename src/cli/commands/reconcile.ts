@@ -18,6 +18,7 @@ import type { Io } from "../io.ts";
 import { duration, schemaOption, time, wholeNumber } from "../options.ts";
 import { variable } from "../packages.ts";
 import { createPrinter, needsAttention } from "../reconcile-output.ts";
+import { warnOfUnknownConsumers } from "../typed-values.ts";
 
 interface Options extends StoreOptions {
   readonly consumer: string;
@@ -105,7 +106,10 @@ export const reconcileCommand = (io: Io): Command =>
             options.json === true,
             options.limit,
           );
-          const sent = await sourceOf(options, sentDatabase?.pool ?? pool, spool?.path);
+          const sentPool = sentDatabase?.pool ?? pool;
+          const sentStore = postgres(sentPool, { schema: options.otherSchema });
+          await warnOfUnknownConsumers(io, sentStore, [options.otherConsumer]);
+          const sent = await sourceOf(options, sentPool, spool?.path);
           const producers = producer === undefined ? undefined : [producer];
           const span = { since, until, marginMs };
           const found = await reconcile({ store, consumer, sent, producers, tenant, ...span, onDifference });

@@ -6,7 +6,7 @@ import { UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { duration } from "../options.ts";
 import { cell, counted } from "../table.ts";
-import { warnOfMinutes, warnOfUnknownConsumer } from "../typed-values.ts";
+import { warnOfMinutes } from "../typed-values.ts";
 
 interface Options extends DecisionOptions {
   readonly consumer?: string;
@@ -44,9 +44,8 @@ export const retentionSetCommand = (io: Io): Command =>
     .action((windowMs: number | "forever", options: Options) => {
       const scope = scopeOf(options);
       const { dryRun, json } = options;
+      if (windowMs !== "forever") warnOfMinutes(io, windowMs);
       return withStore(io, options, async ({ admin }) => {
-        if (windowMs !== "forever") warnOfMinutes(io, windowMs);
-        await warnOfUnknownConsumer(io, admin, options.consumer);
         if (dryRun) {
           const older = windowMs === "forever" ? 0 : await admin.countOlder(scope, windowMs);
           if (json) io.print(JSON.stringify({ older }));

@@ -81,6 +81,8 @@ export const runCommand = (io: Io): Command =>
       // Beside the lanes: quarantine, attempts, the worker's lease and the position.
       const opening = {
         ...options,
+        // A run may be the first of its consumer.
+        consumer: undefined,
         local: "start",
         maxConnections: lanes + (onProblem === undefined ? 4 : 5),
       } as const;

@@ -7,7 +7,6 @@ import { wholeNumber } from "../options.ts";
 import { addQueueOptions } from "../quarantine-filter.ts";
 import { age, counted, printRows, queueName } from "../table.ts";
 import { printedCommand } from "../../message/printed-command.ts";
-import { warnOfUnknownConsumer } from "../typed-values.ts";
 
 interface Options extends WaitingFilter, StoreOptions {
   readonly retryNow?: true;
@@ -50,7 +49,6 @@ export const waitingCommand = (io: Io): Command =>
         if (!options.retryNow) {
           const rows = await admin.listWaiting({ ...filter, limit, after });
           printRows(io, rows, { json, none: "Nothing that waits matches.", cells });
-          if (rows.length === 0) await warnOfUnknownConsumer(io, admin, consumer);
           if (rows.length === limit) io.say(`There may be more: --after ${rows.at(-1)?.position}`);
           return;
         }

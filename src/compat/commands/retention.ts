@@ -10,6 +10,7 @@ import { needsAttention } from "../../operate/retention/retention-status.ts";
 import { createCleanup, type Sweep } from "../operate/cleanup.ts";
 import { createRetentionAdmin } from "../retention.ts";
 import { connected, printList, printOne, replacedBy, type Call } from "./old-command.ts";
+import { warnOfMinutes } from "../../cli/typed-values.ts";
 
 const windowOf = (text: string): number => (text === "forever" ? Infinity : duration(text));
 
@@ -54,6 +55,7 @@ async function setWindow(call: Call<{ readonly consumer: string }>): Promise<voi
   const { consumer, producer, dryRun } = call.flags;
   const admin = createRetentionAdmin(call);
   const windowMs = call.args[0] === "forever" ? undefined : duration(call.args[0]!);
+  if (windowMs !== undefined) warnOfMinutes(call.io, windowMs);
   if (!dryRun)
     return printOne(
       call,

@@ -1,7 +1,7 @@
 import { promisify } from "node:util";
 import { gunzip, gunzipSync, type ZlibOptions } from "node:zlib";
 import type { Fault } from "../check-message.ts";
-import { storeText } from "../create-message.ts";
+import { storeText, type FormatNotes } from "../create-message.ts";
 import { warnOfNames } from "../../options/known-options.ts";
 import { refuseOption } from "../refuse-option.ts";
 import { readEnvelope, type PartInfo, type TypedName, type UserMessage } from "./as4-envelope.ts";
@@ -135,7 +135,7 @@ function* readUserMessage(
   parts: readonly MimePart[] | undefined,
   maxPayloadBytes: number,
 ): Reading<readonly ReadItem[]> {
-  const producer = message.from.length === 0 ? undefined : joinParties(message.from);
+  const producer = message.from.some(({ value }) => value !== "") ? joinParties(message.from) : undefined;
   const identity = { producer, id: message.messageId };
   if (!message.messageId) return refused(delivery, noId("eb:MessageId", message.messageId), identity);
   if (!producer) return refused(delivery, noId("eb:From", producer, undefined, "producer"), identity);
@@ -155,10 +155,19 @@ function* readUserMessage(
   const carried = (info: PartInfo): boolean =>
     isInBody(info) ? message.body !== undefined : isAttached(info) && parts !== undefined;
   if (!message.parts.every(carried)) noted(items, { warning: partsElsewhere });
+  if (parts === undefined && message.parts.some(isAttached)) noted(items, lacksAttachment);
   if (attachments.length === 0 || message.body === undefined) return items;
   // Release 0.1.0 left out the body.
   return noted(items, { otherPayloads: () => [joinContents(attachments)] });
 }
+
+/** The notes of an AS4 message. */
+export interface As4Notes extends FormatNotes {
+  /** Set if the envelope came alone, and names an attachment. */
+  readonly lacksPart?: true | undefined;
+}
+
+const lacksAttachment: As4Notes = { lacksPart: true };
 
 const encrypted =
   "The AS4 message is encrypted. The inbox cannot decrypt it: let your AS4 gateway do that first.";

@@ -3,8 +3,8 @@ import { readJson } from "../json-document.ts";
 import { jsonSequence } from "../json-parts.ts";
 import { maxMessagesPerDelivery } from "../limits.ts";
 import { property } from "../property.ts";
-import type { Format, RawDelivery } from "./format.ts";
-import { formatNames } from "./formats.ts";
+import { fault, refused, type Format, type RawDelivery } from "./format.ts";
+import { formatNames, type FormatName } from "./formats.ts";
 import { kcatDelivery, lambdaDeliveries } from "./tool-captures.ts";
 
 /**
@@ -22,33 +22,100 @@ export function capturedDeliveries(
   if (!/^\s*[[{]/.test(text)) return whole;
   // The user's own format may expect an array, or Lambda's event.
   const unpacks = format === undefined || (formatNames as readonly string[]).includes(format.name);
+  const needsCapture = withIdOutsideBody.includes(format?.name ?? "");
   const deliveriesOf = (
     written: string,
     value: unknown,
     isItem = false,
   ): readonly RawDelivery[] | undefined => {
     if (format?.idTokens?.reduce<unknown>(property, value) !== undefined) return undefined;
-    const capture = fromDocument(value, channel);
+    const record = needsCapture ? withTextBodies(written, value) : value;
+    const capture = fromDocument(record, channel);
     if (capture !== undefined || !unpacks) return capture;
     const items = isItem ? undefined : listItems(written, value);
-    return (
-      items?.flatMap((item) => readPart(item, true)) ??
-      lambdaDeliveries(value, channel) ??
-      kcatDelivery(value)
-    );
+    if (items !== undefined) return readParts(items, written, true);
+    return lambdaDeliveries(value, channel) ?? kcatDelivery(record, needsCapture ? "headers" : "tstype");
   };
+  const readParts = (parts: readonly string[], body: string, areItems = false): readonly RawDelivery[] =>
+    parts.length > maxMessagesPerDelivery
+      ? tooMany(body, channel)
+      : parts.flatMap((part) => readPart(part, areItems));
   const readPart = (part: string, isItem = false): readonly RawDelivery[] =>
     deliveriesOf(part, parse(part)?.value, isItem) ?? [{ body: part, channel }];
   const document = parse(text);
   if (document !== undefined) return deliveriesOf(text, document.value) ?? whole;
   const lines = text.split(/\r?\n/).filter((line) => line.trim() !== "");
   const parts = parse(lines[0]!) === undefined ? documentsIn(text) : lines;
-  return parts?.flatMap((part) => readPart(part)) ?? whole;
+  return parts === undefined ? whole : readParts(parts, text);
 }
 
-/** The JSON documents that follow each other in a text. `undefined` unless all of them are valid. */
+/** `capturedDeliveries` for a file that a run takes as one delivery, and so with the limit of one. */
+export function documentDeliveries(
+  file: Uint8Array,
+  channel: string,
+  format: Format,
+): readonly RawDelivery[] {
+  const deliveries = capturedDeliveries(file, channel, format);
+  return deliveries.length > maxMessagesPerDelivery ? tooMany(file, channel) : deliveries;
+}
+
+/** Stands for a document with more messages than one delivery may hold. */
+interface TooMany extends RawDelivery {
+  readonly tooMany: true;
+}
+
+const tooMany = (body: RawDelivery["body"], channel: string): readonly TooMany[] => [
+  { body, channel, tooMany: true },
+];
+
+const tooManyFault = fault(
+  "too-large",
+  `The document holds more than ${maxMessagesPerDelivery} messages. None of them was handled. ` +
+    "Put each on a line of its own. For an array, run: jq -c '.[]' FILE",
+);
+
+/** The format for the result of `capturedDeliveries`. It refuses a document with too many messages. */
+export const forCaptures = (format: Format): Format => ({
+  ...format,
+  name: format.name,
+  read: (delivery, most) =>
+    "tooMany" in delivery ? refused(delivery, tooManyFault) : format.read(delivery, most),
+  readAsync: async (delivery, most) =>
+    "tooMany" in delivery
+      ? refused(delivery, tooManyFault)
+      : (format.readAsync?.(delivery, most) ?? format.read(delivery, most)),
+});
+
+/** A bare document is never a message of these formats, so whatever has headers and a body is a capture. */
+const withIdOutsideBody: readonly string[] = [
+  "debezium-outbox",
+  "github",
+  "header",
+  "nats",
+  "rabbitmq",
+  "shopify",
+  "standard-webhooks",
+] satisfies FormatName[];
+
+/** Gives a capture, or a list of them, the text of each body that is a JSON object or array. So large numbers keep their digits. */
+function withTextBodies(written: string, value: unknown, isItem = false): unknown {
+  const name = ["body", "value", "data", "payload"].find((one) => isStructure(property(value, one)));
+  const list = isItem ? undefined : listNames.find((one) => Array.isArray(property(value, one)));
+  const document = (name ?? list) === undefined ? "" : readJson(written);
+  if (typeof document === "string") return value;
+  if (list === undefined) return { ...(value as object), [name!]: document.raw([name!]) };
+  const items = document.items([list], Infinity)?.map((item) => withTextBodies(item, JSON.parse(item), true));
+  return { ...(value as object), [list]: items };
+}
+
+const isStructure = (value: unknown): boolean =>
+  typeof value === "object" && value !== null && !(revive(value) instanceof Uint8Array);
+
+const listNames = ["deliveries", "messages", "Messages"] as const;
+
+/** The JSON documents that follow each other in a text, up to one over the limit. `undefined` unless all of them are valid. */
 export function documentsIn(text: string): readonly string[] | undefined {
-  const parts = jsonSequence(text, maxMessagesPerDelivery);
+  const parts = jsonSequence(text, maxMessagesPerDelivery + 1);
   return parts?.every((part) => parse(part) !== undefined) ? parts : undefined;
 }
 
@@ -56,11 +123,11 @@ export function documentsIn(text: string): readonly string[] | undefined {
 function listItems(written: string, value: unknown): readonly string[] | undefined {
   const keys = property(value, "object") === "list" ? ["data"] : [];
   const list = keys.reduce<unknown>(property, value);
-  if (!Array.isArray(list) || list.length === 0 || list.length > maxMessagesPerDelivery) return undefined;
+  if (!Array.isArray(list) || list.length === 0) return undefined;
   if (list.some((item) => typeof item !== "object" || property(item, "specversion") !== undefined))
     return undefined;
   const document = readJson(written);
-  return typeof document === "string" ? undefined : document.items(keys, list.length);
+  return typeof document === "string" ? undefined : document.items(keys, maxMessagesPerDelivery + 1);
 }
 
 function parse(text: string): { readonly value: unknown } | undefined {
@@ -73,9 +140,8 @@ function parse(text: string): { readonly value: unknown } | undefined {
 
 /** Returns the deliveries of a capture, or `undefined` for another document. */
 function fromDocument(document: unknown, channel: string): readonly RawDelivery[] | undefined {
-  const list = ["deliveries", "messages", "Messages"]
-    .map((name) => property(document, name))
-    .find((value) => Array.isArray(value)) as readonly unknown[] | undefined;
+  const list = listNames.map((name) => property(document, name)).find((value) => Array.isArray(value)) as
+    readonly unknown[] | undefined;
   const outer = textOf(document, ["topic", "queue", "path"]);
   const deliveries = (list ?? [document]).map((item) => toDelivery(item, outer ?? channel));
   return deliveries.every((delivery) => delivery !== undefined) && deliveries.length > 0

@@ -1,4 +1,5 @@
-import { isLineBreak } from "./edi-scanner.ts";
+import type { PayloadNotes } from "../same-payload.ts";
+import { isLineBreak, segmentEnd, skipWhiteSpace, type EdiSyntax } from "./edi-scanner.ts";
 
 /** The record lengths of mainframes and EDI networks. */
 const usualWidths: readonly number[] = [64, 72, 76, 80, 128, 132, 256, 512, 1024];
@@ -37,18 +38,47 @@ export function inOneLine(bytes: Uint8Array): Uint8Array {
   return line.subarray(0, length);
 }
 
-/** The same segments as they came, in one line, and with a line for each: a copy may have been saved in any of these ways. */
-export function* layoutsOf(segments: Uint8Array): Generator<Uint8Array, void> {
-  yield segments;
-  if (isLineBreak(segments.at(-1))) return;
-  const line = inOneLine(segments);
-  yield line;
-  const text = bufferOf(line).toString("latin1");
-  const terminator = text.slice(-1);
-  for (const lineEnd of ["\n", "\r\n"]) {
-    const lines = text
-      .slice(0, -1)
-      .replaceAll(terminator, (found, at: number) => (text[at - 1] === "?" ? found : found + lineEnd));
-    yield Buffer.from(lines + terminator, "latin1");
+/** What follows each terminator in the three usual layouts: one line, or a line for each segment. */
+const usualLineEnds: readonly string[] = ["", "\n", "\r\n"];
+
+/**
+ * Makes copies that differ only in line ends, or in white space between segments, duplicates. A usual layout is stored with its own
+ * fingerprint, which any copy can make again. Any other is stored with that of the first usual layout.
+ */
+export const layoutNotes = (asSent: Uint8Array, payload: Uint8Array, syntax: EdiSyntax): PayloadNotes => ({
+  comparedPayload() {
+    for (const layout of usualLayouts(payload, syntax))
+      if (Buffer.compare(layout, payload) === 0) return payload;
+    const [first = payload] = usualLayouts(payload, syntax);
+    return first;
+  },
+  *otherPayloads() {
+    yield* usualLayouts(payload, syntax);
+    // Earlier releases stored these, whatever their layout.
+    yield asSent;
+    if (!isLineBreak(syntax.terminator)) yield inOneLine(asSent);
+  },
+});
+
+function* usualLayouts(segments: Uint8Array, syntax: EdiSyntax): Generator<Uint8Array, void> {
+  const terminator = String.fromCharCode(syntax.terminator);
+  const endings = isLineBreak(syntax.terminator)
+    ? ["\n", "\r\n", "\r"]
+    : usualLineEnds.map((lineEnd) => terminator + lineEnd);
+  for (const ending of endings) yield layOut(segments, syntax, Buffer.from(ending, "latin1"));
+}
+
+/** Writes each segment without line breaks, and `ending` behind it. The last one ends with the first byte of `ending`. */
+function layOut(segments: Uint8Array, syntax: EdiSyntax, ending: Uint8Array): Uint8Array {
+  let count = 0;
+  for (const byte of segments) if (byte === syntax.terminator) count++;
+  const layout = Buffer.alloc(segments.length + (count + 1) * ending.length);
+  let length = 0;
+  for (let at = 0; at < segments.length; at = skipWhiteSpace(segments, at + 1)) {
+    const found = segmentEnd(segments, at, syntax);
+    for (const end = found === -1 ? segments.length : found; at < end; at++)
+      if (!isLineBreak(segments[at])) layout[length++] = segments[at]!;
+    for (const byte of ending) layout[length++] = byte;
   }
+  return layout.subarray(0, length - ending.length + 1);
 }

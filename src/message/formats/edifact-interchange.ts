@@ -26,6 +26,7 @@ export interface Interchange {
   readonly test: boolean;
   /** The syntax identifier, such as UNOC. */
   readonly charset: string;
+  readonly syntax: EdiSyntax;
   /** The type of its first message, such as ORDERS. */
   readonly messageType: string | undefined;
   /** What is wrong with its envelope, if anything. */
@@ -81,7 +82,13 @@ function readInterchange(file: Uint8Array, start: number): { interchange: Interc
     at = skipWhiteSpace(file, una.end);
   }
   const broken = (problem: string, end: number): { interchange: Interchange; end: number } => ({
-    interchange: { ...unknownHeader, bytes: file.subarray(start, end), messageType: undefined, problem },
+    interchange: {
+      ...unknownHeader,
+      syntax,
+      bytes: file.subarray(start, end),
+      messageType: undefined,
+      problem,
+    },
     end,
   });
   if (!startsWith(file, at, `UNB${String.fromCharCode(syntax.element)}`)) {
@@ -121,6 +128,7 @@ function readInterchange(file: Uint8Array, start: number): { interchange: Interc
     return {
       ...header,
       former,
+      syntax,
       bytes: file.subarray(start, end),
       messageType,
       problem: header.problem ?? problem,
@@ -139,7 +147,7 @@ function readInterchange(file: Uint8Array, start: number): { interchange: Interc
 }
 
 /** What the UNB of an interchange says. */
-export type Header = Omit<Interchange, "bytes" | "messageType" | "former">;
+export type Header = Omit<Interchange, "bytes" | "syntax" | "messageType" | "former">;
 
 function readHeader(file: Uint8Array, start: number, end: number, syntax: EdiSyntax): Header {
   const charset =

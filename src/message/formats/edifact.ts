@@ -4,7 +4,7 @@ import type { Format, RawDelivery, ReadItem, Why } from "./format.ts";
 import { readInterchanges, type EdiParty, type Header, type Interchange } from "./edifact-interchange.ts";
 import { noId } from "./no-id.ts";
 import { joinName } from "./join-name.ts";
-import { inOneLine, isWrapped, layoutsOf } from "./edi-lines.ts";
+import { inOneLine, isWrapped, layoutNotes } from "./edi-lines.ts";
 import { noted } from "./notes.ts";
 import { withFormerIdentity } from "../former-identity.ts";
 import { partNames, withParts, type PartOptions } from "./parts.ts";
@@ -80,10 +80,11 @@ function readOne(
   }
   if (test && options.test !== "accept") return ignored("an interchange with the test indicator");
   if (!reference) return refused(own, noId("the control reference of the UNB", reference), { producer });
+  const payload = isWrapped(delivery.body as Uint8Array, bytes) ? inOneLine(bytes) : bytes;
   const items = readAs(own, why, {
     producer,
     id: reference,
-    payload: isWrapped(delivery.body as Uint8Array, bytes) ? inOneLine(bytes) : bytes,
+    payload,
     key: joinName(parties),
     type: interchange.messageType,
     headers: {
@@ -97,7 +98,7 @@ function readOne(
       producer: producerOf(former, periodOf(former, options)),
       id: former.reference ?? reference,
     });
-  return noted(items, { otherPayloads: () => layoutsOf(bytes) });
+  return noted(items, layoutNotes(bytes, payload, interchange.syntax));
 }
 
 const producerOf = ({ sender, recipient, test }: Header, period = ""): string =>

@@ -28,7 +28,7 @@ export function eventbridge(options?: PartOptions): Format {
       const source = event.text(["source"]);
       const type = event.text(["detail-type"]);
       const account = event.text(["account"]);
-      if (source === undefined || type === undefined || account === undefined) {
+      if (!source || type === undefined || !account) {
         const place = "one of the fields source, account and detail-type of an EventBridge event";
         return refused(delivery, noId(place, undefined, fieldNames(event.value)));
       }

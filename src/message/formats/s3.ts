@@ -65,7 +65,7 @@ function readRecord(delivery: RawDelivery, text: string): readonly ReadItem[] {
   // Sequencers are equal except for zeros at the end. Events without a sequencer have a request id.
   const order =
     written === undefined ? record.text(["responseElements", "x-amz-request-id"]) : withoutZeros(written);
-  if (bucket === undefined || encodedKey === undefined || eventName === undefined || order === undefined) {
+  if (!bucket || !encodedKey || !eventName || !order) {
     const place = "the bucket, object key, eventName or sequencer of an S3 record";
     return refused(delivery, noId(place, undefined, fieldNames(record.value)), { producer: bucket });
   }

@@ -26,11 +26,14 @@ function lambdaDelivery(record: unknown, channel: string): RawDelivery | undefin
   };
 }
 
-/** The record in a line of `kcat -J`. `undefined` for another document. */
-export function kcatDelivery(record: unknown): readonly RawDelivery[] | undefined {
+/** The record in a line of `kcat -J`, which has the field `mark`. `undefined` for another document. */
+export function kcatDelivery(
+  record: unknown,
+  mark: "tstype" | "headers",
+): readonly RawDelivery[] | undefined {
   const channel = propertyText(record, "topic");
   const body = property(record, "payload");
-  if (channel === undefined || property(record, "tstype") === undefined) return undefined;
+  if (channel === undefined || property(record, mark) === undefined) return undefined;
   if (body !== null && typeof body !== "string") return undefined;
   const list = property(record, "headers");
   // Names and values take turns.

@@ -14,7 +14,7 @@ import { collectItems, ignored, malformed, partsOf, readAs, refused } from "./fo
 import type { Format, RawDelivery, ReadItem, Why } from "./format.ts";
 import { noId } from "./no-id.ts";
 import { joinName } from "./join-name.ts";
-import { inOneLine, isWrapped, layoutsOf } from "./edi-lines.ts";
+import { inOneLine, isWrapped, layoutNotes } from "./edi-lines.ts";
 import { noted } from "./notes.ts";
 import { partNames, withParts, type PartOptions } from "./parts.ts";
 
@@ -84,7 +84,9 @@ interface Read {
   readonly test: boolean;
   readonly groups: readonly Group[];
   readonly prepared: string;
+  /** These two are missing for an interchange without its IEA. */
   readonly wrapped?: boolean;
+  readonly syntax?: EdiSyntax;
 }
 
 function readInterchange(file: Uint8Array, start: number): Read {
@@ -113,7 +115,7 @@ function readInterchange(file: Uint8Array, start: number): Read {
   };
   const groups: Group[] = [];
   let open: { start: number; type: string; reference: string } | undefined;
-  let problem: string | undefined;
+  let problem = parties[0] && parties[2] ? undefined : "its ISA names no sender or no receiver";
   let at = skipWhiteSpace(file, fixed.end);
   while (at < file.length && !startsWith(file, at, "ISA")) {
     const end = segmentEnd(file, at, syntax);
@@ -145,6 +147,7 @@ function readInterchange(file: Uint8Array, start: number): Read {
           groups,
           end: end + 1,
           problem,
+          syntax,
           wrapped: isWrapped(file, file.subarray(start, end + 1)),
         };
       }
@@ -176,7 +179,7 @@ function* toItems(
   const message = (body: Uint8Array, id: string, type: string | undefined): readonly ReadItem[] => {
     const payload = read.wrapped ? inOneLine(body) : body;
     const items = readAs({ ...own, body }, why, { producer, id, payload, key: parties, type, headers });
-    return noted(items, { otherPayloads: () => layoutsOf(body) });
+    return noted(items, layoutNotes(body, payload, read.syntax!));
   };
   if (unit === "interchange") {
     const type = read.groups[0]?.type;

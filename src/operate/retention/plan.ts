@@ -3,6 +3,7 @@ import type { BrokerFacts } from "../../brokers/broker-facts.ts";
 import { forDuration, maxDurationMs, showDuration } from "../../util/duration.ts";
 import type { LedgerCost } from "../../store/retention/measure-ledger.ts";
 import { scenariosOf, type DeclaredFacts, type Scenario } from "./scenarios.ts";
+import { warnOfNames } from "../../options/known-options.ts";
 
 export interface RetentionFacts {
   /** Everything that the consumer reads from. */
@@ -35,6 +36,19 @@ const dayMs = 86_400_000;
 /** Calculates the window from what can go wrong. Asks no one and reads no clock. Throws `invalid-option` for a wrong duration. */
 export function retentionPlan(facts: RetentionFacts): RetentionPlan {
   const { brokers, declared = {}, measured, marginMs = dayMs } = facts;
+  warnOfNames("retentionPlan: ", facts, { brokers: true, declared: true, measured: true, marginMs: true });
+  warnOfNames("declared.", declared, {
+    longestOutageMs: true,
+    maxRewindMs: true,
+    maxRedriveMs: true,
+    producerRetryMs: true,
+    outboxReplayMs: true,
+    partnerRetryMs: true,
+    restoreMs: true,
+    producerRestoreMs: true,
+    plannedReplayMs: true,
+    requestToleranceMs: true,
+  });
   checkFacts(facts);
   const scenarios = scenariosOf(brokers, declared).toSorted(
     (a, b) => (b.reachMs ?? -1) - (a.reachMs ?? -1) || 0,

@@ -9,7 +9,9 @@ import { sampleBytes } from "../../message/samples.ts";
 import type { Scope } from "../../support/cleanup.ts";
 import { httpCase, problemIn, record, type CaseOptions } from "./support.ts";
 
-const userMessage = sampleBytes("15-as4-usermessage.xml").toString();
+const withAttachment = sampleBytes("15-as4-usermessage.xml").toString();
+// A payload that the receiver fetches from elsewhere.
+const userMessage = withAttachment.replace("cid:", "urn:");
 const id = "b1f5c0de-0001-4a7e-9a55-0a1b2c3d4e5f@seller.example.test";
 const soap = { "content-type": "application/soap+xml; charset=UTF-8" };
 
@@ -131,7 +133,7 @@ test("a receipt is signed by the function that is given, once, and kept as signe
 test("a MIME message with its part is taken, and the copy in the receipt says all that the header said", async (t) => {
   const { send } = await as4(t);
   const body = Buffer.concat([
-    Buffer.from(`--b1\r\nContent-ID: <soap@x>\r\n\r\n${userMessage}\r\n`),
+    Buffer.from(`--b1\r\nContent-ID: <soap@x>\r\n\r\n${withAttachment}\r\n`),
     Buffer.from("--b1\r\nContent-ID: <order-2026-0001@seller.example.test>\r\n\r\n"),
     gzipSync("<order/>"),
     Buffer.from("\r\n--b1--\r\n"),
@@ -176,7 +178,7 @@ test("compressed parts may unpack to maxPayloadBytes, and no more", async (t) =>
   const { send } = await as4(t, { identity: readAs4({ maxPayloadBytes: 100_000 }) });
   const withPart = (bytes: number): Buffer =>
     Buffer.concat([
-      Buffer.from(`--b1\r\nContent-ID: <soap@x>\r\n\r\n${userMessage}\r\n`),
+      Buffer.from(`--b1\r\nContent-ID: <soap@x>\r\n\r\n${withAttachment}\r\n`),
       Buffer.from("--b1\r\nContent-ID: <order-2026-0001@seller.example.test>\r\n\r\n"),
       gzipSync(Buffer.alloc(bytes)),
       Buffer.from("\r\n--b1--\r\n"),
@@ -185,4 +187,12 @@ test("compressed parts may unpack to maxPayloadBytes, and no more", async (t) =>
   const bomb = await send({ headers, body: withPart(100_001) });
   assert.deepEqual([bomb.status, problemIn(bomb).code], [413, "too-large"]);
   assert.equal((await send({ headers, body: withPart(100_000) })).status, 200);
+});
+
+test("a request without the attachment that it names gets no receipt, and its id stays unused", async (t) => {
+  const { send, effects } = await as4(t);
+  assert.equal((await send({ headers: soap, body: withAttachment })).status, 400);
+  assert.deepEqual(await effects(), {});
+  assert.equal((await send({ headers: soap, body: userMessage })).status, 200);
+  assert.deepEqual(await effects(), { [id]: 1 });
 });

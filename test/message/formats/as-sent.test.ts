@@ -131,6 +131,53 @@ test("other line breaks stay in an interchange, and are not a conflict", () => {
   assert.ok(!hasPayload(plain, computeFingerprint("j", bySegment.replace("500", "501"))));
 });
 
+/** Segments without their terminator, the terminator, and what may stand between segments. */
+const layouts = [
+  [
+    edifact(),
+    ["UNA:+.? ", "UNB+UNOC:3+A+B+261220:1000+R??", "UNH+1+INVOIC", "FTX+it?' s 5", "UNT+3+1", "UNZ+1+R??"],
+    "'",
+  ],
+  [x12(), x12Invoice().replace("TDS*50000", "TDS*5?").split("~").slice(0, -1), "~"],
+  [x12({ unit: "group" }), x12Invoice().split("~").slice(0, -1), "~"],
+] as const;
+
+for (const [format, segments, terminator] of layouts) {
+  test(`copies of ${format.name} ${format.settings} with any white space between segments are duplicates`, () => {
+    const usual = ["", "\n", "\r\n"];
+    const bodies = [...usual, "\r", " \n", "   \r\n", "\t\n\n", " "].map(
+      (gap) => segments.join(terminator + gap) + terminator + gap,
+    );
+    const copies = bodies.map((body) => readOne(format, { body }));
+    for (const [i, first] of copies.entries()) {
+      for (const copy of copies) assert.ok(hasPayload(copy, stored(first)));
+      const ofEarlierRelease = first.fingerprint("j");
+      assert.ok(hasPayload(first, ofEarlierRelease));
+      if (i < usual.length) assert.deepEqual(stored(first), ofEarlierRelease);
+      for (const changed of [bodies[i]!.replace(/([ *])5/, "$16"), bodies[i]!.replace(/([ *])5/, "$1 5")])
+        assert.ok(!hasPayload(readOne(format, { body: changed }), stored(first)));
+    }
+  });
+}
+
+test("X12 whose terminator is the line end is a duplicate with any line end", () => {
+  const copies = ["\n", "\r\n", "\r"].map((end) =>
+    readOne(x12(), { body: x12Invoice().replaceAll("~", end) }),
+  );
+  for (const first of copies) for (const copy of copies) assert.ok(hasPayload(copy, stored(first)));
+});
+
+test("a delivery with an empty part of its identity is refused", () => {
+  const record = { eventName: "Put", s3: { bucket: { name: "b" }, object: { key: "", sequencer: "1" } } };
+  const cases = [
+    [x12(), x12Invoice().replace("MILL", "    "), /names no sender/],
+    [as4(), String(as4Message("", "").body).replace("mill", ""), /No producer/],
+    [formats.eventbridge(), '{"id":"1","source":"","account":"1","detail-type":"t"}', /No id/],
+    [formats.s3(), JSON.stringify({ Records: [record] }), /No id/],
+  ] as const;
+  for (const [format, body, reason] of cases) assert.match(refuseOne(format, { body }).rejected.text, reason);
+});
+
 test("a wrapped interchange knows how release 0.1.0 stored it", () => {
   for (const end of ["\r\n", "\n", "\r"]) {
     const body = wrap(edifactInvoice(), 33, end);

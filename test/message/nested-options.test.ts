@@ -1,0 +1,41 @@
+import assert from "node:assert/strict";
+import { createHmac } from "node:crypto";
+import { test } from "node:test";
+import { createVerify } from "../../src/brokers/http/verify.ts";
+import { checkManagement } from "../../src/brokers/rabbitmq/management.ts";
+import { fingerprintMode } from "../../src/message/fingerprint.ts";
+import { retentionPlan } from "../../src/operate/retention/plan.ts";
+
+test("a misspelt option of the fingerprint is refused", () => {
+  assert.throws(() => fingerprintMode({ by: "json", exclude: ["/at"] } as never), {
+    code: "invalid-option",
+    message: /fingerprint\.exclude.*fingerprint\.except/,
+  });
+});
+
+test("other unknown options are named at every depth", (t) => {
+  const warn = t.mock.method(process, "emitWarning", () => undefined);
+  createVerify({ scheme: "stripe", secret: "s", tolerance: 1 } as never, Date.now);
+  checkManagement({ url: "http://localhost", user: "ann" } as never);
+  retentionPlan({ brokers: [], declared: { partnerRetry: 1 } as never });
+  assert.deepEqual(
+    warn.mock.calls.map(({ arguments: [text] }) => /option (.*)\. It is ignored/.exec(String(text))?.[1]),
+    ["verify.tolerance", "management.user", "declared.partnerRetry"],
+  );
+});
+
+test("a secret works with and without the line end of its file, and an empty one is refused", () => {
+  const body = Buffer.from("{}");
+  const accepts = (secret: string, signedWith: string): unknown => {
+    const signature = createHmac("sha256", signedWith).update(body).digest("hex");
+    const headers = new Headers({ "x-hub-signature-256": `sha256=${signature}` });
+    return createVerify({ scheme: "github", secret }, Date.now)!({ headers, body });
+  };
+  assert.deepEqual(
+    [accepts("s\r\n", "s"), accepts("s ", "s "), accepts("s", "s\n"), accepts("s\n", "")],
+    [true, true, false, false],
+  );
+  assert.throws(() => accepts("\n", ""), { code: "invalid-option" });
+  const secret = `whsec_${Buffer.alloc(24, 7).toString("base64")}`;
+  assert.ok(createVerify({ scheme: "standard-webhooks", secret: `${secret}\n` }, Date.now));
+});
