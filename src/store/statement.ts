@@ -1,4 +1,5 @@
 import { InboxError } from "../errors.ts";
+import { sqlStatements } from "../sql-text/lexer.ts";
 
 /** One SQL statement and its parameters (`$1`, `$2`, …). */
 export interface Statement {
@@ -51,13 +52,16 @@ export function unexpectedRows(
 }
 
 /** The beginning of a statement on one line, without the texts written into it: they may be a payload's. */
-const shortText = (text: string): string =>
-  text
-    .replace(/'(?:[^']|'')*'?/g, "'...'")
-    .replace(/\s+/g, " ")
-    .trim()
-    .slice(0, 200)
-    .toWellFormed();
+function shortText(text: string): string {
+  let shown = "";
+  let from = 0;
+  for (const token of sqlStatements(text).flat()) {
+    if (token.kind !== "string") continue;
+    shown += `${text.slice(from, token.at)}'...'`;
+    from = token.at + token.text.length;
+  }
+  return (shown + text.slice(from)).replace(/\s+/g, " ").trim().slice(0, 200).toWellFormed();
+}
 
 /** A misspelt field is sent as null, and then no row fits. */
 function undefinedParameters(values: readonly unknown[] = []): string {

@@ -17,8 +17,8 @@ import { receive } from "./receive.ts";
 import { showValue } from "../../message/show-value.ts";
 import type { NewEffect } from "../../store/effects/effect.ts";
 import type { QueryResult, Statement } from "../../store/statement.ts";
-import { holdsSeveral, sqlOutline } from "../../orm/sql-outline.ts";
-import { controlsTransaction } from "../handlers/transaction-control.ts";
+import { sqlStatements } from "../../sql-text/lexer.ts";
+import { controlIn } from "../../sql-text/transaction-control.ts";
 
 export interface DryRunOptions {
   /** Whether to show values as they are, instead of their kinds and lengths. Default `false`. */
@@ -182,7 +182,7 @@ export function recordTransaction(tx: LaneTransaction, showsValues: boolean): Re
       values: values.map((value) => (showsValues ? shown(value) : kindOf(value))),
     };
     statements.push(line);
-    if (controlsTransaction(text) || holdsSeveral(sqlOutline(text))) {
+    if (controlIn(text).ends || sqlStatements(text).length > 1) {
       refused ??= new InboxError(
         "invalid-handler",
         "A dry run sends one statement at a time, and none that ends its transaction.",

@@ -4,8 +4,8 @@ import fc from "fast-check";
 import { z } from "zod";
 import { PermanentError } from "../../../src/errors.ts";
 import { batch, quarantine, retryIn, type MessageHandler } from "../../../src/inbox/handler.ts";
-import { holdsSeveral, sqlOutline } from "../../../src/orm/sql-outline.ts";
-import { controlsTransaction } from "../../../src/inbox/handlers/transaction-control.ts";
+import { sqlStatements } from "../../../src/sql-text/lexer.ts";
+import { controlIn } from "../../../src/sql-text/transaction-control.ts";
 import { sql } from "../../../src/store/statement.ts";
 import { message, recordEffect, testInbox, type TestInbox } from "../support.ts";
 
@@ -169,9 +169,9 @@ test("the outline never takes hidden words for control, and never misses a state
   fc.assert(
     fc.property(fc.array(hidden, { maxLength: 4 }), (parts) => {
       const inside = `select ${parts.join(" , ")} `;
-      assert.ok(!controlsTransaction(inside) && !holdsSeveral(sqlOutline(inside)), inside);
+      assert.ok(!controlIn(inside).ends && sqlStatements(inside).length === 1, inside);
       const behind = `select ${parts.join(" , ")} ; commit`;
-      assert.ok(controlsTransaction(behind) && holdsSeveral(sqlOutline(behind)), behind);
+      assert.ok(controlIn(behind).ends && sqlStatements(behind).length === 2, behind);
     }),
   );
 });

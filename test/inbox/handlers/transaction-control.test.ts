@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { statement } from "../../../src/index.ts";
-import { controlsTransaction } from "../../../src/inbox/handlers/transaction-control.ts";
+import { controlIn } from "../../../src/sql-text/transaction-control.ts";
 import { message, testInbox } from "../support.ts";
 
 const controlling = [
@@ -57,8 +57,8 @@ const harmless = [
 ];
 
 test("finds what ends or begins a transaction, wherever it stands, and nothing else", () => {
-  for (const text of controlling) assert.equal(controlsTransaction(text), true, text);
-  for (const text of harmless) assert.equal(controlsTransaction(text), false, text);
+  for (const text of controlling) assert.equal(controlIn(text).ends, true, text);
+  for (const text of harmless) assert.equal(controlIn(text).ends, false, text);
 });
 
 test("no comment, string or statement in front hides it, and none of them is taken for it", () => {
@@ -73,8 +73,8 @@ test("no comment, string or statement in front hides it, and none of them is tak
   );
   fc.assert(
     fc.property(fc.array(cloak, { maxLength: 6 }), (cloaks) => {
-      assert.equal(controlsTransaction(`${cloaks.join("")}commit`), true);
-      assert.equal(controlsTransaction(`${cloaks.join("")}select 1`), false);
+      assert.equal(controlIn(`${cloaks.join("")}commit`).ends, true);
+      assert.equal(controlIn(`${cloaks.join("")}select 1`).ends, false);
     }),
   );
 });
@@ -82,7 +82,7 @@ test("no comment, string or statement in front hides it, and none of them is tak
 test("takes time in proportion to the text", () => {
   // If the time grew with the square of the length, the test would not end.
   for (const part of ["/*", "'", "$a$", "$$", "--", "e'\\", '"', "; ", "$a"]) {
-    assert.equal(controlsTransaction(part.repeat(2_000_000)), false, part);
+    assert.equal(controlIn(part.repeat(2_000_000)).ends, false, part);
   }
 });
 

@@ -1,3 +1,4 @@
+import { sqlStatements, type Token } from "./lexer.ts";
 import { holdsTheTime } from "./names-the-time.ts";
 
 /** What the text of a statement says about it. The catalog must tell what its names mean. */
@@ -12,51 +13,52 @@ export interface StatementWords {
   readonly reason: string | undefined;
 }
 
-/** Comments, strings, quoted names, words, parameters, and single signs. */
-const token =
-  /--[^\n\r]*|\/\*[\s\S]*?\*\/|'(?:[^']|'')*'|"(?:[^"]|"")*"|[a-z_\u0080-\uffff][\w$\u0080-\uffff]*|\$\d+|\S/gi;
-/** Escapes, dollar quotes and nested comments can hide where a token ends. */
-const unreadable = /^'[\s\S]*\\|^\/\*[\s\S]*\/\*|^['"$;]$/;
 const command = /^(?:insert|update|delete|merge|select|with|values)$/;
 const systemColumn = /^(?:xmin|xmax|cmin|cmax|ctid)$/;
-const timeWord = /^(?:current_(?:timestamp|time|date)|localtime(?:stamp)?)$/i;
+const timeWord = /^(?:current_(?:timestamp|time|date)|localtime(?:stamp)?)$/;
 const timeFunction = /^(?:now|transaction_timestamp|age)$/;
 const timeParser =
   /^(?:date|time(?:stamp)?(?:tz)?|(?:date|ts|tstz)(?:multi)?range|jsonb?_populate_record(?:set)?)$/;
 
 /** Reads the words of a statement. In any doubt, it gives a reason. */
 export function statementWords(text: string): StatementWords {
-  const all = text.replace(/;\s*$/, "").match(token) ?? [];
-  const texts = all.filter((one) => !/^(?:--|\/\*)/.test(one));
-  const words = texts.map(nameOf);
-  const names = words.filter((word) => word !== "");
+  const statements = sqlStatements(text);
+  const tokens = statements.flat();
+  const names = tokens.map(({ name }) => name).filter((name) => name !== "");
+  const calls = tokens.filter((_, at) => mayBeCall(tokens, at)).map(({ name }) => name);
   const parsesTimes = names.some((name) => timeParser.test(name));
-  const calls = words.filter(
-    (name, i) =>
-      name !== "" &&
-      // `(value).name` calls a function too.
-      ((texts[i + 1] === "(" && words[i - 1] !== "into") || (texts[i - 1] === "." && words[i - 2] === "")),
-  );
   const usesTime =
     calls.some((name) => timeFunction.test(name)) ||
-    texts.some((one) => (one.startsWith("'") ? holdsTheTime(one, parsesTimes) : timeWord.test(one)));
-  const first = words[0] ?? "";
+    tokens.some((one) =>
+      one.kind === "string" ? holdsTheTime(one.text, parsesTimes) : timeWord.test(one.key),
+    );
+  const keys = tokens.map(({ key }) => key);
+  const first = keys[0] ?? "";
   let reason: string | undefined;
-  if (all.some((one) => unreadable.test(one)) || /\bu&["']/i.test(text))
+  if (statements.length > 1 || tokens.some((_, at) => hidesItsValue(tokens, at)) || /\bu&["']/i.test(text))
     reason = "a text has several statements, escapes or dollar quotes";
   else if (!command.test(first)) reason = `a statement begins with "${first.slice(0, 20)}"`;
-  else if (words.some((word, i) => word === "into" && !/^(?:insert|merge)$/.test(words[i - 1] ?? "")))
+  else if (keys.some((key, at) => key === "into" && !/^(?:insert|merge)$/.test(keys[at - 1] ?? "")))
     reason = "a statement creates a table";
   else if (names.some((name) => systemColumn.test(name))) reason = "a statement reads a system column";
   // Another lane's shared transaction still holds the locks of messages that are done.
-  else if (words.some((word, i) => word === "nowait" || (word === "skip" && words[i + 1] === "locked")))
+  else if (keys.some((key, at) => key === "nowait" || (key === "skip" && keys[at + 1] === "locked")))
     reason = "a statement does not wait for locks";
   else if (usesTime) reason = "a statement uses the time of the transaction";
   return { names, calls, parsesTimes, reason };
 }
 
-/** The name as the catalog has it. Empty if the token is not a name. */
-function nameOf(one: string): string {
-  if (one.startsWith('"')) return one.slice(1, -1).replaceAll('""', '"');
-  return /^[a-z_\u0080-\uffff]/i.test(one) ? one.replace(/[A-Z]+/g, (letters) => letters.toLowerCase()) : "";
+function mayBeCall(tokens: readonly Token[], at: number): boolean {
+  if (tokens[at]!.name === "") return false;
+  const before = tokens[at - 1]?.key;
+  // `(value).name` calls a function too.
+  return (
+    (tokens[at + 1]?.key === "(" && before !== "into") || (before === "." && tokens[at - 2]?.name === "")
+  );
+}
+
+/** Whether a token is a string that may be `now` without looking like it, or whose end depends on a setting. */
+function hidesItsValue(tokens: readonly Token[], at: number): boolean {
+  const { kind, text } = tokens[at]!;
+  return kind === "string" && (/^\$|\\/.test(text) || tokens[at + 1]?.kind === "string");
 }

@@ -1,0 +1,41 @@
+import { sqlStatements, type Token } from "./lexer.ts";
+
+const change = /^(?:insert|update|delete|merge|truncate|call|do)$/;
+const rowChange = /^(?:insert|update|delete|merge)$/;
+
+/** Whether a text visibly changes data. What a function does inside a SELECT cannot be seen. */
+export const changesData = (text: string): boolean =>
+  sqlStatements(text).some((tokens) =>
+    tokens.some(
+      ({ key }, at) =>
+        change.test(key) && /^[()]$/.test(tokens[at - 1]?.key ?? "(") && tokens[at + 1]?.key !== "(",
+    ),
+  );
+
+/** Whether a statement changes rows and returns none, so that its answer is only a count. */
+export function onlyCounts(text: string): boolean {
+  if (/^\s*select\b/i.test(text)) return false;
+  const keys = topLevel(text).map(({ key }) => key);
+  const changes = (key: string, at: number): boolean =>
+    rowChange.test(key) && (at === 0 || (keys[0] === "with" && keys[at - 1] === ")"));
+  return keys.some(changes) && !keys.includes("returning");
+}
+
+/** For a SELECT of nothing but one call of a function: the name of its column. */
+export function loneCall(text: string): string | undefined {
+  const outline = topLevel(text).map(({ key }) => key || "?");
+  const match = /^select (?:[\w?]+ \. )?(\w+) \( \)(?: as (\w+))?$/.exec(outline.join(" "));
+  return match?.[2] ?? match?.[1];
+}
+
+/** The tokens of a text, with nothing between its parentheses. */
+function topLevel(text: string): readonly Token[] {
+  const kept: Token[] = [];
+  let depth = 0;
+  for (const token of sqlStatements(text).flat()) {
+    if (token.key === ")") depth--;
+    if (depth === 0) kept.push(token);
+    if (token.key === "(") depth++;
+  }
+  return kept;
+}
