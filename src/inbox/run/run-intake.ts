@@ -32,6 +32,8 @@ export interface RunIntakeParts {
 export class RunIntake {
   readonly pause: SourcePause;
   readonly #parts: RunIntakeParts;
+  /** Set once the source has asked for room. Most sources never do, and need not pay for the estimate. */
+  #appetite: Appetite | undefined;
   #unreadable: Promise<unknown> = Promise.resolve();
 
   constructor(parts: RunIntakeParts) {
@@ -77,19 +79,20 @@ export class RunIntake {
 
   #room(): number {
     const { inHand, appetite } = this.#parts;
+    this.#appetite = appetite;
     if (this.pause.isOn) return 0;
     return Math.min(inHand.most.deliveries - inHand.size, appetite?.room(inHand.size) ?? Infinity);
   }
 
   /** The message of a delivery goes to its lane, unless a copy of it is being handled. */
   #take(delivery: Delivery): void {
-    const { context, handler, inHand, appetite, begin } = this.#parts;
+    const { context, handler, inHand, begin } = this.#parts;
     const { received } = delivery;
     inHand.add(delivery);
     if (isRejected(received)) return this.#quarantine(delivery, received);
     const onSettled = this.#onSettled;
     const item = newItem(context, received, { handler, source: context.source, delivery, onSettled });
-    appetite?.taken(delivery, item);
+    this.#appetite?.taken(delivery, item);
     context.inFlight.enter(item, begin);
   }
 
@@ -107,10 +110,10 @@ export class RunIntake {
   };
 
   #acknowledge(delivery: Delivery, processed: Processed): void {
-    const { inHand, appetite, acknowledgements, onRetried } = this.#parts;
+    const { inHand, acknowledgements, onRetried } = this.#parts;
     inHand.remove(delivery);
     const { kind } = acknowledgements.add(delivery, processed);
-    appetite?.settled(delivery, kind === "ack");
+    this.#appetite?.settled(delivery, kind === "ack");
     if (kind !== "ack") onRetried();
     if (kind !== "release") this.pause.releaseIfDone();
   }
