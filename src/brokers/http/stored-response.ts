@@ -1,5 +1,6 @@
 import { InboxError } from "../../errors.ts";
 import type { Answer } from "../../inbox/calls/answers.ts";
+import { isThenable } from "../../util/is-thenable.ts";
 
 // Headers that are still true when the request is repeated. Cookies, dates and headers of the connection are not.
 const keptHeaders = [
@@ -67,13 +68,13 @@ async function bodyOf(response: Response, maxBytes: number): Promise<Uint8Array>
   return Buffer.concat(chunks, size);
 }
 
-/** Waits for what a handler returns, and ignores it if it is a response. */
-export async function withoutResponse<Value>(
-  returned: Value,
-): Promise<Exclude<Awaited<Value>, Response> | undefined> {
-  const value = await returned;
-  return isResponse(value) ? undefined : (value as Exclude<Awaited<Value>, Response>);
+/** Passes on what a handler returns, unless it is a response. Returns a promise only if the handler has. */
+export function withoutResponse<Value>(returned: Value): Kept<Value> | Promise<Kept<Value>> {
+  const kept = (value: unknown): Kept<Value> => (isResponse(value) ? undefined : (value as Kept<Value>));
+  return isThenable(returned) ? Promise.resolve(returned).then(kept) : kept(returned);
 }
+
+type Kept<Value> = Exclude<Awaited<Value>, Response> | undefined;
 
 /** Whether a handler returned a Response, also one of another framework. */
 export const isResponse = (value: unknown): value is Response =>

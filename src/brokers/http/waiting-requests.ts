@@ -8,6 +8,7 @@ import { showValue } from "../../message/show-value.ts";
 import { within } from "../../util/within.ts";
 import type { HttpReceiverOptions, ReceiverSettings } from "./http-options.ts";
 import { isResponse, storedResponse } from "./stored-response.ts";
+import { isThenable } from "../../util/is-thenable.ts";
 
 /** The receivers of one inbox that have the same `source`. */
 interface Namesakes {
@@ -83,12 +84,12 @@ export class WaitingRequests<Data> {
   #start(options: WorkOptions, requestFor: (message: Message) => Request): Work {
     const { inbox, handler } = this.#options;
     const { source, maxAnswerBytes } = this.#settings;
-    const handle: MessageHandler<Data> = async (message, context) => {
-      const value = await handler(message, { ...context, request: requestFor(message) });
-      if (!isResponse(value)) return value;
-      // Nobody gets the response, but a 5xx must still roll back.
-      await storedResponse(value, "", maxAnswerBytes);
-      return undefined;
+    // Nobody gets a response, but a 5xx must still roll back.
+    const checked = (value: unknown): unknown =>
+      isResponse(value) ? storedResponse(value, "", maxAnswerBytes).then(() => undefined) : value;
+    const handle: MessageHandler<Data> = (message, context) => {
+      const value = handler(message, { ...context, request: requestFor(message) });
+      return isThenable(value) ? Promise.resolve(value).then(checked) : checked(value);
     };
     return inbox.work(handle, { ...options, sources: [source].concat(options.sources ?? []) });
   }

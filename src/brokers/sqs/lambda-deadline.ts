@@ -1,4 +1,5 @@
 import { retryIn, type BatchHandler, type HandlerContext, type MessageHandler } from "../../inbox/handler.ts";
+import { isThenable } from "../../util/is-thenable.ts";
 
 /**
  * Wraps a handler so that it gives up when `timeIsOver` aborts. Its transaction is then rolled back. Otherwise, Lambda would
@@ -11,14 +12,15 @@ export function withDeadline<Data>(
   const gaveUp = new Promise<unknown>((resolve) => {
     timeIsOver.addEventListener("abort", () => resolve(retryIn(0)), { once: true });
   });
-  const run = async <Subject>(
+  const run = <Subject>(
     work: (subject: Subject, context: HandlerContext) => unknown,
     subject: Subject,
     context: HandlerContext,
-  ): Promise<unknown> => {
+  ): unknown => {
     if (timeIsOver.aborted) return retryIn(0);
     const signal = AbortSignal.any([context.signal, timeIsOver]);
-    return Promise.race([work(subject, { ...context, signal }), gaveUp]);
+    const value = work(subject, { ...context, signal });
+    return isThenable(value) ? Promise.race([value, gaveUp]) : value;
   };
   return typeof handler === "function"
     ? (message, context) => run(handler, message, context)

@@ -1,0 +1,3 @@
+/** Whether `await` would wait for a value. A wrapper of a handler must not make a promise of anything else, or messages stop sharing transactions. */
+export const isThenable = (value: unknown): value is PromiseLike<unknown> =>
+  typeof value === "object" && value !== null && "then" in value && typeof value.then === "function";
