@@ -17,13 +17,12 @@ interface Import {
 }
 
 /** Small helpers that every layer may import. */
-const ground = ["errors", "util", "options", "sql-text"];
+const ground = ["errors", "util", "options"];
 
 /** What each layer of `src/` may import, besides itself and the ground. A layer may use what stands above it here. */
 const arrows: Readonly<Record<string, readonly string[]>> = {
   errors: [],
   util: [],
-  "sql-text": [],
   message: [],
   orm: [],
   store: ["orm", "message"],

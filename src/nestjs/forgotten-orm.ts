@@ -6,7 +6,7 @@ import { errorToLog } from "../message/error-text.ts";
 import type { Log } from "../observe/log.ts";
 import { inHandler, type HandlerWatch } from "../orm/handler-scope.ts";
 import { kindOf } from "../orm/orm.ts";
-import { changesData } from "../sql-text/statement-kind.ts";
+import { changesData } from "../util/sql-text/statement-kind.ts";
 import { watchOrm } from "../orm/watch-orm.ts";
 
 /** The first provider that is an ORM. */

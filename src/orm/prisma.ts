@@ -1,7 +1,7 @@
 import { followCalls } from "./follow-calls.ts";
 import { hasMethods, type DbWork, type OrmKind } from "./orm-kind.ts";
 import { lending, type AdapterFactory } from "./prisma-lending.ts";
-import { loneCall, onlyCounts } from "../sql-text/statement-kind.ts";
+import { loneCall, onlyCounts } from "../util/sql-text/statement-kind.ts";
 
 const scope: unique symbol = Symbol.for("prisma.client.transaction.scope_context") as never;
 

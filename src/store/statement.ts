@@ -1,5 +1,5 @@
 import { InboxError } from "../errors.ts";
-import { sqlStatements } from "../sql-text/lexer.ts";
+import { sqlStatements } from "../util/sql-text/lexer.ts";
 
 /** One SQL statement and its parameters (`$1`, `$2`, …). */
 export interface Statement {

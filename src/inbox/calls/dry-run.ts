@@ -17,8 +17,8 @@ import { receive } from "./receive.ts";
 import { showValue } from "../../message/show-value.ts";
 import type { NewEffect } from "../../store/effects/effect.ts";
 import type { QueryResult, Statement } from "../../store/statement.ts";
-import { sqlStatements } from "../../sql-text/lexer.ts";
-import { controlIn } from "../../sql-text/transaction-control.ts";
+import { sqlStatements } from "../../util/sql-text/lexer.ts";
+import { controlIn } from "../../util/sql-text/transaction-control.ts";
 
 export interface DryRunOptions {
   /** Whether to show values as they are, instead of their kinds and lengths. Default `false`. */

@@ -5,7 +5,7 @@ import { validateData } from "../../message/schema.ts";
 import { userTransaction } from "../../store/drivers/user-transaction.ts";
 import { unexpectedRows, type BuiltStatement } from "../../store/statement.ts";
 import { isQuarantine, isRetryIn, statementsOf } from "../handler.ts";
-import { controlIn, endsTransaction } from "../../sql-text/transaction-control.ts";
+import { controlIn, endsTransaction } from "../../util/sql-text/transaction-control.ts";
 import { announce } from "../report/announce.ts";
 import { joinedClaiming } from "../claim/claiming.ts";
 import { quarantineDoubtful } from "../failure/quarantine-doubtful.ts";

@@ -7,7 +7,7 @@ import type { SealedOutbox } from "./handler-outbox.ts";
 import { isQuarantine, isRetryIn, statementsOf, type HandlerContext } from "../handler.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { controlIn, endsTransaction } from "../../sql-text/transaction-control.ts";
+import { controlIn, endsTransaction } from "../../util/sql-text/transaction-control.ts";
 import { commitCallback } from "./after-commit.ts";
 import { Blame } from "../failure/blame.ts";
 import type { Stage } from "./run-handlers.ts";

@@ -1,6 +1,6 @@
 import { hasCode } from "../../errors.ts";
 import type { SealedOutbox } from "./handler-outbox.ts";
-import type { SavepointCommand, SavepointUse } from "../../sql-text/transaction-control.ts";
+import type { SavepointCommand, SavepointUse } from "../../util/sql-text/transaction-control.ts";
 
 /**
  * The savepoints of one handler, as the server has them. Effects are stored only when the handler has ended, so the server cannot undo

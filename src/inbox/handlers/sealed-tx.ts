@@ -1,6 +1,6 @@
 import { ignore, InboxError } from "../../errors.ts";
 import type { Answered, HandlerWatch } from "../../orm/handler-scope.ts";
-import { changesData } from "../../sql-text/statement-kind.ts";
+import { changesData } from "../../util/sql-text/statement-kind.ts";
 import type { Log } from "../../observe/log.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import { isFromServer } from "../../store/transaction/orm-connection.ts";
@@ -8,7 +8,7 @@ import { unexpectedRows, type QueryResult, type Statement } from "../../store/st
 import type { HandlerTx } from "../handler.ts";
 import type { SealedOutbox } from "./handler-outbox.ts";
 import { Savepoints } from "./savepoints.ts";
-import { controlIn, endsTransaction, type SavepointUse } from "../../sql-text/transaction-control.ts";
+import { controlIn, endsTransaction, type SavepointUse } from "../../util/sql-text/transaction-control.ts";
 import { OutOfTurn, type Turns } from "./turns.ts";
 import { WatchedAnswer } from "./watched-answer.ts";
 import { toChannel } from "../../observe/to-channel.ts";

@@ -1,4 +1,4 @@
-import { holdsTheTime } from "../../sql-text/names-the-time.ts";
+import { holdsTheTime } from "../../util/sql-text/names-the-time.ts";
 import type { Plain, Review } from "../../store/sharing/review.ts";
 import type { Statement } from "../../store/statement.ts";
 

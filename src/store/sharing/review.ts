@@ -2,7 +2,7 @@ import { textArray } from "../array.ts";
 import type { Connection } from "../connection.ts";
 import type { DriverConnection } from "../drivers/driver.ts";
 import { unclearAnswer } from "../stated-answer.ts";
-import { statementWords } from "../../sql-text/statement-words.ts";
+import { statementWords } from "../../util/sql-text/statement-words.ts";
 
 /** Statements that do in a shared transaction what they do in one of their own, as long as the catalog stays the same. */
 export interface Plain {

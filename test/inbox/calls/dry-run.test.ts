@@ -4,8 +4,8 @@ import fc from "fast-check";
 import { z } from "zod";
 import { PermanentError } from "../../../src/errors.ts";
 import { batch, quarantine, retryIn, type MessageHandler } from "../../../src/inbox/handler.ts";
-import { sqlStatements } from "../../../src/sql-text/lexer.ts";
-import { controlIn } from "../../../src/sql-text/transaction-control.ts";
+import { sqlStatements } from "../../../src/util/sql-text/lexer.ts";
+import { controlIn } from "../../../src/util/sql-text/transaction-control.ts";
 import { sql } from "../../../src/store/statement.ts";
 import { message, recordEffect, testInbox, type TestInbox } from "../support.ts";
 

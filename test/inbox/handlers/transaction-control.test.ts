@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { statement } from "../../../src/index.ts";
-import { controlIn } from "../../../src/sql-text/transaction-control.ts";
+import { controlIn } from "../../../src/util/sql-text/transaction-control.ts";
 import { message, testInbox } from "../support.ts";
 
 const controlling = [

@@ -1,4 +1,4 @@
-import { byText } from "../util/by-text.ts";
+import { byText } from "../by-text.ts";
 import { sqlStatements, type Token } from "./lexer.ts";
 
 /** One command for savepoints. */

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { sqlStatements } from "../../src/sql-text/lexer.ts";
-import { changesData, loneCall, onlyCounts } from "../../src/sql-text/statement-kind.ts";
+import { sqlStatements } from "../../src/util/sql-text/lexer.ts";
+import { changesData, loneCall, onlyCounts } from "../../src/util/sql-text/statement-kind.ts";
 import { statement, unexpectedRows } from "../../src/store/statement.ts";
 import { testInbox } from "../inbox/support.ts";
 
