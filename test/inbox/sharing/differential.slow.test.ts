@@ -133,7 +133,7 @@ const shapes = Object.keys(all);
 
 for (const [way, send] of Object.entries(ways)) {
   test(
-    `generated handlers leave the same tables through ${way} as by hand`,
+    `${way}: generated handlers leave the same tables as with a transaction for each message`,
     { timeout: 600_000 },
     async (t) => {
       const consumer = `differential-${way}`;
