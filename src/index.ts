@@ -58,6 +58,8 @@ export type { PendingStats, Run, RunHealth, RunStats } from "./inbox/run/run.ts"
 export type { OutcomeCounts } from "./inbox/report/outcome-counts.ts";
 export type { Work, WorkHealth, WorkOptions, WorkStats } from "./inbox/run/work.ts";
 export type { WorkerOptions } from "./inbox/worker/worker.ts";
+export { startService, type Service, type ServiceOptions } from "./service/service.ts";
+export type { ServiceHealth } from "./service/service-health.ts";
 export type { HandlerEffect, HandlerOutbox, OutboxSettings } from "./inbox/handlers/handler-outbox.ts";
 export { createOutbox, type Outbox, type OutboxOptions } from "./outbox/outbox.ts";
 export type { Destinations } from "./outbox/destinations.ts";
