@@ -76,7 +76,7 @@ caption { text-align: left; }
 .bar { display: flex; flex-wrap: wrap; align-items: baseline; justify-content: space-between; gap: 4px 16px; padding-bottom: 8px; }
 .cli { color: var(--dim); user-select: all; }
 .cli::before { content: "$ "; }
-code.cli span { white-space: nowrap; }
+code.cli span { display: inline-block; max-width: 100%; }
 th, td { text-align: left; padding: 8px 16px 8px 0; border-bottom: 1px solid var(--line); vertical-align: top; }
 th:last-child, td:last-child { padding-right: 0; }
 thead th { color: var(--dim); font-weight: 400; padding-block: 6px; white-space: nowrap; }
