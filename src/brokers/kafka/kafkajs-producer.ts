@@ -3,7 +3,16 @@ import { ignore } from "../../errors.ts";
 import { refuseOption } from "../../message/refuse-option.ts";
 import { checkConfig } from "./kafka-options.ts";
 import type { KafkajsKafka } from "./kafkajs-shapes.ts";
-import { failureOf, type KafkaProducer } from "./kafka-producer.ts";
+import { failureOf, type KafkaProducer, type OutgoingRecord, type SendFailure } from "./kafka-producer.ts";
+
+/** A producer of kafkajs, and its running requests. */
+interface Session {
+  readonly producer: Promise<Producer>;
+  readonly requests: Set<Promise<unknown>>;
+}
+
+const mostDoubtful = 1_000;
+const closed: SendFailure = { error: new Error("The producer is closed."), kind: "not-sent" };
 
 /**
  * Uses `kafkajs`. `config` is for `new Kafka(...)`, and `producer` for `kafka.producer(...)`, such as `createPartitioner`.
@@ -21,43 +30,99 @@ export function kafkajsProducer(
   if (typeof Kafka !== "function") refuseOption("kafkajsProducer: Kafka must be the class of kafkajs", Kafka);
   checkConfig("kafkajsProducer", config);
   checkConfig("kafkajsProducer", producer, ["idempotent", "transactionalId", "retry"]);
-  let current: Promise<Producer> | undefined;
-
-  async function start(): Promise<Producer> {
+  return replaceableProducer(async () => {
     const kafka = new Kafka({ requestTimeout: 15_000, ...config } as never) as KafkaClass;
     const made = kafka.producer({ allowAutoTopicCreation: false, ...producer, retry: { retries: 0 } });
     await made.connect();
     return made;
+  });
+}
+
+/**
+ * A producer of kafkajs asks for every topic that it has ever used. If one of them is deleted or forbidden, it fails for all.
+ * So after such an error it is replaced, and the topic is tried with a producer of its own until that works.
+ */
+function replaceableProducer(start: () => Promise<Producer>): KafkaProducer {
+  const doubtful = new Set<string>();
+  let shared: Session | undefined;
+  let isConnected = false;
+
+  function sharedSession(): Session {
+    if (shared !== undefined) return shared;
+    const session = (shared = openSession(start));
+    session.producer.catch(() => forget(session));
+    return session;
+  }
+
+  function forget(session: Session): void {
+    if (shared === session) shared = undefined;
+  }
+
+  async function sendAlone(
+    topic: string,
+    records: readonly OutgoingRecord[],
+  ): Promise<SendFailure | undefined> {
+    const session = openSession(start);
+    const failure = await sendWith(session, records);
+    void endSession(session);
+    if (doubtful.size >= mostDoubtful) doubtful.clear();
+    if (isAboutTopic(failure)) doubtful.add(topic);
+    else doubtful.delete(topic);
+    return failure;
+  }
+
+  async function send(records: readonly OutgoingRecord[]): Promise<SendFailure | undefined> {
+    const topic = records[0]?.topic ?? "";
+    if (!isConnected) return closed;
+    if (doubtful.has(topic)) return sendAlone(topic, records);
+    const session = sharedSession();
+    const failure = await sendWith(session, records);
+    if (!isAboutTopic(failure)) return failure;
+    if (shared === session) void endSession(session);
+    forget(session);
+    return sendAlone(topic, records);
   }
 
   return {
     name: "kafkajs",
     async connect() {
-      const starting = (current ??= start());
-      starting.catch(() => {
-        if (current === starting) current = undefined;
-      });
-      await starting;
+      isConnected = true;
+      await sharedSession().producer;
     },
     async send(records) {
-      const topic = records[0]?.topic ?? "";
-      try {
-        if (current === undefined) throw closed();
-        const messages = records.map(({ key, value, headers }) => ({ key, value, headers }));
-        await (await current).send({ topic, acks: -1, messages });
-        return records.map(() => undefined);
-      } catch (error) {
-        // Some partitions may have stored their records.
-        const failure = failureOf(error);
-        return records.map(() => failure);
-      }
+      // Some partitions may have stored their records.
+      const failure = await send(records);
+      return records.map(() => failure);
     },
     async close() {
-      const last = current;
-      current = undefined;
-      await (await last?.catch(ignore))?.disconnect();
+      const last = shared;
+      shared = undefined;
+      isConnected = false;
+      await (await last?.producer.catch(ignore))?.disconnect();
     },
   };
 }
 
-const closed = (): Error => Object.assign(new Error("The producer is closed."), { code: -195 });
+const openSession = (start: () => Promise<Producer>): Session => ({ producer: start(), requests: new Set() });
+
+/** Disconnects when the running requests have their answers. Never rejects. */
+async function endSession({ producer, requests }: Session): Promise<void> {
+  await Promise.allSettled(requests);
+  await producer.then((made) => made.disconnect()).catch(ignore);
+}
+
+function sendWith(
+  { producer, requests }: Session,
+  records: readonly OutgoingRecord[],
+): Promise<SendFailure | undefined> {
+  const messages = records.map(({ key, value, headers }) => ({ key, value, headers }));
+  const request: Promise<SendFailure | undefined> = producer
+    .then((made) => made.send({ topic: records[0]?.topic ?? "", acks: -1, messages }))
+    .then(() => undefined, failureOf)
+    .finally(() => requests.delete(request));
+  requests.add(request);
+  return request;
+}
+
+const isAboutTopic = (failure: SendFailure | undefined): boolean =>
+  failure?.kind === "no-topic" || failure?.kind === "forbidden";

@@ -10,8 +10,8 @@ export interface Outgoing {
 
 /**
  * Sends records so that none arrives before an earlier one with its key, even in different topics. If one fails, those with
- * other keys continue. If the broker finds a request too large, its records are sent again in halves, until the too large
- * one is found. Returns what was tried, with `undefined` for what was sent.
+ * other keys continue. The broker refuses a whole batch for one record that is too large or invalid. Its records are sent
+ * again in halves, until that one is found. Returns what was tried, with `undefined` for what was sent.
  */
 export async function sendInOrder(
   producer: KafkaProducer,
@@ -25,8 +25,10 @@ export async function sendInOrder(
     const list = given.filter(({ effect: { key } }) => key === undefined || !stuck.has(key));
     if (list.length === 0) return;
     const failures = await producer.send(list.map(({ record }) => record));
-    const tooLarge = list.filter((_, i) => failures[i]?.kind === "too-large");
-    const again = tooLarge.length > 1 ? tooLarge : [];
+    const refused = list.filter(
+      (_, i) => failures[i]?.kind === "too-large" || failures[i]?.kind === "invalid",
+    );
+    const again = refused.length > 1 ? refused : [];
     for (const [i, one] of list.entries()) {
       const failure = failures[i];
       if (again.includes(one)) continue;

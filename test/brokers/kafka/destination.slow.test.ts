@@ -9,6 +9,7 @@ import { kafkajsProducer } from "../../../src/brokers/kafka/kafkajs-producer.ts"
 import { effectOf } from "../../../src/relay/effect.ts";
 import { isRejected } from "../../../src/message/message.ts";
 import { kafka } from "../../../src/brokers/kafka/kafka.ts";
+import { createTopic } from "./create-topic.ts";
 import { kafkajsClient } from "./kafkajs-client.ts";
 import { drive, testTopic, type TestTopic } from "./support.ts";
 import { onTestEnd, type Scope } from "../../support/cleanup.ts";
@@ -120,6 +121,32 @@ for (const [name, make] of Object.entries(producers)) {
       { id: "b", key: "b" },
     ]);
     assert.equal(kinds(huge), "rs", huge.map(errorOf).join());
+  });
+
+  test(`${name}: a record that the topic finds invalid is refused alone`, async (t) => {
+    const at = await testTopic(t, { configEntries: [{ name: "cleanup.policy", value: "compact" }] });
+    const producer = at && (await make(t, at.brokers));
+    if (producer === undefined) return;
+    const deliver = deliverer(t, { producer, topic: at!.topic });
+    const answers = await deliver(
+      Array.from({ length: 8 }, (_, i) => ({ id: `m${i}`, key: i === 5 ? undefined : `k${i}` })),
+    );
+    assert.equal(kinds(answers), "sssssrss", answers.map(errorOf).join());
+  });
+
+  test(`${name}: a deleted topic does not stop the effects for another`, async (t) => {
+    const at = await testTopic(t);
+    const producer = at && (await make(t, at.brokers));
+    if (producer === undefined) return;
+    const { admin, topic } = at!;
+    const old = `old-${topic}`;
+    await createTopic(admin, { topic: old, numPartitions: 1 });
+    const deliver = deliverer(t, { producer, topic: ({ id }) => (id === "old" ? old : topic) });
+    assert.equal(kinds(await deliver([{ id: "old" }])), "s");
+    await admin.deleteTopics({ topics: [old] });
+    await until(async () => !(await admin.listTopics()).includes(old));
+    const answers = await deliver([{ id: "a" }, { id: "b" }]);
+    assert.equal(kinds(answers), "ss", answers.map(errorOf).join());
   });
 
   test(`${name}: a topic that is not there pauses its destination, or holds up its own effects alone`, async (t) => {
