@@ -78,6 +78,8 @@ export interface FormatNotes {
   readonly former?: Identity | undefined;
   /** Logged once by each inbox, so it must not quote the message. */
   readonly warning?: string | undefined;
+  /** Set by `byType` if no handler takes the message. That it is applied then says nothing about the handlers. */
+  readonly ignored?: boolean | undefined;
 }
 
 /** Adds notes to a message and to its copies from `withData` and `withKey`. */

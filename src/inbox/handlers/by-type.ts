@@ -1,6 +1,6 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { invalidOption } from "../../errors.ts";
-import { withData } from "../../message/create-message.ts";
+import { addNotes, withData } from "../../message/create-message.ts";
 import type { Message } from "../../message/message.ts";
 import { refuseOption } from "../../message/refuse-option.ts";
 import { validateData, type Validation } from "../../message/schema.ts";
@@ -95,13 +95,16 @@ function othersHandler<Context>(others: ByTypeOptions<Context>["others"]): Handl
   if (typeof others === "function") return others;
   if (others !== "ignore" && others !== "quarantine")
     refuseOption('others must say what happens to other types: "ignore", "quarantine" or a function', others);
-  return ({ type }) => {
+  return (message) => {
+    const { type } = message;
     // If the format is not told where the type is, no message has one. Ignoring them would lose all.
     if (type === undefined || type === "")
       return quarantine(
         "The message has no type. Tell its format where the type is, with typeHeader or typePath.",
       );
+    if (others === "quarantine") return quarantine(`No handler takes the type ${showValue(type)}.`);
+    addNotes(message, { ignored: true });
     // An empty list of statements says that the handler does nothing on purpose.
-    return others === "ignore" ? [] : quarantine(`No handler takes the type ${showValue(type)}.`);
+    return [];
   };
 }

@@ -1,4 +1,5 @@
 import { causes, codeOf, InboxError } from "../../errors.ts";
+import { notesOf } from "../../message/create-message.ts";
 import { errorToStore, oneLine, withoutSecrets } from "../../message/error-text.ts";
 import type { Message } from "../../message/message.ts";
 import { showValue } from "../../message/show-value.ts";
@@ -42,6 +43,7 @@ export function announce(context: LaneContext, item: Item | undefined, announced
   }
   if (listened("outcome")) publish("outcome", { consumer, message, outcome, error });
   if (outcome === "applied") {
+    if (message !== undefined && notesOf(message)?.ignored === true) return;
     if (item !== undefined) context.breakers.of(item.source).applied(item.digest);
     if (context.recent.applied(message))
       context.settings.log.warn(

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { HandlerBreaker } from "../../../src/inbox/failure/handler-breaker.ts";
-import { createAdmin, type MessageHandler } from "../../../src/index.ts";
+import { byType, createAdmin, type MessageHandler } from "../../../src/index.ts";
 import { runOf } from "../memory-run.ts";
 import { message, recordEffect, testInbox } from "../support.ts";
 import { until } from "../../support/wait.ts";
@@ -63,6 +63,17 @@ test("callers use up no attempts while everything fails, unless maxOutageMs is 0
     const again = await inbox.processBatch(messages(expected), broken);
     assert.deepEqual(new Set(again.map(({ outcome }) => outcome)), new Set([expected]));
   }
+});
+
+test("messages that are ignored do not hide that the handler is broken", async (t) => {
+  const { inbox, quarantined } = await testInbox(t, { retry: { maxAttempts: 2 } });
+  const handler = byType({ paid: broken }, { others: "ignore" });
+  for (let round = 0; round < 2; round++)
+    for (let i = 0; i < 20; i++) {
+      await inbox.process(message(`viewed-${round}-${i}`, { type: "viewed" }), handler);
+      await inbox.process(message(`paid-${i}`, { type: "paid" }), handler);
+    }
+  assert.deepEqual(await quarantined(), []);
 });
 
 function breakerWithClock() {
