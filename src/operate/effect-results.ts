@@ -19,9 +19,10 @@ export interface EffectName {
 export interface EffectResult {
   /**
    * `waiting`: not sent yet. `quarantined`: needs a decision. `sent`: the destination confirmed it. `expired`: it was not sent
-   * in time. `discarded`: someone decided not to send it. `unknown`: it was never requested, or is deleted.
+   * in time. `ambiguous`: it expired after an attempt that may have arrived. `discarded`: someone decided not to send it.
+   * `unknown`: it was never requested, or is deleted.
    */
-  readonly outcome: "waiting" | "quarantined" | "sent" | "expired" | "discarded" | "unknown";
+  readonly outcome: "waiting" | "quarantined" | "sent" | "expired" | "ambiguous" | "discarded" | "unknown";
   /** The destination's answer, as text, up to 4 KiB. */
   readonly result: string | undefined;
   /** The status of the answer, if it has one. */

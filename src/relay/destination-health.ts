@@ -1,5 +1,5 @@
 import type { Stuck } from "../store/stuck/stuck.ts";
-import { reportDestinations } from "../store/workers/report.ts";
+import { reportDestinations, type ReportAnswer } from "../store/workers/report.ts";
 import type { RelayContext } from "./relay-context.ts";
 
 /** How one destination is doing, as this relay sees it. */
@@ -30,6 +30,8 @@ export const withProblem = (health: DestinationHealth, problem: string | undefin
 interface Reporter {
   readonly name: string;
   health(): DestinationHealth;
+  /** Ends the wait of a paused destination. */
+  tryNow(): Promise<void>;
 }
 
 /** The health of a destination, with those of `found` that are its own. */
@@ -46,9 +48,17 @@ const everyMs = 2_000;
  */
 export function reportHealth(context: RelayContext, reporters: readonly Reporter[]): () => Promise<void> {
   const { store, guard, watch } = context;
+  const lastAsked = new Map<string, string | undefined>();
+  const obey = async ({ destination, tryNow }: ReportAnswer): Promise<void> => {
+    if (tryNow !== lastAsked.get(destination))
+      await reporters.find(({ name }) => name === destination)?.tryNow();
+    lastAsked.set(destination, tryNow);
+  };
   const report = (closed: boolean): Promise<void> => {
     const healths = reporters.map((one) => ({ destination: one.name, ...one.health() }));
-    return reportDestinations(store, guard.workerId, healths, closed).catch(watch.failed);
+    return reportDestinations(store, guard.workerId, healths, closed)
+      .then(async (answers) => void (await Promise.all(answers.map(obey))))
+      .catch(watch.failed);
   };
   let reporting = report(false);
   const timer = setInterval(() => {

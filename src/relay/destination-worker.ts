@@ -3,31 +3,34 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { publish } from "../observe/events.ts";
 import { SlotLeases } from "../queue/slot-leases.ts";
 import { Wake } from "../util/wake.ts";
+import { retryNow } from "../store/queue/list-waiting.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
-import { Breaker, firstPauseMs } from "./breaker.ts";
 import type { DestinationHealth } from "./destination-health.ts";
 import type { DestinationSettings } from "./destination-settings.ts";
 import { EffectsInHand } from "./effects-in-hand.ts";
+import { firstPauseMs, Pause } from "./pause.ts";
+import { prepareEffects } from "./prepare-effects.ts";
+import { keepProbe, probeCandidates } from "./probe.ts";
 import { Recipients } from "./recipients.ts";
 import type { RelayContext } from "./relay-context.ts";
 import { Sender } from "./sender.ts";
 import { Settler } from "./settler.ts";
 import { TrackRecord } from "./track-record.ts";
-import { crashed } from "./verdict.ts";
+import { givenUp } from "./verdict.ts";
 import { tuned } from "../util/tuning.ts";
 
 const maxBytesInHand = 64 * 1024 * 1024;
 const longestPauseMs = 60_000;
 const openDelays: Delays = { delayMs: firstPauseMs, factor: 2, maxDelayMs: longestPauseMs, jitter: 0 };
 
-/** Sends the effects of one destination. Destinations do not wait for each other, except while a suspect runs alone. */
+/** Sends the effects of one destination. Destinations do not wait for each other, except briefly while a suspect runs alone. */
 export class DestinationWorker {
   readonly name: string;
   readonly #settings: DestinationSettings;
   readonly #context: RelayContext;
   readonly #slots: SlotLeases;
-  readonly #breaker: Breaker;
+  readonly #pause: Pause;
   readonly #recipients: Recipients;
   readonly #record: TrackRecord;
   readonly #settler: Settler;
@@ -50,7 +53,7 @@ export class DestinationWorker {
     this.#settings = settings;
     this.#context = context;
     const { pauseAfter } = tuned(settings.destination, limits);
-    this.#breaker = new Breaker(pauseAfter, longestPauseMs);
+    this.#pause = new Pause(pauseAfter, longestPauseMs);
     this.#recipients = new Recipients(settings, pauseAfter);
     this.#record = new TrackRecord(name, log, store.schema);
     this.#slots = new SlotLeases({
@@ -71,7 +74,7 @@ export class DestinationWorker {
     this.#hand = new EffectsInHand({
       settings,
       slots: this.#slots,
-      breaker: this.#breaker,
+      pause: this.#pause,
       record: this.#record,
       settler: this.#settler,
       onRoom: () => this.#room.wake(),
@@ -79,7 +82,6 @@ export class DestinationWorker {
     this.#sender = new Sender({
       settings,
       hand: this.#hand,
-      breaker: this.#breaker,
       recipients: this.#recipients,
       gate: guard.gate,
     });
@@ -96,6 +98,15 @@ export class DestinationWorker {
 
   wake(): void {
     this.#work.wake();
+  }
+
+  /** Lets a probe go at once, and makes effects that failed due: up to 1,000 for each kind of failure. */
+  async tryNow(): Promise<void> {
+    this.#pause.skip();
+    this.#recipients.skipPauses();
+    this.#room.wake();
+    for (const code of ["destination-failed", "destination-unclear"])
+      await retryNow(this.#context.store, { destination: this.name, code });
   }
 
   /** Takes nothing more, and waits for running calls. After `graceMs` it ends them. */
@@ -115,24 +126,30 @@ export class DestinationWorker {
   }
 
   health(): DestinationHealth {
-    const now = performance.now();
-    const allowance = this.#breaker.allowance(now);
+    const isProbing = this.#pause.isOn && this.#hand.size > 0;
+    const waitMs = Math.max(this.#pause.waitMs(performance.now(), false), isProbing ? firstPauseMs : 0);
     return {
       ...this.#record.health(),
-      state: allowance.kind !== "all" ? "paused" : this.#record.failing ? "failing" : "open",
+      state: this.#pause.isOn ? "paused" : this.#record.failing ? "failing" : "open",
       inHand: this.#hand.size,
-      pausedForMs: allowance.kind === "none" ? allowance.forMs : undefined,
-      pausedRecipients: this.#recipients.paused(now),
+      pausedForMs: waitMs > 0 ? waitMs : undefined,
+      pausedRecipients: this.#recipients.paused(),
     };
   }
 
   async #run(): Promise<void> {
     await this.#open();
     while (!this.#stopping) {
-      const room = this.#hand.room();
-      if (room === 0) await this.#waitForRoom();
+      const pausedMs = this.#pause.waitMs(performance.now(), true);
+      const room = this.#pause.isOn ? this.#roomForProbe() : this.#hand.room();
+      if (pausedMs > 0) await this.#room.wait(pausedMs);
+      else if (room === 0) await this.#room.wait(firstPauseMs);
       else if (!(await this.#take(room))) await this.#waitForWork();
     }
+  }
+
+  #roomForProbe(): number {
+    return this.#hand.size === 0 ? probeCandidates : 0;
   }
 
   async #open(): Promise<void> {
@@ -150,6 +167,7 @@ export class DestinationWorker {
   /** Resolves with true if there may be more to take. */
   async #take(most: number): Promise<boolean> {
     const { watch } = this.#context;
+    const isForProbe = this.#pause.isOn;
     try {
       const { messages, more } = await this.#slots.take({
         maxMessages: most,
@@ -162,11 +180,21 @@ export class DestinationWorker {
       this.#emptyTakes = 0;
       this.#hand.took(messages.length);
       publish("relay-taken", { destination: this.name, size: messages.length });
-      this.#send(messages);
+      this.#send(await this.#prepare(isForProbe ? keepProbe(messages, this.#pause, this.#hand) : messages));
       return true;
     } catch (error) {
       watch.failed(error);
       return false;
+    }
+  }
+
+  /** If the database fails, this gives the effects back and rejects. */
+  async #prepare(effects: readonly TakenMessage[]): Promise<readonly TakenMessage[]> {
+    try {
+      return await prepareEffects(this.#context.store, this.#settings, effects);
+    } catch (error) {
+      for (const taken of effects) this.#leaveForLater(taken);
+      throw error;
     }
   }
 
@@ -182,7 +210,7 @@ export class DestinationWorker {
     this.#suspects = this.#suspects.then(() => this.#sendAlone(careful));
   }
 
-  /** Sends effects one by one, while this relay does nothing else. */
+  /** Sends effects one by one, while this relay begins nothing else, unless a call is slow. */
   async #sendAlone(effects: readonly TakenMessage[]): Promise<void> {
     const { guard, watch } = this.#context;
     for (const taken of effects) {
@@ -194,7 +222,10 @@ export class DestinationWorker {
         await guard.run([taken], {
           run: async () => ((await this.#sender.sendAlone(taken)) ? [taken] : []),
           crashed: (_, error) => {
-            this.#hand.conclude(taken, crashed(taken, error, this.#settings));
+            this.#hand.conclude(
+              taken,
+              givenUp(taken, { code: "crashed", error: error.message }, this.#settings),
+            );
             return this.#settler.written();
           },
           busy: () => this.#leaveForLater(taken),
@@ -210,12 +241,6 @@ export class DestinationWorker {
     const slot = this.#slots.of(taken.lease);
     if (slot !== undefined) slot.hindered = true;
     this.#hand.leave(taken);
-  }
-
-  async #waitForRoom(): Promise<void> {
-    const allowance = this.#breaker.allowance(performance.now());
-    // The pause may have ended after `room` was asked. Then nothing is in hand that could wake this.
-    await this.#room.wait(allowance.kind === "none" ? allowance.forMs : firstPauseMs);
   }
 
   async #waitForWork(): Promise<void> {

@@ -17,9 +17,10 @@ export interface DeliveryOptions {
   readonly timeoutMs?: number | undefined;
   /**
    * When a failed effect is sent again, and when it goes to quarantine: after 20 attempts by default. Attempts do not count while
-   * the destination is down. The longest wait is then a minute.
+   * the destination is down. The longest wait is then a minute. `maxElapsedMs` holds even then: set it below the time for which
+   * the destination remembers idempotency keys.
    */
-  readonly retry?: Omit<RetryOptions, "maxElapsedMs" | "maxOutageMs"> | undefined;
+  readonly retry?: Omit<RetryOptions, "maxOutageMs"> | undefined;
   /**
    * What happens to later effects with the key of one that went to quarantine: they `wait` for the decision about it, or `go-on`.
    * Default `wait`.
@@ -44,6 +45,11 @@ export interface Destination<Json = unknown> extends DeliveryOptions {
    * not answer is paused alone, for 5 minutes at most. Each has a sixteenth of the calls at a time. Only with `deliver`.
    */
   readonly recipientOf?: ((effect: Effect<Json>) => string) | undefined;
+  /**
+   * Set it if the other side drops copies by `id` alone. The relay then finds effects whose id another producer has used, and
+   * sets their `sharesId`. This costs one more row for each effect with an id of yours.
+   */
+  readonly sendsIdAsKey?: boolean | undefined;
   /** Called before the first effect is sent. */
   open?(): Promise<void>;
   /** Called when no call is running any more. */

@@ -3,6 +3,8 @@ import { showValue } from "../message/show-value.ts";
 import { decodeUtf8 } from "../message/utf8.ts";
 import type { AsJson } from "../outbox/destinations.ts";
 import { digestToSend } from "../store/converted-effect.ts";
+import type { TakenEffect } from "../store/effects/deadlines.ts";
+import { sharedIdMode } from "../store/effects/shared-ids.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
 
 /** An effect as its destination gets it. `Json`: the type of the `json` that it was requested with. */
@@ -19,6 +21,8 @@ export interface Effect<Json = unknown> {
   readonly payload: Uint8Array | null;
   /** 32 hex digits that stand for destination, tenant, producer and id. Use it where these do not fit. */
   readonly digest: string;
+  /** With `sendsIdAsKey`: whether an effect of another producer has used this id here. Then use `digest` as the key. */
+  readonly sharesId?: boolean | undefined;
   /** Milliseconds since it was requested, by the database's clock. */
   readonly waitedMs: number;
   /** Which attempt this is, from 1. An attempt whose process died may be missing. */
@@ -34,7 +38,7 @@ export const orderOf = ({ tenant, key, digest }: Pick<TakenMessage, "tenant" | "
   // A tenant never contains NUL.
   key === undefined ? digest : `${tenant}\0${key}`;
 
-export function effectOf(destination: string, taken: TakenMessage): Effect {
+export function effectOf(destination: string, taken: TakenEffect): Effect {
   const { id, payload } = taken;
   const text = (): string | null => {
     if (payload === null) return null;
@@ -53,6 +57,7 @@ export function effectOf(destination: string, taken: TakenMessage): Effect {
     headers: taken.headers,
     payload,
     digest: digestToSend(destination, taken),
+    sharesId: taken.sharesId ?? taken.fingerprint.mode === sharedIdMode,
     waitedMs: taken.waitedMs,
     attempt: taken.attempts + taken.deferrals + 1,
     text,

@@ -3,9 +3,9 @@ import type { SlotLeases } from "../queue/slot-leases.ts";
 import type { Verdict } from "../store/effects/settle.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
 import { isAgain, kindOf, type Answer } from "./answer.ts";
-import type { Breaker } from "./breaker.ts";
 import type { DestinationSettings } from "./destination-settings.ts";
 import { orderOf } from "./effect.ts";
+import { isFresh, type Pause } from "./pause.ts";
 import { withShortPause, type Recipient } from "./recipients.ts";
 import type { Settler } from "./settler.ts";
 import type { TrackRecord } from "./track-record.ts";
@@ -15,7 +15,7 @@ import { toChannel } from "../observe/to-channel.ts";
 export interface EffectsInHandParts {
   readonly settings: DestinationSettings;
   readonly slots: SlotLeases;
-  readonly breaker: Breaker;
+  readonly pause: Pause;
   readonly record: TrackRecord;
   readonly settler: Settler;
   /** Called when there is room for more. */
@@ -25,7 +25,9 @@ export interface EffectsInHandParts {
 /** What one call answered for one effect. */
 export interface Answered {
   readonly answer: Answer;
-  readonly tookMs: number;
+  /** When the call began and ended, by `performance.now()`. */
+  readonly startedAt: number;
+  readonly now: number;
   /** Whom the effect went to, if the destination has several recipients. */
   readonly recipient?: Recipient | undefined;
 }
@@ -48,12 +50,9 @@ export class EffectsInHand {
     return this.#size;
   }
 
-  /** How many effects to take now. 0: wait until some of these are done, or the destination's pause is over. */
+  /** How many effects to take now. 0: wait until some of these are done. */
   room(): number {
-    const { settings, breaker } = this.#parts;
-    const { kind } = breaker.allowance(performance.now());
-    if (kind === "none") return 0;
-    if (kind === "one") return this.#size === 0 ? 1 : 0;
+    const { settings } = this.#parts;
     const most = this.#most();
     const room = most - this.#size;
     if (settings.batches) return room >= settings.maxBatch ? settings.maxBatch : 0;
@@ -69,27 +68,31 @@ export class EffectsInHand {
     const slot = this.#parts.slots.of(taken.lease);
     if (this.#closed || slot === undefined) return false;
     if (slot.stuck.size > 0 && slot.stuck.has(orderOf(taken))) return false;
-    return this.#parts.breaker.allowance(performance.now()).kind !== "none";
+    return this.#parts.pause.waitMs(performance.now(), isFresh(taken)) === 0;
   }
 
-  answered(taken: TakenMessage, { answer: given, tookMs, recipient }: Answered): void {
+  answered(taken: TakenMessage, { answer: given, startedAt, now, recipient }: Answered): void {
     const { settings, record } = this.#parts;
+    const tookMs = now - startedAt;
     this.#callMs = this.#callMs === undefined ? tookMs : this.#callMs + (tookMs - this.#callMs) / 32;
     recipient?.ended(tookMs, !isAgain(given));
     const answer = recipient === undefined ? given : withShortPause(given);
-    const breaker = recipient?.breaker ?? this.#parts.breaker;
+    const pause = recipient?.pause ?? this.#parts.pause;
     toChannel("transactional-inbox:relay:answered", {
       destination: settings.name,
       effect: taken,
       answer: kindOf(answer),
     });
     publish("relay-answered", { destination: settings.name, id: taken.id, answer: kindOf(answer) });
-    this.conclude(taken, verdictOf(taken, { answer, tookMs, healthy: breaker.healthy() }, settings));
     if (isAgain(answer)) {
-      const forMs = breaker.failed(taken.digest, performance.now(), answer.pauseMs);
-      if (forMs !== undefined) record.paused(forMs, answer.error, recipient?.name);
-      // A destination that refuses an effect is there.
-    } else if (breaker.answered()) record.back(recipient?.name);
+      const { counts, pausedForMs } = pause.failed(taken, answer, { startedAt, now });
+      this.conclude(taken, verdictOf(taken, { answer, tookMs, counts }, settings));
+      if (pausedForMs !== undefined) record.paused(pausedForMs, answer.error, recipient?.name);
+      return;
+    }
+    this.conclude(taken, verdictOf(taken, { answer, tookMs, counts: true }, settings));
+    // A destination that refuses an effect is there.
+    if (pause.answered(taken, now)) record.back(recipient?.name);
   }
 
   /** Writes what became of an effect. Unless it is settled, later effects with its key wait. */
@@ -109,9 +112,8 @@ export class EffectsInHand {
 
   /** Leaves an effect in its queue. Call it for the last effects of a key, while the earlier ones are still to be sent. */
   leaveLast(taken: TakenMessage): void {
-    const { breaker, slots, onRoom } = this.#parts;
+    const { slots, onRoom } = this.#parts;
     this.#size--;
-    breaker.notTried();
     slots.done(taken.lease);
     onRoom();
   }

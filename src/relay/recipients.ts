@@ -1,8 +1,9 @@
+import type { TakenMessage } from "../store/queue/take.ts";
 import { isAgain, type Answer } from "./answer.ts";
-import { Breaker, firstPauseMs } from "./breaker.ts";
 import type { DestinationSettings } from "./destination-settings.ts";
 import type { Destination } from "./destination.ts";
 import type { Effect } from "./effect.ts";
+import { firstPauseMs, isFresh, Pause } from "./pause.ts";
 
 /** Running calls of one tenant to recipients that did not answer the last call, or were never called. */
 interface Trials {
@@ -58,19 +59,20 @@ class TrialLimit {
 /** One of the recipients of a destination. */
 export class Recipient {
   readonly name: string;
-  readonly breaker: Breaker;
+  readonly pause: Pause;
   readonly #trials: TrialLimit;
   /** How many calls it may have at a time. */
   readonly #share: number;
   #running = 0;
   #answers = false;
   #callMs = 100;
-  #nextAt = 0;
+  /** When the last effect that was put off returns. Those that have failed do not delay the others. */
+  #nextAt = { fresh: 0, failed: 0 };
   #trialFor: string | undefined;
 
-  constructor(name: string, breaker: Breaker, trials: TrialLimit, share: number) {
+  constructor(name: string, pause: Pause, trials: TrialLimit, share: number) {
     this.name = name;
-    this.breaker = breaker;
+    this.pause = pause;
     this.#trials = trials;
     this.#share = share;
   }
@@ -79,23 +81,29 @@ export class Recipient {
     return this.#running;
   }
 
-  /** Begins a call for a tenant and returns 0, or returns in how many milliseconds to try the effect again. */
-  begin(now: number, tenant: string): number {
-    const allowance = this.breaker.allowance(now);
+  /** Begins a call and returns 0, or returns in how many milliseconds to try the effect again. */
+  begin(now: number, taken: TakenMessage): number {
+    const { tenant } = taken;
+    const pausedMs = this.pause.waitMs(now, isFresh(taken));
     // A call that hangs also holds its slot. So a recipient that did not answer the last call gets one call at a time.
-    const isTrial = !this.#answers || allowance.kind !== "all";
-    if (allowance.kind !== "none" && this.#running < (isTrial ? 1 : this.#share)) {
+    const isTrial = !this.#answers || this.pause.isOn;
+    if (pausedMs === 0 && this.#running < (isTrial ? 1 : this.#share)) {
       const waitMs = isTrial ? this.#trials.begin(now, tenant) : 0;
       if (waitMs > 0) return waitMs;
       this.#trialFor = isTrial ? tenant : undefined;
       this.#running++;
-      this.breaker.trying();
       return 0;
     }
     // Effects return one by one, as fast as the recipient accepts them. If they all came at once, most would wait again.
-    const free = allowance.kind === "none" ? now + allowance.forMs : now;
-    this.#nextAt = Math.min(Math.max(this.#nextAt, free) + this.#callMs / this.#share, now + longestPauseMs);
-    return this.#nextAt - now;
+    const line = isFresh(taken) ? "fresh" : "failed";
+    const nextAt = Math.max(this.#nextAt[line], now + pausedMs) + this.#callMs / this.#share;
+    this.#nextAt[line] = Math.min(nextAt, now + longestPauseMs);
+    return this.#nextAt[line] - now;
+  }
+
+  skipPause(): void {
+    this.pause.skip();
+    this.#nextAt = { fresh: 0, failed: 0 };
   }
 
   ended(tookMs: number, answered: boolean): void {
@@ -139,12 +147,17 @@ export class Recipients {
   }
 
   /** How many are paused. */
-  paused(now: number): number {
-    return [...this.#known.values()].filter(({ breaker }) => breaker.allowance(now).kind !== "all").length;
+  paused(): number {
+    return [...this.#known.values()].filter(({ pause }) => pause.isOn).length;
+  }
+
+  /** Lets each paused one have its probe at once. */
+  skipPauses(): void {
+    for (const one of this.#known.values()) one.skipPause();
   }
 
   #create(name: string): Recipient {
-    return new Recipient(name, new Breaker(this.#pauseAfter, longestPauseMs), this.#trials, this.#share);
+    return new Recipient(name, new Pause(this.#pauseAfter, longestPauseMs), this.#trials, this.#share);
   }
 
   #nameOf(effect: Effect): string {

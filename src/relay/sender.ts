@@ -1,31 +1,33 @@
 import { publish } from "../observe/events.ts";
 import type { Gate } from "../queue/gate.ts";
-import type { TakenMessage } from "../store/queue/take.ts";
+import type { TakenEffect } from "../store/effects/deadlines.ts";
+import { within } from "../util/within.ts";
 import { again, isAnswer, isSent, type Answer } from "./answer.ts";
-import type { Breaker } from "./breaker.ts";
 import type { DestinationSettings } from "./destination-settings.ts";
 import type { DeliveryContext } from "./destination.ts";
 import { effectOf, orderOf } from "./effect.ts";
 import type { EffectsInHand } from "./effects-in-hand.ts";
 import { answerOfError } from "./failure.ts";
 import type { Recipients } from "./recipients.ts";
-import { expired, postponed, undecipherable } from "./verdict.ts";
+import { postponed, tooLate, undecipherable } from "./verdict.ts";
 import { toChannel } from "../observe/to-channel.ts";
 
 export interface SenderParts {
   readonly settings: DestinationSettings;
   readonly hand: EffectsInHand;
-  readonly breaker: Breaker;
   readonly recipients: Recipients;
   /** Keeps other calls from starting while a suspect runs alone. */
   readonly gate: Gate;
 }
 
 /** Effects of one key, or a batch. */
-type Work = readonly TakenMessage[];
+type Work = readonly TakenEffect[];
 
 /** So that a recipient that hangs does not fill the hand with effects that wait behind one call. */
 const longestChainOfRecipient = 8;
+
+/** How long a call keeps others from the gate. A destination that hangs must not stop the other destinations. */
+const longestAtGateMs = 500;
 
 /**
  * Calls the destination with what was taken, several calls at a time. Effects with the same tenant and key go one after another,
@@ -46,7 +48,7 @@ export class Sender {
     return this.#running;
   }
 
-  add(effects: readonly TakenMessage[]): void {
+  add(effects: readonly TakenEffect[]): void {
     if (effects.length === 0) return;
     const { settings, hand } = this.#parts;
     if (settings.batches) this.#queue.push(effects);
@@ -60,11 +62,13 @@ export class Sender {
     this.#next();
   }
 
-  /** Sends one effect now. Resolves with whether it was sent. */
-  async sendAlone(taken: TakenMessage): Promise<boolean> {
+  /** Sends one effect now. Call it while you are alone at the gate. Resolves with whether it was sent. */
+  async sendAlone(taken: TakenEffect): Promise<boolean> {
     this.#running++;
     try {
-      return await this.#send([taken]);
+      const sending = this.#send([taken]);
+      if (!(await within(sending, longestAtGateMs))) await this.#parts.gate.aside(() => sending, true);
+      return await sending;
     } finally {
       this.#running--;
     }
@@ -80,12 +84,13 @@ export class Sender {
       const work = this.#queue.shift();
       if (work === undefined) return;
       this.#running++;
-      void this.#parts.gate
-        .together(() => this.#send(work))
-        .finally(() => {
+      void this.#parts.gate.together(() => {
+        const sending = this.#send(work).finally(() => {
           this.#running--;
           this.#next();
         });
+        return within(sending, longestAtGateMs);
+      });
     }
   }
 
@@ -97,20 +102,21 @@ export class Sender {
   }
 
   /** Returns false if the effect must not be sent, and is done with. */
-  #isReady(taken: TakenMessage): boolean {
+  #isReady(taken: TakenEffect): boolean {
     const { settings, hand } = this.#parts;
+    const late = tooLate(taken, performance.now(), settings);
     if (!hand.maySend(taken)) hand.leave(taken);
-    else if (taken.expired) hand.conclude(taken, expired(taken));
+    else if (late !== undefined) hand.conclude(taken, late);
     else if (taken.sealed === undefined) return true;
     else hand.conclude(taken, undecipherable(taken, taken.sealed, settings));
     return false;
   }
 
-  async #sendOne(taken: TakenMessage): Promise<boolean> {
+  async #sendOne(taken: TakenEffect): Promise<boolean> {
     const { settings, hand, recipients } = this.#parts;
     const effect = effectOf(settings.name, taken);
     const recipient = recipients.of(effect);
-    const waitMs = recipient?.begin(performance.now(), taken.tenant) ?? 0;
+    const waitMs = recipient?.begin(performance.now(), taken) ?? 0;
     if (waitMs > 0) {
       hand.conclude(taken, postponed(taken, waitMs));
       return false;
@@ -119,7 +125,7 @@ export class Sender {
     const answer = await this.#call(async (context) =>
       checkedAnswer(await settings.destination.deliver!(effect, context)),
     );
-    hand.answered(taken, { answer, tookMs: performance.now() - startedAt, recipient });
+    hand.answered(taken, { answer, startedAt, now: performance.now(), recipient });
     return isSent(answer);
   }
 
@@ -131,19 +137,18 @@ export class Sender {
     const answers = await this.#call(async (context) =>
       checkedAnswers(await settings.destination.deliverBatch!(effects, context)),
     );
-    const tookMs = performance.now() - startedAt;
+    const now = performance.now();
     let allSent = true;
     for (const [i, taken] of batch.entries()) {
       const answer = isAnswer(answers) ? answers : answers[i];
       if (answer === undefined) hand.leave(taken);
-      else hand.answered(taken, { answer, tookMs });
+      else hand.answered(taken, { answer, startedAt, now });
       allSent &&= answer !== undefined && isSent(answer);
     }
     return allSent;
   }
 
   #begin(effects: readonly object[]): number {
-    this.#parts.breaker.trying();
     const destination = this.#parts.settings.name;
     publish("relay-sending", { destination, size: effects.length });
     toChannel("transactional-inbox:relay:sending", { destination, effects });
@@ -191,9 +196,9 @@ function checkedAnswers(answers: readonly (Answer | undefined)[]): readonly (Ans
 }
 
 /** Puts effects with the same tenant and key together, in their order. Each effect without a key is alone. */
-function chainsOf(effects: readonly TakenMessage[]): readonly Work[] {
-  const byOrder = new Map<string, TakenMessage[]>();
-  const chains: TakenMessage[][] = [];
+function chainsOf(effects: readonly TakenEffect[]): readonly Work[] {
+  const byOrder = new Map<string, TakenEffect[]>();
+  const chains: TakenEffect[][] = [];
   for (const taken of effects) {
     const order = orderOf(taken);
     const chain = taken.key === undefined ? undefined : byOrder.get(order);

@@ -27,6 +27,7 @@ export function shareDestination(name: string, given: Destination | DeliverFunct
       timeoutMs,
       retry: real.retry,
       afterRefusal,
+      sendsIdAsKey: real.sendsIdAsKey,
       ...(batches
         ? { deliverBatch: (effects, context) => inTurn(context, () => real.deliverBatch!(effects, context)) }
         : { deliver: (effect, context) => inTurn(context, () => real.deliver!(effect, context)) }),

@@ -42,7 +42,8 @@ export class TrackRecord {
 
   /** Counts an attempt, and logs it if it failed. */
   add(taken: TakenMessage, { outcome, action, code = "", status, error = "" }: Verdict): void {
-    if (outcome === undefined || outcome === "expired") return;
+    if (outcome === undefined) return;
+    if (outcome === "expired") return this.#expired(taken, error);
     if (outcome === "sent") {
       this.#sent++;
       this.#lastSentAt = performance.now();
@@ -88,6 +89,12 @@ export class TrackRecord {
     publish("relay-destination", { destination: this.#destination, recipient, state: "back" });
     const name = this.#nameOf(recipient);
     this.#log.repeated("warn", `${name} back`, `${name} answers again.`);
+  }
+
+  #expired({ id }: TakenMessage, doubt: string): void {
+    const name = this.#nameOf();
+    const text = `The effect ${showValue(id)} for ${name} has expired. ${doubt || "It was not sent."}`;
+    this.#log.repeated(doubt === "" ? "warn" : "error", `${name} expired ${doubt}`, text);
   }
 
   #nameOf(recipient?: string): string {

@@ -1,5 +1,6 @@
 import { delayAfter } from "../util/back-off.ts";
 import { errorToStore } from "../message/error-text.ts";
+import type { TakenEffect } from "../store/effects/deadlines.ts";
 import type { Verdict } from "../store/effects/settle.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
 import { again, isRefused, isSent, refused, type Answer } from "./answer.ts";
@@ -9,14 +10,14 @@ import type { DestinationSettings } from "./destination-settings.ts";
 export interface Call {
   readonly answer: Answer;
   readonly tookMs: number;
-  /** Whether the destination accepts other effects. If it does, a failure may be the fault of this one. */
-  readonly healthy: boolean;
+  /** Whether a failure uses up an attempt. */
+  readonly counts: boolean;
 }
 
 /** Decides what happens to an effect after its destination answered. */
 export function verdictOf(
   taken: TakenMessage,
-  { answer, tookMs, healthy }: Call,
+  { answer, tookMs, counts }: Call,
   settings: DestinationSettings,
 ): Verdict {
   const attempt = { lease: taken.lease, position: taken.position, status: answer.status, tookMs };
@@ -31,11 +32,9 @@ export function verdictOf(
   } as const;
   if (isRefused(answer)) return { ...quarantined, outcome: "rejected", code: "destination-refused" };
   const outcome = answer.ambiguous ? "ambiguous" : "failed";
-  const isOwnFault = answer.fault === "effect";
-  const counts = isOwnFault && healthy;
   if (counts && taken.attempts + 1 >= settings.retry.counted.maxAttempts)
     return { ...quarantined, outcome, code: "attempts-exhausted" };
-  const policy = isOwnFault ? settings.retry.counted : settings.retry.uncounted;
+  const policy = counts || answer.fault === "effect" ? settings.retry.counted : settings.retry.uncounted;
   const failures = taken.attempts + taken.deferrals + 1;
   return {
     ...failed,
@@ -55,18 +54,24 @@ export const postponed = ({ lease, position }: TakenMessage, delayMs: number): V
   delayMs,
 });
 
-/** For an effect that was not sent in time. */
-export const expired = ({ lease, position }: TakenMessage): Verdict => ({
-  lease,
-  position,
-  action: "settle",
-  outcome: "expired",
-});
+/** For an effect that must not be sent any more. `undefined`: there is still time. */
+export function tooLate(taken: TakenEffect, now: number, settings: DestinationSettings): Verdict | undefined {
+  const { lease, position, expiresAt = Infinity, firstTriedAt = Infinity } = taken;
+  if (taken.expired || now >= expiresAt) {
+    const expired = { lease, position, action: "settle", outcome: "expired" } as const;
+    if (taken.mayHaveArrived !== true) return expired;
+    return { ...expired, code: "destination-unclear", error: "An earlier attempt may have arrived." };
+  }
+  if (now - firstTriedAt < settings.retry.counted.maxElapsedMs) return undefined;
+  const error =
+    "Its first attempt is longer ago than retry.maxElapsedMs. Ask the destination whether it arrived before you retry it.";
+  return givenUp(taken, { code: "attempts-exhausted", error }, settings);
+}
 
-/** For an effect that ended its relay as often as allowed. */
-export const crashed = (
+/** For an effect that goes to quarantine without another call. */
+export const givenUp = (
   { lease, position }: TakenMessage,
-  error: Error,
+  why: { readonly code: string; readonly error: string },
   { afterRefusal }: DestinationSettings,
 ): Verdict => ({
   lease,
@@ -75,15 +80,14 @@ export const crashed = (
   outcome: "rejected",
   counts: true,
   holdsKey: afterRefusal === "wait",
-  code: "crashed",
-  error: error.message,
+  ...why,
 });
 
 /** For an effect whose body cannot be decrypted. If its key may come back, it is tried again. */
 export function undecipherable(taken: TakenMessage, error: Error, settings: DestinationSettings): Verdict {
   const { retryable } = error as { retryable?: unknown };
   const answer = retryable === false ? refused(error) : again(error, { fault: "destination" });
-  return verdictOf(taken, { answer, tookMs: 0, healthy: true }, settings);
+  return verdictOf(taken, { answer, tookMs: 0, counts: false }, settings);
 }
 
 /** A result can be any value. What cannot be written as JSON is not kept. */

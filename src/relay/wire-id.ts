@@ -5,9 +5,10 @@ export const digestId = ({ digest }: Pick<Effect, "digest">): string => `sha256-
 
 /**
  * The id by which the other side recognizes an effect: its own id if that fits, and its digest otherwise. Two tenants may use the
- * same id, so an effect of a tenant always has its digest.
+ * same id, so an effect of a tenant always has its digest. Of two producers with the same id, the second has its digest.
  */
 export const wireId = (
-  effect: Pick<Effect, "id" | "tenant" | "digest">,
+  effect: Pick<Effect, "id" | "tenant" | "digest" | "sharesId">,
   fits: (id: string) => boolean,
-): string => (effect.tenant === "" && fits(effect.id) ? effect.id : digestId(effect));
+): string =>
+  effect.tenant === "" && effect.sharesId !== true && fits(effect.id) ? effect.id : digestId(effect);

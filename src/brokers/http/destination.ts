@@ -117,6 +117,7 @@ export function createHttpDestination(options: HttpDestinationOptions, now: () =
 
   return {
     ...options,
+    sendsIdAsKey: true,
     concurrency: connections,
     timeoutMs: options.timeoutMs ?? (fixedUrl ? undefined : 10_000),
     recipientOf:

@@ -31,7 +31,7 @@ export interface RabbitmqDestinationOptions extends SourceOption, DeliveryOption
 
 /**
  * Publishes effects to RabbitMQ as CloudEvents, with the effect's id as `message_id`. An effect is sent when the broker has
- * confirmed it. If the broker cannot route it, the effect is refused if it chose the queue itself; otherwise the destination
+ * confirmed it. An effect that chose a missing exchange or queue is refused. If a fixed one is missing, the destination
  * is paused. Default `concurrency`: 256. Throws `invalid-option`.
  */
 export function rabbitmqDestination(options: RabbitmqDestinationOptions): Destination {
@@ -60,7 +60,10 @@ export function createRabbitmqDestination(
     if (target === undefined || typeof target === "string" || typeof target === "function") continue;
     refuseOption(`${field} must be a text or a function`, target);
   }
-  const effectChooses = [queue, exchange, routingKey].some((target) => typeof target === "function");
+  const effectChooses = {
+    exchange: typeof exchange === "function",
+    route: [queue, exchange, routingKey].some((target) => typeof target === "function"),
+  };
   const publisher = new Publisher(new RabbitmqConnection(client, connectTimeoutMs), effectChooses);
 
   // The default exchange, "", routes to the queue that the routing key names.
@@ -76,6 +79,7 @@ export function createRabbitmqDestination(
   return {
     concurrency: 256,
     ...options,
+    sendsIdAsKey: true,
     async deliver(effect) {
       let message: OutgoingMessage;
       try {

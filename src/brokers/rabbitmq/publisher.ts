@@ -17,16 +17,22 @@ interface PublishChannel extends OpenChannel<AmqplibConfirmChannel> {
   readonly inFlight: Set<InFlight>;
 }
 
+/** What the effect determines. It is at fault if the broker does not know or allow that. */
+export interface EffectChooses {
+  readonly exchange: boolean;
+  /** The way to a queue: the exchange or the routing key. */
+  readonly route: boolean;
+}
+
 const blockedPauseMs = 1_000;
 
 /** Publishes on one channel, and on a new one after a loss. */
 export class Publisher {
   readonly #connection: RabbitmqConnection;
-  readonly #effectChooses: boolean;
+  readonly #effectChooses: EffectChooses;
   #open: Promise<PublishChannel> | undefined;
 
-  /** `effectChooses`: the effect determines exchange or routing key, so it is at fault if the broker cannot route it. */
-  constructor(connection: RabbitmqConnection, effectChooses: boolean) {
+  constructor(connection: RabbitmqConnection, effectChooses: EffectChooses) {
     this.#connection = connection;
     this.#effectChooses = effectChooses;
   }
@@ -55,7 +61,7 @@ export class Publisher {
           const isNack = error instanceof Error && error.message === "message nacked";
           // When the channel closes, amqplib fails every message in flight. `#answerLost` has answered them.
           if ((error && !isNack) || !inFlight.delete(entry)) return;
-          if (entry.returned !== undefined) resolve(this.#unroutable(entry.returned));
+          if (entry.returned !== undefined) resolve(this.#unroutable(entry.returned, "route"));
           else if (!isNack) resolve(sent());
           else resolve(again(new Error("The broker could not store the message."), { fault: "destination" }));
         });
@@ -106,15 +112,16 @@ export class Publisher {
     const unknown = again(reason, { fault: "destination", ambiguous: true });
     for (const { message, answer } of inFlight) {
       if (tooLarge !== undefined && message.body.byteLength === Number(tooLarge)) answer(refused(reason));
-      else if (exchange !== undefined && message.exchange === exchange) answer(this.#unroutable(text));
+      else if (exchange !== undefined && message.exchange === exchange)
+        answer(this.#unroutable(text, "exchange"));
       else answer(unknown);
     }
     inFlight.clear();
   }
 
-  #unroutable(reason: string): Answer {
+  #unroutable(reason: string, missing: keyof EffectChooses): Answer {
     const error = new Error(reason);
-    return this.#effectChooses ? refused(error) : again(error, { fault: "destination" });
+    return this.#effectChooses[missing] ? refused(error) : again(error, { fault: "destination" });
   }
 }
 

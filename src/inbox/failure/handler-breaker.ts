@@ -1,10 +1,8 @@
 import { causes, codeOf } from "../../errors.ts";
+import { Breaker } from "../../queue/breaker.ts";
 
 /** So many different messages must fail in a row: usually, if none was applied before, and if SQL does not fit the tables. */
 const inARow = { usual: 10, fromStart: 5, schema: 3 };
-const windowSize = 20;
-/** How many messages of the window must have failed to open the breaker, and to keep it open. */
-const mostly = { opens: 18, staysOpen: 16 };
 const mostRemembered = 10_000;
 const provenMs = 10_000;
 
@@ -16,32 +14,26 @@ export interface SeenFailure {
   readonly wasSpared: boolean;
 }
 
-/**
- * Tells a broken handler from bad messages. It opens when nearly all different messages fail, and closes when messages are
- * applied again. A message that fails again is no new evidence, so a few bad ones never open it.
- */
+/** The breaker of a handler. It also notices SQL that does not fit the tables, even if other messages are applied. */
 export class HandlerBreaker {
   readonly #longestMs: number;
   readonly #now: () => number;
-  readonly #failed = new Set<string>();
-  /** Whether each of the last messages failed. Empty while none has. */
-  #window: boolean[] = [];
+  readonly #breaker: Breaker;
   /** Messages whose SQL did not fit the tables. A bad migration may break only one type of them. */
   readonly #misfits = new Set<string>();
   #misfitTimes = { first: 0, last: -Infinity };
-  #inARow = 0;
   #appliedAt = -Infinity;
-  #openedAt: number | undefined;
 
   /** `longestMs`: after so long, failures count although nothing is applied. */
   constructor(longestMs: number, now = (): number => performance.now()) {
     this.#longestMs = longestMs;
     this.#now = now;
+    this.#breaker = new Breaker(longestMs, now);
   }
 
   /** Whether failures use up no attempts. */
   get isOpen(): boolean {
-    return this.#openedAt !== undefined && this.#now() - this.#openedAt < this.#longestMs;
+    return this.#breaker.isOpen;
   }
 
   /** Whether all messages that wait for the handler should be tried now: it works, or has had its time. */
@@ -49,7 +41,7 @@ export class HandlerBreaker {
     return (
       !this.isOpen &&
       !this.#hasManyMisfits &&
-      (this.#openedAt !== undefined || this.#now() - this.#appliedAt < provenMs)
+      (this.#breaker.hasGivenUp || this.#now() - this.#appliedAt < provenMs)
     );
   }
 
@@ -62,18 +54,13 @@ export class HandlerBreaker {
 
   applied(digest: string): void {
     this.#appliedAt = this.#now();
-    this.#inARow = 0;
-    if (this.#failed.size > 0) this.#failed.delete(digest);
+    this.#breaker.succeeded(digest);
     if (this.#misfits.size > 0 && this.#misfits.has(digest)) this.#misfits.clear();
-    if (this.#window.length === 0) return;
-    const failures = this.#note(false);
-    if (failures < mostly.staysOpen) this.#openedAt = undefined;
-    if (failures === 0) this.#window = [];
   }
 
   /** Returns true if this failure must not use up an attempt. */
   failed(failure: SeenFailure): boolean {
-    if (!this.#failed.has(failure.digest)) this.#failedFirst(failure);
+    this.#breaker.failed({ digest: failure.digest, inARow: this.#limitFor(failure) });
     if (!isMisfit(failure.error)) return this.isOpen;
     const now = this.#now();
     if (now - this.#misfitTimes.last >= provenMs) this.#misfits.clear();
@@ -82,25 +69,11 @@ export class HandlerBreaker {
     return this.isOpen || this.#hasManyMisfits;
   }
 
-  #failedFirst({ digest, error, wasSpared }: SeenFailure): void {
-    if (this.#failed.size >= mostRemembered) this.#failed.clear();
-    this.#failed.add(digest);
-    const failures = this.#note(true);
+  #limitFor({ error, wasSpared }: SeenFailure): number {
     // Otherwise each restart during the fault would cost the first messages an attempt.
-    const goesOn = wasSpared && !this.takesAll;
-    if (++this.#inARow >= this.#limitFor(error) || failures >= mostly.opens || goesOn)
-      this.#openedAt ??= this.#now();
-  }
-
-  #limitFor(error: unknown): number {
+    if (wasSpared && !this.takesAll) return 1;
     if (isMisfit(error)) return inARow.schema;
     return this.#appliedAt === -Infinity ? inARow.fromStart : inARow.usual;
-  }
-
-  /** Returns how many of the last messages failed. */
-  #note(hasFailed: boolean): number {
-    if (this.#window.push(hasFailed) > windowSize) this.#window.shift();
-    return this.#window.filter(Boolean).length;
   }
 }
 

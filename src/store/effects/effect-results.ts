@@ -7,7 +7,7 @@ import { destinationQueue } from "../queue/queue-name.ts";
 export interface EffectEnd {
   readonly digest: string;
   /** `undefined`: it waits, or needs a decision. */
-  readonly outcome: "sent" | "expired" | "discarded" | undefined;
+  readonly outcome: "sent" | "expired" | "ambiguous" | "discarded" | undefined;
   readonly quarantined: boolean;
   readonly result: string | undefined;
   readonly status: number | undefined;
@@ -26,13 +26,17 @@ export interface NamedEffect extends Identity {
  */
 const endsSql = `
 select replace(d.digest::text, '-', '') as digest, 
-       coalesce(a.outcome, case when f.digest is not null and coalesce(w.state, 'discarded') = 'discarded' then 'discarded' end)
+       coalesce(case when a.outcome = 'expired' and a.unclear then 'ambiguous' end, a.outcome,
+                case when f.digest is not null and coalesce(w.state, 'discarded') = 'discarded' then 'discarded' end)
          as outcome,
        coalesce(w.state = 'quarantined', false) as quarantined, a.result, a.status, coalesce(a.at, q.decided_at) as at
   from unnest($1::text::uuid[], $2::text::text[], $3::text::text[]) as d (digest, queue, id)
   left join inbox.effect f on f.digest = d.digest
   left join inbox.waiting w on w.position = f.position
-  left join lateral (select a.outcome, a.result, a.status, a.at from inbox.attempt a
+  left join lateral (select a.outcome, a.result, a.status, a.at,
+                            a.code is not null
+                              or exists (select from inbox.attempt u where u.digest = f.digest and u.outcome = 'ambiguous') as unclear
+                       from inbox.attempt a
                       where a.digest = f.digest and a.outcome in ('sent', 'expired')
                       order by a.at desc limit 1) a on true
   left join lateral (select q.decided_at from inbox.quarantine q

@@ -1,4 +1,5 @@
 import { onlyValue, query, type StoreCore } from "../connection.ts";
+import { isRealEffect } from "../effects/shared-ids.ts";
 import { pagesIn, pagesOf, type CleanupJob } from "./delete-part.ts";
 import { effectsWindow } from "./set-window.ts";
 
@@ -20,11 +21,11 @@ with cut as materialized (
      and not exists (select from inbox.attempt a where a.digest = f.digest and a.at >= cut.at)
      and not exists (select from inbox.quarantine q
                       where q.digest = f.digest and (q.status = 'open' or q.decided_at >= cut.at))
-  returning f.digest
+  returning f.digest, ${isRealEffect} as is_real
 ), attempts as (
   delete from inbox.attempt a using gone where a.digest = gone.digest
 )
-select count(*)::int as deleted from gone`;
+select count(*)::int as deleted from gone where is_real`;
 
 /** Effects that are older than their window, with their attempts. There are none if the window has no end. */
 export async function oldEffects(store: StoreCore, givenMs?: number): Promise<CleanupJob> {

@@ -1,4 +1,5 @@
 import { onlyValue, query, type StoreCore } from "../connection.ts";
+import { isRealEffect } from "../effects/shared-ids.ts";
 import { insertDecision, type Decider } from "../quarantine/decision.ts";
 import { changeRetention } from "./move-horizons.ts";
 
@@ -37,7 +38,8 @@ select count(*)::float8 as count
 /** By a scan of the table. */
 const countEffectsSql = `
 select count(*)::float8 as count
-  from inbox.effect f where f.requested_at < clock_timestamp() - $1::float8 * interval '1 millisecond'`;
+  from inbox.effect f
+ where f.requested_at < clock_timestamp() - $1::float8 * interval '1 millisecond' and ${isRealEffect}`;
 
 const keyOf = (scope: RetentionScope): readonly [consumer: string, producer: string] =>
   scope === "effects" ? [">", ""] : [scope.consumer, scope.producer ?? ""];

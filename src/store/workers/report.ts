@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import { textArray } from "../array.ts";
 import { query, type StoreCore } from "../connection.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
@@ -22,7 +23,28 @@ select $1::text::uuid, r.queue, clock_timestamp() + interval '30 seconds',
        case when $4::boolean then clock_timestamp() end, r.report::jsonb
   from unnest($2::text::text[], $3::text::text[]) as r (queue, report)
 on conflict (id, queue, source) do update
-   set lease_until = excluded.lease_until, closed_at = excluded.closed_at, report = excluded.report`;
+   set lease_until = excluded.lease_until, closed_at = excluded.closed_at,
+       report = (w.report - '{pausedForMs,lastSentMs,lastError}'::text[]) || excluded.report
+returning substr(w.queue, 2) as destination, w.report ->> 'tryNow' as "tryNow"`;
+
+/** By `worker_open`. Reports keep this field. */
+const tryNowSql = `
+update inbox.worker set report = report || $2::text::jsonb where queue = $1::text and closed_at is null`;
+
+/** What a relay learns about a destination when it reports. */
+export interface ReportAnswer {
+  readonly destination: string;
+  /** Changes each time that someone asks to try the destination now. */
+  readonly tryNow: string | undefined;
+}
+
+/**
+ * Makes the running relays of a destination try it within two seconds, even if it asked for its pause. They also make effects that
+ * failed due. Effects with a `delayMs` keep waiting.
+ */
+export async function tryDestinationNow(store: StoreCore, destination: string): Promise<void> {
+  await query(store, tryNowSql, [destinationQueue(destination), JSON.stringify({ tryNow: randomUUID() })]);
+}
 
 /** Stores what a relay reports about its destinations, for people. `closed`: this is the last report. */
 export async function reportDestinations(
@@ -30,7 +52,7 @@ export async function reportDestinations(
   relayId: string,
   reports: readonly RelayReport[],
   closed: boolean,
-): Promise<void> {
+): Promise<readonly ReportAnswer[]> {
   const texts = await Promise.all(
     reports.map(async ({ pausedForMs, lastSentMs, sent, failed, inHand, lastError }) =>
       JSON.stringify({
@@ -44,7 +66,7 @@ export async function reportDestinations(
       }),
     ),
   );
-  await query(store, reportSql, [
+  return query<ReportAnswer>(store, reportSql, [
     relayId,
     textArray(reports.map(({ destination }) => destinationQueue(destination))),
     textArray(texts),

@@ -142,6 +142,12 @@ test("an exchange that is not there refuses its own effect, and others go on", a
   assert.ok(isSent(await deliver({ id: "d" })), "there is another channel");
   const fixed = await deliverer(t, { client: clientOf(at.url), exchange: nowhere })();
   assert.ok(isAgain(fixed) && fixed.fault === "destination");
+  const routed = await deliverer(t, {
+    client: clientOf(at.url),
+    exchange: nowhere,
+    routingKey: ({ id }) => id,
+  })();
+  assert.ok(isAgain(routed) && routed.fault === "destination", "the effect chose only its routing key");
 });
 
 test("what is in flight when the connection goes is ambiguous, and is there once in the end", async (t) => {

@@ -10,7 +10,9 @@ import { withFormerIdentity } from "../../../src/message/former-identity.ts";
 import type { MessageInput } from "../../../src/message/message.ts";
 import { effectIdOf, effectResults } from "../../../src/operate/effect-results.ts";
 import { createOutbox } from "../../../src/outbox/outbox.ts";
-import { refused } from "../../../src/relay/answer.ts";
+import { refused, sent } from "../../../src/relay/answer.ts";
+import type { Effect } from "../../../src/relay/effect.ts";
+import { tryDestinationNow } from "../../../src/store/workers/report.ts";
 import { acceptRecords } from "../../../src/store/logs/accept-records.ts";
 import { transaction } from "../../../src/store/connection.ts";
 import { raiseSequences } from "../../../src/store/raise-sequences.ts";
@@ -199,6 +201,21 @@ export const messageOperations: Operations = {
     await until(done, ([count, behind]) => count === 3 && behind === 1);
     await relay.stop();
     return sent.sort();
+  },
+  "send two effects with one id, and try their destination now": async ({ t, store, inTransaction }) => {
+    for (const producer of ["orders", "subscriptions"])
+      await inTransaction((tx) =>
+        createOutbox({ store, producer }).send(tx, { id: "1", destination: "charges", json: 1 }),
+      );
+    const shares: Record<string, boolean | undefined> = {};
+    const deliver = async ({ producer, sharesId }: Effect) => {
+      shares[producer] = sharesId;
+      return sent();
+    };
+    const relay = await startRelay(t, { store }, { charges: { sendsIdAsKey: true, deliver } });
+    await tryDestinationNow(store, "charges");
+    await relay.start({ untilDrained: true });
+    return Object.values(shares).sort();
   },
   "unpack effects, one of them under a known id": async ({ store, inbox, inTransaction, admin }) => {
     const id = effectIdOf("accounting", { producer: "shop", id: "bulk" }, 3);

@@ -1,0 +1,101 @@
+import { Breaker } from "../queue/breaker.ts";
+import type { TakenMessage } from "../store/queue/take.ts";
+import { delayAfter, type Delays } from "../util/back-off.ts";
+import type { Again } from "./answer.ts";
+
+export const firstPauseMs = 1_000;
+
+/** Whether an effect has not failed yet. */
+export const isFresh = ({ attempts, deferrals }: TakenMessage): boolean => attempts + deferrals === 0;
+
+/** What follows from a failed call. */
+export interface Consequence {
+  /** Whether the effect uses up an attempt. */
+  readonly counts: boolean;
+  /** The length of the pause that begins now, if one does. */
+  readonly pausedForMs: number | undefined;
+}
+
+/**
+ * Pauses a destination or a recipient when its breaker opens or it asks for a pause. After the pause one effect is sent as a
+ * probe. Its answer ends the pause or begins a longer one. Times come from `performance.now()`.
+ */
+export class Pause {
+  readonly #breaker = new Breaker(Infinity);
+  readonly #pauseAfter: number;
+  readonly #delays: Delays;
+  /** `undefined` while there is no pause. */
+  #beganAt: number | undefined;
+  /** Until when nothing is sent: because it was asked for, at all, and of what has failed before. */
+  #until = { asked: 0, fresh: 0, failed: 0 };
+  #pauses = 0;
+
+  /** `pauseAfter`: how many different effects in a row must fail. */
+  constructor(pauseAfter: number, longestPauseMs: number) {
+    this.#pauseAfter = pauseAfter;
+    this.#delays = { delayMs: firstPauseMs, factor: 2, maxDelayMs: longestPauseMs, jitter: 0.4 };
+  }
+
+  /** Whether only probes are sent. */
+  get isOn(): boolean {
+    return this.#beganAt !== undefined;
+  }
+
+  /** How long an effect must wait before it may be sent. `fresh`: it has not failed yet. */
+  waitMs(now: number, fresh: boolean): number {
+    return Math.max(0, this.#until.asked - now, this.#until[fresh ? "fresh" : "failed"] - now);
+  }
+
+  /** Lets a probe go at once, whoever began the pause. */
+  skip(): void {
+    this.#until = { asked: 0, fresh: 0, failed: 0 };
+  }
+
+  /** The destination accepted or refused an effect. Returns true if that ends a pause. */
+  answered({ digest }: TakenMessage, now: number): boolean {
+    this.#breaker.succeeded(digest);
+    // Such a call began before the destination asked for the pause.
+    if (!this.isOn || now < this.#until.asked) return false;
+    this.#beganAt = undefined;
+    this.#pauses = 0;
+    this.skip();
+    return true;
+  }
+
+  /** A call that began at `startedAt` has failed. */
+  failed(
+    taken: TakenMessage,
+    answer: Again,
+    { startedAt, now }: { startedAt: number; now: number },
+  ): Consequence {
+    const { isNew, followsSuccess } = this.#breaker.failed({
+      digest: taken.digest,
+      inARow: this.#pauseAfter,
+      isKnownBad: taken.attempts > 0 && taken.deferrals === 0,
+    });
+    const { isOpen } = this.#breaker;
+    // Each success puts the blame on one failure at most. So a rate limit or a short outage exhausts no effect.
+    const counts = !isOpen && (answer.fault === "effect" || (followsSuccess && !isFresh(taken)));
+    if (answer.pauseMs !== undefined) return { counts, pausedForMs: this.#ask(now, answer.pauseMs) };
+    // Calls that were running when the pause began say nothing new.
+    const pauses = this.#beganAt === undefined ? isNew && isOpen : startedAt >= this.#beganAt;
+    return { counts, pausedForMs: pauses ? this.#lengthen(now, isFresh(taken)) : undefined };
+  }
+
+  #ask(now: number, pauseMs: number): number | undefined {
+    if (this.#until.asked >= now + pauseMs) return undefined;
+    this.#beganAt = now;
+    this.#until.asked = now + pauseMs;
+    return pauseMs;
+  }
+
+  #lengthen(now: number, fresh: boolean): number {
+    // From three quarters to five quarters of the doubled pause.
+    const pauseMs = 1.25 * delayAfter(this.#delays, ++this.#pauses, Math.random);
+    this.#beganAt = now;
+    this.#until.failed = now + pauseMs;
+    // An effect that fails again may be bad itself, so it does not keep new ones waiting.
+    if (fresh) this.#until.fresh = now + pauseMs;
+    return pauseMs;
+  }
+}

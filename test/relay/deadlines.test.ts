@@ -1,0 +1,91 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { createAdmin } from "../../src/operate/admin.ts";
+import { effectResults } from "../../src/operate/effect-results.ts";
+import { again, sent } from "../../src/relay/answer.ts";
+import type { Destination } from "../../src/relay/destination.ts";
+import type { Effect } from "../../src/relay/effect.ts";
+import { testOutbox, type TestOutbox } from "../outbox/support.ts";
+import { keepLog } from "../support/log.ts";
+import { effect, openDestination, startRelay, takeEffects, until } from "./support.ts";
+
+const hourMs = 3_600_000;
+
+const outcomesOf = async ({ store }: TestOutbox, ids: readonly string[]): Promise<readonly string[]> => {
+  const names = ids.map((id) => ({ destination: "there", producer: "orders", id }));
+  return (await effectResults(store, names)).map(({ outcome }) => outcome);
+};
+
+test("an effect whose lifetime ends in the relay's hand is not sent", async (t) => {
+  const place = await testOutbox(t);
+  const seen: string[] = [];
+  const isOver = async (): Promise<boolean> =>
+    (await place.pool.query("select from waiting where expires_at > clock_timestamp()")).rowCount === 0;
+  await startRelay(t, place, {
+    there: async ({ id }: Effect) => {
+      seen.push(id);
+      await until(isOver);
+    },
+  });
+  await place.commit((client) =>
+    place.outbox.sendAll(client, [
+      effect("slow", { key: "k" }),
+      effect("late", { key: "k", lifetimeMs: 1_000 }),
+    ]),
+  );
+  await until(place.waiting, (waiting) => waiting.length === 0);
+  assert.deepEqual(seen, ["slow"]);
+  assert.deepEqual(await outcomesOf(place, ["late"]), ["expired"]);
+});
+
+test("an effect that expires after a timeout, or after its relay died, may have arrived", async (t) => {
+  const place = await testOutbox(t);
+  const { logger, logged } = keepLog();
+  await openDestination(place.store);
+  await place.commit((client) => place.outbox.send(client, effect("died", { key: "a" })));
+  await takeEffects(place.store);
+  await place.pool.query(
+    "update slot set leased_until = now() - interval '1 second' where leased_until is not null",
+  );
+  await place.pool.query("update waiting set expires_at = now()");
+  await place.commit((client) => place.outbox.sendAll(client, [effect("unclear"), effect("failed")]));
+  const there = ({ id }: Effect) => again("no", { ambiguous: id === "unclear", afterMs: hourMs });
+  await startRelay(t, place, { there }, { logger });
+  await until(place.attempts, (attempts) => attempts.length === 3);
+  await place.pool.query("update waiting set expires_at = now()");
+  await createAdmin({ store: place.store }).retryNow({ destination: "there" });
+  await until(place.waiting, (waiting) => waiting.length === 0);
+  assert.deepEqual(await outcomesOf(place, ["died", "unclear", "failed"]), [
+    "ambiguous",
+    "ambiguous",
+    "expired",
+  ]);
+  assert.ok(logged.some((line) => /^error: .*has expired\. An earlier attempt may have arrived/.test(line)));
+  assert.ok(logged.some((line) => /^warn: .*"failed".*has expired\. It was not sent/.test(line)));
+});
+
+test("after retry.maxElapsedMs an effect is not sent again until someone decides", async (t) => {
+  const place = await testOutbox(t);
+  const admin = createAdmin({ store: place.store });
+  let calls = 0;
+  const there: Destination = {
+    retry: { maxElapsedMs: 23 * hourMs },
+    async deliver() {
+      const afterMs = ++calls === 1 ? hourMs : 0;
+      return calls < 3 ? again("timeout", { fault: "destination", ambiguous: true, afterMs }) : sent();
+    },
+  };
+  await startRelay(t, place, { there });
+  await place.commit((client) => place.outbox.send(client, effect("charge")));
+  await until(place.attempts, (attempts) => attempts.length === 1);
+  await place.pool.query("update attempt set at = at - interval '1 day'");
+  await admin.retryNow({ destination: "there" });
+  const [entry] = await until(
+    () => admin.listQuarantine(),
+    (rows) => rows.length === 1,
+  );
+  assert.equal(calls, 1);
+  assert.match(entry!.error, /retry\.maxElapsedMs/);
+  await admin.decide("retry", entry!.id, { by: "ann", why: "it did not arrive" });
+  await until(place.attempts, (attempts) => attempts.includes("charge: sent"));
+});

@@ -1,0 +1,72 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { requestHeaders } from "../../src/brokers/http/request-headers.ts";
+import { outgoingMessage } from "../../src/brokers/rabbitmq/outgoing-message.ts";
+import { createOutbox } from "../../src/outbox/outbox.ts";
+import { again, sent } from "../../src/relay/answer.ts";
+import type { Destination } from "../../src/relay/destination.ts";
+import { testOutbox, type TestOutbox } from "../outbox/support.ts";
+import {
+  effect,
+  openDestination,
+  settleEffects,
+  startRelay,
+  takeEffects,
+  until,
+  verdict,
+} from "./support.ts";
+
+const request = ({ store, commit }: TestOutbox, producer: string): Promise<unknown> =>
+  commit((client) => createOutbox({ store, producer }).send(client, effect("charge/1")));
+
+/** A destination that accepts the second attempt, and notes the keys of HTTP and RabbitMQ by producer. */
+function keyKeeper(): { readonly there: Destination; readonly keys: Record<string, string[]> } {
+  const keys: Record<string, string[]> = {};
+  const there: Destination = {
+    sendsIdAsKey: true,
+    retry: { delayMs: 0 },
+    async deliver(given) {
+      const { messageId } = outgoingMessage(given, { exchange: "", routingKey: "" }, {});
+      const both = `${requestHeaders(given, {})["idempotency-key"]} ${messageId}`;
+      (keys[given.producer] ??= []).push(both.replaceAll(given.digest, "DIGEST"));
+      return given.attempt === 1 ? again("not yet") : sent();
+    },
+  };
+  return { there, keys };
+}
+
+const plain = '"charge/1" charge/1';
+const digest = '"sha256-DIGEST" sha256-DIGEST';
+
+test("of producers with one id the first keeps it as its key, and each key stays the same", async (t) => {
+  const place = await testOutbox(t);
+  const { there, keys } = keyKeeper();
+  await request(place, "orders");
+  await request(place, "subscriptions");
+  await startRelay(t, place, { there });
+  await until(place.waiting, (waiting) => waiting.length === 0);
+  await request(place, "later");
+  await until(place.waiting, (waiting) => waiting.length === 0);
+  assert.deepEqual(keys, {
+    orders: [plain, plain],
+    subscriptions: [digest, digest],
+    later: [digest, digest],
+  });
+});
+
+test("effects that an older release has tried keep their key", async (t) => {
+  const place = await testOutbox(t);
+  const { there, keys } = keyKeeper();
+  await openDestination(place.store);
+  await request(place, "orders");
+  await request(place, "subscriptions");
+  const tried = await takeEffects(place.store);
+  await settleEffects(
+    place.store,
+    tried.map((one) => verdict(one, { action: "schedule", outcome: "ambiguous", delayMs: 0 })),
+    tried.map(({ lease }) => lease),
+  );
+  await startRelay(t, place, { there });
+  await until(place.waiting, (waiting) => waiting.length === 0);
+  assert.deepEqual(keys, { orders: [plain], subscriptions: [plain] });
+});
