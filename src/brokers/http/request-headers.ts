@@ -44,7 +44,7 @@ const headerText = (value: string): string =>
 
 /** Reads the key from a secret of Standard Webhooks: `whsec_` and base64. Throws `invalid-option`. */
 export function signingKey(secret: string): Buffer {
-  const key = typeof secret === "string" ? schemes["standard-webhooks"].key(secret) : undefined;
+  const key = typeof secret === "string" ? schemes["standard-webhooks"].key(secret.trim()) : undefined;
   if (key !== undefined && key.length >= 16) return key;
   throw new InboxError(
     "invalid-option",
