@@ -157,7 +157,7 @@ async function rename(world: World): Promise<string | undefined> {
   if (!isDrained) return undefined;
   const old = world.sources["orders"]!;
   world.queues["orders"] = await world.createQueue();
-  world.retired.push(old);
+
   for (const replica of world.fleet.members.keys()) await restart(world, replica);
   for (const schema of world.database.schemas) {
     await world.eventually("a source that is not read can be retired", () =>
@@ -171,6 +171,10 @@ async function rename(world: World): Promise<string | undefined> {
         ),
     );
   }
+  // A worker with the old name would keep the source from being retired, so it starts only now.
+  world.retired.push(old);
+  if (world.setup.ways.length > 1)
+    for (const replica of world.fleet.members.keys()) await restart(world, replica);
   return `${old} is retired`;
 }
 
