@@ -1,4 +1,5 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { dirname, join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { build, type Plugin } from "esbuild";
@@ -29,7 +30,7 @@ export async function bundleTests(groups: readonly (readonly string[])[]): Promi
     splitting: true,
     sourcemap: "linked",
     logLevel: "warning",
-    plugins: [sourcePlaces],
+    plugins: [sourcePlaces, chosenPg],
   });
   const programs = groups.map((group, i) => {
     const program = join(own, `group-${i}.mjs`);
@@ -60,6 +61,17 @@ const sourcePlaces: Plugin = {
         .replaceAll("import.meta.filename", JSON.stringify(path))
         .replaceAll("import.meta.url", JSON.stringify(pathToFileURL(path).href)),
     }));
+  },
+};
+
+/** TEST_PG=8.11.5 gives the tests the `pg` in `.cache/pg-8.11.5`. */
+const chosenPg: Plugin = {
+  name: "chosen-pg",
+  setup({ onResolve }) {
+    const version = process.env["TEST_PG"];
+    if (!version) return;
+    const path = createRequire(import.meta.url).resolve(join(root, `.cache/pg-${version}/node_modules/pg`));
+    onResolve({ filter: /^pg$/ }, () => ({ path, external: true }));
   },
 };
 

@@ -18,4 +18,6 @@ export type DbOf<Orm> = Orm extends { $transaction(work: (tx: infer Db) => any, 
             ? Db // Drizzle, Knex
             : Orm extends { connect(done: (error: any, client: infer Client, release: any) => any): any }
               ? Pick<NonNullable<Client>, "query" & keyof NonNullable<Client>> // pg
-              : undefined;
+              : Orm extends { reserve(): any; begin(options: string, work: (sql: infer Db) => any): any }
+                ? Db // postgres.js
+                : undefined;

@@ -1,5 +1,7 @@
 import { callBefore, hasMethods, type DbWork, type OrmKind, type Queries } from "./orm-kind.ts";
 import { pgClientOn } from "./pg-client-on.ts";
+import { ifConfigured } from "./pg-pool.ts";
+import { postgresJsOn, type PostgresJs } from "./postgres-js-on.ts";
 import { classOf, families } from "./watch-family.ts";
 
 interface Session {
@@ -35,6 +37,7 @@ export const drizzle: OrmKind<Database, Database> = {
   isTransaction: (given) => isDatabase(given) && hasMethods(given, "rollback"),
   connectionOf: (db) => db._.session.client,
   driverOf: (db) => (typeof db._.session.client === "function" ? "postgres" : "pg"),
+  configured: (db) => ifConfigured(db._.session.client),
   on(db, tx, work) {
     let sent = false;
     const query: Queries["query"] = (text, values) => {
@@ -68,7 +71,7 @@ export const drizzle: OrmKind<Database, Database> = {
     families.callBefore<Session>(classOf(session), "prepareQuery", (own, [query]) => {
       if (!("ofInbox" in Object(own.client))) families.strays(own.dialect, (query as { sql: string }).sql);
     });
-    callBefore(session, "prepareQuery", calls.leaves);
+    callBefore(session, "prepareQuery", calls.borrows);
     callBefore(session, "transaction", calls.leaves);
   },
   transaction: (db, work) => db.transaction(work),
@@ -77,7 +80,9 @@ export const drizzle: OrmKind<Database, Database> = {
 /** The same session with another client, whatever else the installed version keeps in it. */
 function sessionOn({ _: { session } }: Database, tx: Queries, begun: boolean): Session {
   const client: object & { ofInbox?: true } =
-    typeof session.client === "function" ? postgresJsOn(tx) : pgClientOn(tx, begun);
+    typeof session.client === "function"
+      ? begunAlready(postgresJsOn(session.client as PostgresJs, tx))
+      : pgClientOn(tx, begun);
   client.ofInbox = true;
   return Object.assign(Object.create(classOf(session)) as Session, session, { client });
 }
@@ -108,44 +113,5 @@ function alike(one: unknown, other: unknown, depth: number): boolean {
   );
 }
 
-interface PostgresJs {
-  begin(work: (sql: PostgresJs) => Promise<void>): Promise<void>;
-  savepoint<Result>(work: (sql: PostgresJs) => Promise<Result>): Promise<Result>;
-  unsafe(text: string, values?: readonly unknown[]): object;
-}
-
-/** A client of postgres.js for Drizzle, on a connection that is in a transaction already. */
-function postgresJsOn(tx: Queries): PostgresJs {
-  const run = async (
-    text: string,
-    values: readonly unknown[] = [],
-    rowMode?: "array" | "raw",
-  ): Promise<unknown> => {
-    const { rows, rowCount, command } = await tx.query({ text, values, rowMode } as never);
-    return Object.assign(rows, { count: rowCount, command });
-  };
-  let savepoints = 0;
-  const sql: PostgresJs = {
-    begin: (work) => work(sql),
-    async savepoint(work) {
-      const name = `inbox_${++savepoints}`;
-      await run(`savepoint ${name}`);
-      try {
-        const result = await work(sql);
-        await run(`release savepoint ${name}`);
-        return result;
-      } catch (error) {
-        await run(`rollback to savepoint ${name}`);
-        throw error;
-      }
-    },
-    unsafe: (text, values) => ({
-      raw: () => run(text, values, "raw"),
-      values: () => run(text, values, "array"),
-      // Like a query of postgres.js, it is sent when someone waits for it.
-      then: (onAnswer: (answer: unknown) => unknown, onError: (error: unknown) => unknown) =>
-        run(text, values).then(onAnswer, onError),
-    }),
-  };
-  return sql;
-}
+const begunAlready = (sql: PostgresJs): object =>
+  Object.assign(sql, { begin: (work: DbWork<PostgresJs>) => work(sql) });

@@ -1,5 +1,4 @@
 import { AsyncLocalStorage } from "node:async_hooks";
-import type { Lender } from "./orm-kind.ts";
 
 /** Takes the answer to a statement: no argument, or its error. */
 export type Answered = (error?: unknown) => void;
@@ -20,19 +19,11 @@ export interface HandlerWatch {
   strays(text: string): void;
 }
 
-/** A connection that the inbox offers to an ORM. */
-export interface Loan {
-  /** Taken by the first transaction that starts. */
-  lender: Lender | undefined;
-}
-
 interface Scope {
-  readonly orm?: object;
-  readonly tx?: HandlerWatch;
-  readonly loan?: Loan;
+  readonly orm: object;
+  readonly tx: HandlerWatch;
 }
 
-/** One for handlers and loans, because each storage slows down every promise of the process. */
 const scope = new AsyncLocalStorage<Scope | undefined>();
 
 /** Runs a handler. Whatever it calls or awaits belongs to it. */
@@ -41,12 +32,6 @@ export const inHandler = <T>(orm: object, tx: HandlerWatch, handler: () => T): T
 
 /** Runs work of the inbox, which may have been called by a handler. */
 export const outsideHandlers = <T>(work: () => T): T => scope.run(undefined, work);
-
-/** Runs an ORM's transaction function with a loan. */
-export const withLoan = <T>(loan: Loan, start: () => T): T => scope.run({ loan }, start);
-
-/** The loan that the current call may take. */
-export const currentLoan = (): Loan | undefined => scope.getStore()?.loan;
 
 /** The handler that the current call belongs to, if it has this ORM. */
 export const callingHandler = (orm: object): HandlerWatch | undefined => {

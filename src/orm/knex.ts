@@ -1,11 +1,27 @@
-import { callBefore, hasMethods, type DbWork, type OrmKind } from "./orm-kind.ts";
+import { outsideHandlers } from "./handler-scope.ts";
+import {
+  callBefore,
+  hasMethods,
+  hasSettings,
+  type DbWork,
+  type OrmKind,
+  type OwnConnections,
+} from "./orm-kind.ts";
 import { pgClientOn } from "./pg-client-on.ts";
 import { classOf, families } from "./watch-family.ts";
 
 export interface Knex {
   readonly isTransaction?: boolean;
-  readonly client: { readonly pool?: Pool; acquireConnection(): Promise<PgClient> };
+  readonly client: Client;
   transaction(work: DbWork<Knex>, config?: { readonly connection: object }): Promise<void>;
+}
+
+interface Client {
+  readonly pool?: Pool;
+  readonly config: { readonly searchPath?: unknown; readonly pool?: { readonly afterCreate?: unknown } };
+  readonly connectionSettings?: object;
+  acquireConnection(): Promise<PgClient>;
+  releaseConnection(connection: object): unknown;
 }
 
 interface Pool {
@@ -35,6 +51,20 @@ export const knex: OrmKind<Knex, Knex> = {
   }),
   driverOf: () => "pg",
   on: (db, tx, work) => db.transaction(work, { connection: pgClientOn(tx) }),
+  configured({ client }): OwnConnections | undefined {
+    const { pool, config, connectionSettings } = client;
+    if (
+      pool === undefined ||
+      !(config.searchPath || config.pool?.afterCreate || hasSettings(connectionSettings))
+    )
+      return undefined;
+    return {
+      acquire: () => outsideHandlers(() => client.acquireConnection()),
+      release: (connection, broken) =>
+        void client.releaseConnection(Object.assign(connection, broken && { __knex__disposed: "closed" })),
+      use: () => ({ max: pool.max, demand: pool.numUsed() + pool.numPendingAcquires() }),
+    };
+  },
   followCommit(trx, afterCommit) {
     let committed: Promise<void> | undefined;
     Object.defineProperty(trx, "executionPromise", {
@@ -42,7 +72,8 @@ export const knex: OrmKind<Knex, Knex> = {
     });
   },
   watch({ client }, calls) {
-    callBefore(client, "acquireConnection", calls.leaves);
+    callBefore(client, "acquireConnection", calls.borrows);
+    families.add(client, calls);
     // `withUserParams` makes another client on the same pool. The client of a transaction has no pool, so the
     // connection is noted.
     const taken = new WeakSet<object>();
@@ -50,9 +81,9 @@ export const knex: OrmKind<Knex, Knex> = {
       if (!taken.has(connection)) families.add(connection, calls);
       taken.add(connection);
     });
-    families.callBefore(classOf(client), "_query", (_self, args) => {
+    families.callBefore<object>(classOf(client), "_query", (self, args) => {
       const [connection, { sql }] = args as [object, { readonly sql: string }];
-      families.strays(connection, sql, connection);
+      families.strays(families.has(self) ? self : connection, sql, connection);
     });
   },
   transaction: (db, work) => db.transaction(work),

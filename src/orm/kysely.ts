@@ -85,7 +85,7 @@ export const kysely: OrmKind<Kysely, Kysely> = {
     const executor = db.getExecutor();
     families.add(executor.adapter, calls);
     families.callBefore(classOf(executor), "provideConnection", watchConnection);
-    callBefore(executor, "provideConnection", calls.leaves);
+    callBefore(executor, "provideConnection", calls.borrows);
   },
   transaction: (db, work) => db.transaction().execute(work),
 };

@@ -9,6 +9,7 @@ interface EntityManager {
   fork(options?: { readonly keepTransactionContext: boolean }): EntityManager;
   transactional(work: DbWork<EntityManager>): Promise<void>;
   flush(): Promise<void>;
+  clear(): void;
 }
 
 interface MikroOrm {
@@ -43,9 +44,17 @@ export const mikroOrm: OrmKind<MikroOrm, EntityManager> = {
     return [connection, "executeQuery"];
   },
   transaction: ({ em }, work) => em.fork().transactional(work),
-  // A manager remembers the entities it has read, and the next handler must not work with old ones.
-  forHandler: (em, tx) => Object.assign(em.fork({ keepTransactionContext: true }), endingThrough(tx)),
-  flush: (em) => em.flush(),
+  usesContext: true,
+  // A manager remembers entities and filters, and the next handler of a shared transaction must not work with old ones.
+  forHandler: (em, tx, shared) =>
+    Object.assign(shared ? em.fork({ keepTransactionContext: true }) : em, endingThrough(tx)),
+  async flush(em, ofTransaction) {
+    await em.flush();
+    if (em === ofTransaction) return;
+    // The global manager stands for this one.
+    await ofTransaction.flush();
+    ofTransaction.clear();
+  },
 };
 
 function isManager(given: object): boolean {

@@ -7,6 +7,17 @@ export interface Answer {
   readonly rowCount: number | null;
   readonly command: string;
   readonly all?: readonly Answer[];
+  /** The answer of postgres.js, for a `NativeQuery`. */
+  readonly native?: unknown;
+}
+
+/** The only value of a statement that postgres.js builds itself. `on` makes it on a connection. */
+export class NativeQuery {
+  readonly on: (connection: never) => object;
+
+  constructor(on: NativeQuery["on"]) {
+    this.on = on;
+  }
 }
 
 /** Runs statements in a transaction that is open. Takes text with values, or a query object as `pg` knows it. */
@@ -19,21 +30,28 @@ export type DbWork<Db> = (db: Db) => Promise<void>;
 
 /** What an ORM does. The functions throw if the handler that called the ORM must not do that. */
 export interface OrmCalls {
-  /** It takes a connection, or uses one, outside the handler's transaction. */
+  /** It begins a transaction of its own. */
   leaves(): void;
+  /** It takes a connection outside the handler's transaction. `strays` then tells of the statements. */
+  borrows(): void;
   /** It, or an object derived from it, sends a statement outside the handler's transaction, unless `connection` is in that. */
   strays(text: string, connection?: object): void;
   /** It sends a statement in the handler's transaction, or in one with this `id`. Tell the returned function of the answer. */
   sends(text: string, id?: string): Answered | void;
 }
 
-/** Returns the client of `pg` for a transaction, in place of one from this pool. `isolation`: the level that the ORM would set. */
-export type Lender = (pool: object, isolation: string | undefined) => object;
-
-/** How an ORM gets the connection for a transaction of the inbox. It need not ask the lender. */
+/** What the inbox wants a transaction of the ORM for. */
 export interface Connecting {
   readonly connectTimeoutMs: number;
-  readonly lender: Lender;
+  /** Whether several handlers may run in it. */
+  readonly shared: boolean;
+}
+
+/** The clients of `pg` in a pool of the ORM's own kind. */
+export interface OwnConnections {
+  readonly acquire: () => Promise<object>;
+  readonly release: (client: object, broken: boolean) => void;
+  readonly use: () => PoolUse;
 }
 
 /** The size of a pool, and how many of its connections are in use or waited for. */
@@ -71,25 +89,31 @@ export interface OrmKind<Orm = object, Db = object> {
   onAtOnce?(orm: Orm, tx: Queries): Db | undefined;
   /** Which driver the ORM uses: `on` needs a store with the same one. */
   driverOf?(orm: Orm): "pg" | "postgres" | undefined;
-  /** Calls `leaves` whenever the ORM works outside a transaction that it was given. */
+  /** With `on`: its pool of `pg`, or its connections, if they have settings that a handler must get, such as a search path. */
+  configured?(orm: Orm): object | OwnConnections | undefined;
+  /** Tells `calls` whenever the ORM works outside a transaction that it was given. */
   watch(orm: Orm, calls: OrmCalls): void;
   /** What the ORM hands the statements of a transaction to. Missing if `on` is there, or if `watch` tells of them. */
   senderOf?(db: Db): Sender | Promise<Sender>;
   /** The `id` that `watch` gives to `sends` for this transaction. */
   idOf?(db: Db): string | undefined;
+  /** Whether the ORM's global objects find a transaction by the async context of its callback. */
+  readonly usesContext?: boolean;
+  /** Whether all calls in this transaction are known to have succeeded. Missing if `senderOf` leads to the client of `pg`. */
+  untroubled?(db: Db): boolean;
   /** Runs the ORM's transaction function, which begins and commits. */
   transaction(orm: Orm, work: DbWork<Db>, connecting: Connecting): PromiseLike<unknown>;
   /** Its pool, if that may also be the store's. */
   poolOf?(orm: Orm): object | undefined;
   poolUse?(orm: Orm): PoolUse | undefined;
   /** Makes a `db` of its own for each handler of a transaction, whose `tx` is given too. Default: they share one. */
-  forHandler?(db: Db, tx: Queries & HandlerWatch): Db;
+  forHandler?(db: Db, tx: Queries & HandlerWatch, shared: boolean): Db;
   /** Tells a `db` from `on` of the inbox's commit, if the ORM lets users wait for that. */
   followCommit?(db: Db, afterCommit: (callback: () => void) => void): void;
   /** Whether a nested transaction is open, in which the ORM would not commit. */
   isNested?(db: Db): boolean;
   /** Sends what the ORM has kept back. */
-  flush?(db: Db): Promise<void>;
+  flush?(db: Db, ofTransaction: Db): Promise<void>;
 }
 
 /**
@@ -101,6 +125,16 @@ export const endingThrough = (tx: Queries) => ({
   // It resolves, because many handlers throw the real error after it.
   rollback: () => tx.query("rollback" as never).then(ignore, ignore),
 });
+
+const settingNames = /^(?:options|types|onConnect|verify|\w+_timeout)$/;
+
+/** Whether the options of a client of `pg` say more than where to connect. */
+export const hasSettings = (options: object | undefined): boolean =>
+  Object.entries(options ?? {}).some(([name, value]) =>
+    name === "connectionString"
+      ? /[?&](?:options|\w+_timeout)=/.test(String(value))
+      : settingNames.test(name) && Boolean(value),
+  );
 
 /** Whether an object has methods with all of these names. Never throws. */
 export function hasMethods(given: object, ...names: readonly string[]): boolean {

@@ -1,3 +1,4 @@
+import { AsyncResource } from "node:async_hooks";
 import { ignore, invalidOption } from "../errors.ts";
 import { drizzle } from "./drizzle.ts";
 import { inHandler, type HandlerWatch } from "./handler-scope.ts";
@@ -6,17 +7,19 @@ import { kysely } from "./kysely.ts";
 import { mikroOrm } from "./mikro-orm.ts";
 import type { Connecting, DbWork, OrmKind, PoolUse, Queries } from "./orm-kind.ts";
 import { pgPool } from "./pg-pool.ts";
+import { postgresJs } from "./postgres-js-on.ts";
 import { prisma } from "./prisma.ts";
 import { sequelize } from "./sequelize.ts";
 import { typeorm } from "./typeorm.ts";
 import { noticing, watchedTransaction, watchOrm, type WatchedWork } from "./watch-orm.ts";
 
 const kinds = [drizzle, kysely, knex, prisma, typeorm, sequelize, mikroOrm] as unknown as readonly OrmKind[];
+const drivers = [pgPool, postgresJs] as unknown as readonly OrmKind[];
 
 /** Which ORM an object belongs to, as what opens transactions or as one transaction. */
-export const kindOf = (given: unknown): OrmKind | undefined =>
+export const kindOf = (given: unknown, among = kinds): OrmKind | undefined =>
   (typeof given === "object" || typeof given === "function") && given !== null
-    ? kinds.find((kind) => kind.isOrm(given) || kind.isTransaction(given))
+    ? among.find((kind) => kind.isOrm(given) || kind.isTransaction(given))
     : undefined;
 
 /** The ORM that was given to `createInbox`. */
@@ -28,6 +31,8 @@ export interface Orm {
    */
   readonly on?:
     ((tx: Queries, afterCommit: (callback: () => void) => void) => object | Promise<object>) | undefined;
+  /** See `OrmKind.configured`. */
+  configured(): object | undefined;
   /** Runs the ORM's transaction function, which begins and commits. */
   transaction(work: WatchedWork, connecting: Connecting): PromiseLike<unknown>;
   /** The same object for all users of its pool. */
@@ -39,18 +44,19 @@ export interface Orm {
   call(tx: HandlerWatch, db: object, handler: (db: object) => unknown): unknown;
   /** Whether a nested transaction is open in a transaction that the ORM opened, so that it would not commit. */
   isNested(db: object): boolean;
+  /** See `OrmKind.untroubled`. */
+  untroubled(db: object): boolean;
   /** Sends what the ORM has kept back of a handler's changes. */
   readonly flush?: ((db: object) => Promise<void>) | undefined;
 }
 
 /** Checks the option `orm`. `driver`: that of the inbox's own pool. Throws `invalid-option`. */
 export function ormFrom(given: unknown, driver: string): Orm {
-  const isPool = typeof given === "object" && given !== null && pgPool.isOrm(given);
-  const kind = isPool ? (pgPool as OrmKind) : kindOf(given);
+  const kind = kindOf(given, drivers) ?? kindOf(given);
   if (kind === undefined || !kind.isOrm(given as object)) {
     throw invalidOption(
       kind === undefined
-        ? "orm takes your Drizzle, Kysely or Knex database, a PrismaClient, a TypeORM DataSource, a Sequelize, a MikroORM, or a Pool of pg."
+        ? "orm takes your Drizzle, Kysely or Knex database, a PrismaClient, a TypeORM DataSource, a Sequelize, a MikroORM, a Pool of pg, or a client of postgres.js."
         : `orm takes the ${kind.name} object that opens transactions, and was given a transaction.`,
     );
   }
@@ -67,18 +73,45 @@ export function ormFrom(given: unknown, driver: string): Orm {
     kind.followCommit?.(db, afterCommit);
     return db;
   };
+  /** The transactions that the ORM has opened, by their `db` and by those of their handlers. */
+  const opened = new WeakMap<object, Opened>();
   return {
     name: kind.name,
+    configured: () => kind.configured?.(orm),
     on: kind.on && ((tx, afterCommit) => kind.onAtOnce?.(orm, tx) ?? on(tx, afterCommit)),
-    transaction: (work, connecting) => watchedTransaction({ orm, kind }, work, connecting),
+    transaction(work, connecting) {
+      const noted: WatchedWork = (db, client) => {
+        const context = kind.usesContext === true ? new AsyncResource("inbox transaction") : undefined;
+        opened.set(db, { db, context, shared: connecting.shared });
+        return work(db, client);
+      };
+      return watchedTransaction({ orm, kind }, noted, connecting);
+    },
     pool: kind.poolOf?.(orm) ?? orm,
     poolUse: () => kind.poolUse?.(orm),
-    call: (tx, db, handler) =>
-      inHandler(orm, tx, () => started(handler(kind.lazy === true ? noticing(db, tx) : db))),
-    forHandler: (db, tx) => kind.forHandler?.(db, tx) ?? db,
+    call(tx, db, handler) {
+      const call = (): unknown =>
+        inHandler(orm, tx, () => started(handler(kind.lazy === true ? noticing(db, tx) : db)));
+      const context = opened.get(db)?.context;
+      return context === undefined ? call() : context.runInAsyncScope(call);
+    },
+    forHandler(db, tx) {
+      const transaction = opened.get(db)!;
+      const own = kind.forHandler?.(db, tx, transaction.shared) ?? db;
+      opened.set(own, transaction);
+      return own;
+    },
+    untroubled: (db) => kind.untroubled?.(db) === true,
     isNested: (db) => kind.isNested?.(db) === true,
-    flush: kind.flush,
+    flush: kind.flush && ((db) => kind.flush!(db, opened.get(db)!.db)),
   };
+}
+
+interface Opened {
+  readonly db: object;
+  /** The async context of the ORM's callback. Handlers run in it, as they would by hand. */
+  readonly context: AsyncResource | undefined;
+  readonly shared: boolean;
 }
 
 /** A lazy query is sent by its `then`. That must be called in the handler's scope, or the query would not count as the handler's. */

@@ -1,5 +1,17 @@
-import { callBefore, hasMethods, type OrmKind } from "./orm-kind.ts";
+import { callBefore, hasMethods, hasSettings, type OrmKind } from "./orm-kind.ts";
 import { pgClientOn, type PgClientLike } from "./pg-client-on.ts";
+import { textOf } from "./watch-orm.ts";
+
+interface Pool {
+  readonly options?: object;
+  listenerCount?(event: string): number;
+}
+
+/** The pool, if it gives its clients settings of their own. */
+export function ifConfigured(pool: Pool): object | undefined {
+  const hasHooks = ["connect", "acquire", "release"].some((event) => (pool.listenerCount?.(event) ?? 0) > 0);
+  return pgPool.isOrm(pool) && (hasHooks || hasSettings(pool.options)) ? pool : undefined;
+}
 
 /** A pool of `pg`, for libraries that take one of its clients. */
 export const pgPool: OrmKind<object, PgClientLike> = {
@@ -10,7 +22,12 @@ export const pgPool: OrmKind<object, PgClientLike> = {
   connectionOf: (client) => client,
   driverOf: () => "pg",
   on: (_pool, tx, work) => work(pgClientOn(tx)),
+  configured: ifConfigured,
   // Not `connect`, which the inbox calls too.
-  watch: (pool, { leaves }) => callBefore(pool, "query", leaves),
+  watch: (pool, { borrows, strays }) =>
+    callBefore(pool, "query", ([query]) => {
+      borrows();
+      strays(textOf(query));
+    }),
   transaction: () => Promise.reject(new Error("The inbox opens the transactions of pg.")),
 };

@@ -1,6 +1,6 @@
 import { followCalls } from "./follow-calls.ts";
-import { hasMethods, type DbWork, type OrmKind } from "./orm-kind.ts";
-import { lending, type AdapterFactory } from "./prisma-lending.ts";
+import type { Answered } from "./handler-scope.ts";
+import { callBefore, hasMethods, type DbWork, type OrmKind } from "./orm-kind.ts";
 import { loneCall, onlyCounts } from "../util/sql-text/statement-kind.ts";
 
 const scope: unique symbol = Symbol.for("prisma.client.transaction.scope_context") as never;
@@ -12,10 +12,19 @@ interface Transaction {
   $executeRawUnsafe(text: string, ...values: unknown[]): Promise<number>;
 }
 
+/** What `new PrismaPg(…)` returns. */
+interface AdapterFactory {
+  readonly adapterName?: string;
+  readonly config?: { readonly max?: number };
+  readonly externalPool?: Readonly<Record<"totalCount" | "idleCount" | "waitingCount", number>> | null;
+}
+
 interface Client {
   readonly _originalClient?: Client;
   readonly _engineConfig?: { readonly adapter?: AdapterFactory };
   readonly _engine: object;
+  /** Gets each call after the extensions, which may hide its error. */
+  readonly _requestHandler?: object;
   $transaction(
     work: DbWork<Transaction>,
     options: { readonly maxWait: number; readonly timeout: number },
@@ -52,7 +61,28 @@ const nestedSql = {
   rollback: "rollback to savepoint prisma_nested; release savepoint prisma_nested",
 } as const;
 
-const changingAction = /^(?:create|update|upsert|delete)/;
+/** The SQL for a model does not exist yet, so a word stands for it. */
+function wordFor(action: string): string | undefined {
+  if (/^(?:create|update|upsert|delete)/.test(action)) return "update";
+  return /^(?:find|count|aggregate|groupBy)/.test(action) ? "select" : undefined;
+}
+
+/** The calls in one of the inbox's transactions. */
+interface Calls {
+  made: number;
+  succeeded: number;
+}
+
+/** The inbox's open transactions on each engine, by their ids. */
+const callsOn = new WeakMap<object, Map<string | undefined, Calls>>();
+const callsOf = new WeakMap<Transaction, Calls>();
+
+/** Counts a call. The result counts its success. */
+function counted(calls: Calls | undefined): Answered | undefined {
+  if (calls === undefined) return undefined;
+  calls.made++;
+  return (error) => void (error === undefined && calls.succeeded++);
+}
 
 /** The inbox limits the time of each handler itself, so Prisma must not. */
 const longestTimeoutMs = 2_147_483_647;
@@ -72,28 +102,63 @@ export const prisma: OrmKind<Client, Transaction> = {
       return { rows, rowCount: rows.length };
     },
   }),
-  watch(given, { leaves, strays, sends }) {
+  watch(given, { leaves, borrows, strays, sends }) {
     // Clients that were made of this one with $extends share it.
     const client = given._originalClient ?? given;
+    const callsIn = callsOn.get(client._engine) ?? new Map<string | undefined, Calls>();
+    callsOn.set(client._engine, callsIn);
     followCalls(client, "_request", ([request]) => {
       const { transaction, action = "", args } = request as Request;
-      // The SQL for a model does not exist yet, so a word stands for it.
-      const text = changingAction.test(action) ? "update" : textOf(args);
+      const text = wordFor(action) ?? textOf(args);
       if (transaction?.kind === "itx") return sends(text, transaction.id);
-      leaves();
+      // Extensions put other calls into a batch, and those do not come by here.
+      if (transaction !== undefined) leaves();
+      borrows();
       strays(text);
     });
+    followCalls(client._requestHandler, "request", ([request]) =>
+      counted(callsIn.get((request as Request).transaction?.id)),
+    );
+    // A nested transaction sends statements that are not calls.
+    callBefore(client._engine, "transaction", ([, , options]) =>
+      counted(callsIn.get((options as { readonly newTxId?: string }).newTxId)),
+    );
     followCalls(client._engine, "transaction", ([action, , options]) => {
       const { newTxId, id } = options as { readonly newTxId?: string; readonly id?: string };
       if (action === "start" && newTxId === undefined) return leaves();
       return sends(nestedSql[action as keyof typeof nestedSql], newTxId ?? id);
     });
   },
-  transaction: (client, work, { connectTimeoutMs, lender }) =>
-    lending(client._engineConfig?.adapter, lender, () =>
-      client.$transaction(work, { maxWait: connectTimeoutMs, timeout: longestTimeoutMs }),
-    ),
+  async transaction(client, work, { connectTimeoutMs }) {
+    const callsIn = callsOn.get((client._originalClient ?? client)._engine);
+    let id = "";
+    const noted: DbWork<Transaction> = (tx) => {
+      id = tx[scope]?.txId ?? "";
+      const calls = { made: 0, succeeded: 0 };
+      if (id !== "") callsIn?.set(id, calls);
+      callsOf.set(tx, calls);
+      return work(tx);
+    };
+    try {
+      await client.$transaction(noted, { maxWait: connectTimeoutMs, timeout: longestTimeoutMs });
+    } finally {
+      callsIn?.delete(id);
+    }
+  },
+  untroubled(tx) {
+    const calls = callsOf.get(tx);
+    // The claim is a call. If it was not counted, this version of Prisma works in another way.
+    return calls !== undefined && calls.made > 0 && calls.made === calls.succeeded;
+  },
   idOf: (tx) => tx[scope]?.txId,
   isNested: (tx) => (tx[scope]?.scopeState?.stack.length ?? 1) > 1,
   poolOf: (client) => client._engineConfig?.adapter?.externalPool ?? undefined,
+  poolUse(client) {
+    const { adapterName, config, externalPool: pool } = client._engineConfig?.adapter ?? {};
+    if (adapterName !== "@prisma/adapter-pg") return undefined;
+    return {
+      max: config?.max ?? 10,
+      demand: pool ? pool.totalCount - pool.idleCount + pool.waitingCount : 0,
+    };
+  },
 };

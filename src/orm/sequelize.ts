@@ -35,8 +35,8 @@ export const sequelize: OrmKind<Sequelize, Transaction> = {
   isTransaction: (given) =>
     hasMethods(given, "commit", "rollback", "prepareEnvironment") && "sequelize" in given,
   connectionOf: ({ finished, connection }) => (finished === undefined ? connection : undefined),
-  watch(db, { leaves, strays }) {
-    callBefore(db.connectionManager, "getConnection", leaves);
+  watch(db, { borrows, strays }) {
+    callBefore(db.connectionManager, "getConnection", borrows);
     db.addHook("beforeQuery", ({ transaction }, query) =>
       callBefore(query, "run", ([text]) => {
         // A nested transaction keeps the connection after the outer one has given it back. `sends` refuses the statement.
@@ -50,6 +50,7 @@ export const sequelize: OrmKind<Sequelize, Transaction> = {
     const pool = connectionManager.pool?.write ?? connectionManager.pool;
     return pool && { max: pool.maxSize, demand: pool.using + pool.waiting };
   },
+  usesContext: true,
   senderOf: ({ connection }) => [connection!, "query"],
   transaction: (db, work) => db.transaction(work),
   forHandler: (transaction, tx) =>

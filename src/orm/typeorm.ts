@@ -39,7 +39,7 @@ export const typeorm: OrmKind<DataSource, EntityManager> = {
     };
   },
   watch(source, calls) {
-    callBefore(source, "createQueryRunner", calls.leaves);
+    callBefore(source, "createQueryRunner", calls.borrows);
     families.add(source, calls);
     // For runners that were made earlier. This one takes no connection.
     families.callBefore<QueryRunner>(

@@ -1,11 +1,15 @@
 import { followCalls } from "./follow-calls.ts";
 import { callingHandler, outsideHandlers, type HandlerWatch } from "./handler-scope.ts";
 import type { Connecting, OrmKind, Sender } from "./orm-kind.ts";
+import { onlyReads } from "./only-reads.ts";
 
 /** The ORMs and connections whose methods already tell what they do. */
 const watched = new WeakSet<object>();
 
-/** Refuses calls of the ORM that a running handler makes outside its transaction. */
+/** Handlers that have used the ORM itself, and not only objects that are derived from it. */
+const borrowers = new WeakSet<HandlerWatch>();
+
+/** Refuses changes that a running handler makes through the ORM outside its transaction, and warns of reads. */
 export function watchOrm(orm: object, kind: OrmKind): void {
   if (watched.has(orm)) return;
   watched.add(orm);
@@ -16,13 +20,19 @@ export function watchOrm(orm: object, kind: OrmKind): void {
   };
   kind.watch(orm, {
     leaves: () => running()?.leaves(),
+    borrows() {
+      const tx = running();
+      if (tx !== undefined) borrowers.add(tx);
+    },
     sends(text, id) {
       const tx = callingHandler(orm);
       if (tx?.ended === false || (tx?.db !== undefined && id !== undefined && id === kind.idOf?.(tx.db)))
         return tx.sends(text);
     },
     strays(text, connection) {
-      if (connection === undefined || !inTransaction.has(connection)) running()?.strays(text);
+      const tx = connection !== undefined && inTransaction.has(connection) ? undefined : running();
+      if (tx !== undefined && borrowers.has(tx) && !onlyReads(text)) tx.leaves();
+      tx?.strays(text);
     },
   });
 }
@@ -85,8 +95,9 @@ function watchSender(orm: object, [connection, method]: Sender): void {
   });
 }
 
-function textOf(query: unknown): string {
+/** The text of a statement that is given to a driver. */
+export function textOf(query: unknown): string {
   if (typeof query === "string") return query;
-  const { text, sql } = query as { readonly text?: string; readonly sql?: string };
+  const { text, sql } = Object(query) as { readonly text?: string; readonly sql?: string };
   return text ?? sql ?? "";
 }

@@ -81,13 +81,15 @@ export function consumerHere({ handler, options, prepare }: CertifiedHandler): C
   let open: { readonly pool: Pg.Pool; readonly own: HandlerOptions } | undefined;
 
   function inboxOn(pool: Pg.Pool, options: HandlerOptions): Inbox {
+    const store = postgres(pool);
     return createInboxWith(tuned(options, fullBatches), {
       consumer: "certified",
       ...options,
       logger: silent,
       // Records of a log come in order, which has nothing to do with the handler.
       protect: options.protect?.kind === "offsets" ? undefined : options.protect,
-      store: postgres(pool),
+      // The pool of an ORM leads to the application's own database.
+      store: { ...store, lanePool: store.driver },
       lanes: 1,
       // The speed of this machine must not decide which messages share a transaction.
       maxTransactionMs: 60_000,

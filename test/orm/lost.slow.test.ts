@@ -5,7 +5,7 @@ import { faultProxy, type FaultProxy } from "../support/fault-proxy.ts";
 import { message } from "../inbox/support.ts";
 import { testOrm } from "./test-orm.ts";
 
-// These take the connection from their own pool. Except for Prisma, they also send COMMIT.
+// These take the connection from their own pool. They also send COMMIT.
 for (const name of ["Prisma", "TypeORM", "Sequelize", "MikroORM"] as const) {
   test(`${name}: if its connection is lost, the next delivery shows what was committed`, async (t) => {
     let proxy!: FaultProxy;
@@ -15,7 +15,6 @@ for (const name of ["Prisma", "TypeORM", "Sequelize", "MikroORM"] as const) {
       server.port = String(proxy.port);
       return server.href;
     });
-    const commit = name === "Prisma" ? "commit" : "COMMIT";
     let calls = 0;
     const deliver = async (id: string, fault: (db: unknown) => unknown = ignore) => {
       const { outcome, error, attempts } = await inbox.process(message(id), async (_message, { db }) => {
@@ -31,11 +30,11 @@ for (const name of ["Prisma", "TypeORM", "Sequelize", "MikroORM"] as const) {
     };
     // None of these counts as a failure of the message.
     const unknown = ["failed", "commit-unknown", undefined];
-    assert.deepEqual(await deliver("m1", () => proxy.dropReplyTo(commit)), unknown);
+    assert.deepEqual(await deliver("m1", () => proxy.dropReplyTo("COMMIT")), unknown);
     assert.deepEqual(await deliver("m1"), ["duplicate", undefined, undefined]);
     assert.deepEqual([calls, await balance()], [1, 1]);
 
-    assert.deepEqual(await deliver("m2", () => proxy.cutBefore(commit)), unknown);
+    assert.deepEqual(await deliver("m2", () => proxy.cutBefore("COMMIT")), unknown);
     assert.deepEqual(await deliver("m3", cutAndGoOn), ["failed", "connection-lost", undefined]);
     assert.equal(await balance(), 1);
     for (const id of ["m2", "m3"]) assert.deepEqual(await deliver(id), ["applied", undefined, undefined]);

@@ -1,5 +1,7 @@
+import { NativeQuery } from "../../orm/orm-kind.ts";
 import type { QueryResult } from "../statement.ts";
 import { ownParser, type Parser } from "./own-types.ts";
+import type { PendingStatement } from "./pending.ts";
 
 /** The part of a client of `postgres` (3.4) that is used. */
 export interface PostgresJsLike extends PostgresJsHandle {
@@ -55,6 +57,23 @@ export interface PostgresJsResult extends Array<unknown> {
   readonly state?: { readonly pid: number | null };
 }
 
+/** Makes the query for a statement. The inbox's own parsers read the rows of its own statements. */
+export function queryOn(
+  handle: PostgresJsHandle,
+  { text, values = [], format }: PendingStatement,
+): PromiseLike<PostgresJsResult> {
+  if (values[0] instanceof NativeQuery) return values[0].on(handle as never) as PromiseLike<PostgresJsResult>;
+  // With prepare: false on the client, this stays off.
+  const prepare = format === undefined || format.name !== undefined;
+  const query = handle.unsafe(
+    text,
+    values.map((value) => value ?? null),
+    { prepare },
+  );
+  if (format === undefined) return query.raw();
+  return format.rowMode === "array" ? query.values() : query;
+}
+
 /**
  * A statement's answer in the store's form, and which connection answered. If the text contained several
  * statements, it is the last answer. `raw`: its rows are bytes, which the inbox's own parsers read.
@@ -63,6 +82,8 @@ export function asResult<Row>(
   answer: PostgresJsResult,
   raw = false,
 ): QueryResult<Row> & { readonly pid: number | null } {
+  // `describe()` answers with an object.
+  if (!Array.isArray(answer)) return { rows: [], rowCount: null, command: "", pid: null };
   const several = answer.command === undefined && Array.isArray(answer[answer.length - 1]);
   const last = several ? (answer[answer.length - 1] as PostgresJsResult) : answer;
   return {

@@ -1,5 +1,6 @@
 import { longestTimerMs } from "../../util/back-off.ts";
 import { ignore, InboxError, invalidOption } from "../../errors.ts";
+import { NativeQuery } from "../../orm/orm-kind.ts";
 import { within } from "../../util/within.ts";
 import type { QueryResult, RowFormat } from "../statement.ts";
 import type { Driver, DriverConnection } from "./driver.ts";
@@ -16,6 +17,7 @@ import {
 } from "./pending.ts";
 import {
   asResult,
+  queryOn,
   type PostgresJsConnection,
   type PostgresJsLike,
   type PostgresJsReserved,
@@ -30,6 +32,10 @@ import { transactionWatch } from "./transaction-watch.ts";
  */
 const carefulMs = 60_000;
 
+const undefinedValue =
+  "A statement of a handler has the value undefined, which the inbox sends as NULL. postgres.js itself would refuse it. " +
+  "Check the payload's fields, or pass null.";
+
 /**
  * The driver for a client of `postgres` 3.4 or 4. It never ends your client.
  *
@@ -42,12 +48,14 @@ export function postgresJsDriver(sql: PostgresJsLike): Driver {
   checkOptions(sql.options);
   const open = openConnections();
   let carefulUntil = 0;
+  let warn: ((text: string) => void) | undefined;
   const seen = { dateStyle: "", backends: new WeakMap<object, Backend>() };
   return {
     name: "postgres",
     pipelined: sql.options.prepare !== false,
     maxConnections: sql.options.max,
     pool: sql,
+    warnThrough: (given) => void (warn = given),
     ...(sql.listen && {
       // After a reconnect it listens again, without telling us.
       async listen(channel, onNotification) {
@@ -64,6 +72,7 @@ export function postgresJsDriver(sql: PostgresJsLike): Driver {
             seen,
             oneByOne: sql.options.prepare === false || performance.now() < carefulUntil,
             onUnconverted: () => (carefulUntil = performance.now() + carefulMs),
+            onUndefined: () => warn?.(undefinedValue),
           });
         },
         (late) => late.connection.release(),
@@ -151,13 +160,16 @@ interface CaptureOptions {
   readonly oneByOne: boolean;
   /** Called when `postgres` could not convert a value. */
   readonly onUnconverted: () => void;
+  /** Called when a statement of a handler has the value `undefined`. */
+  readonly onUndefined: () => void;
 }
 
-function capture(handle: PostgresJsReserved, { open, seen, oneByOne, onUnconverted }: CaptureOptions): Held {
+function capture(handle: PostgresJsReserved, options: CaptureOptions): Held {
+  const { open, seen, oneByOne, onUnconverted } = options;
   const watch = transactionWatch();
   const unanswered = new Set<PendingStatement>();
   let raw: PostgresJsConnection | Connection4 | null = null;
-  let lost: InboxError | null = null;
+  let lost: Error | null = null;
   let held = true;
   let spoiled = false;
   let pid: number | null = null;
@@ -259,35 +271,33 @@ function capture(handle: PostgresJsReserved, { open, seen, oneByOne, onUnconvert
     const alone = () => oneByOne || (unanswered.size === 1 && pid !== null);
     const wasAlone = alone();
     const { text, format } = statement;
-    const values = statement.values?.map((value) => (value === undefined ? null : value)) ?? [];
+    if (format !== undefined && statement.values?.includes(undefined) === true) options.onUndefined();
     try {
-      // `prepare` follows the client's own option: with prepare: false there it stays off.
-      // A prepared statement keeps the types of its parameters after a migration. Those of the inbox name their types.
-      const query = handle.unsafe(text, values, { prepare: format === undefined });
-      const answer = await (format === undefined || (format.rowMode as string) === "raw"
-        ? query.raw()
-        : format.rowMode === "array"
-          ? query.values()
-          : query);
+      const answer = await queryOn(handle, statement);
       const result = asResult<never>(answer, format === undefined);
-      // Drizzle 1 asks for raw rows, and reads them by their columns.
-      if (format !== undefined) Object.defineProperty(result.rows, "columns", { value: answer.columns });
       if (!unanswered.delete(statement)) return;
       if (pid !== null && result.pid !== null && result.pid !== pid) {
         unanswered.add(statement);
         return doubt(new Error("The statement was answered by another server connection."));
       }
       watch.succeeded(text, result.command);
-      statement.resolve({ rows: result.rows, rowCount: result.rowCount, command: result.command });
+      const { rows, rowCount, command } = result;
+      statement.resolve({
+        rows,
+        rowCount,
+        command,
+        ...(statement.values?.[0] instanceof NativeQuery && { native: answer }),
+      });
     } catch (error) {
       if (!unanswered.has(statement)) return;
       if (isBegin(text)) return doubt(error);
       spoiled ||= spoilsSession(error);
       if (!isConnectionError(error)) onUnconverted();
       if (isServerError(error) && !endsTheSession(error.code)) watch.failed(text);
+      else if (isConnectionError(error)) return doubt(error);
       // The driver could not convert a value. If other statements are under way, it rejects the wrong one and
-      // leaves this one without an answer.
-      else if (!wasAlone || !alone() || isConnectionError(error)) return doubt(error);
+      // leaves this one without an answer. The connection must be closed, but the fault is the handler's.
+      else if (!wasAlone || !alone()) return doubt(error, error as Error);
       // Version 4 aborts the transaction instead of sending the statement.
       else if (raw && "lease" in raw) watch.failed(text);
       unanswered.delete(statement);
@@ -306,9 +316,8 @@ function capture(handle: PostgresJsReserved, { open, seen, oneByOne, onUnconvert
     if (!lost) close(connectionLost(reason ?? new Error("it was closed while statements were running")));
   }
 
-  function doubt(cause: unknown): void {
+  function doubt(cause: unknown, error: Error = connectionLost(cause)): void {
     if (lost) return;
-    const error = connectionLost(cause);
     if (held) tell(error);
     close(error);
   }
@@ -321,14 +330,14 @@ function capture(handle: PostgresJsReserved, { open, seen, oneByOne, onUnconvert
     rejectAll(error);
   }
 
-  function tell(error: InboxError): void {
+  function tell(error: Error): void {
     lost = error;
     const told = listeners;
     listeners = [];
     for (const listener of told) listener(error);
   }
 
-  function close(error: InboxError): void {
+  function close(error: Error): void {
     const onlyProbe = pid === null && unanswered.size === 0;
     rejectAll(error);
     // If the write of the probe is cancelled, `postgres` never writes to this connection again, not even to reconnect.
@@ -341,7 +350,7 @@ function capture(handle: PostgresJsReserved, { open, seen, oneByOne, onUnconvert
     else raw?.destroy();
   }
 
-  function rejectAll(error: InboxError): void {
+  function rejectAll(error: Error): void {
     const open = [...unanswered];
     unanswered.clear();
     for (const statement of open) statement.reject(error);
@@ -359,11 +368,12 @@ function isServerError(error: unknown): error is Error & { code: string } {
   );
 }
 
-// Errors of the driver's conversion of values have no code, or one of these. Every other error that the server
+// Errors of the driver's conversion of values are a TypeError or a RangeError, have no code, or one of these. Every other error that the server
 // did not send comes from the socket.
 const refusedByDriver = new Set(["UNDEFINED_VALUE", "MAX_PARAMETERS_EXCEEDED"]);
 
 function isConnectionError(error: unknown): boolean {
   const { code } = (error ?? {}) as { code?: unknown };
+  if (error instanceof TypeError || error instanceof RangeError) return false;
   return typeof code === "string" && !refusedByDriver.has(code);
 }

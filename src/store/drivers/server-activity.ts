@@ -1,5 +1,6 @@
 import { codeOf, causes, ignore } from "../../errors.ts";
 import { within } from "../../util/within.ts";
+import type { Tx } from "../statement.ts";
 import type { Driver, DriverConnection } from "./driver.ts";
 
 /** What one server process is doing. */
@@ -59,6 +60,22 @@ export const endSessions = (driver: Driver, answerMs: number, sessions: readonly
     for (const { pid, statement } of sessions) void connection.query(endSql, [pid, statement]);
     await connection.query("commit");
   }).catch(ignore);
+
+/** A column with the server's process and the id of its transaction, with a space between them. */
+export const sessionColumn = "concat(pg_backend_pid(), ' ', pg_current_xact_id()) as session";
+
+const endTransactionSql = `
+select pg_terminate_backend(pid) from pg_catalog.pg_stat_activity
+ where pid = $1::text::int and backend_xid = xid($2::text::xid8)`;
+
+/** Ends a session if it is still in this transaction. Rejects if the role may not. */
+export async function endTransaction(
+  from: Driver | Tx,
+  { pid, id }: { readonly pid: string; readonly id: string },
+): Promise<void> {
+  const end = (connection: Tx): Promise<unknown> => connection.query(endTransactionSql, [pid, id]);
+  await ("query" in from ? end(from) : beside(from, 4_000, end));
+}
 
 /** Beside the pool if possible, because all of its connections may be silent. */
 async function beside<T>(

@@ -1,20 +1,22 @@
-import { codeOf, causes, InboxError } from "../../errors.ts";
+import { codeOf, causes, ignore, InboxError } from "../../errors.ts";
 import { outsideHandlers } from "../../orm/handler-scope.ts";
+import type { Orm } from "../../orm/orm.ts";
 import { query, type StoreCore } from "../connection.ts";
+import { endTransaction, sessionColumn } from "../drivers/server-activity.ts";
 import { userTransaction } from "../drivers/user-transaction.ts";
+import type { HandlerFormat } from "../statement.ts";
 import type { ConsumerName } from "../store.ts";
 import { laneTransaction, type BeginOptions, type LaneTransaction } from "./lane-transaction.ts";
-import type { LentClient } from "./lent-client.ts";
+import { roleColumn } from "./own-role.ts";
 import { connectionIn, isFromServer } from "./orm-connection.ts";
 import { overhear, type Overheard } from "../drivers/pg/overheard.ts";
 
 /** An ORM's transaction function that waits for the inbox. */
 export interface Opened {
+  readonly orm: Orm;
   readonly db: object;
   /** What the ORM sends its statements to, if that is known. */
   readonly client: object | undefined;
-  /** Set if the ORM has taken the inbox's client. Then it has sent nothing yet. */
-  readonly lent: LentClient | undefined;
   /** Lets the ORM commit, or roll back because of an error. Only the first call counts. */
   end(error?: Error): void;
   /** Resolves when the ORM has ended the transaction, with its error if it had one. */
@@ -43,29 +45,57 @@ const statusSql = "select pg_xact_status($1::text::xid8) as status";
 
 /**
  * A transaction of the inbox that an ORM begins and commits. An ORM does not tell whether the server answered COMMIT or ROLLBACK. So
- * the inbox listens to its client. If it cannot, it asks the server afterwards, by the transaction's id.
+ * the inbox listens to its client, or to all of its calls. If it cannot, or a call has failed, it asks the server afterwards, by the transaction's id.
  */
 export async function openedTransaction(
   store: StoreCore,
-  { db, client, end, ended }: Opened,
+  { orm, db, client, end, ended }: Opened,
   name: ConsumerName,
   options: BeginOptions,
 ): Promise<OrmTransaction> {
   const connection = connectionIn(userTransaction(db, "The inbox"));
   const heard = overhear(client);
-  const closable: Closable | undefined = heard && { discard: heard.close };
+  /** The transaction's id and the server's process. They are only asked for if the client cannot be heard. */
+  let id: string | undefined;
+  let pid: string | undefined;
+  const closable: Closable = { discard: heard?.close ?? (() => void endOnServer().catch(ignore)) };
   let supervisor: Supervisor | undefined;
   // The chain only counts this connection.
   const counted = await options.chain?.next(() => Promise.resolve(connection));
   void ended.then(() => {
     heard?.stop();
     counted?.release();
-    if (closable !== undefined) supervisor?.inUse?.delete(closable);
+    supervisor?.inUse?.delete(closable);
   });
   if (options.isolation !== "read committed")
     void connection.query(`set transaction isolation level ${options.isolation}`);
-  const tx = laneTransaction(store, connection, name, options);
-  let id: string | undefined;
+  const tx = laneTransaction(
+    store,
+    heard ? connection : { ...connection, query: identifying },
+    name,
+    options,
+  );
+
+  /** Lets the first statement, which reads the role, read the ids too. That saves a round trip. */
+  async function identifying<Row>(text: string, values?: readonly unknown[], format?: HandlerFormat) {
+    if (format !== undefined || !text.endsWith(roleColumn))
+      return connection.query<Row>(text, values, format);
+    const answer = await connection.query<Row & { session?: string }>(`${text}, ${sessionColumn}`, values);
+    [pid, id] = answer.rows[0]?.session?.split(" ") ?? [];
+    return answer;
+  }
+
+  /** Ends the session from outside. If the inbox's role may not do that, the ORM's own may. */
+  async function endOnServer(): Promise<void> {
+    if (pid === undefined || id === undefined) return;
+    const session = { pid, id };
+    await endTransaction(store.driver, session).catch(() =>
+      orm.transaction((other) => endTransaction(userTransaction(other), session), {
+        connectTimeoutMs: options.connectTimeoutMs,
+        shared: false,
+      }),
+    );
+  }
 
   /** Asks for the transaction's id, which also shows that no statement has failed. */
   async function readId(): Promise<string> {
@@ -87,10 +117,10 @@ export async function openedTransaction(
     db,
     supervise(given) {
       supervisor = given;
-      if (closable !== undefined) given.inUse?.add(closable);
+      given.inUse?.add(closable);
     },
     healthy: () =>
-      heard?.untroubled() === true ||
+      (heard?.untroubled() ?? orm.untroubled(db)) ||
       readId().then(
         () => true,
         () => false,
@@ -100,8 +130,10 @@ export async function openedTransaction(
       await connection.answered();
       end();
       const failure = (await ended) as Error | undefined;
-      if (heard === undefined) await askIfCommitted(failure);
-      else if (heard.end() !== "COMMIT") throw notCommitted(heard, failure);
+      if (heard !== undefined && heard.end() !== "COMMIT") throw notCommitted(heard, failure);
+      // The server only answers COMMIT with ROLLBACK after a statement has failed.
+      if (heard === undefined && (failure !== undefined || !orm.untroubled(db)))
+        await askIfCommitted(failure);
       if (failure !== undefined) supervisor?.failedAfterCommit(failure);
     },
     async rollback() {

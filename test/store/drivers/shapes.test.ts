@@ -83,6 +83,7 @@ void test("refuses as a transaction what is none", async (t) => {
 });
 
 void test("a pg client is a transaction with a status", async (t) => {
+  if (!("getTransactionStatus" in pg.Client.prototype)) return t.skip("pg tells the status since 8.21");
   const { pool } = await testDatabase(t);
   const client = await pool.connect();
   onTestEnd(t, () => client.release(true));

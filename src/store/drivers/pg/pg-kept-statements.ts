@@ -2,8 +2,6 @@ import { randomBytes } from "node:crypto";
 import type { PgField } from "./pg-client.ts";
 import type { Entry } from "./pg-groups.ts";
 
-export { isOutOfDate } from "../pending.ts";
-
 /** How to send a statement. */
 export interface StatementUse {
   /** Its name on the server; empty for the unnamed statement. */
