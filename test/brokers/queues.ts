@@ -27,6 +27,8 @@ export const queueKinds: readonly QueueKind[] = [
 export interface OpenQueue {
   /** Each message has its id as its key, unless `key` is given. */
   publish(ids: readonly string[], key?: string): Promise<void>;
+  /** Publishes JSON objects, each with its id as its key. */
+  send(bodies: readonly { readonly id: string }[]): Promise<void>;
   source(): Promise<Source>;
 }
 
@@ -42,6 +44,15 @@ export async function openQueue(t: TestContext, kind: QueueKind): Promise<OpenQu
             key: key ?? id,
             body: JSON.stringify({ id, key: key ?? id }),
             publication: id,
+          })),
+        ),
+      send: (bodies) =>
+        place.publish(
+          bodies.map((one) => ({
+            id: one.id,
+            key: one.id,
+            body: JSON.stringify({ ...one, key: one.id }),
+            publication: one.id,
           })),
         ),
       source: async () => kind.makeSource(place.config as never),

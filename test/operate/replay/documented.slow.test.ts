@@ -52,7 +52,8 @@ test("every command of docs/replay.md does what the page says", async (t) => {
   onTestEnd(t, () => process.chdir(back));
   const commands = [...text.matchAll(/^```sh\n([\s\S]*?)^```/gm)]
     .flatMap(([, block = ""]) => block.split("\n"))
-    .filter((line) => line !== "");
+    // The archive needs a broker: see test/operate/recipes.
+    .filter((line) => line !== "" && !line.includes("--stored"));
   assert.equal(commands.length, 6);
   const outputs: string[] = [];
   for (const line of commands) {
