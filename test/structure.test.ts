@@ -303,6 +303,7 @@ const sharedState: Readonly<Record<string, string>> = {
   "observe/events: mirrors": "diagnostics channels belong to the process",
   "observe/log: unflushed": "written when the process exits",
   "observe/messaging-system: systems": "the broker of each queue, for spans",
+  "store/effects/effect-gate: gates": "any outbox must find the replay that owns its transaction",
   "store/in-schema: texts": "a cache of statement texts",
   "testing/databases: own": "one test server for each process",
 };

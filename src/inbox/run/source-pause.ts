@@ -23,6 +23,7 @@ export class SourcePause {
   readonly #parts: SourcePauseParts;
   readonly #unbegun = new Set<Delivery>();
   #isOn = false;
+  #isFollowing = true;
   /** Until the source has paused, its own open request would get the messages again. */
   #isPausing = false;
 
@@ -32,7 +33,8 @@ export class SourcePause {
 
   /** Whether the run takes nothing, and begins nothing that it has in hand. */
   get isOn(): boolean {
-    return this.#isOn;
+    // Nothing resumes a source that has ended, and its run may still wait for stored messages.
+    return this.#isOn && (this.#isFollowing || this.#parts.context.pause.isOn);
   }
 
   /** Starts the source, which takes nothing if the consumer is paused, and follows pauses until `ending` is aborted. */
@@ -41,7 +43,7 @@ export class SourcePause {
     if (source.pause === undefined) return startSource();
     this.#isOn = context.pause.isOn;
     await startSource();
-    void this.#follow(ending);
+    void this.#follow(ending).finally(() => (this.#isFollowing = false));
   }
 
   /** Takes a delivery that no handler has begun. */
