@@ -61,7 +61,7 @@ const withoutClaim = (store: Store): Store => ({
   ...store,
   async begin(name, options) {
     const tx = await store.begin(name, options);
-    return { ...tx, claim: () => Promise.resolve({ notNew: [], keysParked: false }) };
+    return { ...tx, hasKeys: () => true, claim: () => Promise.resolve({ notNew: [], keysParked: false }) };
   },
 });
 

@@ -29,7 +29,7 @@ const named = (name: string, as: string): Contender => ({
 });
 
 const byHand: Contender = { ...textbook, name: "transaction by hand" };
-const tx = named("tx", "inbox");
+const tx = named("tx", "inbox, handler awaits tx");
 const statements = named("statements", "inbox, returned statements");
 
 export const curves: readonly Curve[] = [

@@ -26,24 +26,20 @@ const inline = (name: string, as: string): Contender => ({
 
 const safe = (contender: Contender): Peer => ({ contender, keepsIds: true, commitsTogether: true });
 
-/** Handlers that await one statement for each message, as most do. They are in the picture. */
+/** Handlers that await one statement for each message, as most do, and the fastest settings. They are in the picture. */
 const usual: readonly Peer[] = [
   { contender: { ...unsafe, name: "no inbox (unsafe)" }, keepsIds: false, commitsTogether: false },
   safe({ ...textbook, name: "transaction by hand" }),
   safe(transactionalOutbox),
   { contender: graphileWorker, keepsIds: false, commitsTogether: false },
   safe(pgBossByMessage),
-  safe(inboxStoredByTx),
-  safe(inline("tx", "inbox")),
+  safe(pgBossByBatch),
+  safe(inline("tx", "inbox, default: awaits tx")),
+  safe(inline("statements", "inbox, default: returns SQL")),
+  safe(inline("set", "inbox, fastest: batch")),
 ];
 
-const others: readonly Peer[] = [
-  safe(pgBossByBatch),
-  safe(inboxStoredStatements),
-  safe(inline("statements", "inbox, returned statements")),
-  safe(inboxStoredSet),
-  safe(inline("set", "inbox, one statement for a batch")),
-];
+const others: readonly Peer[] = [safe(inboxStoredByTx), safe(inboxStoredStatements), safe(inboxStoredSet)];
 
 /** So many that the batches of queues that do not sort by key hardly ever wait for each other's rows. */
 const accounts = 100_000;

@@ -1,4 +1,4 @@
-import { createInbox, migrate, postgres, type MessageHandler } from "../../src/index.ts";
+import { createInbox, migrate, postgres, sql, type MessageHandler } from "../../src/index.ts";
 import type { Source } from "../../src/inbox/source.ts";
 import { accountIn, benchPool } from "../setup.ts";
 import { stopwatch, type Job, type Result, type Stopwatch } from "./job.ts";
@@ -6,10 +6,8 @@ import { openSource } from "./open-source.ts";
 
 export const lanes = 8;
 
-export const credit: MessageHandler = async (message, { tx }) => {
-  const account = accountIn(message.text() ?? "");
-  await tx.query("update account set balance = balance + $1 where id = $2", [1, account]);
-};
+export const credit: MessageHandler = (message) =>
+  sql`update account set balance = balance + ${1} where id = ${accountIn(message.text() ?? "")}`;
 
 /** The inbox with the options that users get, and a lane for each of the connections that handlers need. */
 export async function measureInbox(job: Job): Promise<Result> {

@@ -2,7 +2,15 @@ import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { drizzle } from "drizzle-orm/node-postgres";
 import type pg from "pg";
-import { createInbox, postgres, receiveMessage, type Delivery, type Source } from "../../src/index.ts";
+import {
+  createInbox,
+  postgres,
+  receiveMessage,
+  type Delivery,
+  type HandlerTx,
+  type Source,
+  type Tx,
+} from "../../src/index.ts";
 import type { Body, Workload } from "./workloads.ts";
 
 /** A backlog without end. */
@@ -10,6 +18,8 @@ export interface Backlog {
   readonly next: () => Body;
   /** Aborted when the consumer should stop. */
   readonly over: AbortSignal;
+  /** Whether all statements are named, so that PostgreSQL plans them once. */
+  readonly named: boolean;
   /** How many messages the consumer has acknowledged. */
   done: number;
 }
@@ -22,9 +32,25 @@ export const seenTable =
   "create table seen (consumer text, id text, at timestamptz default now(), primary key (consumer, id));";
 const claim = "insert into seen values ('books', $1) on conflict do nothing";
 
+const names = new Map<string, string>();
+
+/** Gives each statement a name. */
+const naming = (tx: Tx): Tx =>
+  ({
+    query(text: string, values: unknown[]) {
+      if (!names.has(text)) names.set(text, `statement ${names.size}`);
+      return (tx as HandlerTx).query({ name: names.get(text)!, text, values });
+    },
+  }) as Tx;
+
+/** The handler of a workload, with plain or named statements. */
+const handlerOf = ({ handle, named }: Workload, backlog: Backlog): Workload["handle"] =>
+  backlog.named ? named || ((body, tx, db) => handle(body, naming(tx), db)) : handle;
+
 /** A transaction for each message, on every connection of the pool. It parses no payload, and keeps no key in order. */
-export const byHand: Consumer = async (pool, { handle, orm }, backlog) => {
-  const throughOrm = (await orm?.(pool))?.byHand;
+export const byHand: Consumer = async (pool, workload, backlog) => {
+  const handle = handlerOf(workload, backlog);
+  const throughOrm = (await workload.orm?.(pool))?.byHand;
   async function loop(): Promise<void> {
     if (throughOrm !== undefined) {
       for (; !backlog.over.aborted; backlog.done++)
@@ -33,9 +59,10 @@ export const byHand: Consumer = async (pool, { handle, orm }, backlog) => {
     }
     const client = await pool.connect();
     const db = drizzle(client);
+    const claiming: Tx = backlog.named ? naming(client) : client;
     for (; !backlog.over.aborted; backlog.done++) {
       await client.query("begin");
-      await client.query(claim, [randomUUID()]);
+      await claiming.query(claim, [randomUUID()]);
       await handle(backlog.next(), client, db as never);
       await client.query("commit");
     }
@@ -45,7 +72,9 @@ export const byHand: Consumer = async (pool, { handle, orm }, backlog) => {
 };
 
 /** `inbox.run` with default options. */
-export const withInbox: Consumer = async (pool, { handle, orm }, backlog) => {
+export const withInbox: Consumer = async (pool, workload, backlog) => {
+  const { orm, returned } = workload;
+  const handle = returned ?? handlerOf(workload, backlog);
   function delivery(): Delivery {
     const body = backlog.next();
     const message = {

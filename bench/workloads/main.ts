@@ -12,13 +12,17 @@ interface Pair {
   readonly inbox: Figures;
 }
 
-/** `npm run bench -- workloads [--only WORD] [--delay MS] [--rounds N] [--quick] [--json]`: the inbox against transactions by hand. */
+/**
+ * `npm run bench -- workloads [--only WORD] [--delay MS] [--statements plain|named] [--rounds N] [--quick] [--json]`: the inbox against
+ * transactions by hand. Both sides send plain statements, or both name them.
+ */
 export async function benchWorkloads(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({
     args: [...args],
     options: {
       only: { type: "string", multiple: true, default: [""] },
       delay: { type: "string", multiple: true, default: ["0", "1"] },
+      statements: { type: "string", multiple: true, default: ["plain", "named"] },
       rounds: { type: "string" },
       quick: { type: "boolean", default: false },
       json: { type: "boolean", default: false },
@@ -26,6 +30,11 @@ export async function benchWorkloads(args: readonly string[]): Promise<void> {
   });
   const names = Object.keys(workloads).filter((name) => values.only.some((word) => name.includes(word)));
   if (names.length === 0) throw new Error(`--only takes a part of: ${Object.keys(workloads).join("; ")}`);
+  if (!values.statements.every((kind) => kind === "plain" || kind === "named"))
+    throw new Error("--statements takes plain or named.");
+  const cases = names
+    .flatMap((workload) => values.statements.map((statements) => ({ workload, statements })))
+    .filter(({ workload, statements }) => statements === "plain" || workloads[workload]!.named !== false);
   const rounds = Number(values.rounds ?? (values.quick ? 1 : 3));
   const times = values.quick ? { warmUpMs: 0, ms: 500 } : { warmUpMs: 2_000, ms: 4_000 };
   const program = await bundle(join(import.meta.dirname, "job.ts"));
@@ -49,10 +58,10 @@ export async function benchWorkloads(args: readonly string[]): Promise<void> {
 
   try {
     for (const delayMs of values.delay.map(Number)) {
-      for (const workload of names) {
+      for (const { workload, statements } of cases) {
         const pairs: Pair[] = [];
         for (let seed = 1; seed <= rounds; seed++) {
-          const job = { workload, delayMs, seed, ...times };
+          const job = { workload, named: statements === "named", delayMs, seed, ...times };
           pairs.push({
             hand: await run({ ...job, consumer: "by hand" }),
             inbox: await run({ ...job, consumer: "inbox" }),
@@ -60,14 +69,21 @@ export async function benchWorkloads(args: readonly string[]): Promise<void> {
         }
         console.log(
           values.json
-            ? JSON.stringify({ workload, delayMs, pairs })
-            : `${workload}, ${delayMs} ms: ${summary(pairs)}`,
+            ? JSON.stringify({ workload, statements, delayMs, pairs })
+            : `${workload}, ${statements}, ${delayMs} ms: ${summary(pairs)}${delayMs > 0 ? limitOf(workload) : ""}`,
         );
       }
     }
   } finally {
     await server.stop();
   }
+}
+
+/** What round trips allow: nine connections with one more than the handler's, against ten with three more. */
+function limitOf(workload: string): string {
+  const { roundTrips } = workloads[workload]!;
+  if (roundTrips === undefined) return "";
+  return `; round trips allow ${((0.9 * (roundTrips + 3)) / (roundTrips + 1)).toFixed(2)}`;
 }
 
 function summary(pairs: readonly Pair[]): string {

@@ -13,6 +13,7 @@ export interface Job {
   readonly url: string;
   readonly workload: string;
   readonly consumer: "by hand" | "inbox";
+  readonly named: boolean;
   /** Added to each round trip. */
   readonly delayMs: number;
   readonly warmUpMs: number;
@@ -44,7 +45,7 @@ export async function measure(job: Job): Promise<Figures> {
     popular: (count: number): number => Math.floor(count * random() ** 3),
   };
   const end = new AbortController();
-  const backlog: Backlog = { next: () => workload.body(draw), over: end.signal, done: 0 };
+  const backlog: Backlog = { next: () => workload.body(draw), over: end.signal, named: job.named, done: 0 };
   const consuming = (job.consumer === "inbox" ? withInbox : byHand)(pool, workload, backlog);
   while (backlog.done === 0) await sleep(10);
   await sleep(job.warmUpMs);

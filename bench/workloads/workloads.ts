@@ -3,7 +3,7 @@ import { eq, sql } from "drizzle-orm";
 import { drizzle, type NodePgDatabase } from "drizzle-orm/node-postgres";
 import { integer, pgTable } from "drizzle-orm/pg-core";
 import type pg from "pg";
-import type { Tx } from "../../src/index.ts";
+import { sql as statement, type BuiltStatement, type Tx } from "../../src/index.ts";
 import { prismaClient, type TestPrismaTransaction } from "../../test/orm/prisma-client.ts";
 
 /** A payload: the message's key, and the other rows that it changes. */
@@ -25,6 +25,12 @@ export interface Workload {
   /** `pick(n)`: a whole number below n. `popular(n)`: the same, but a tenth of the numbers come half of the time. */
   body(draw: Readonly<Record<"pick" | "popular", (count: number) => number>>): Body;
   handle(body: Body, tx: Tx, db: never): Promise<unknown>;
+  /** The same work as a statement that the inbox's handler returns. */
+  readonly returned?: (body: Body) => BuiltStatement;
+  /** The same work with named statements, if naming those of `tx` is not enough. `false`: the ORM cannot name them. */
+  readonly named?: Workload["handle"] | false;
+  /** How many statements a handler waits for. Missing if they are returned, or if the ORM decides that. */
+  readonly roundTrips?: number;
   /** Counts the messages that took effect. */
   readonly applied: string;
   /** Makes the ORM. `byHand`: if transactions by hand must go through it. */
@@ -46,19 +52,29 @@ const oneAccount: Workload["body"] = ({ pick }) => ({ key: pick(100_000), rows: 
 
 /** By their names in docs/speed.md. */
 export const workloads: Readonly<Record<string, Workload>> = {
-  "one update": {
+  "one returned update": {
     tables: counters("account", 100_000),
     body: oneAccount,
     handle: ({ key }, tx) => tx.query("update account set amount = amount + 1 where id = $1", [key]),
+    returned: ({ key }) => statement`update account set amount = amount + 1 where id = ${key}`,
     applied: "select sum(amount) from account",
   },
-  "one update, key is the order": {
+  "one returned update, key is the order": {
     tables: counters("stock", 2_000),
     body: ({ pick, popular }) => ({ key: pick(1e9), rows: [popular(2_000)] }),
     handle: ({ rows }, tx) => tx.query("update stock set amount = amount + 1 where id = $1", rows),
+    returned: ({ rows }) => statement`update stock set amount = amount + 1 where id = ${rows[0]}`,
     applied: "select sum(amount) from stock",
   },
+  "one awaited update": {
+    tables: counters("account", 100_000),
+    body: oneAccount,
+    roundTrips: 1,
+    handle: ({ key }, tx) => tx.query("update account set amount = amount + 1 where id = $1", [key]),
+    applied: "select sum(amount) from account",
+  },
   "read, then write": {
+    roundTrips: 3,
     tables: counters("account", 100_000) + journal,
     body: oneAccount,
     async handle({ key }, tx) {
@@ -72,6 +88,7 @@ export const workloads: Readonly<Record<string, Workload>> = {
     applied: journaled,
   },
   "with Drizzle": {
+    roundTrips: 3,
     tables: counters("account", 100_000) + journal,
     body: oneAccount,
     orm: async (pool) => ({ orm: drizzle(pool) }),
@@ -83,9 +100,26 @@ export const workloads: Readonly<Record<string, Workload>> = {
         .where(eq(accountTable.id, key));
       await db.insert(journalTable).values({ id: key, amount: 1 });
     },
+    async named({ key }, _, db: NodePgDatabase) {
+      await db
+        .select()
+        .from(accountTable)
+        .where(eq(accountTable.id, key))
+        .for("update")
+        .prepare("read")
+        .execute();
+      await db
+        .update(accountTable)
+        .set({ amount: sql`amount + 1` })
+        .where(eq(accountTable.id, key))
+        .prepare("write")
+        .execute();
+      await db.insert(journalTable).values({ id: key, amount: 1 }).prepare("note").execute();
+    },
     applied: journaled,
   },
   transfer: {
+    roundTrips: 4,
     tables: counters("account", 10_000) + journal,
     body: ({ pick }) => ({ key: pick(10_000), rows: [pick(10_000)] }),
     async handle({ key, rows: [to] }, tx) {
@@ -97,6 +131,7 @@ export const workloads: Readonly<Record<string, Workload>> = {
     applied: journaled,
   },
   "three items": {
+    roundTrips: 4,
     tables: counters("stock", 2_000) + journal,
     body: ({ pick, popular }) => ({
       key: pick(1e9),
@@ -112,6 +147,7 @@ export const workloads: Readonly<Record<string, Workload>> = {
     applied: journaled,
   },
   "like TPC-B": {
+    roundTrips: 5,
     tables: counters("account", 100_000) + counters("teller", 100) + counters("branch", 10) + journal,
     body: ({ pick }) => ({ key: pick(100_000), rows: [pick(100), pick(10)] }),
     async handle({ key, rows: [teller, branch] }, tx) {
@@ -124,6 +160,7 @@ export const workloads: Readonly<Record<string, Workload>> = {
     applied: journaled,
   },
   "with Prisma": {
+    named: false,
     tables: `create table account (id text primary key, balance int not null default 0);
              insert into account select generate_series(0, 99999);
              create table transfer (id text primary key, account_id text not null references account);
