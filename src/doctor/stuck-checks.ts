@@ -6,7 +6,7 @@ import { showDuration } from "../util/duration.ts";
 import { countedPart, ifAny, type Part, type Problem } from "./check.ts";
 import { unroutedProblem } from "./unrouted-problem.ts";
 
-interface StuckFacts {
+export interface StuckFacts {
   readonly stuck: readonly Stuck[];
   readonly consumers: readonly ConsumerState[];
 }
