@@ -16,7 +16,7 @@ const retryable = {
     "The connection ended before the server answered COMMIT. When the message is delivered again, the inbox finds out whether it was applied.",
   "connection-lost": "The connection to the database ended inside the transaction. Nothing was committed.",
   "store-unavailable": "The inbox could not connect to its database.",
-  busy: "Another process is handling the same message.",
+  busy: "Another process is handling the same message, or a handler still has its key.",
   "transaction-conflict": "The transaction met too many deadlocks or serialization failures.",
   "handler-failed":
     "The handler threw an error. Its changes were rolled back. The code is stored with the attempt, and process returns the handler's own error.",

@@ -8,6 +8,8 @@ import { acceptInTransaction } from "./calls/accept-in-transaction.ts";
 import { createAcceptLanes } from "./worker/accept.ts";
 import { createAnswers } from "./calls/answers.ts";
 import { workLane } from "./attempt/work-lane.ts";
+import { KeyTurn } from "./attempt/key-turn.ts";
+import { keyHeld } from "./failure/not-at-fault.ts";
 import { dryRun } from "./calls/dry-run.ts";
 import { quarantineReceived } from "./failure/quarantine-received.ts";
 import { checkHandler, type Handler } from "./handler.ts";
@@ -103,8 +105,19 @@ function makeInbox(
         if (handler !== neverCalled) left.note(store, item, processed.outcome);
         resolve(processed);
       };
-      context.inFlight.enter(newItem(context, message, { handler, source, onSettled }), begin);
+      const item = newItem(context, message, { handler, source, onSettled, caller: KeyTurn.calling });
+      if (KeyTurn.isInside(context, item)) enterInside(item, handler === neverCalled ? begin : alone);
+      else context.inFlight.enter(item, begin);
     });
+  }
+
+  const alone = (item: Item): void => void workLane(context, [item]);
+
+  /** A handler that passes on a message with its own key must not wait for a lane or a copy that waits for the handler. */
+  function enterInside(item: Item, begin: (item: Item) => void): void {
+    const copy = context.inFlight.copyOf(item);
+    if (copy === undefined || copy.caller === item.caller) context.inFlight.enter(item, begin);
+    else keyHeld(context, item);
   }
 
   /** Checks the handler and the options of a call. */
@@ -167,8 +180,7 @@ function makeInbox(
     caughtUp: loopProgress(store, consumer),
     answers: createAnswers(context),
     async process(message, handler, callOptions) {
-      const begin = (item: Item): void => void workLane(context, [item]);
-      const [processed] = await handle([given(message, "process")], callOf(handler, callOptions), begin);
+      const [processed] = await handle([given(message, "process")], callOf(handler, callOptions), alone);
       return processed as never;
     },
     async processBatch(messages, handler, callOptions) {

@@ -34,6 +34,11 @@ export class InFlight {
     else followers.push({ item, begin });
   }
 
+  /** The copy of an item that is being worked on. */
+  copyOf(item: Item): Item | undefined {
+    return this.#leaders.get(item.digest);
+  }
+
   /** Call it before an item takes another digest. Its copies go on following it. */
   keepPlace(item: Item): void {
     (this.#enteredAs ??= new WeakMap()).set(item, item.digest);

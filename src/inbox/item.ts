@@ -2,6 +2,7 @@ import type { Message } from "../message/message.ts";
 import type { HeldSlot } from "../queue/slot-leases.ts";
 import type { Claim } from "../store/ledger/claim.ts";
 import type { RecordPosition } from "../store/logs/log-position.ts";
+import type { KeyTurn } from "./attempt/key-turn.ts";
 import type { Handler } from "./handler.ts";
 import type { Processed } from "./outcome.ts";
 import type { Delivery } from "./source.ts";
@@ -37,6 +38,8 @@ export interface Item extends Claim {
    * same key. `undefined`: nothing must.
    */
   readonly order: string | undefined;
+  /** Set if a handler or its callback has passed the message to the inbox. */
+  readonly caller: KeyTurn | undefined;
   /** Whether the message was handed over before. If that process died, the message may be the reason. */
   readonly redelivered: boolean;
   /** How often another transaction was in the way. */
@@ -57,6 +60,7 @@ export interface ItemOrigin extends Pick<Item, "handler" | "onSettled"> {
   readonly source?: string | undefined;
   readonly delivery?: Delivery;
   readonly pending?: FromPending;
+  readonly caller?: KeyTurn | undefined;
   /** Whether the worker that had the message before died. */
   readonly suspect?: boolean;
 }
@@ -78,6 +82,7 @@ export const createItem = (message: Message, claim: Claim, origin: ItemOrigin): 
   position: offsetOf(origin),
   owner: origin.delivery?.position?.record === anyRecord ? origin.delivery.position : undefined,
   order: orderOf(message, offsetOf(origin)),
+  caller: origin.caller,
   redelivered: origin.delivery?.redelivered ?? origin.suspect ?? false,
   conflicts: 0,
   deferrals: 0,

@@ -1,6 +1,8 @@
 import { publish } from "../../observe/events.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import { afterFailedClaim, afterRollback } from "../failure/after-rollback.ts";
+import { keyHeld } from "../failure/not-at-fault.ts";
+import { partsOf } from "../failure/split.ts";
 import { leaveQueue } from "../failure/leave-queue.ts";
 import { quarantineDoubtful } from "../failure/quarantine-doubtful.ts";
 import { quarantineItem } from "../failure/quarantine-item.ts";
@@ -15,6 +17,7 @@ import { runAfterCommit } from "../handlers/after-commit.ts";
 import { claimingFor, type Claimed } from "../claim/claiming.ts";
 import { checkShared, commit } from "./commit.ts";
 import { handle, type Work } from "./handle.ts";
+import { KeyTurn } from "./key-turn.ts";
 import { answerKnown } from "../claim/known.ts";
 
 /** How and where a batch is tried. `lane`: `undefined` if nothing follows on the same connection. */
@@ -38,12 +41,22 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
   const { conflicts } = context.pace;
   const claiming = claimingFor(context, batch);
   const { consumer } = context.name;
+  const turn = KeyTurn.of(context, batch);
+  if (turn?.take() === false) {
+    if (batch.length > 1) return partsOf(batch, undefined);
+    if (!(await turn.wait())) return keyHeld(context, batch[0]!);
+  }
+  const caller = turn ?? batch[0]!.caller;
+  // A claim of several messages that may not share only finds the duplicates.
+  const handles = way.shared || batch.length === 1;
   let tx: LaneTransaction | undefined;
   let claimed: Claimed | undefined;
   try {
     if (batch.some(hasFormerIdentity) && (await takeFormerIdentities(context, batch)).merged)
       return batch.map((item) => [item]);
-    tx = await begin(context, batch, trial);
+    const keys = handles ? turn?.locks : undefined;
+    // Some ORMs run the handler in the async context in which their transaction began.
+    tx = await KeyTurn.during(caller, begin, context, batch, { way, lane, keys });
     const begunAt = performance.now();
     claimed = await claiming.claim(context, tx, batch);
     const beginning = tx.begun();
@@ -54,12 +67,14 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
     publish("claimed", { consumer, size: batch.length, fresh, ms });
     answerKnown(context, known);
     context.sharing.claimed(batch.length, fresh);
-    if (open.length === 0 || (fresh > 1 && !way.shared)) {
+    if (open.length === 0 || (fresh > 0 && !handles)) {
       await tx.rollback();
       context.pace.ended(batch.length, { ran: 0, workMs: 0 });
       return [open];
     }
-    const work = await handle(context, { tx, way }, claimed);
+    if (turn !== undefined && fresh > 0 && !tx.hasKeys())
+      await tx.waitForKeys(way.shared ? context.settings.transaction.claimLockTimeoutMs : turn.leftMs);
+    const work = await KeyTurn.during(caller, handle, context, { tx, way }, claimed);
     if (way.shared) await checkShared(context, { tx, way }, work);
     if (work.ran.length < open.length) await claiming.release(tx, work);
     // Callbacks may need the connection, and whatever else is left needs the lane.
@@ -70,7 +85,9 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
     });
     claiming.committed?.(context, work);
     noteCommit(context, batch, work);
-    if (work.callbacks.length > 0) await runAfterCommit(context, work.callbacks);
+    turn?.committed();
+    if (work.callbacks.length > 0) await KeyTurn.during(caller, runAfterCommit, context, work.callbacks);
+    turn?.end();
     answer(context, work);
     for (const { item, error } of work.unreadable)
       await quarantineItem(context, item, { code: error.code, error, attempts: 1 });
@@ -78,6 +95,7 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
   } catch (error) {
     lane?.resume();
     await tx?.rollback(error);
+    turn?.end();
     // What is missing shows which step failed.
     if (tx === undefined) return await storeAway(context, batch, error);
     if (claimed === undefined) return await afterFailedClaim(context, batch, error);
@@ -86,6 +104,7 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
       conflictsBefore: conflicts,
     });
   } finally {
+    turn?.end();
     // These take another connection, so this one is given back first.
     for (const one of claimed?.doubtful ?? []) await quarantineDoubtful(context, one);
     if (claimed !== undefined && claimed.known.length > 0) await leaveQueue(context, claimed.known);
@@ -95,7 +114,7 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
 function begin(
   { store, name, settings }: LaneContext,
   batch: Batch,
-  { way, lane }: Trial,
+  { way, lane, keys }: Trial & { readonly keys: readonly string[] | undefined },
 ): Promise<LaneTransaction> {
   publish("begun", { consumer: name.consumer, size: batch.length });
   const { isolation, claimLockTimeoutMs, connectTimeoutMs } = settings.transaction;
@@ -107,6 +126,7 @@ function begin(
     workLockTimeoutMs,
     chain: lane?.chain,
     shared: way.shared,
+    keys,
   });
 }
 

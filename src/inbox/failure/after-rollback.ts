@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { hasCode } from "../../errors.ts";
 import { isOutOfDate } from "../../store/drivers/pending.ts";
+import { KeyHeld } from "../../store/transaction/key-locks.ts";
 import { delayAfter, type Delays } from "../../util/back-off.ts";
 import { blameOf } from "./blame.ts";
 import { OutOfTurn } from "../handlers/turns.ts";
@@ -9,7 +10,7 @@ import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { failedAlone } from "./failed-alone.ts";
 import { connectionLost } from "./lost-connection.ts";
-import { busy, failUncounted, hindered } from "./not-at-fault.ts";
+import { busy, failUncounted, hindered, keyHeld } from "./not-at-fault.ts";
 import { split, tellRetry } from "./split.ts";
 import { isOwnStoreAway, storeAway } from "./store-away.ts";
 import { withoutWithdrawn } from "./withdrawn.ts";
@@ -36,6 +37,7 @@ export async function afterRollback(
   const wanted = withoutWithdrawn(context, batch);
   if (wanted.length < batch.length) return [wanted];
   if (failure instanceof OutOfTurn) return [batch];
+  if (failure instanceof KeyHeld && batch.length === 1) return keyHeld(context, batch[0]!, failure);
   if (hasCode(failure, "lease-lost")) {
     failUncounted(context, batch, failure);
     return [];

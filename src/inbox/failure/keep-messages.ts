@@ -1,4 +1,5 @@
 import { hasCode } from "../../errors.ts";
+import { KeyHeld } from "../../store/transaction/key-locks.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { settle } from "../settle.ts";
@@ -57,5 +58,7 @@ export const keepMessages = (keeper: Keeper): FailurePolicy => ({
  */
 function mayNotBeOvertaken({ settings }: LaneContext, item: Item, { outcome, error }: TryLater): boolean {
   if (item.position !== undefined) return !hasCode(error, "log-lost");
+  // A redelivery for each wait would use up the queue's delivery limit.
+  if (error instanceof KeyHeld) return true;
   return outcome === "busy" && settings.order !== "skip";
 }

@@ -3,6 +3,7 @@ import { logConflicts } from "../report/announce.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { firstDelay } from "../../queue/retry.ts";
+import { KeyHeld } from "../../store/transaction/key-locks.ts";
 import { asError } from "./classify-error.ts";
 
 /** For messages that failed through no fault of their own: they are tried again, and no attempt is used up. */
@@ -19,6 +20,12 @@ export function busy(context: LaneContext, item: Item, cause?: unknown): void {
   context.upkeep.metLock();
   const text = "Another transaction holds the claim of this message.";
   tryLater(context, item, new InboxError("busy", text, { cause }));
+}
+
+/** For a message that has waited too long for another handler of its key. Returns what to try next: nothing. */
+export function keyHeld(context: LaneContext, item: Item, error: KeyHeld = new KeyHeld()): readonly Batch[] {
+  tryLater(context, item, error);
+  return [];
 }
 
 /** For a message that met the locks of other transactions too often. */

@@ -1,3 +1,4 @@
+import { locksPerConnection } from "../../store/transaction/key-locks.ts";
 import { keyOf, type Item } from "../item.ts";
 import type { KeyLines, Line, Queued } from "./key-lines.ts";
 
@@ -20,8 +21,13 @@ export function takeBatch(
 ): readonly Queued[] {
   const first = lines.next!.item;
   if (size === 1) return [lines.take().queue.shift()!];
+  // Each key needs a lock. The batches divide the locks of the lanes' connections, and of the one that stays free.
+  const mostKeys = Math.floor((locksPerConnection * (lanes + 1)) / Math.min(lanes, batches));
   // The other lanes need keys, too.
-  const mostLines = Math.min(size, Math.ceil(lines.size / batches));
+  const mostLines = Math.min(
+    first.order === undefined ? size : Math.min(size, mostKeys),
+    Math.ceil(lines.size / batches),
+  );
   const taken: Line[] = [lines.take()];
   while (taken.length < mostLines && lines.next !== undefined && goTogether(first, lines.next.item))
     taken.push(lines.take());
@@ -45,6 +51,7 @@ export function takeBatch(
   const batch = candidates
     .sort((a, b) => a.place - b.place)
     .filter(({ place }, i) => i === 0 || (i < size && (lanes > 1 || place <= firstLeft)));
+  if (batch.length > mostKeys) batch.length = countWithin(batch, mostKeys);
   const unused = new Set(taken);
   for (const { line } of batch) {
     line.queue.shift();
@@ -52,6 +59,16 @@ export function takeBatch(
   }
   for (const line of unused) lines.free(line);
   return batch;
+}
+
+/** Counts the first messages that have at most so many keys. */
+function countWithin(batch: readonly Queued[], mostKeys: number): number {
+  const keys = new Set<string>();
+  for (const [i, { item }] of batch.entries()) {
+    const key = keyOf(item);
+    if (key !== undefined && keys.add(key).size > mostKeys) return i;
+  }
+  return batch.length;
 }
 
 const goTogether = (first: Item, item: Item): boolean =>

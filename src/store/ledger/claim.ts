@@ -5,6 +5,7 @@ import { inSchema } from "../in-schema.ts";
 import { exceptionList, stated, unclearAnswer } from "../stated-answer.ts";
 import type { Statement } from "../statement.ts";
 import type { ConsumerName } from "../store.ts";
+import { keyColumn } from "../transaction/key-locks.ts";
 import { roleColumn } from "../transaction/own-role.ts";
 
 /** One message as the claim sees it. */
@@ -77,7 +78,7 @@ const claimOne = stated(
 );
 
 const claimSql = `${claimMany.sql}, ${roleColumn}`;
-const claimOneSql = `${claimOne.sql}, ${roleColumn}`;
+const claimOneSql = `${claimOne.sql}, ${keyColumn("$12")}, ${roleColumn}`;
 
 /** Takes back claims of the transaction that made them, by `message_pkey`. */
 const unclaimSql = `
@@ -88,13 +89,21 @@ const forgetAppliedSql = `
 with closed as (delete from inbox.message_closed where digest = any ($1::text::uuid[]))
 delete from inbox.message where digest = any ($1::text::uuid[]) and processed_at is not null`;
 
+/** How a claim locks. */
+export interface ClaimLocks {
+  /** How long it may wait for another transaction's claim of the same message, in milliseconds. */
+  readonly claimLockTimeoutMs: number;
+  /** The claim of a single message also tries the lock of its key. */
+  readonly keys?: readonly string[] | undefined;
+}
+
 export function claimStatement(
   schema: string,
   { consumer, handlerVersion }: ConsumerName,
-  lockTimeoutMs: number,
+  { claimLockTimeoutMs, keys }: ClaimLocks,
   claims: readonly Claim[],
 ): Statement {
-  const common = [consumer, handlerVersion, lockTimeoutMs];
+  const common = [consumer, handlerVersion, claimLockTimeoutMs];
   const [one] = claims;
   if (one !== undefined && claims.length === 1) {
     const { digest, tenant, producer, id, fingerprint, sentAt, origin } = one;
@@ -107,6 +116,7 @@ export function claimStatement(
       fingerprint.mode,
       sentAt?.toString(),
       origin,
+      keys?.length === 1 ? keys[0] : undefined,
     ];
     return { text: inSchema(claimOneSql, schema), values: [...common, ...own] };
   }

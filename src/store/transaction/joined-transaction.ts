@@ -106,7 +106,7 @@ export function joinedTransaction(
       ).catch((error: unknown) => {
         throw hasCode(error, "25P02") ? aborted(caller) : error;
       }),
-    claim: (claims) => first(claimStatement(store.schema, name, claimLockTimeoutMs, claims)),
+    claim: (claims) => first(claimStatement(store.schema, name, { claimLockTimeoutMs }, claims)),
     accept: async (messages) =>
       (await first(await acceptStatement(store, name, claimLockTimeoutMs, messages))).notNew,
     // The caller says how long its work may wait for locks.

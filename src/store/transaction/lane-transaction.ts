@@ -1,4 +1,5 @@
 import { hasCode, ignore, InboxError } from "../../errors.ts";
+import { textArray } from "../array.ts";
 import { connectionOver, type StoreFacts } from "../connection.ts";
 import type { DriverConnection } from "../drivers/driver.ts";
 import { bundleStatement } from "../effects/bundle.ts";
@@ -17,6 +18,7 @@ import { finishStatement, goneFrom, holdStatement } from "../queue/hold.ts";
 import { findParked, storeBehind } from "../queue/parked.ts";
 import type { InHand, StoredMessage } from "../queue/stored-message.ts";
 import { reviewStatements, stillPlain, type Plain, type Review } from "../sharing/review.ts";
+import { unclearAnswer } from "../stated-answer.ts";
 import type { QueryResult, Statement } from "../statement.ts";
 import type { ConsumerName } from "../store.ts";
 import type { Chain } from "./chain.ts";
@@ -29,6 +31,7 @@ import {
   type Claimed,
 } from "../ledger/claim.ts";
 import { lockEntities, moveEntities, type Entity } from "../ledger/entities.ts";
+import { gaveUp, KeyHeld, keyColumn, keysColumn, lockedIn, lockKeysSql } from "./key-locks.ts";
 import { InboxStatement, returnRoleSql, roleColumn, roleIn, takeRoleSql } from "./own-role.ts";
 import { findResults, keepResults, type KeptResult } from "../ledger/results.ts";
 
@@ -41,6 +44,8 @@ export interface BeginOptions {
   /** How long a handler's statement may wait for a lock, in milliseconds. `undefined`: as long as the session allows. */
   readonly workLockTimeoutMs: number | undefined;
   readonly connectTimeoutMs: number;
+  /** The keys that its handlers need. The first statement locks those that are free. */
+  readonly keys?: readonly string[] | undefined;
   /** Where the transactions of a lane get their connections. Default: from the pool. */
   readonly chain?: Chain | undefined;
   /** Whether several messages share the transaction. See `HandlerFormat`. */
@@ -58,6 +63,10 @@ export interface LaneTransaction {
   claimNothing(): void;
   /** Must be awaited before a handler runs: it resolves when the server has begun the transaction. */
   begun(): Promise<unknown> | undefined;
+  /** Whether it has the locks of all its keys. Ask after `begun`. */
+  hasKeys(): boolean;
+  /** Waits for these locks. Rejects with `KeyHeld` after `waitMs`, and with `busy` if the transaction must begin again. */
+  waitForKeys(waitMs: number): Promise<void>;
   /** Finds out whether statements of a handler may share a transaction. */
   review(texts: ReadonlySet<string>): Promise<Review>;
   /** Whether that still holds. */
@@ -104,7 +113,7 @@ export interface LaneTransaction {
    */
   readonly bundleEffects: ((effects: readonly AskedEffect[]) => Promise<QueryResult>) | undefined;
   /** Sends a statement of a handler. A rejection that is not awaited does not end the process. */
-  query<Row = Record<string, unknown>>(statement: Statement, unused?: boolean): Promise<QueryResult<Row>>;
+  query<Row = Record<string, unknown>>(statement: Statement): Promise<QueryResult<Row>>;
   /** Whether the failure of any statement so far would abort the transaction. If not, the caller must read their answers before it commits. */
   sendsAll(): boolean;
   /** The ORM's own transaction, if an ORM opened this one. */
@@ -174,12 +183,36 @@ export function laneTransaction(
   let over = false;
   /** The role in which the transaction began. */
   let role: string | undefined;
+  const { keys = [] } = options;
+  let locked = keys.length === 0;
   let asked: Promise<unknown> | undefined;
   const behind = connectionOver(store, (text, values) => sendBehind({ text, values }));
 
-  function askRole(): void {
-    asked ??= connection.query(`select ${roleColumn}`).then(({ rows }) => (role = roleIn(rows)));
+  /** Reads the role and tries the keys, unless the claim of a single message does both. */
+  function open(): void {
+    asked ??= (
+      keys.length > 1
+        ? connection.query(`select ${keysColumn("$1")}, ${roleColumn}`, [textArray(keys)])
+        : connection.query(`select ${keyColumn("$1")}, ${roleColumn}`, [keys[0]])
+    ).then(({ rows }) => opened(rows));
     asked.catch(ignore);
+  }
+
+  function opened(rows: readonly unknown[]): void {
+    role = roleIn(rows);
+    locked ||= lockedIn(rows);
+  }
+
+  async function waitForKeys(waitMs: number): Promise<void> {
+    void connection.query(changeLockTimeoutSql, [String(waitMs)]);
+    const locking = connection.query(lockKeysSql, [textArray(keys.toSorted())]);
+    void connection.query(restoreLockTimeoutSql);
+    const { rows } = await locking.catch((error: unknown) => {
+      throw gaveUp(error) ? new KeyHeld(error) : error;
+    });
+    if (!lockedIn(rows)) throw unclearAnswer();
+    if (options.isolation !== "read committed")
+      throw new InboxError("busy", "The transaction's snapshot is older than the last commit of its key.");
   }
 
   /** Sends a statement of the inbox after handlers have run. */
@@ -249,16 +282,20 @@ export function laneTransaction(
 
   return {
     async claim(claims) {
-      const statement = claimStatement(schema, name, options.claimLockTimeoutMs, claims);
-      const { rows } = await first(statement);
-      role = roleIn(rows);
+      const statement = claimStatement(schema, name, options, claims);
+      const claiming = first(statement);
+      if (!locked && (claims.length > 1 || keys.length > 1)) open();
+      const { rows } = await claiming;
+      opened(rows);
       return claimedFrom(statement, rows);
     },
     claimNothing() {
-      askRole();
+      open();
       limitLockWaits();
     },
     begun: () => asked,
+    hasKeys: () => locked,
+    waitForKeys,
     review: (texts) => reviewStatements(own, texts),
     stillPlain: (plain) => stillPlain(connection, plain),
     async unclaim(claims) {
@@ -266,7 +303,7 @@ export function laneTransaction(
     },
     forgetApplied: (messages) => forgetApplied(own, messages),
     async hold(messages) {
-      askRole();
+      open();
       const statement = holdStatement(schema, consumer, options.claimLockTimeoutMs, messages);
       const gone = goneFrom(statement, (await first(statement)).rows);
       for (const { digest, position } of messages) held.set(digest, position);
@@ -280,7 +317,7 @@ export function laneTransaction(
     parked: (messages) => findParked(own, consumer, messages),
     storeBehind: (messages) => storeBehind(behind, name, "claims", messages),
     async followLogs(positions) {
-      askRole();
+      open();
       // As for a claim: what is left of a transaction whose connection is gone may hold the row until the server sees that.
       void connection.query(changeLockTimeoutSql, [String(options.claimLockTimeoutMs)]);
       const following = send<FollowRow>(followStatement(schema, consumer, positions));

@@ -1,0 +1,282 @@
+import assert from "node:assert/strict";
+import { describe, test, type TestContext } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { httpReceiver } from "../../../src/brokers/http/http.ts";
+import { sqsLambda } from "../../../src/brokers/sqs/sqs.ts";
+import {
+  batch,
+  formats,
+  idempotent,
+  postgres,
+  sql,
+  type Inbox,
+  type MessageHandler,
+  type Processed,
+} from "../../../src/index.ts";
+import { testPool } from "../../support/postgres.ts";
+import { until } from "../../support/wait.ts";
+import { runOf } from "../memory-run.ts";
+import { gate, testInbox, type TestInbox, type TestInboxOptions } from "../support.ts";
+
+const keyed = (id: string, key = "k") => ({
+  producer: "shop",
+  id,
+  key,
+  payload: JSON.stringify({ id, key }),
+});
+const identity = formats.json({ producer: "shop", idPath: "/id", keyPath: "/key" });
+const outcomes = (all: readonly Processed[]): string[] => all.map(({ outcome }) => outcome);
+const nothing = (): undefined => undefined;
+
+/** An inbox on a pool of its own, which shares only the database with the others. */
+async function otherProcess(
+  t: TestContext,
+  { schema, inboxWith }: TestInbox,
+  options: TestInboxOptions = {},
+) {
+  const pool = await testPool(t, { schema });
+  return inboxWith({ store: postgres(pool, { schema }), ...options });
+}
+
+/** Resolves when a transaction waits for the lock of a key. */
+const someoneWaits = ({ pool, schema }: TestInbox): Promise<unknown> =>
+  until(async () => {
+    const { rowCount } = await pool.query(
+      `select from pg_locks w join pg_locks l using (pid) join pg_class c on c.oid = l.relation
+        where w.locktype = 'advisory' and not w.granted and c.relnamespace = $1::regnamespace`,
+      [schema],
+    );
+    return rowCount;
+  });
+
+/** Starts a handler of the key `k` that runs until `release` is called. */
+async function holdKey(inbox: Inbox) {
+  const [begun, released] = [gate(), gate()];
+  const done = inbox.process(keyed("holder"), async (_, { tx }) => {
+    await tx.query("insert into applied (message_id) values ('holder')");
+    begun.open();
+    await released.opened;
+  });
+  await begun.opened;
+  return { release: () => (released.open(), done) };
+}
+
+type Path = (
+  t: TestContext,
+  inbox: Inbox,
+  handler: MessageHandler,
+) => (id: string, key: string) => Promise<unknown>;
+
+const paths: Readonly<Record<string, Path>> = {
+  process: (_, inbox, handler) => (id, key) => inbox.process(keyed(id, key), handler),
+  processBatch: (_, inbox, handler) => (id, key) => inbox.processBatch([keyed(id, key)], handler),
+  run(t, inbox, handler) {
+    const run = runOf(t, inbox, handler);
+    return (id, key) => run.deliver([keyed(id, key)]);
+  },
+  work(t, inbox, handler) {
+    const worker = inbox.work(handler, { sources: ["stored"] });
+    t.after(() => worker.stop());
+    return (id, key) => inbox.accept(keyed(id, key), { source: "stored" });
+  },
+  http(_, inbox, handler) {
+    const receiver = httpReceiver({
+      inbox,
+      identity,
+      verify: false,
+      handler: async (message, context) => void (await handler(message, context)),
+    });
+    return (id, key) =>
+      receiver(new Request("http://shop.test/", { method: "POST", body: keyed(id, key).payload }));
+  },
+  lambda(_, inbox, handler) {
+    const lambda = sqsLambda(inbox, handler, { identity });
+    const eventSourceARN = "arn:aws:sqs:eu-central-1:1:payments";
+    return (id, key) =>
+      lambda({
+        Records: [
+          {
+            messageId: id,
+            body: keyed(id, key).payload,
+            eventSourceARN,
+            attributes: {},
+            messageAttributes: {},
+          },
+        ],
+      });
+  },
+};
+
+describe("handlers of one key never overlap", () => {
+  const settings: Readonly<Record<string, TestInboxOptions>> = {
+    "by default": {},
+    "in shared transactions": { transactions: "shared" },
+    "without order": { order: "skip" },
+    "without ids": { protect: idempotent() },
+  };
+  for (const [name, options] of Object.entries(settings))
+    test(`on all paths of two processes, ${name}`, async (t) => {
+      const kit = await testInbox(t, options);
+      const { pool } = kit;
+      const keys = ["1", "2", "3"];
+      await pool.query("insert into account (id) values (1), (2), (3)");
+      const count: MessageHandler = async ({ id, key }, { tx }) => {
+        const { rows } = await tx.query<{ n: number }>(
+          "select balance::int as n from account where id = $1",
+          [key],
+        );
+        await sleep(2);
+        await tx.query("update account set balance = $2 where id = $1", [key, rows[0]!.n + 1]);
+        await tx.query("insert into applied (message_id) values ($1)", [id]);
+      };
+      const inboxes = [kit.inbox, await otherProcess(t, kit)];
+      const senders = inboxes.flatMap((inbox) => Object.values(paths).map((path) => path(t, inbox, count)));
+      await Promise.all(
+        senders.flatMap((send, i) => [...keys, ...keys].map((key, j) => send(`${i}-${j}`, key))),
+      );
+      await until(async () => Object.keys(await kit.effects()).length === 72);
+      const { rows } = await pool.query("select balance::int from account");
+      assert.deepEqual(rows, Array(3).fill({ balance: 24 }));
+    });
+});
+
+test("in one process, a message waits without a connection, in order, until the callbacks of the one before have ended", async (t) => {
+  const { inbox, inboxWith } = await testInbox(t, {}, { max: 2 });
+  const seen: string[] = [];
+  const first = await holdKey(inbox);
+  const handler: MessageHandler = ({ id }, { afterCommit }) => {
+    seen.push(id);
+    afterCommit(() => sleep(5).then(() => seen.push(`${id} committed`)));
+  };
+  const ids = ["a", "b", "c", "d"];
+  const waiting = ids.map((id) => inbox.process(keyed(id), handler));
+  assert.equal((await inbox.process(keyed("free", "other"), nothing)).outcome, "applied");
+  assert.equal((await inboxWith({ consumer: "other" }).process(keyed("free"), nothing)).outcome, "applied");
+  assert.equal((await inbox.process({ ...keyed("free"), tenant: "other" }, nothing)).outcome, "applied");
+  assert.deepEqual(seen, []);
+  await first.release();
+  await Promise.all(waiting);
+  assert.deepEqual(
+    seen,
+    ids.flatMap((id) => [id, `${id} committed`]),
+  );
+});
+
+test("a message that fails passes its key on", async (t) => {
+  const { inbox } = await testInbox(t);
+  const failing = inbox.process(keyed("a"), () => Promise.reject(new Error("no")));
+  assert.deepEqual(outcomes(await Promise.all([failing, inbox.process(keyed("b"), nothing)])), [
+    "failed",
+    "applied",
+  ]);
+});
+
+for (const isolation of ["read committed", "repeatable read", "serializable"] as const)
+  test(`at ${isolation}, a message that has waited for another process sees its changes`, async (t) => {
+    const kit = await testInbox(t, { isolation });
+    const other = await otherProcess(t, kit);
+    const first = await holdKey(kit.inbox);
+    const second = other.process(
+      keyed("b"),
+      async (_, { tx }) => (await tx.query("select from applied")).rowCount,
+    );
+    await someoneWaits(kit);
+    await first.release();
+    assert.deepEqual(await second, { outcome: "applied", settle: "ack", result: 1 });
+  });
+
+test("a caller gets busy after handlerTimeoutMs, and no attempt is used up", async (t) => {
+  const kit = await testInbox(t);
+  const impatient = { handlerTimeoutMs: 500, retry: { maxAttempts: 1 } };
+  const inboxes = [kit.inboxWith(impatient), await otherProcess(t, kit, impatient)];
+  const first = await holdKey(kit.inbox);
+  for (const inbox of inboxes) {
+    const { outcome, settle, error } = await inbox.process(keyed("b"), nothing);
+    assert.deepEqual([outcome, settle], ["busy", "retry"]);
+    assert.match(String(error), /with this key is still running/);
+  }
+  await first.release();
+  assert.equal((await kit.inbox.process(keyed("b"), nothing)).outcome, "applied");
+  assert.deepEqual(await kit.quarantined(), []);
+});
+
+for (const order of ["park-key", "skip"] as const)
+  test(`with order ${order}, a run keeps the messages of a key that is held elsewhere, and its lane goes on`, async (t) => {
+    const kit = await testInbox(t, { order });
+    const seen: string[] = [];
+    const run = runOf(t, await otherProcess(t, kit, { lanes: 1 }), ({ id }) => void seen.push(id));
+    const first = await holdKey(kit.inbox);
+    const held = run.deliver([keyed("a"), keyed("b")]);
+    assert.deepEqual(await run.deliver([keyed("free", "other")]), ["ack"]);
+    await first.release();
+    assert.deepEqual(await held, ["ack", "ack"]);
+    assert.deepEqual(seen, ["free", "a", "b"]);
+  });
+
+describe("a handler that calls the inbox with its own key", () => {
+  test("does not wait for itself, on any path or at any depth", async (t) => {
+    const kit = await testInbox(t);
+    const { inbox } = kit;
+    const other = await otherProcess(t, kit);
+    const seen: Processed[] = [];
+    const calling: MessageHandler = async ({ id }, { afterCommit }) => {
+      seen.push(await inbox.process(keyed(`${id} one`), nothing));
+      seen.push(await other.process(keyed(`${id} on another pool`), nothing));
+      seen.push(...(await inbox.processBatch([keyed(`${id} two`), keyed(`${id} three`, "other")], nothing)));
+      const withoutKey = { producer: "shop", id: `${id} four`, payload: "" };
+      await inbox.processBatch([withoutKey], () =>
+        inbox.process(
+          keyed(`${id} five`),
+          async () => void seen.push(await inbox.process(keyed(`${id} six`), nothing)),
+        ),
+      );
+      afterCommit(async () => seen.push(await inbox.process(keyed(`${id} later`), nothing)));
+    };
+    for (const name of ["process", "processBatch", "run", "http"])
+      await paths[name]!(t, inbox, calling)(name, "k");
+    assert.deepEqual(outcomes(seen), Array(24).fill("applied"));
+  });
+
+  test("gets its calls handled one after another, before the next message of the key", async (t) => {
+    const { inbox } = await testInbox(t);
+    const seen: string[] = [];
+    const slow: MessageHandler = async ({ id }) => {
+      seen.push(id);
+      await sleep(10);
+      seen.push(id);
+    };
+    const begun = gate();
+    const outer = inbox.process(keyed("outer"), async () => {
+      void inbox.process(keyed("a"), (message, context) => (begun.open(), slow(message, context)));
+      void inbox.process(keyed("b"), slow);
+      await begun.opened;
+    });
+    await Promise.all([outer, inbox.process(keyed("next"), slow)]);
+    assert.deepEqual(seen, ["a", "a", "b", "b", "next", "next"]);
+  });
+
+  test("gets busy for its own message", async (t) => {
+    const { inbox } = await testInbox(t);
+    const { result } = await inbox.process(
+      keyed("a"),
+      async () => (await inbox.process(keyed("a"), nothing)).outcome,
+    );
+    assert.equal(result, "busy");
+  });
+});
+
+test("shared transactions take no more locks than their connections may count on", async (t) => {
+  const { inbox } = await testInbox(t, { lanes: 1, limits: { slowStart: false } });
+  const locks: number[] = [];
+  const handler = batch(async (messages, { tx }) => {
+    const { rowCount } = await tx.query(
+      "select from pg_locks where locktype = 'advisory' and pid = pg_backend_pid()",
+    );
+    assert.equal(rowCount, messages.length);
+    locks.push(messages.length);
+    return sql`select`;
+  });
+  const messages = Array.from({ length: 500 }, (_, i) => keyed(`m${i}`, `k${i}`));
+  assert.deepEqual(new Set(outcomes(await inbox.processBatch(messages, handler))), new Set(["applied"]));
+  assert.equal(Math.max(...locks), 128);
+});
