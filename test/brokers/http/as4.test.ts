@@ -144,10 +144,10 @@ test("a MIME message with its part is taken, and the copy in the receipt says al
   });
   const receipt = answer.body.toString();
   const [copy = ""] = /<eb:UserMessage[\s\S]*<\/eb:UserMessage>/.exec(receipt) ?? [];
-  const original = /<eb:UserMessage[\s\S]*<\/eb:UserMessage>/.exec(userMessage)![0];
+  const original = /<eb:UserMessage[\s\S]*<\/eb:UserMessage>/.exec(withAttachment)![0];
   assert.equal(copy, original);
-  const envelope = (inside: string): Buffer => Buffer.from(userMessage.replace(original, inside));
-  assert.deepEqual(readEnvelope(envelope(copy)), readEnvelope(Buffer.from(userMessage)));
+  const envelope = (inside: string): Buffer => Buffer.from(withAttachment.replace(original, inside));
+  assert.deepEqual(readEnvelope(envelope(copy)), readEnvelope(Buffer.from(withAttachment)));
 });
 
 test("the copy of a user message stands by itself, whatever prefixes, attributes and characters it had", () => {
