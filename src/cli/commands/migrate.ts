@@ -3,12 +3,14 @@ import { driverFor } from "../../store/drivers/detect.ts";
 import { showValue } from "../../message/show-value.ts";
 import { migrateSchema, printMigrations } from "../../store/schema/install.ts";
 import { command, withStore, type StoreOptions } from "../command.ts";
+import { UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { schemaOption } from "../options.ts";
 
 interface Options extends StoreOptions {
   readonly role?: string;
   readonly print?: true;
+  readonly transaction: boolean;
 }
 
 /** `inbox migrate`: brings the inbox's tables to this release's version. */
@@ -17,9 +19,11 @@ export const migrateCommand = (io: Io): Command =>
     .addOption(schemaOption())
     .option("--role <name>", "grant this role what a service needs: to read and write the tables")
     .option("--print", "print the SQL instead of running it; needs no database")
+    .option("--no-transaction", "with --print: leave begin and commit to your migration tool")
     .action(async (options: Options) => {
-      const { schema, role, print, json } = options;
-      if (print) return io.print((await printMigrations({ schema, role })).trimEnd());
+      const { schema, role, print, transaction, json } = options;
+      if (print) return io.print((await printMigrations({ schema, role, transaction })).trimEnd());
+      if (!transaction) throw new UsageError("--no-transaction needs --print.");
       await withStore(io, options, async ({ pool, description }) => {
         const result = await migrateSchema(driverFor(pool), {
           schema,

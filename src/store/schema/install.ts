@@ -7,7 +7,7 @@ import { migrationTable, needsConversion, noteStep, timeoutsOff } from "./migrat
 import { isOlder, thisRelease, type Release } from "./release.ts";
 import { carryRights, explainRights, grantRights, noteRights } from "./rights.ts";
 import { quoteSchema } from "./schema-name.ts";
-import { migrationScript } from "./script.ts";
+import { migrationScript, type ScriptOptions } from "./script.ts";
 import { warnOfNames } from "../../options/known-options.ts";
 
 /** Where to install, and for whom. */
@@ -107,6 +107,7 @@ async function migrateOnce(
     advice = useAdvice(name, place);
     const installed = await readInstalled(connection, schema, release);
     refuseTooOld(name, installed, release);
+    if (installed.version === 0 && !place.unconverted) await refuseEmptyVersions(connection, schema);
     // A new or converted schema is installed whole.
     const pending = release.steps.slice(
       installed.version,
@@ -179,9 +180,7 @@ export function migrate(pool: unknown, options: MigrateOptions = {}): Promise<Mi
 }
 
 /** The whole schema as one SQL script, for people who use another migration tool. It skips steps that are installed. */
-export async function printMigrations(
-  options: Pick<MigrateOptions, "schema" | "role"> = {},
-): Promise<string> {
+export async function printMigrations(options: ScriptOptions = {}): Promise<string> {
   return migrationScript(options);
 }
 
@@ -305,6 +304,19 @@ async function readInstalled(
     version: Number(rows.at(-1)?.version ?? 0),
     needs: rows.filter(({ version }) => version > steps.length).map((row) => row.oldest_release),
   };
+}
+
+/** Without its versions, nothing tells which steps the tables have. */
+async function refuseEmptyVersions(connection: DriverConnection, schema: string): Promise<void> {
+  const { rows } = await connection.query("select 1 where to_regclass($1::text) is not null", [
+    `${schema}.message`,
+  ]);
+  if (rows.length === 0) return;
+  throw new InboxError(
+    "schema-missing",
+    `Schema ${schema} has a table "message", but its table "migration" is empty, as after a schema-only dump or a truncate. ` +
+      "Restore the rows of the inbox's tables. In a test database, drop the schema and migrate again.",
+  );
 }
 
 function refuseTooOld(name: string, { version, needs }: Installed, release: Release): void {

@@ -4,11 +4,22 @@ import { thisRelease } from "./release.ts";
 import { carryRights, grantRights, noteRights } from "./rights.ts";
 import { quoteSchema } from "./schema-name.ts";
 
+/** What the script is for. */
+export interface ScriptOptions {
+  /** The schema that holds the inbox's tables. Default `inbox`. */
+  readonly schema?: string | undefined;
+  /** A role that may use the tables afterwards. */
+  readonly role?: string | undefined;
+  /** Whether the script begins and commits its own transaction. Set it to false if a migration tool does that. Default true. */
+  readonly transaction?: boolean | undefined;
+}
+
 /** Returns what `migrate` does as one SQL script. The script finds out by itself what the database needs. */
 export function migrationScript({
   schema: name = "inbox",
   role,
-}: { readonly schema?: string | undefined; readonly role?: string | undefined } = {}): string {
+  transaction = true,
+}: ScriptOptions = {}): string {
   const schema = quoteSchema(name);
   const { beforeSteps, afterBaseline, afterSteps } = conversion(schema);
   const converting = `to_regclass('${schema}.v13_shift') is not null`;
@@ -17,7 +28,7 @@ export function migrationScript({
       `-- ${i + 1} ${step.name}\n` +
       onlyIf(
         `not exists (select from ${schema}.migration where version = ${i + 1})`,
-        `execute $step$${step.sql(schema)}$step$;\n${noteStep(schema, i + 1, step)};`,
+        `${execute(step.sql(schema))}\n${noteStep(schema, i + 1, step)};`,
       ),
   );
   // All at the start, and in the order in which most transactions use them, so that a deadlock is rare.
@@ -27,8 +38,7 @@ export function migrationScript({
       `if to_regclass('${schema}.${table}') is not null then lock table ${schema}.${table} in access exclusive mode; end if;`,
   );
   const outdated = `not exists (select from ${schema}.migration where version = ${thisRelease.steps.length})`;
-  return `begin isolation level read committed;
-do $migration$
+  const script = `do $migration$
 begin
 ${timeoutsOff.replace("\nselect", "perform")};
 perform pg_advisory_xact_lock(hashtextextended('transactional-inbox ${name}', 0));
@@ -44,9 +54,13 @@ ${convertIf(converting, afterBaseline)}
 ${onlyIf(outdated, locks.join("\n"))}
 ${later.join("\n")}
 ${convertIf(converting, afterSteps)}${carryRights(schema)}
-${role === undefined ? "" : grantRights(schema, role)}commit;
-`;
+${role === undefined ? "" : grantRights(schema, role)}`;
+  return transaction ? `begin isolation level read committed;\n${script}commit;\n` : script;
 }
+
+/** Knex takes each question mark for a parameter, so the script has none. */
+const execute = (sql: string): string =>
+  `execute $step$${sql.split("?").join("$step$ || chr(63) || $step$")}$step$;`;
 
 const onlyIf = (condition: string, statements: string): string => `do $migration$
 begin
@@ -59,6 +73,4 @@ $migration$;
 
 const convertIf = (condition: string, stages: readonly Stage[]): string =>
   "-- Only for a database of commit 1416288\n" +
-  stages
-    .map(({ doing, sql }) => onlyIf(condition, `raise notice '${doing}.';\nexecute $step$${sql}$step$;`))
-    .join("");
+  stages.map(({ doing, sql }) => onlyIf(condition, `raise notice '${doing}.';\n${execute(sql)}`)).join("");
