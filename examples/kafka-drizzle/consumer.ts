@@ -1,10 +1,17 @@
 // Books payments from a Kafka topic with Drizzle. Kafka delivers some records twice, and each one is booked once.
 import { eq, sql } from "drizzle-orm";
-import { drizzle } from "drizzle-orm/node-postgres";
+import { drizzle, type NodePgDatabase } from "drizzle-orm/node-postgres";
 import { bigint, pgTable, text } from "drizzle-orm/pg-core";
 import { Kafka } from "kafkajs";
 import pg from "pg";
-import { createInbox, formats, PermanentError, postgres } from "transactional-inbox";
+import {
+  createInbox,
+  formats,
+  PermanentError,
+  postgres,
+  startService,
+  type OrmHandler,
+} from "transactional-inbox";
 import { kafka, kafkajs } from "transactional-inbox/kafka";
 
 interface Payment {
@@ -32,7 +39,7 @@ const source = kafka({
   identity: formats.header({ idHeader: "payment-id", producer: "payments" }),
 });
 
-const run = inbox.run(source, async (message, { db }) => {
+const book: OrmHandler<NodePgDatabase> = async (message, { db }) => {
   const payment = message.json() as Payment;
   const changed = await db
     .update(account)
@@ -41,7 +48,11 @@ const run = inbox.run(source, async (message, { db }) => {
   // It goes to quarantine, where someone decides about it. Other payments continue.
   if (changed.rowCount === 0) throw new PermanentError("There is no such account.");
   await db.insert(booking).values(payment);
+};
+
+// SIGTERM stops it in good order.
+const service = await startService({
+  runs: { payments: () => inbox.run(source, book) },
+  close: () => pool.end(),
 });
-process.once("SIGTERM", () => void run.stop());
-await run.finished;
-await pool.end();
+await service.finished;

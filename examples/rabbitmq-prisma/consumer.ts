@@ -2,7 +2,7 @@
 import { PrismaPg } from "@prisma/adapter-pg";
 import { connect } from "amqplib";
 import pg from "pg";
-import { createInbox, postgres } from "transactional-inbox";
+import { createInbox, postgres, startService, type OrmHandler } from "transactional-inbox";
 import { rabbitmq } from "transactional-inbox/rabbitmq";
 import { PrismaClient } from "./generated/client.ts";
 
@@ -22,12 +22,15 @@ const source = rabbitmq({
   producer: "payments",
 });
 
-const run = inbox.run(source, async (message, { db }) => {
+const book: OrmHandler<PrismaClient> = async (message, { db }) => {
   const { account, cents } = message.json() as Payment;
   // Throws if there is no such account. The payment is tried again, and then goes to quarantine.
   await db.account.update({ where: { id: account }, data: { cents: { increment: cents } } });
+};
+
+// SIGTERM stops it in good order.
+const service = await startService({
+  runs: { payments: () => inbox.run(source, book) },
+  close: () => prisma.$disconnect().then(() => pool.end()),
 });
-process.once("SIGTERM", () => void run.stop());
-await run.finished;
-await prisma.$disconnect();
-await pool.end();
+await service.finished;

@@ -2,7 +2,7 @@
 import { createServer } from "node:http";
 import { Hono } from "hono";
 import pg from "pg";
-import { createInbox, postgres, sql } from "transactional-inbox";
+import { createInbox, postgres, sql, startService } from "transactional-inbox";
 import { httpReceiver, toNodeListener } from "transactional-inbox/http";
 
 interface StripeEvent {
@@ -24,16 +24,16 @@ const stripe = httpReceiver({
     return sql`update invoice set paid_cents = paid_cents + ${amount_paid} where id = ${id}`.expecting(1);
   },
 });
-// Applies webhooks that an operator retries from quarantine.
-const work = stripe.work();
 
 const app = new Hono();
-app.post("/webhooks/stripe", (c) => stripe(c.req.raw));
-app.get("/health", async (c) => {
-  await pool.query("select 1");
-  return c.text("ok");
-});
-
 const server = createServer(toNodeListener(async (request) => app.fetch(request)));
+
+// It also applies webhooks that an operator retries from quarantine. SIGTERM stops it in good order.
+const service = await startService({
+  receivers: { "/webhooks/stripe": stripe },
+  close: () => new Promise((closed) => server.close(closed)).then(() => pool.end()),
+});
+app.post("/webhooks/stripe", (c) => service.fetch(c.req.raw));
+app.get("/health", (c) => service.fetch(c.req.raw));
 server.listen(Number(process.env.PORT ?? 8080));
-process.once("SIGTERM", () => server.close(() => void work.stop().then(() => pool.end())));
+await service.finished;
