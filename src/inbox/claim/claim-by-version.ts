@@ -33,13 +33,17 @@ export function claimByVersion<Tx extends ClaimTransaction>(
       const past: Known[] = [];
       const later = new Set<Item>();
       const newest = new Map(applied);
+      // A copy is a duplicate only until a newer version commits, so newer ones wait behind it.
+      const copied = new Set<string>();
       for (const [item, own] of readable) {
         const name = nameOf(own);
         const [before, last] = [applied.get(name), newest.get(name)];
         if (before !== undefined && own.version <= before)
           past.push({ item, as: own.version === before ? "duplicate" : "superseded" });
-        else if (last !== undefined && own.version <= last) later.add(item);
-        else {
+        else if (last !== undefined && (own.version <= last || copied.has(name))) {
+          later.add(item);
+          if (own.version === last) copied.add(name);
+        } else {
           versions.set(item, own);
           if (protect.expectNext === true && last !== undefined && own.version !== last + 1n)
             gaps.set(item, last + 1n);
