@@ -6,21 +6,15 @@ import { checkManagement } from "../../src/brokers/rabbitmq/management.ts";
 import { fingerprintMode } from "../../src/message/fingerprint.ts";
 import { retentionPlan } from "../../src/operate/retention/plan.ts";
 
-test("a misspelt option of the fingerprint is refused", () => {
-  assert.throws(() => fingerprintMode({ by: "json", exclude: ["/at"] } as never), {
-    code: "invalid-option",
-    message: /fingerprint\.exclude.*fingerprint\.except/,
-  });
-});
-
-test("other unknown options are named at every depth", (t) => {
+test("unknown options are named at every depth", (t) => {
   const warn = t.mock.method(process, "emitWarning", () => undefined);
+  assert.equal(fingerprintMode({ by: "json", exclude: ["/at"] } as never), "j");
   createVerify({ scheme: "stripe", secret: "s", tolerance: 1 } as never, Date.now);
   checkManagement({ url: "http://localhost", user: "ann" } as never);
   retentionPlan({ brokers: [], declared: { partnerRetry: 1 } as never });
   assert.deepEqual(
     warn.mock.calls.map(({ arguments: [text] }) => /option (.*)\. It is ignored/.exec(String(text))?.[1]),
-    ["verify.tolerance", "management.user", "declared.partnerRetry"],
+    ["fingerprint.exclude", "verify.tolerance", "management.user", "declared.partnerRetry"],
   );
 });
 
