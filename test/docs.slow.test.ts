@@ -40,7 +40,7 @@ test("every test that docs/guarantees.md names exists in the file it names", () 
 test("every promise of docs/guarantees.md has a test", () => {
   const page = read("docs/guarantees.md");
   const promises = [...page.matchAll(/^## (\d+)\. /gm)];
-  assert.equal(promises.length, 13);
+  assert.equal(promises.length, 14);
   for (const [, number] of promises) assert.ok(page.includes(`\n| ${number} | test/`), `promise ${number}`);
 });
 
