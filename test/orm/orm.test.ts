@@ -50,6 +50,14 @@ for (const name of subjectNames) {
       assert.equal(await balance(), 1);
     });
 
+    await t.test("a handler that calls the inbox with its own key does not wait for itself", async () => {
+      const { result } = await inbox.process(message("outer", { key: "k" }), async () => {
+        const inner = await inbox.process(message("inner", { key: "k" }), (_message, { db }) => join(db));
+        return inner.outcome;
+      });
+      assert.equal(result, "applied");
+    });
+
     await t.test("a statement after the end of the handler changes nothing", async () => {
       let late: unknown;
       await inbox.process(message("m3"), (_message, { db }) => void (late = db));
