@@ -54,9 +54,8 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
   try {
     if (batch.some(hasFormerIdentity) && (await takeFormerIdentities(context, batch)).merged)
       return batch.map((item) => [item]);
-    const keys = handles ? turn?.locks : undefined;
     // Some ORMs run the handler in the async context in which their transaction began.
-    tx = await KeyTurn.during(caller, begin, context, batch, { way, lane, keys });
+    tx = await KeyTurn.during(caller, begin, context, batch, { way, lane, turn: handles ? turn : undefined });
     const begunAt = performance.now();
     claimed = await claiming.claim(context, tx, batch);
     const beginning = tx.begun();
@@ -72,8 +71,7 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
       context.pace.ended(batch.length, { ran: 0, workMs: 0 });
       return [open];
     }
-    if (turn !== undefined && fresh > 0 && !tx.hasKeys())
-      await tx.waitForKeys(way.shared ? context.settings.transaction.claimLockTimeoutMs : turn.leftMs);
+    if (fresh > 0 && !tx.hasKeys()) await tx.waitForKeys();
     const work = await KeyTurn.during(caller, handle, context, { tx, way }, claimed);
     if (way.shared) await checkShared(context, { tx, way }, work);
     if (work.ran.length < open.length) await claiming.release(tx, work);
@@ -114,7 +112,7 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
 function begin(
   { store, name, settings }: LaneContext,
   batch: Batch,
-  { way, lane, keys }: Trial & { readonly keys: readonly string[] | undefined },
+  { way, lane, turn }: Trial & { readonly turn: KeyTurn | undefined },
 ): Promise<LaneTransaction> {
   publish("begun", { consumer: name.consumer, size: batch.length });
   const { isolation, claimLockTimeoutMs, connectTimeoutMs } = settings.transaction;
@@ -126,7 +124,8 @@ function begin(
     workLockTimeoutMs,
     chain: lane?.chain,
     shared: way.shared,
-    keys,
+    keys: turn?.locks,
+    keyWaitMs: way.shared ? undefined : turn?.leftMs,
   });
 }
 

@@ -25,7 +25,7 @@ export class KeyTurn {
   readonly #names: readonly string[];
   readonly #seats: Seats;
   /** The turn that has called the inbox. */
-  readonly #caller: KeyTurn | undefined;
+  #caller: KeyTurn | undefined;
   /** The turn inside which this one runs. */
   readonly #host: KeyTurn | undefined;
   /** Calls inside a turn have seats of their own, so that they wait for each other. */
@@ -42,7 +42,7 @@ export class KeyTurn {
     this.#seats = seats;
     this.#names = names;
     this.#caller = first.caller;
-    const host = first.caller === undefined ? undefined : first.caller.#holderOf(names[0]!);
+    const host = KeyTurn.#holderOf(names[0]!, first.caller);
     this.#host = host;
     this.#suffix = host === undefined ? "" : `${host.#suffix}\0`;
     // An open transaction of the host has the lock, or runs inside one that has it.
@@ -75,7 +75,7 @@ export class KeyTurn {
   /** Whether the message comes from a handler or callback that has its key. */
   static isInside(context: LaneContext, item: Item): boolean {
     if (item.caller === undefined || item.message.key === undefined) return false;
-    return item.caller.#holderOf(nameOf(context, item)) !== undefined;
+    return KeyTurn.#holderOf(nameOf(context, item), item.caller) !== undefined;
   }
 
   /** How much longer it may wait, in whole milliseconds. */
@@ -106,7 +106,7 @@ export class KeyTurn {
       };
       const timer = setTimeout(() => {
         waiting.delete(handOver);
-        if (this.#host !== undefined) this.#host.#leave();
+        KeyTurn.#leave(this.#host);
         resolve(false);
       }, this.leftMs);
       waiting.add(handOver);
@@ -122,7 +122,7 @@ export class KeyTurn {
   end(): void {
     if (this.#state === "new" || this.#state === "ended") return;
     this.#state = "ended";
-    this.#leave();
+    KeyTurn.#leave(this);
   }
 
   #join(): void {
@@ -130,21 +130,28 @@ export class KeyTurn {
     if (this.#host !== undefined) this.#host.#users++;
   }
 
-  #leave(): void {
-    if (--this.#users > 0) return;
-    for (const name of this.#names) {
-      const waiting = this.#seats.get(name + this.#suffix);
-      const next = waiting?.values().next().value;
-      if (next === undefined) this.#seats.delete(name + this.#suffix);
-      else if (waiting!.delete(next)) next();
+  /** Counts one user of a turn less. The last one passes the keys on, and leaves the turn's host. */
+  static #leave(first: KeyTurn | undefined): void {
+    for (let turn = first; turn !== undefined && --turn.#users === 0; turn = turn.#host) {
+      for (const name of turn.#names) {
+        const seat = name + turn.#suffix;
+        const waiting = turn.#seats.get(seat);
+        const next = waiting?.values().next().value;
+        if (next === undefined) turn.#seats.delete(seat);
+        else if (waiting!.delete(next)) next();
+      }
     }
-    if (this.#host !== undefined) this.#host.#leave();
   }
 
-  /** The nearest of this turn and its callers that still has the key. */
-  #holderOf(name: string): KeyTurn | undefined {
-    if (this.#state !== "ended" && this.#names.includes(name)) return this;
-    return this.#caller === undefined ? undefined : this.#caller.#holderOf(name);
+  /** The nearest of a turn and its callers that still has the key. */
+  static #holderOf(name: string, first: KeyTurn | undefined): KeyTurn | undefined {
+    for (let turn = first; turn !== undefined; turn = turn.#caller) {
+      // Calls may start each other without end, so those that have ended are forgotten.
+      while (turn.#caller !== undefined && turn.#caller.#state === "ended")
+        turn.#caller = turn.#caller.#caller;
+      if (turn.#state !== "ended" && turn.#names.includes(name)) return turn;
+    }
+    return undefined;
   }
 }
 

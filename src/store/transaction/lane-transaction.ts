@@ -46,6 +46,8 @@ export interface BeginOptions {
   readonly connectTimeoutMs: number;
   /** The keys that its handlers need. The first statement locks those that are free. */
   readonly keys?: readonly string[] | undefined;
+  /** How long it may wait for the others, in milliseconds. Default: as long as a claim. */
+  readonly keyWaitMs?: number | undefined;
   /** Where the transactions of a lane get their connections. Default: from the pool. */
   readonly chain?: Chain | undefined;
   /** Whether several messages share the transaction. See `HandlerFormat`. */
@@ -65,8 +67,8 @@ export interface LaneTransaction {
   begun(): Promise<unknown> | undefined;
   /** Whether it has the locks of all its keys. Ask after `begun`. */
   hasKeys(): boolean;
-  /** Waits for these locks. Rejects with `KeyHeld` after `waitMs`, and with `busy` if the transaction must begin again. */
-  waitForKeys(waitMs: number): Promise<void>;
+  /** Waits for these locks. Rejects with `KeyHeld` after `keyWaitMs`, and with `busy` if the transaction must begin again. */
+  waitForKeys(): Promise<void>;
   /** Finds out whether statements of a handler may share a transaction. */
   review(texts: ReadonlySet<string>): Promise<Review>;
   /** Whether that still holds. */
@@ -203,8 +205,8 @@ export function laneTransaction(
     locked ||= lockedIn(rows);
   }
 
-  async function waitForKeys(waitMs: number): Promise<void> {
-    void connection.query(changeLockTimeoutSql, [String(waitMs)]);
+  async function waitForKeys(): Promise<void> {
+    void connection.query(changeLockTimeoutSql, [String(options.keyWaitMs ?? options.claimLockTimeoutMs)]);
     const locking = connection.query(lockKeysSql, [textArray(keys.toSorted())]);
     void connection.query(restoreLockTimeoutSql);
     const { rows } = await locking.catch((error: unknown) => {
@@ -332,7 +334,12 @@ export function laneTransaction(
     storeRecordsBehind: (messages) => storeBehind(behind, name, "records of a log", messages),
     keepResults: (results) => keepResults(behind, consumer, results),
     findResults: (digests) => findResults(own, consumer, digests),
-    lockEntities: (entities) => lockEntities(own, consumer, options.claimLockTimeoutMs, entities),
+    async lockEntities(entities) {
+      // Keys first: the transaction that has a key may be about to lock the same entity.
+      if (!locked) await asked;
+      if (!locked) await waitForKeys();
+      return lockEntities(own, consumer, options.claimLockTimeoutMs, entities);
+    },
     async moveEntities(moves) {
       await moveEntities(behind, consumer, moves);
     },

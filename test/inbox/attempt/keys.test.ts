@@ -9,6 +9,7 @@ import {
   idempotent,
   postgres,
   sql,
+  versions,
   type Inbox,
   type MessageHandler,
   type Processed,
@@ -184,6 +185,21 @@ for (const isolation of ["read committed", "repeatable read", "serializable"] as
     await first.release();
     assert.deepEqual(await second, { outcome: "applied", settle: "ack", result: 1 });
   });
+
+test("with versions, a message waits for the key before it locks the entity", async (t) => {
+  const kit = await testInbox(t, {
+    protect: versions({ entity: ({ key }) => key, version: ({ id }) => id }),
+  });
+  const inboxes = [kit.inbox, await otherProcess(t, kit), await otherProcess(t, kit)];
+  const slowly: MessageHandler = () => sleep(2);
+  const all = await Promise.all(
+    Array.from({ length: 90 }, (_, i) => inboxes[i % 3]!.process(keyed(String(i)), slowly)),
+  );
+  assert.deepEqual(
+    all.filter(({ settle }) => settle !== "ack"),
+    [],
+  );
+});
 
 test("a caller gets busy after handlerTimeoutMs, and no attempt is used up", async (t) => {
   const kit = await testInbox(t);
