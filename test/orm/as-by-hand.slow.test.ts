@@ -167,6 +167,18 @@ for (const version of [3, 4]) {
     onTestEnd(t, () => sql.end({ timeout: 1 }));
     const { logger, logged } = keepLog();
     const inbox = createInbox({ store: postgres(sql, { schema }), consumer: "shop", orm: sql, logger });
+    assert.throws(
+      () =>
+        createInbox({
+          store: postgres(sql, { schema }),
+          consumer: "shop",
+          orm: postgresJsClient(t, url, {}),
+        }),
+      {
+        code: "invalid-option",
+        message: /same client/,
+      },
+    );
     const work = async (db: postgresJs.TransactionSql, id: number) => {
       const made = await db`insert into ${db("account")} ${db({ id, balance: 5 })} returning balance`;
       await db.savepoint((inner) => inner`update account set balance = 1 / 0`).catch(ignore);
