@@ -6,7 +6,6 @@ import type { Store } from "../store/store.ts";
 import { stuckAfterMs } from "../store/stuck/stuck.ts";
 import type { Check, Problem } from "./check.ts";
 import { databaseChecks } from "./database-checks.ts";
-import { readFacts } from "./facts.ts";
 import { idChecks } from "./id-checks.ts";
 import { nameChecks } from "./name-checks.ts";
 import { upkeepChecks } from "./upkeep-checks.ts";
@@ -40,6 +39,7 @@ export async function doctor(store: Store, options: DoctorOptions = {}): Promise
   checkStore(store);
   const { now = Date.now, oldMs = 3_600_000 } = options;
   const afterMs = wholeNumber("stuckAfterMs", options.stuckAfterMs, stuckAfterMs, 0, 1e12);
+  const { readFacts } = await import("./facts.ts");
   const facts = await readFacts(store, now, { oldMs, stuckAfterMs: afterMs });
   return (Object.entries(checks) as [FindingCode, Check][]).flatMap(([code, check]) => {
     const found = check(facts);
