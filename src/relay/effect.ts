@@ -4,7 +4,7 @@ import { decodeUtf8 } from "../message/utf8.ts";
 import type { AsJson } from "../outbox/destinations.ts";
 import { digestToSend } from "../store/converted-effect.ts";
 import type { TakenEffect } from "../store/effects/deadlines.ts";
-import { sharedIdMode } from "../store/effects/shared-ids.ts";
+import { familyDigest, sharedIdMode } from "../store/effects/shared-ids.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
 
 /** An effect as its destination gets it. `Json`: the type of the `json` that it was requested with. */
@@ -40,6 +40,7 @@ export const orderOf = ({ tenant, key, digest }: Pick<TakenMessage, "tenant" | "
 
 export function effectOf(destination: string, taken: TakenEffect): Effect {
   const { id, payload } = taken;
+  const sharesId = taken.sharesId ?? taken.fingerprint.mode === sharedIdMode;
   const text = (): string | null => {
     if (payload === null) return null;
     const decoded = decodeUtf8(payload);
@@ -56,8 +57,8 @@ export function effectOf(destination: string, taken: TakenEffect): Effect {
     time: taken.time,
     headers: taken.headers,
     payload,
-    digest: digestToSend(destination, taken),
-    sharesId: taken.sharesId ?? taken.fingerprint.mode === sharedIdMode,
+    digest: sharesId ? familyDigest(destination, taken) : digestToSend(destination, taken),
+    sharesId,
     waitedMs: taken.waitedMs,
     attempt: taken.attempts + taken.deferrals + 1,
     text,

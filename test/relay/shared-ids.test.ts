@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { requestHeaders } from "../../src/brokers/http/request-headers.ts";
 import { outgoingMessage } from "../../src/brokers/rabbitmq/outgoing-message.ts";
+import { effectDigest } from "../../src/outbox/effect-id.ts";
 import { createOutbox } from "../../src/outbox/outbox.ts";
 import { again, sent } from "../../src/relay/answer.ts";
 import type { Destination } from "../../src/relay/destination.ts";
@@ -52,6 +53,39 @@ test("of producers with one id the first keeps it as its key, and each key stays
     subscriptions: [digest, digest],
     later: [digest, digest],
   });
+});
+
+test("versions and corrections of a producer share one key, whether or not it was first", async (t) => {
+  const place = await testOutbox(t);
+  const keys: Record<string, string | undefined> = {};
+  const there: Destination = {
+    sendsIdAsKey: true,
+    async deliver(given) {
+      keys[given.producer] = requestHeaders(given, {})["idempotency-key"];
+      return sent();
+    },
+  };
+  const digestOf = (producer: string): string =>
+    `"sha256-${effectDigest("there", { tenant: "", producer, id: "charge/1" })}"`;
+  const expected = {
+    "orders@2": '"charge/1"',
+    "orders@3": '"charge/1"',
+    "billing@2": digestOf("billing"),
+    orders: '"charge/1"',
+    "orders#fix": '"charge/1"',
+    "orders@3#fix": '"charge/1"',
+    billing: digestOf("billing"),
+    "billing#fix": digestOf("billing"),
+    "orders@eu": digestOf("orders@eu"),
+    "orders@eu@2": digestOf("orders@eu"),
+  };
+  const producers = Object.keys(expected);
+  for (const producer of producers.slice(0, 3)) await request(place, producer);
+  await startRelay(t, place, { there });
+  await until(place.waiting, (waiting) => waiting.length === 0);
+  for (const producer of producers.slice(3)) await request(place, producer);
+  await until(place.waiting, (waiting) => waiting.length === 0);
+  assert.deepEqual(keys, expected);
 });
 
 test("effects that an older release has tried keep their key", async (t) => {
