@@ -1,7 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { longestTimerMs } from "../../util/back-off.ts";
+import { ignore } from "../../errors.ts";
 import { nextDelay } from "../../queue/retry.ts";
 import { announce } from "../report/announce.ts";
+import { isRecalled } from "../run/source-pause.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { leave } from "./blocked-keys.ts";
@@ -10,9 +11,11 @@ import type { Failure } from "./failure-policy.ts";
 import type { Keeper } from "./keep-messages.ts";
 import { quarantineItem } from "./quarantine-item.ts";
 
+const lookMs = 250;
+
 /**
  * With `order: "block"`, makes the lane wait before it tries a failed message again. Resolves with true when
- * it should be tried, and with false if it went to quarantine or the worker is stopping.
+ * it should be tried, and with false if it went to quarantine, or a stop or a pause gives it back.
  */
 export async function waitInLane(
   { stopping, stash }: Keeper,
@@ -25,11 +28,12 @@ export async function waitInLane(
   announce(context, item, { outcome: "failed", error: failure.error });
   const key = item.order;
   const canStash = item.pending === undefined && key !== undefined;
+  const mustGoBack = (): boolean => canStash && item.delivery !== undefined && isRecalled(item.delivery);
   await context.aside(async () => {
-    await pause(delayMs, stopping);
+    await pause(delayMs, stopping, mustGoBack);
     if (!canStash) await context.pause.over(stopping);
   });
-  if (!stopping.aborted && !(canStash && context.pause.isOn)) return true;
+  if (!stopping.aborted && !mustGoBack() && !(canStash && context.pause.isOn)) return true;
   // Later messages of the lane must not run either. They join this one, and a stop or a pause gives all of them back.
   if (canStash) stash.add(item, key, 0);
   else leave(context, item);
@@ -57,7 +61,8 @@ async function delayFor(context: LaneContext, item: Item, failure: Failure): Pro
   return delayMs;
 }
 
-async function pause(ms: number, stopping: AbortSignal): Promise<void> {
-  for (let leftMs = ms; leftMs > 0 && !stopping.aborted; leftMs -= longestTimerMs)
-    await sleep(Math.min(leftMs, longestTimerMs), undefined, { signal: stopping }).catch(() => undefined);
+async function pause(ms: number, stopping: AbortSignal, endsEarly: () => boolean): Promise<void> {
+  const endsAt = performance.now() + ms;
+  for (let leftMs = ms; leftMs > 0 && !stopping.aborted && !endsEarly(); leftMs = endsAt - performance.now())
+    await sleep(Math.min(leftMs, lookMs), undefined, { signal: stopping }).catch(ignore);
 }

@@ -15,6 +15,12 @@ export interface SourcePauseParts {
 
 const lookMs = 250;
 
+/** The deliveries that were in hand when their source paused. */
+const recalledBy = new WeakMap<Delivery, SourcePause>();
+
+/** Whether the source stays paused until this delivery is settled or given back, even if the consumer was resumed. */
+export const isRecalled = (delivery: Delivery): boolean => recalledBy.get(delivery)?.isOn === true;
+
 /**
  * Pauses a source while its consumer is paused, and gives back what the run has in hand. That happens after begun handlers have ended,
  * and in the order of arrival, so that no later message of a key comes again before an earlier one.
@@ -73,6 +79,7 @@ export class SourcePause {
     };
     while (await waitWhile(() => !this.#isOn && !context.pause.isOn)) {
       this.#isOn = this.#isPausing = true;
+      for (const delivery of inHand.deliveries()) recalledBy.set(delivery, this);
       await this.#tell("pause", () => source.pause?.());
       this.#isPausing = false;
       this.releaseIfDone();

@@ -1,0 +1,49 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { createAdmin, createMessage, retryIn, type Intake, type Source } from "../../../src/index.ts";
+import { onTestEnd } from "../../support/cleanup.ts";
+import { gate, until } from "../../support/wait.ts";
+import { message, testInbox } from "../support.ts";
+
+const who = { by: "ann", why: "a test" };
+
+for (const when of ["before the pause", "after the resume"])
+  test(`with order "block", a source resumes although a message began to wait ${when}`, async (t) => {
+    const { inbox, store } = await testInbox(t, { consumer: "blocked", order: "block" });
+    const admin = createAdmin({ store });
+    const told: string[] = [];
+    const handled: string[] = [];
+    const fails = gate();
+    const deliveries = ["first", "second"].map((id) => ({
+      received: createMessage(message(id, { key: "k" })),
+      redelivered: false,
+    }));
+    const source: Source = {
+      name: "memory",
+      start: async (intake: Intake) => void intake.deliver(deliveries),
+      async settle(settlements) {
+        for (const [delivery, { kind }] of settlements)
+          told.push(`${kind} ${deliveries.findIndex((one) => one === delivery)}`);
+      },
+      pause: async () => void told.push("pause"),
+      resume: async () => void told.push("resume"),
+      stop: async () => undefined,
+      close: async () => undefined,
+    };
+    if (when === "before the pause") fails.open();
+    const run = inbox.run(source, async ({ id }) => {
+      handled.push(id);
+      await fails.opened;
+      return retryIn(3_600_000);
+    });
+    onTestEnd(t, async () => void (await run.stop()));
+    await until(() => handled.length > 0);
+    await admin.pause("blocked", who);
+    await until(() => told.includes("pause"));
+    await admin.resume("blocked", who);
+    await until(async () => !(await run.health()).paused);
+    fails.open();
+    await until(() => told.includes("resume"));
+    assert.deepEqual(told, ["pause", "release 0", "release 1", "resume"]);
+    assert.deepEqual(handled, ["first"]);
+  });
