@@ -8,7 +8,7 @@ import { postponed } from "./verdict.ts";
 export const probeCandidates = 256;
 
 /**
- * Keeps one effect to try a paused destination with, if possible one that has not failed, and those that only have to expire.
+ * Keeps one effect to try a paused destination with, the one that has failed least often, and those that only have to expire.
  * The others go back. Those that must still wait are put off, so that the next look finds what is behind them.
  */
 export function keepProbe(
@@ -29,7 +29,9 @@ export function keepProbe(
     else allowed.push(taken);
   }
   const alive = allowed.filter(({ expired }) => !expired);
-  const probe = alive.find(isFresh) ?? alive[0];
+  const probe = alive.toSorted((a, b) => failuresOf(a) - failuresOf(b))[0];
   for (const taken of alive) if (taken !== probe) hand.leaveLast(taken);
   return allowed.filter((taken) => taken.expired || taken === probe);
 }
+
+const failuresOf = ({ attempts, deferrals }: TakenMessage): number => attempts + deferrals;

@@ -98,6 +98,24 @@ for (const recipientOf of [undefined, () => "customer"]) {
   });
 }
 
+test("a paused destination is not tried with the same bad effect each time", async (t) => {
+  const place = await testOutbox(t);
+  const effects = times(12, (i) => effect(`e${i}`));
+  await place.commit((client) => place.outbox.sendAll(client, effects));
+  const probes: string[] = [];
+  const there: Destination = {
+    retry: { delayMs: 0 },
+    async deliver({ id, attempt }) {
+      if (attempt === 1) return again("429", { fault: "destination", pauseMs: 500 });
+      probes.push(id);
+      return id === probes[0] ? away : sent();
+    },
+  };
+  await startRelay(t, place, { there });
+  await until(place.waiting, (waiting) => waiting.length === 1);
+  assert.notEqual(probes[1], probes[0]);
+});
+
 test("someone can end a pause from another process, and delayed effects keep waiting", async (t) => {
   const place = await testOutbox(t);
   const long = again("429", { fault: "destination", pauseMs: 3_600_000 });
