@@ -1,4 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
+import { errorToLog } from "../../message/error-text.ts";
 import { isRejected, type Message } from "../../message/message.ts";
 import { decodingSource } from "../../inbox/run/decoding-source.ts";
 import type { Delivery, Intake, Source } from "../../inbox/source.ts";
@@ -31,6 +32,15 @@ export function chosenSource(given: Source, { choose, onChoice }: ChosenSourceOp
     return [];
   }
 
+  async function acknowledge(intake: Intake, deliveries: readonly Delivery[]): Promise<void> {
+    try {
+      await source.settle(deliveries.map((delivery) => [delivery, { kind: "ack" }]));
+    } catch (error) {
+      // The broker delivers these again, and they are left out again.
+      intake.warn(`Messages that the replay leaves out were not acknowledged: ${errorToLog(error)}`);
+    }
+  }
+
   async function deliver(intake: Intake, deliveries: readonly Delivery[]): Promise<void> {
     const messages = deliveries.flatMap(({ received }) => (isRejected(received) ? [] : [received]));
     const choices = messages.length === 0 ? [] : await choicesOf(messages, intake);
@@ -46,7 +56,7 @@ export function chosenSource(given: Source, { choose, onChoice }: ChosenSourceOp
       skipped.push(delivery);
       return false;
     });
-    if (skipped.length > 0) await source.settle(skipped.map((delivery) => [delivery, { kind: "ack" }]));
+    if (skipped.length > 0) await acknowledge(intake, skipped);
     if (chosen.length > 0) await intake.deliver(chosen);
   }
 
