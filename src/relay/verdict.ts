@@ -31,7 +31,8 @@ export function verdictOf(
     holdsKey: settings.afterRefusal === "wait",
   } as const;
   if (isRefused(answer)) return { ...quarantined, outcome: "rejected", code: "destination-refused" };
-  const outcome = answer.ambiguous ? "ambiguous" : "failed";
+  // A relay that died with the effect in hand recorded no attempt, and the effect does not stay a suspect.
+  const outcome = answer.ambiguous || taken.suspect ? "ambiguous" : "failed";
   if (counts && taken.attempts + 1 >= settings.retry.counted.maxAttempts)
     return { ...quarantined, outcome, code: "attempts-exhausted" };
   const policy = counts || answer.fault === "effect" ? settings.retry.counted : settings.retry.uncounted;

@@ -64,6 +64,27 @@ test("an effect that expires after a timeout, or after its relay died, may have 
   assert.ok(logged.some((line) => /^warn: .*"failed".*has expired\. It was not sent/.test(line)));
 });
 
+test("an effect whose relay died may have arrived, also after a plain failure and later effects", async (t) => {
+  const place = await testOutbox(t);
+  await openDestination(place.store);
+  await place.commit((client) => place.outbox.send(client, effect("died")));
+  await takeEffects(place.store);
+  await place.pool.query(
+    "update slot set leased_until = now() - interval '1 second' where leased_until is not null",
+  );
+  const there = ({ id }: Effect) => (id === "died" ? again("busy", { afterMs: hourMs }) : sent());
+  await startRelay(t, place, { there });
+  await until(place.attempts, (attempts) => attempts.length === 1);
+  const others = Array.from({ length: 400 }, (_, i) => effect(`other-${i}`));
+  await place.commit((client) => place.outbox.sendAll(client, others));
+  await until(place.attempts, (attempts) => attempts.length === 401);
+  assert.equal((await place.pool.query("select from slot where suspect_to is not null")).rowCount, 0);
+  await place.pool.query("update waiting set expires_at = now()");
+  await createAdmin({ store: place.store }).retryNow({ destination: "there" });
+  await until(place.waiting, (waiting) => waiting.length === 0);
+  assert.deepEqual(await outcomesOf(place, ["died"]), ["ambiguous"]);
+});
+
 test("after retry.maxElapsedMs an effect is not sent again until someone decides", async (t) => {
   const place = await testOutbox(t);
   const admin = createAdmin({ store: place.store });
