@@ -35,13 +35,12 @@ const claim = "insert into seen values ('books', $1) on conflict do nothing";
 const names = new Map<string, string>();
 
 /** Gives each statement a name. */
-const naming = (tx: Tx): Tx =>
-  ({
-    query(text: string, values: unknown[]) {
-      if (!names.has(text)) names.set(text, `statement ${names.size}`);
-      return (tx as HandlerTx).query({ name: names.get(text)!, text, values });
-    },
-  }) as Tx;
+const naming = (tx: Tx): Tx => ({
+  query(text: string, values: unknown[]) {
+    if (!names.has(text)) names.set(text, `statement ${names.size}`);
+    return (tx as HandlerTx).query({ name: names.get(text)!, text, values });
+  },
+});
 
 /** The handler of a workload, with plain or named statements. */
 const handlerOf = ({ handle, named }: Workload, backlog: Backlog): Workload["handle"] =>

@@ -64,9 +64,9 @@ const isDocument = (name: unknown): name is DocumentFormatName =>
 
 /** Creates the format with this name. Throws `invalid-option`. */
 export function byName<Name extends FormatName>(name: Name, options?: FormatOptions[Name]): Format {
-  if (isDocument(name)) return ofDocuments[name](options as never);
-  if (name === "debezium-change") return debeziumChange(options as never);
-  if (name === "debezium-outbox") return debeziumOutbox(options as never);
+  if (isDocument(name)) return ofDocuments[name](options);
+  if (name === "debezium-change") return debeziumChange(options);
+  if (name === "debezium-outbox") return debeziumOutbox(options);
   return current.byName(name as current.FormatName, options as never);
 }
 

@@ -17,6 +17,7 @@ type Body<Json> = unknown extends Json
 /** An effect for one of the declared destinations, with the body that this destination takes. */
 export type ToDestination<Effect> = IfDeclared<
   Omit<Effect, "destination" | "json" | "payload"> &
+    // eslint-disable-next-line @typescript-eslint/no-redundant-type-constituents -- It is `never` only until a user declares destinations.
     {
       [Name in keyof Destinations]: { readonly destination: Name } & Body<Destinations[Name]>;
     }[keyof Destinations],

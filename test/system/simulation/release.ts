@@ -3,9 +3,10 @@ import { pathToFileURL } from "node:url";
 import { build, type BuildOptions } from "esbuild";
 import { forNode } from "../../../scripts/bundle.ts";
 import { releasedPackage } from "../../releases/build-release.ts";
+import type * as product from "./product.ts";
 
 /** The public API. An older release lacks some of it. */
-export type Product = typeof import("./product.ts");
+export type Product = typeof product;
 
 /** The releases whose processes may run during an upgrade, oldest first, and the working tree. */
 export const releaseNames = ["4b8679f", "a35947f0", "src"] as const;

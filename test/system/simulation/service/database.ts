@@ -59,7 +59,7 @@ export async function openDatabase({ setup, databaseUrl, name }: Start): Promise
         pool,
         orm,
         throughOrm: async (db, text, values) =>
-          (db as typeof orm).raw(text.replaceAll(/\$\d+/g, "?"), values as string[]),
+          (await (db as typeof orm).raw(text.replaceAll(/\$\d+/g, "?"), values as string[])) as unknown,
       };
     }
   }

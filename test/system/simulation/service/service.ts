@@ -1,7 +1,7 @@
 // One process of the simulated service: runs, a receiver, workers and a relay, on one pool.
 import { createServer, type RequestListener } from "node:http";
 import { text } from "node:stream/consumers";
-import type { InboxOptions, Logger, Run, Work } from "transactional-inbox";
+import type { Logger, Run, Work } from "transactional-inbox";
 import type { RequestHandler } from "transactional-inbox/http";
 import {
   consumer,
@@ -79,7 +79,7 @@ const inbox = core.createInbox({
   retry: { delayMs: 30, maxDelayMs: 300, maxAttempts },
   ...(setup.protect === "versions" ? {} : { order: setup.order }),
   ...aroundOf(setup),
-} as InboxOptions);
+});
 const outboxOf: Application["outboxOf"] = (schema) =>
   core.createOutbox({ store: core.postgres(pool, { schema }), producer: consumer });
 const application: Application = {

@@ -1,6 +1,6 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { ReplayHandler, ReplayPolicy, ReplaySource } from "transactional-inbox/replay";
+import type { ReplayPolicy, ReplaySource } from "transactional-inbox/replay";
 import type { Random } from "../../../../examples/demo/random.ts";
 import { consumer } from "../protocol.ts";
 import { aroundOf, formatOf, handlerOf } from "../service/application.ts";
@@ -39,7 +39,7 @@ export async function replayHistory(world: World, random: Random): Promise<strin
     store,
     source,
     policy: policies[kind],
-    handler: handler as ReplayHandler,
+    handler: handler,
     inbox: { logger, ...aroundOf(setup) },
     ...decider,
   });
