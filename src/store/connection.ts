@@ -135,12 +135,19 @@ export const transaction = <T>(
 ): Promise<T> =>
   withDriverConnection(store, async (connection) => {
     void connection.query(begin);
-    const answer = await work(over(store, connection));
+    // Many statements are not awaited. If one of them fails, only its error tells whether to try again.
+    let failure: unknown;
+    const noting: Query = <Row>(text: string, values?: readonly unknown[]) => {
+      const sent = connection.query<Row>(text, values);
+      sent.catch((error: unknown) => (failure ??= error));
+      return sent;
+    };
+    const answer = await work(connectionOver(store, noting));
     if (answer instanceof Undone) {
       await connection.query("rollback");
       return answer.value;
     }
-    await commit(connection);
+    await commit(connection, () => failure);
     return answer;
   });
 
@@ -173,8 +180,12 @@ export const undone = <T>(value: T): Undone<T> => new Undone(value);
 const over = (store: StoreFacts, connection: DriverConnection): Connection =>
   connectionOver(store, (text, values) => connection.query(text, values));
 
-async function commit(connection: DriverConnection): Promise<void> {
+async function commit(connection: DriverConnection, cause?: () => unknown): Promise<void> {
   const { command } = await connection.query("commit");
   if (command === "COMMIT") return;
-  throw new InboxError("commit-refused", "The server answered COMMIT with ROLLBACK: a statement had failed.");
+  throw new InboxError(
+    "commit-refused",
+    "The server answered COMMIT with ROLLBACK: a statement had failed.",
+    { cause: cause?.() },
+  );
 }
