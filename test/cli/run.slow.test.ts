@@ -211,7 +211,7 @@ test("wrong usage ends with 2 before any database is asked", async (t) => {
     [["missing.ts", "--source", "-"], /There is no file missing\.ts/],
     [[handlerPath("none"), "--source", "-"], /exports no handler/],
     [[credit, "--source", "-", "--id-path", "id"], /--producer/],
-    [[credit, "--source", "-", "--identity", "cloudevents", "--id-path", "id"], /does not use --id-path/],
+    [[credit, "--source", "-", "--identity", "cloudevents", "--id-path", "no"], /does not use --id-path/],
     [[credit, "--source", "-", "--lanes", "0"], /whole number/],
   ];
   for (const [args, message] of table) {
