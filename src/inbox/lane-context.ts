@@ -13,7 +13,7 @@ import type { Witness } from "../store/witness.ts";
 import { Upkeep } from "./maintenance/upkeep.ts";
 import { answerCaller } from "./failure/answer-caller.ts";
 import type { FailurePolicy } from "./failure/failure-policy.ts";
-import { Suspects } from "./failure/suspects.ts";
+import { Suspects } from "./crash/suspects.ts";
 import { createHandlerUsage, type HandlerUsage } from "./handlers/handler-usage.ts";
 import { createIdentify, type Identify } from "./identify.ts";
 import { InFlight } from "./in-flight.ts";
@@ -25,7 +25,7 @@ import { Pace } from "./worker/pace.ts";
 import type { Protection } from "./protection.ts";
 import { Sharing } from "./sharing/sharing.ts";
 import { watchIds } from "./report/watch-ids.ts";
-import { HandlerBreakers } from "./failure/handler-breaker.ts";
+import { HandlerBreakers } from "./breaker/handler-breaker.ts";
 import { Pause } from "./worker/pause.ts";
 import { noSource } from "./routing/source-names.ts";
 

@@ -6,7 +6,7 @@ import { partsOf } from "../failure/split.ts";
 import { leaveQueue } from "../failure/leave-queue.ts";
 import { quarantineDoubtful } from "../failure/quarantine-doubtful.ts";
 import { quarantineItem } from "../failure/quarantine-item.ts";
-import { storeAway } from "../failure/store-away.ts";
+import { storeAway } from "../outage/store-away.ts";
 import { hasFormerIdentity, takeFormerIdentities } from "../claim/former-identities.ts";
 import type { Batch } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";

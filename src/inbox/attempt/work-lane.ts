@@ -1,5 +1,5 @@
-import { besideWitness } from "../failure/lost-connection.ts";
-import { withoutWithdrawn } from "../failure/withdrawn.ts";
+import { besideWitness } from "../crash/lost-connection.ts";
+import { withoutWithdrawn } from "../outage/withdrawn.ts";
 import type { Batch } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Lane } from "../worker/lanes.ts";

@@ -9,11 +9,11 @@ import { classifyError, isStoreAway } from "./classify-error.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { failedAlone } from "./failed-alone.ts";
-import { connectionLost } from "./lost-connection.ts";
+import { connectionLost } from "../crash/lost-connection.ts";
 import { busy, failUncounted, hindered, keyHeld } from "./not-at-fault.ts";
 import { split, tellRetry } from "./split.ts";
-import { isOwnStoreAway, storeAway } from "./store-away.ts";
-import { withoutWithdrawn } from "./withdrawn.ts";
+import { isOwnStoreAway, storeAway } from "../outage/store-away.ts";
+import { withoutWithdrawn } from "../outage/withdrawn.ts";
 
 /** PostgreSQL's code for a lock timeout. */
 const lockNotAvailable = "55P03";

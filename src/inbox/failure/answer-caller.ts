@@ -3,7 +3,7 @@ import { settle } from "../settle.ts";
 import { countFailure, noteUncounted } from "./count-failure.ts";
 import type { FailurePolicy } from "./failure-policy.ts";
 import { quarantineItem } from "./quarantine-item.ts";
-import { spareIfAllFail } from "./spare.ts";
+import { spareIfAllFail } from "../breaker/spare.ts";
 
 /** For `process` and the like: tells the caller when to deliver a failed message again, and keeps nothing. */
 export const answerCaller: FailurePolicy = {

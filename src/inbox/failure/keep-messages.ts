@@ -10,7 +10,7 @@ import { putOff } from "./put-off.ts";
 import { quarantineDoubtful } from "./quarantine-doubtful.ts";
 import { quarantineItem } from "./quarantine-item.ts";
 import { waitInLane } from "./wait-in-lane.ts";
-import { spareIfAllFail } from "./spare.ts";
+import { spareIfAllFail } from "../breaker/spare.ts";
 
 /** What a worker keeps messages with. */
 export interface Keeper {

@@ -8,7 +8,7 @@ import type { LaneContext } from "../lane-context.ts";
 import { settle } from "../settle.ts";
 import { leave, leaveFollowers } from "./blocked-keys.ts";
 import type { Failure } from "./failure-policy.ts";
-import { sparedDelayMs } from "./spare.ts";
+import { sparedDelayMs } from "../breaker/spare.ts";
 
 /** An item with its body, as the store keeps it. */
 export const storedMessage = ({ message, ...item }: Item): StoredMessage => ({

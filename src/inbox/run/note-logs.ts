@@ -1,6 +1,6 @@
 import type { LogNotes } from "../../store/logs/settled-records.ts";
 import { answerWithin } from "../../util/within.ts";
-import { withdraw } from "../failure/withdrawn.ts";
+import { withdraw } from "../outage/withdrawn.ts";
 import type { Source } from "../source.ts";
 
 const answerMs = 10_000;

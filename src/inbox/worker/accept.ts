@@ -6,7 +6,7 @@ import { busy, failUncounted } from "../failure/not-at-fault.ts";
 import { storedMessage } from "../failure/put-off.ts";
 import { quarantineDoubtful } from "../failure/quarantine-doubtful.ts";
 import { partsOf } from "../failure/split.ts";
-import { withoutWithdrawn } from "../failure/withdrawn.ts";
+import { withoutWithdrawn } from "../outage/withdrawn.ts";
 import { hasFormerIdentity, takeFormerIdentities } from "../claim/former-identities.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";

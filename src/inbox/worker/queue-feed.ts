@@ -17,7 +17,7 @@ import { createItem, type Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Lanes } from "./lanes.ts";
 import type { Processed } from "../outcome.ts";
-import { Prober } from "../failure/prober.ts";
+import { Prober } from "../breaker/prober.ts";
 import { RouteReport } from "../routing/route-report.ts";
 import type { Router } from "../routing/router.ts";
 import { sourceOfTaken } from "../routing/source-names.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { HandlerBreaker } from "../../../src/inbox/failure/handler-breaker.ts";
+import { HandlerBreaker } from "../../../src/inbox/breaker/handler-breaker.ts";
 import { byType, createAdmin, type MessageHandler } from "../../../src/index.ts";
 import { runOf } from "../memory-run.ts";
 import { message, recordEffect, testInbox } from "../support.ts";

@@ -5,7 +5,7 @@ import { busy, failUncounted } from "../failure/not-at-fault.ts";
 import { quarantineItem } from "../failure/quarantine-item.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import type { Lane } from "./lanes.ts";
+import type { Lane } from "../worker/lanes.ts";
 
 /** A slot that was not given back shows that its worker died. A broker can have other reasons to deliver again. */
 const needsCare = (guard: CrashGuard, item: Item): boolean =>

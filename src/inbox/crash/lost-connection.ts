@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { hasCode } from "../../errors.ts";
 import { openWitness } from "../../store/witness.ts";
-import type { Blame } from "./blame.ts";
+import type { Blame } from "../failure/blame.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { failedAlone } from "./failed-alone.ts";
-import { partsOf, tellRetry } from "./split.ts";
-import { storeAnswers, storeAway } from "./store-away.ts";
-import { createStoreWatch } from "./store-watch.ts";
+import { failedAlone } from "../failure/failed-alone.ts";
+import { partsOf, tellRetry } from "../failure/split.ts";
+import { storeAnswers, storeAway } from "../outage/store-away.ts";
+import { createStoreWatch } from "../outage/store-watch.ts";
 
 /**
  * Decides what to try after the connection ended while handlers ran. A restart or a failover ends the

@@ -1,10 +1,10 @@
 import { causes, InboxError } from "../../errors.ts";
 import { ping } from "../../store/ping.ts";
 import type { Store } from "../../store/store.ts";
-import { isStoreAway } from "./classify-error.ts";
+import { isStoreAway } from "../failure/classify-error.ts";
 import type { Batch } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { failUncounted } from "./not-at-fault.ts";
+import { failUncounted } from "../failure/not-at-fault.ts";
 
 /**
  * For a batch that met a database that is away, so no message is at fault. Waits for it if it may, and tries
