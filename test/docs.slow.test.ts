@@ -12,7 +12,7 @@ import { examplesOf, runExample } from "./support/run-example.ts";
 const root = resolve(import.meta.dirname, "..");
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
 
-const documents = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md"].concat(
+const documents = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "examples/two-services/README.md"].concat(
   readdirSync(join(root, "docs"), { recursive: true, encoding: "utf8" })
     .filter((path) => path.endsWith(".md"))
     .map((path) => join("docs", path)),
@@ -24,10 +24,10 @@ const blocks = (path: string, language: string): string[] =>
     (match) => match[1] ?? "",
   );
 
-test("every test that docs/guarantees.md names exists in the file it names", () => {
+test("every test that test/guarantees.md names exists in the file it names", () => {
   const flat = (text: string): string => text.replace(/\s+/g, " ");
   let named = 0;
-  for (const [, path = "", list = ""] of read("docs/guarantees.md").matchAll(/\| (test\/\S+) \| (.*)/g)) {
+  for (const [, path = "", list = ""] of read("test/guarantees.md").matchAll(/\| (test\/\S+) \| (.*)/g)) {
     const source = flat(read(path));
     for (const [, name = ""] of list.matchAll(/“(.*?)”/g)) {
       assert.ok(source.includes(name), `${path} has no test “${name}”`);
@@ -38,10 +38,10 @@ test("every test that docs/guarantees.md names exists in the file it names", () 
 });
 
 test("every promise of docs/guarantees.md has a test", () => {
-  const page = read("docs/guarantees.md");
-  const promises = [...page.matchAll(/^## (\d+)\. /gm)];
+  const tests = read("test/guarantees.md");
+  const promises = [...read("docs/guarantees.md").matchAll(/^(\d+)\. /gm)];
   assert.equal(promises.length, 14);
-  for (const [, number] of promises) assert.ok(page.includes(`\n| ${number} | test/`), `promise ${number}`);
+  for (const [, number] of promises) assert.ok(tests.includes(`\n| ${number} | test/`), `promise ${number}`);
 });
 
 const anchorsOf = (path: string): string[] =>
@@ -74,16 +74,16 @@ test("the README names every page", () => {
   );
 });
 
-test("docs/metrics.md names every event that there is and no other", () => {
+test("docs/signals.md names every event that there is and no other", () => {
   const declared = read("src/observe/events.ts").split("export interface Events {")[1]!.split("\n}")[0]!;
   const names = [...declared.matchAll(/^  readonly "?([a-z-]+)"?: \{/gm)].map(([, name]) => name);
   assert.ok(names.length >= 10);
-  const named = [...read("docs/metrics.md").matchAll(/^\| `([a-z-]+)` \| `/gm)].map(([, name]) => name);
+  const named = [...read("docs/signals.md").matchAll(/^\| `([a-z-]+)` \| `/gm)].map(([, name]) => name);
   assert.deepEqual(named.sort(), names.sort());
 });
 
-test("docs/metrics.md says of every metric what it means and what to do", () => {
-  const rows = [...read("docs/metrics.md").matchAll(/^\| `(inbox_\w+)` \| .+ \| .+ \|$/gm)];
+test("docs/signals.md says of every metric what it means", () => {
+  const rows = [...read("docs/signals.md").matchAll(/^\| `(inbox_\w+)` \| .+ \| .+ \|$/gm)];
   assert.deepEqual(
     rows.map(([, name]) => name),
     metrics.map(prometheusName),

@@ -6,11 +6,12 @@ import { killsIn, type PlayResult } from "../../examples/two-services/play/resul
 import type { Order, OrderPlaced } from "../../examples/two-services/order-placed.ts";
 import { commandsOf, runDocumented, type Ended } from "../support/documented-command.ts";
 
-const [, fromDatabaseToDatabase = "", throughRabbitmq = "", atTheWorstMoments = ""] =
-  commandsOf("docs/end-to-end.md");
+const [, fromDatabaseToDatabase = "", throughRabbitmq = "", atTheWorstMoments = ""] = commandsOf(
+  "examples/two-services/README.md",
+);
 
-test("the commands of docs/end-to-end.md are those that the tests run", () => {
-  assert.deepEqual(commandsOf("docs/end-to-end.md"), [
+test("the commands of examples/two-services/README.md are those that the tests run", () => {
+  assert.deepEqual(commandsOf("examples/two-services/README.md"), [
     "npm ci",
     "npm run example -- --broker none --seconds 20",
     "AMQP_URL=amqp://guest:guest@127.0.0.1:5672 npm run example",

@@ -107,7 +107,7 @@ for (const kind of brokers) {
       /"p-3"/,
     );
 
-    await recipe(["incidents.md", "inbox pause"]);
+    await recipe(["pending.md", "inbox pause"]);
     await until(
       () => run.health(),
       ({ paused }) => paused,
@@ -115,7 +115,7 @@ for (const kind of brokers) {
     await queue.send([paying("p-5", "a", 1_000)]);
     assert.match(await recipe(["quarantine.md", "inbox status"], {}, 3), /accounting +paused/);
     assert.equal(await balance(), 111);
-    await recipe(["incidents.md", "inbox resume"]);
+    await recipe(["pending.md", "inbox resume"]);
     await until(async () => (await balance()) === 1_111);
 
     writeFileSync("sent.txt", "p-1\np-2\np-4\np-5\np-6\n");

@@ -4,7 +4,7 @@ import { killsIn, type PlayResult } from "../../../examples/two-services/play/re
 import { service } from "../../support/services/service.ts";
 import { commandsOf, runDocumented, type Ended } from "../../support/documented-command.ts";
 
-const command = commandsOf("docs/end-to-end.md").find((text) => text.includes("chain"))!;
+const command = commandsOf("examples/two-services/README.md").find((text) => text.includes("chain"))!;
 const kills = 15;
 
 function holds({ code, stdout, stderr }: Ended): void {

@@ -1,0 +1,54 @@
+import { processMetrics, storeMetrics, type Metric } from "../src/observe/metrics.ts";
+import { prometheusName } from "../src/telemetry/prometheus.ts";
+import { commentOf, membersOf, type PublicApi } from "./public-api.ts";
+
+const inCode = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(", ");
+
+const metricTable = (metrics: Readonly<Record<string, Metric>>): readonly string[] => [
+  "| metric | type | labels | meaning |",
+  "| --- | --- | --- | --- |",
+  ...Object.values(metrics).map((metric) => {
+    const labels = inCode(metric.attributes.map((name) => name.replaceAll(".", "_")));
+    return `| \`${prometheusName(metric)}\` | ${metric.type} | ${labels} | ${metric.description} |`;
+  }),
+];
+
+function eventTable({ checker, modules }: PublicApi): readonly string[] {
+  const { symbol } = modules.get("transactional-inbox")!.find(({ name }) => name === "Events")!;
+  return [
+    "| event | facts | when |",
+    "| --- | --- | --- |",
+    ...membersOf(checker.getDeclaredTypeOfSymbol(symbol)).map((event) => {
+      const facts = membersOf(checker.getTypeOfSymbol(event)).map(({ name }) => name);
+      return `| \`${event.name}\` | ${inCode(facts)} | ${commentOf(checker, event)} |`;
+    }),
+  ];
+}
+
+/** The text of `docs/signals.md`, made from the definitions of the metrics and the events. */
+export const signalsDocument = (api: PublicApi): string =>
+  [
+    "# Metrics and events",
+    "",
+    "`npm run docs` writes this page from `src/observe`. [Metrics, traces and events](metrics.md) shows how to collect them.",
+    "",
+    "## Metrics",
+    "",
+    "These are the names in Prometheus. OpenTelemetry has them with dots and without the unit: `inbox.claim.duration`.",
+    "A label has at most 100 values in each process. Further ones count as `other`.",
+    "",
+    "Each process counts these, so add them up. Use `max` for lock waits, and for the lag of sources other than Kafka:",
+    "every process sees the whole of those. Lock waits need the option `store`, and short ones are undercounted.",
+    "",
+    ...metricTable(processMetrics),
+    "",
+    "These need the option `store`, and are read from the database at most every five seconds. They are the same in every",
+    "process, so use `max`. Stuck messages and effects are counted up to about 1,000.",
+    "",
+    ...metricTable(storeMetrics),
+    "",
+    "## Events",
+    "",
+    ...eventTable(api),
+    "",
+  ].join("\n");
