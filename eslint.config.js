@@ -4,7 +4,16 @@ import tseslint from "typescript-eslint";
 // awaited, a branch that cannot be taken. Style is the formatter's.
 export default tseslint.config(
   {
-    ignores: ["dist", "node_modules", ".inbox", ".cache", "examples/rabbitmq-prisma", "**/*.mjs", "**/*.js"],
+    ignores: [
+      "dist",
+      "node_modules",
+      ".inbox",
+      ".cache",
+      "examples/billing",
+      "examples/rabbitmq-prisma",
+      "**/*.mjs",
+      "**/*.js",
+    ],
   },
   tseslint.configs.recommendedTypeChecked,
   {

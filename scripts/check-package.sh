@@ -107,4 +107,16 @@ code=0
 echo '{"id":3,"account":"a","kind":"refund"}' | npx --no-install inbox run handler.ts --source - "${plain[@]}" || code=$?
 test "$code" -eq 3
 
+# The example service, as its README says, against the packed declarations.
+cp -r "$work/package/examples/billing" "$work/billing"
+cd "$work/billing"
+npm install --silent --no-audit --no-fund "$tarball"
+npm test
+sed 's/destination: "email"/destination: "emial"/' handlers.ts >misspelled.ts
+if npx --no-install tsc >out.txt; then
+  echo "a misspelled destination must not compile" >&2
+  exit 1
+fi
+grep -q '^misspelled.ts.*"emial"' out.txt
+
 echo "package: fine"

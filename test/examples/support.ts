@@ -1,11 +1,12 @@
 import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import pg from "pg";
 import { bundle } from "../../scripts/bundle.ts";
 import { migrate } from "../../src/index.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
+import { packageSources } from "../support/package-sources.ts";
 import { testPool, testUrl } from "../support/postgres.ts";
 
 const root = resolve(import.meta.dirname, "../..");
@@ -13,11 +14,13 @@ const root = resolve(import.meta.dirname, "../..");
 export interface RunningExample {
   /** A pool on the example's database. */
   readonly pool: pg.Pool;
+  /** What it has printed so far. */
+  printed(): string;
   /** Sends SIGTERM, and resolves when the program has ended. Rejects if it failed. */
   stop(): Promise<void>;
 }
 
-/** A database of its own, with the inbox's tables and those that the example's README creates. */
+/** A database of its own, with the inbox's tables and those of the example's tables.sql or README. */
 export async function databaseOf(
   t: Scope,
   example: string,
@@ -34,9 +37,14 @@ export async function databaseOf(
   url.pathname = name;
   const pool = await testPool(t, { url: url.href });
   await migrate(pool);
-  const readme = readFileSync(join(root, "examples", example, "README.md"), "utf8");
-  await pool.query(/^```sql\n([\s\S]*?)^```/m.exec(readme)![1]!);
+  await pool.query(tablesOf(join(root, "examples", example)));
   return { url: url.href, pool };
+}
+
+function tablesOf(directory: string): string {
+  const file = join(directory, "tables.sql");
+  if (existsSync(file)) return readFileSync(file, "utf8");
+  return /^```sql\n([\s\S]*?)^```/m.exec(readFileSync(join(directory, "README.md"), "utf8"))![1]!;
 }
 
 /** Starts an example as its README says, such as `nestjs/main.ts`. `rows`: what its tables hold before. */
@@ -48,12 +56,14 @@ export async function startExample(
 ): Promise<RunningExample> {
   const { url, pool } = await databaseOf(t, path.split("/")[0]!);
   await pool.query(rows);
-  const program = await bundle(join(root, "examples", path));
+  const program = await bundle(join(root, "examples", path), packageSources);
   const child = spawn(process.execPath, [program], {
     cwd: root,
     env: { ...process.env, ...env, DATABASE_URL: url },
-    stdio: ["ignore", "ignore", "pipe"],
+    stdio: ["ignore", "pipe", "pipe"],
   });
+  let printed = "";
+  child.stdout.on("data", (chunk: Buffer) => (printed += chunk.toString()));
   let errors = "";
   child.stderr.on("data", (chunk: Buffer) => (errors += chunk.toString()));
   const ended = new Promise<string>((done) => {
@@ -65,6 +75,7 @@ export async function startExample(
   });
   return {
     pool,
+    printed: () => printed,
     async stop() {
       child.kill("SIGTERM");
       const end = await ended;
