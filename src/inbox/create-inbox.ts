@@ -10,6 +10,7 @@ import { createAnswers } from "./calls/answers.ts";
 import { workLane } from "./attempt/work-lane.ts";
 import { KeyTurn } from "./attempt/key-turn.ts";
 import { keyHeld } from "./failure/not-at-fault.ts";
+import { deferOwnKeys } from "./calls/own-key.ts";
 import { dryRun } from "./calls/dry-run.ts";
 import { quarantineReceived } from "./failure/quarantine-received.ts";
 import { checkHandler, type Handler } from "./handler.ts";
@@ -65,7 +66,7 @@ export function createInboxWith<Schema extends StandardSchemaV1 | undefined = un
         makeInbox(ownLimits, own, { left, createWorker }),
       )
     : makeInbox(limits, options, { left }).inbox;
-  return inbox as Inbox<DataOf<Schema>, DbOf<Orm>>;
+  return deferOwnKeys(inbox) as Inbox<DataOf<Schema>, DbOf<Orm>>;
 }
 
 interface InboxParts {

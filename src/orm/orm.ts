@@ -1,7 +1,7 @@
 import { AsyncResource } from "node:async_hooks";
 import { ignore, invalidOption } from "../errors.ts";
 import { drizzle } from "./drizzle.ts";
-import { inHandler, type HandlerWatch } from "./handler-scope.ts";
+import { callingTurn, inHandler, inTurn, type HandlerWatch } from "./handler-scope.ts";
 import { knex } from "./knex.ts";
 import { kysely } from "./kysely.ts";
 import { mikroOrm } from "./mikro-orm.ts";
@@ -93,7 +93,7 @@ export function ormFrom(given: unknown, driver: string): Orm {
       const call = (): unknown =>
         inHandler(orm, tx, () => started(handler(kind.lazy === true ? noticing(db, tx) : db)));
       const context = opened.get(db)?.context;
-      return context === undefined ? call() : context.runInAsyncScope(call);
+      return context === undefined ? call() : context.runInAsyncScope(inTurn, undefined, callingTurn(), call);
     },
     forHandler(db, tx) {
       const transaction = opened.get(db)!;

@@ -1,5 +1,6 @@
 import { publish } from "../../observe/events.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
+import { KeyHeld } from "../../store/transaction/key-locks.ts";
 import { afterFailedClaim, afterRollback } from "../failure/after-rollback.ts";
 import { keyHeld } from "../failure/not-at-fault.ts";
 import { partsOf } from "../failure/split.ts";
@@ -44,9 +45,10 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
   const turn = KeyTurn.of(context, batch);
   if (turn?.take() === false) {
     if (batch.length > 1) return partsOf(batch, undefined);
-    if (!(await turn.wait())) return keyHeld(context, batch[0]!);
+    if (!(await turn.wait())) return turn.freeCallers() ? [batch] : keyHeld(context, batch[0]!);
   }
-  const caller = turn ?? batch[0]!.caller;
+  // Handlers that share unasked cannot await a call, so their calls wait like any others.
+  const caller = way.plain === undefined ? (turn ?? batch[0]!.caller) : batch[0]!.caller;
   // A claim of several messages that may not share only finds the duplicates.
   const handles = way.shared || batch.length === 1;
   let tx: LaneTransaction | undefined;
@@ -54,8 +56,7 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
   try {
     if (batch.some(hasFormerIdentity) && (await takeFormerIdentities(context, batch)).merged)
       return batch.map((item) => [item]);
-    // Some ORMs run the handler in the async context in which their transaction began.
-    tx = await KeyTurn.during(caller, begin, context, batch, { way, lane, turn: handles ? turn : undefined });
+    tx = await begin(context, batch, { way, lane, turn: handles ? turn : undefined });
     const begunAt = performance.now();
     claimed = await claiming.claim(context, tx, batch);
     const beginning = tx.begun();
@@ -72,28 +73,32 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
       return [open];
     }
     if (fresh > 0 && !tx.hasKeys()) await tx.waitForKeys();
-    const work = await KeyTurn.during(caller, handle, context, { tx, way }, claimed);
+    const work = await KeyTurn.during(caller, handle.bind(undefined, context, { tx, way }, claimed));
     if (way.shared) await checkShared(context, { tx, way }, work);
     if (work.ran.length < open.length) await claiming.release(tx, work);
     // Callbacks may need the connection, and whatever else is left needs the lane.
     const isLast = work.callbacks.length === 0 && work.ran.length === batch.length;
+    turn?.close();
     await commit(tx, work.statements, {
       finished: claiming.finish(tx, work),
       onSent: isLast ? lane?.passOn : undefined,
     });
     claiming.committed?.(context, work);
     noteCommit(context, batch, work);
-    turn?.committed();
-    if (work.callbacks.length > 0) await KeyTurn.during(caller, runAfterCommit, context, work.callbacks);
+    if (work.callbacks.length > 0)
+      await KeyTurn.during(caller, () => runAfterCommit(context, work.callbacks));
     turn?.end();
     answer(context, work);
     for (const { item, error } of work.unreadable)
       await quarantineItem(context, item, { code: error.code, error, attempts: 1 });
     return work.left.length === 0 ? [] : [work.left];
-  } catch (error) {
+  } catch (thrown) {
+    const error = turn?.conflict ?? thrown;
+    const waitsAgain = thrown instanceof KeyHeld && batch.length === 1 && turn?.freeCallers() === true;
     lane?.resume();
-    await tx?.rollback(error);
+    await tx?.rollback(thrown);
     turn?.end();
+    if (waitsAgain) return [batch];
     // What is missing shows which step failed.
     if (tx === undefined) return await storeAway(context, batch, error);
     if (claimed === undefined) return await afterFailedClaim(context, batch, error);

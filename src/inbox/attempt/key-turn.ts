@@ -1,53 +1,55 @@
-import { AsyncLocalStorage } from "node:async_hooks";
+import { InboxError } from "../../errors.ts";
+import { callingTurn, inTurn, restScope } from "../../orm/handler-scope.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 
-/** The keys that are taken in this process, each with the turns that wait for it, in order. */
+/** The keys that are taken, each with the turns that wait for it, in order. */
 type Seats = Map<string, Set<() => void> | undefined>;
 
-const seatsOfPools = new WeakMap<object, Seats>();
+/** The seats of each pool, and those of each turn for the calls that run inside it. */
+const seatsOf = new WeakMap<object, Seats>();
 
-/** The turn whose handler or callback is running. */
-const running = new AsyncLocalStorage<KeyTurn | undefined>();
+/** The turns whose calls of the inbox must be recognized. */
+const followed = new Set<KeyTurn>();
 
-/** How long a worker's lane waits for a key. Then the message waits outside the lane, so that other keys continue. */
-const laneWaitMs = 1_000;
+/** How long a message waits for a key while it keeps others waiting: in a worker's lane, or for a handler with another key. */
+const shortWaitMs = 1_000;
 
 /**
  * The right of one transaction to run handlers of its keys. Within a process, a turn waits in memory for the one before it, which ends
  * after its `afterCommit` callbacks. Across processes, the transaction takes `locks`.
  *
- * A handler that calls the inbox with its own key would wait for itself. So such a call runs inside the handler's turn.
+ * A handler that awaits a call with its own key would wait for itself. So such a call runs inside the handler's turn.
  */
 export class KeyTurn {
-  /** The names of the locks that the transaction needs. */
-  readonly locks: readonly string[];
   readonly #names: readonly string[];
+  readonly #batch: Batch;
   readonly #seats: Seats;
-  /** The turn that has called the inbox. */
-  #caller: KeyTurn | undefined;
-  /** The turn inside which this one runs. */
-  readonly #host: KeyTurn | undefined;
-  /** Calls inside a turn have seats of their own, so that they wait for each other. */
-  readonly #suffix: string;
   readonly #deadline: number;
-  /** The turn itself, and the calls that run inside it. */
-  #users = 0;
-  #state: "new" | "open" | "committed" | "ended" = "new";
+  /** The turns that led to this one by calling the inbox, the nearest first. */
+  #callers: readonly KeyTurn[];
+  /** The callers that may be part of a deadlock. Any cycle has a call whose key sorts before that of its caller. */
+  #suspects: readonly KeyTurn[];
+  /** The caller whose lock covers this transaction. */
+  #lender: KeyTurn | undefined;
+  /** `open`: its handlers run. `closing`: it commits, or its callbacks run. */
+  #state: "new" | "open" | "closing" | "ended" = "new";
+  #mustGiveWay = false;
+  #onEnd: (() => void)[] | undefined;
 
-  private constructor({ store, settings, failures }: LaneContext, names: readonly string[], first: Item) {
-    const pool = store.driver.pool ?? store.driver;
-    let seats = seatsOfPools.get(pool);
-    if (seats === undefined) seatsOfPools.set(pool, (seats = new Map() as Seats));
-    this.#seats = seats;
+  private constructor({ store, settings, failures }: LaneContext, names: readonly string[], batch: Batch) {
+    const name = names[0]!;
     this.#names = names;
-    this.#caller = first.caller;
-    const host = KeyTurn.#holderOf(names[0]!, first.caller);
-    this.#host = host;
-    this.#suffix = host === undefined ? "" : `${host.#suffix}\0`;
-    // An open transaction of the host has the lock, or runs inside one that has it.
-    this.locks = host !== undefined && (host.#state === "open" || host.locks.length === 0) ? [] : names;
-    this.#deadline = performance.now() + (failures.keepsMessages ? laneWaitMs : settings.handlerTimeoutMs);
+    this.#batch = batch;
+    this.#callers = KeyTurn.#chainOf(batch[0]!.caller);
+    this.#suspects = this.#callers.filter((turn) => turn.#names.some((held) => held > name));
+    const host = this.#callers.find((turn) => turn.#names.includes(name));
+    const owner = host ?? store.driver.pool ?? store.driver;
+    let seats = seatsOf.get(owner);
+    if (seats === undefined) seatsOf.set(owner, (seats = new Map() as Seats));
+    this.#seats = seats;
+    const isShort = failures.keepsMessages || this.#suspects.length > 0;
+    this.#deadline = performance.now() + (isShort ? shortWaitMs : settings.handlerTimeoutMs);
   }
 
   /** `undefined` if no message has a key. */
@@ -55,27 +57,38 @@ export class KeyTurn {
     const names: string[] = [];
     for (const item of batch) if (item.message.key !== undefined) names.push(nameOf(context, item));
     if (names.length === 0) return undefined;
-    return new KeyTurn(context, names.length === 1 ? names : [...new Set(names)], batch[0]!);
+    return new KeyTurn(context, names.length === 1 ? names : [...new Set(names)], batch);
   }
 
   /** The turn of the handler or callback that is calling the inbox now. */
   static get calling(): KeyTurn | undefined {
-    return running.getStore();
+    return callingTurn() as KeyTurn | undefined;
   }
 
   /** Runs handlers or callbacks on behalf of a turn. */
-  static during<Given extends unknown[], T>(
-    turn: KeyTurn | undefined,
-    work: (...given: Given) => T,
-    ...given: Given
-  ): T {
-    return turn === running.getStore() ? work(...given) : running.run(turn, work, ...given);
+  static during<T>(given: KeyTurn | undefined, work: () => T): T {
+    const turn = given !== undefined && given.#state === "ended" ? KeyTurn.#chainOf(given)[0] : given;
+    if (turn !== undefined) followed.add(turn);
+    return inTurn(turn, work);
   }
 
   /** Whether the message comes from a handler or callback that has its key. */
   static isInside(context: LaneContext, item: Item): boolean {
     if (item.caller === undefined || item.message.key === undefined) return false;
-    return KeyTurn.#holderOf(nameOf(context, item), item.caller) !== undefined;
+    const name = nameOf(context, item);
+    return KeyTurn.#chainOf(item.caller).some((turn) => turn.#names.includes(name));
+  }
+
+  /** The first of this turn and its callers to have a message with one of these keys. */
+  holderOf(keys: readonly unknown[]): KeyTurn | undefined {
+    return KeyTurn.#chainOf(this).findLast((turn) =>
+      turn.#batch.some(({ message: { key } }) => key !== undefined && keys.includes(key)),
+    );
+  }
+
+  /** The names of the locks that the transaction needs. */
+  get locks(): readonly string[] {
+    return this.#lender === undefined ? this.#names : [];
   }
 
   /** How much longer it may wait, in whole milliseconds. */
@@ -85,73 +98,92 @@ export class KeyTurn {
 
   /** Takes all keys, or none if one is taken. */
   take(): boolean {
-    for (const name of this.#names) if (this.#seats.has(name + this.#suffix)) return false;
-    for (const name of this.#names) this.#seats.set(name + this.#suffix, undefined);
-    this.#join();
-    this.#state = "open";
+    for (const name of this.#names) if (this.#seats.has(name)) return false;
+    for (const name of this.#names) this.#seats.set(name, undefined);
+    this.#open();
     return true;
   }
 
   /** Waits for the key of a single message, after `take` has failed. Resolves with false if the time is over. */
   wait(): Promise<boolean> {
-    const seat = this.#names[0]! + this.#suffix;
-    const waiting = this.#seats.get(seat) ?? new Set();
-    this.#seats.set(seat, waiting);
-    this.#join();
+    const waiting = this.#seats.get(this.#names[0]!) ?? new Set();
+    this.#seats.set(this.#names[0]!, waiting);
     return new Promise((resolve) => {
       const handOver = (): void => {
         clearTimeout(timer);
-        this.#state = "open";
+        this.#open();
         resolve(true);
       };
       const timer = setTimeout(() => {
         waiting.delete(handOver);
-        KeyTurn.#leave(this.#host);
         resolve(false);
       }, this.leftMs);
       waiting.add(handOver);
     });
   }
 
-  /** Called when the transaction, and with it the locks, are gone. */
-  committed(): void {
-    this.#state = "committed";
+  /**
+   * Called when the wait was in vain. The key's holder may be waiting for a caller of this turn, so those give up their keys: a handler
+   * must run again, and a callback goes on without. Returns true if the message should wait again, because no handler repeats the call.
+   */
+  freeCallers(): boolean {
+    for (const turn of this.#suspects) {
+      if (turn.#state === "open") turn.#mustGiveWay = true;
+      else turn.end();
+    }
+    return this.#suspects.length > 0 && this.#suspects.every((turn) => turn.#state === "ended");
   }
 
-  /** Passes the keys on, once the calls inside it have ended. May be called twice. */
+  /** Why the transaction must begin again, whatever its handlers did. */
+  get conflict(): InboxError | undefined {
+    if (this.#mustGiveWay)
+      return new InboxError("busy", "The handler called the inbox with a key that another handler holds.");
+    if (this.#lender !== undefined && this.#lender.#state !== "open")
+      return new InboxError("busy", "The handler that passed on this message has ended without awaiting it.");
+    return undefined;
+  }
+
+  /** Called before the commit. Throws the `conflict`. */
+  close(): void {
+    const { conflict } = this;
+    if (conflict !== undefined) throw conflict;
+    this.#lender = undefined;
+    this.#state = "closing";
+  }
+
+  /** Calls `listener` after the keys are passed on. */
+  onEnd(listener: () => void): void {
+    (this.#onEnd ??= []).push(listener);
+  }
+
+  /** Passes the keys on. May be called twice. */
   end(): void {
     if (this.#state === "new" || this.#state === "ended") return;
     this.#state = "ended";
-    KeyTurn.#leave(this);
-  }
-
-  #join(): void {
-    this.#users = 1;
-    if (this.#host !== undefined) this.#host.#users++;
-  }
-
-  /** Counts one user of a turn less. The last one passes the keys on, and leaves the turn's host. */
-  static #leave(first: KeyTurn | undefined): void {
-    for (let turn = first; turn !== undefined && --turn.#users === 0; turn = turn.#host) {
-      for (const name of turn.#names) {
-        const seat = name + turn.#suffix;
-        const waiting = turn.#seats.get(seat);
-        const next = waiting?.values().next().value;
-        if (next === undefined) turn.#seats.delete(seat);
-        else if (waiting!.delete(next)) next();
-      }
+    // Calls may start each other without end, so those that have ended are forgotten.
+    this.#callers = this.#callers.filter((turn) => turn.#state !== "ended");
+    this.#suspects = [];
+    this.#lender = undefined;
+    for (const name of this.#names) {
+      const waiting = this.#seats.get(name);
+      const next = waiting?.values().next().value;
+      if (next === undefined) this.#seats.delete(name);
+      else if (waiting!.delete(next)) next();
     }
+    if (followed.delete(this) && followed.size === 0) restScope();
+    this.#onEnd?.forEach((listener) => listener());
   }
 
-  /** The nearest of a turn and its callers that still has the key. */
-  static #holderOf(name: string, first: KeyTurn | undefined): KeyTurn | undefined {
-    for (let turn = first; turn !== undefined; turn = turn.#caller) {
-      // Calls may start each other without end, so those that have ended are forgotten.
-      while (turn.#caller !== undefined && turn.#caller.#state === "ended")
-        turn.#caller = turn.#caller.#caller;
-      if (turn.#state !== "ended" && turn.#names.includes(name)) return turn;
-    }
-    return undefined;
+  #open(): void {
+    this.#lender = this.#callers.find(
+      (turn) => turn.#state === "open" && turn.#names.includes(this.#names[0]!),
+    );
+    this.#state = "open";
+  }
+
+  /** A turn and its callers, without those that have ended. */
+  static #chainOf(first: KeyTurn | undefined): readonly KeyTurn[] {
+    return first === undefined ? [] : [first, ...first.#callers].filter((turn) => turn.#state !== "ended");
   }
 }
 

@@ -253,22 +253,61 @@ describe("a handler that calls the inbox with its own key", () => {
     assert.deepEqual(outcomes(seen), Array(24).fill("applied"));
   });
 
-  test("gets its calls handled one after another, before the next message of the key", async (t) => {
-    const { inbox } = await testInbox(t);
-    const seen: string[] = [];
-    const slow: MessageHandler = async ({ id }) => {
+  /** Notes when each handler begins and ends. */
+  const noting =
+    (seen: string[], meanwhile: () => unknown = () => sleep(10)): MessageHandler =>
+    async ({ id }) => {
       seen.push(id);
-      await sleep(10);
+      await meanwhile();
       seen.push(id);
     };
-    const begun = gate();
+
+  test("gets the calls that it awaits handled one after another, before the next message of the key", async (t) => {
+    const { inbox } = await testInbox(t);
+    const seen: string[] = [];
+    const slow = noting(seen);
     const outer = inbox.process(keyed("outer"), async () => {
-      void inbox.process(keyed("a"), (message, context) => (begun.open(), slow(message, context)));
-      void inbox.process(keyed("b"), slow);
-      await begun.opened;
+      await Promise.all([inbox.process(keyed("a"), slow), inbox.process(keyed("b"), slow).catch(nothing)]);
     });
     await Promise.all([outer, inbox.process(keyed("next"), slow)]);
     assert.deepEqual(seen, ["a", "a", "b", "b", "next", "next"]);
+  });
+
+  test("has ended before a call begins that it does not await", async (t) => {
+    const { inbox } = await testInbox(t);
+    const seen: string[] = [];
+    const calls: Promise<unknown>[] = [];
+    const calling = async (): Promise<void> => {
+      calls.push(inbox.process(keyed("a"), noting(seen)));
+      calls.push(inbox.processBatch([keyed("a too")], noting(seen)).catch(nothing));
+      await inbox.process(keyed("awaited"), noting(seen));
+    };
+    await inbox.process(keyed("outer"), noting(seen, calling));
+    await Promise.all(calls);
+    assert.deepEqual(seen, ["outer", "awaited", "awaited", "outer", "a", "a", "a too", "a too"]);
+  });
+
+  test("may end during a call that other code awaits, which then runs again with the key", async (t) => {
+    const { inbox, pool } = await testInbox(t);
+    await pool.query("insert into account (id) values (1)");
+    const [read, committed] = [gate(), gate()];
+    const add =
+      (amount: number, meanwhile: () => Promise<unknown>): MessageHandler =>
+      async (_, { tx }) => {
+        const { rows } = await tx.query<{ n: number }>("select balance::int as n from account");
+        await meanwhile();
+        await tx.query("update account set balance = $1", [rows[0]!.n + amount]);
+      };
+    let inner: Promise<string> | undefined;
+    const late = add(100, () => (read.open(), committed.opened));
+    const early = add(10, () => {
+      inner = inbox.process(keyed("inner"), late).then(({ outcome }) => outcome);
+      return read.opened;
+    });
+    await inbox.process(keyed("outer"), early);
+    committed.open();
+    assert.equal(await inner, "applied");
+    assert.deepEqual((await pool.query("select balance::int from account")).rows, [{ balance: 110 }]);
   });
 
   test("gets busy for its own message", async (t) => {
@@ -279,6 +318,36 @@ describe("a handler that calls the inbox with its own key", () => {
     );
     assert.equal(result, "busy");
   });
+});
+
+describe("two handlers that call the inbox with each other's key", { concurrency: true }, () => {
+  for (const [where, from] of [
+    ["one process", "handler"],
+    ["two processes", "handler"],
+    ["one process", "callback"],
+  ] as const)
+    test(`are applied with their calls, from a ${from} in ${where}`, async (t) => {
+      const options = { retry: { maxAttempts: 1 } };
+      const kit = await testInbox(t, options);
+      const other = where === "one process" ? kit.inbox : await otherProcess(t, kit, options);
+      const begun = { x: gate(), y: gate() };
+      const apply: MessageHandler = ({ id }) => sql`insert into applied (message_id) values (${id})`;
+      const cross = (inbox: Inbox, own: "x" | "y", wanted: "x" | "y") =>
+        inbox.process(keyed(own, own), async (message, context) => {
+          const call = async (): Promise<void> => {
+            begun[own].open();
+            await begun[wanted].opened;
+            const { settle } = await inbox.process(keyed(`from ${own}`, wanted), apply);
+            if (settle !== "ack") throw new Error("The call was not applied.");
+          };
+          if (from === "handler") await call();
+          else context.afterCommit(call);
+          return apply(message, context);
+        });
+      const all = await Promise.all([cross(kit.inbox, "x", "y"), cross(other, "y", "x")]);
+      assert.deepEqual(outcomes(all), ["applied", "applied"]);
+      assert.deepEqual(await kit.effects(), { x: 1, y: 1, "from x": 1, "from y": 1 });
+    });
 });
 
 test("shared transactions take no more locks than their connections may count on", async (t) => {
