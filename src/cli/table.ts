@@ -34,7 +34,28 @@ export function printRows<Row>(io: Io, rows: readonly Row[], { json, none, cells
 export const tableOfRows = <Row>(rows: readonly Row[], cells: RowsOutput<Row>["cells"]): string =>
   tableOf(...textsOf(rows, cells));
 
-/** The same without a frame and without empty columns, for a page of several tables. Empty without rows. */
+/** A table that is narrow also in a file. The last cell of each row stands below it, over as many lines as it needs. */
+export function tableWithTexts<Row>(rows: readonly Row[], cells: RowsOutput<Row>["cells"]): string {
+  const columns = process.stdout.columns || 120;
+  const [head, texts] = textsOf(rows, cells);
+  const short = withoutLast(texts).map((row) => row.map(inMinutes));
+  const table = draw(head.slice(0, -1), short);
+  const below = (at: number): string[] => wrapped(texts[at]!.at(-1)!, columns - 2).map((line) => `  ${line}`);
+  if (widthOf(table) > columns)
+    return short.map((row, at) => [records(head.slice(0, -1), [row]), ...below(at)].join("\n")).join("\n\n");
+  const [names = "", ...lines] = table.split("\n");
+  return [names, ...lines.flatMap((line, at) => [line, ...below(at)])].join("\n");
+}
+
+/** Lines that break between words, or inside a word that is longer than a line. */
+function wrapped(text: string, columns: number): readonly string[] {
+  const most = Math.max(1, widthOf(text) > text.length ? Math.floor(columns / 2) : columns);
+  return text.match(new RegExp(`\\S.{0,${most - 1}}(?= |$)|\\S{1,${most}}`, "gu")) ?? [];
+}
+
+const inMinutes = (text: string): string => text.replace(/^(\d{4}-\d\d-\d\dT\d\d:\d\d):[\d.]+Z$/, "$1Z");
+
+/** A table without a frame and without empty columns, for a page of several tables. Empty without rows. */
 export const plainTable = <Row>(rows: readonly Row[], cells: RowsOutput<Row>["cells"]): string =>
   rows.length === 0 ? "" : withoutFrame(...textsOf(rows, cells), process.stdout.columns);
 

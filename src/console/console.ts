@@ -14,7 +14,8 @@ import { databaseTime } from "../store/replay/find-records.ts";
 import { isSchemaStores, type SchemaStores } from "../store/many-schemas/schema-stores.ts";
 import type { Store } from "../store/store.ts";
 import { isOwnForm, operatorOf, type Who } from "./access.ts";
-import { decideGroup } from "./decide-many.ts";
+import { consumerPage } from "./consumer-page.ts";
+import { decideCounted } from "./decide-many.ts";
 import { decisions } from "./decisions.ts";
 import { entries } from "./entries.ts";
 import { decideEntry } from "./decide-entry.ts";
@@ -29,6 +30,7 @@ import { schemas } from "./schemas.ts";
 import { script } from "./script.ts";
 import { mostCounted } from "./show.ts";
 import { style } from "./style.ts";
+import { decideTry, tryPage } from "./try-page.ts";
 import type { Operator, TryHandler, Visit } from "./visit.ts";
 import { waiting } from "./waiting.ts";
 import { decidePause, pausePage } from "./pause-page.ts";
@@ -61,14 +63,16 @@ const safety = {
   "referrer-policy": "same-origin",
 };
 
-const pages: Readonly<Record<string, (visit: Visit) => Promise<Page | string>>> = {
+const pages: Readonly<Record<string, (visit: Visit) => Page | Promise<Page | string>>> = {
   "": overview,
-  problems: (visit) => problems(visit),
+  consumer: consumerPage,
+  problems,
   entries,
   search,
   message,
   waiting,
   pause: pausePage,
+  try: tryPage,
   retention,
   decisions,
 };
@@ -178,7 +182,8 @@ async function pageOf(visit: Visit, form: URLSearchParams | undefined): Promise<
   const { path } = visit;
   const id = /^entry\/(\d{1,19})$/.exec(path)?.[1];
   if (id !== undefined) return form === undefined ? entry(visit, id) : decideEntry(visit, id, form);
-  if (form !== undefined && path === "problems") return decideGroup(visit, form);
+  if (form !== undefined && (path === "problems" || path === "entries")) return decideCounted(visit, form);
+  if (form !== undefined && path === "try") return decideTry(visit, form);
   if (form !== undefined && path === "pause") return decidePause(visit, form);
   const page = Object.hasOwn(pages, path) && form === undefined ? pages[path] : undefined;
   return page === undefined

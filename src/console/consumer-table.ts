@@ -77,7 +77,7 @@ function consumerRow(visit: Visit, consumer: Consumer): Row {
   return {
     live: `consumer ${name}`,
     cells: [
-      html`<a href="${link(visit, "waiting", { consumer: name })}">${name}</a><small>${sources.map(({ source }) => source).join(", ")}</small>`,
+      html`<a href="${link(visit, "consumer", { consumer: name })}">${name}</a><small>${sources.map(({ source }) => source).join(", ")}</small>`,
       spark(isBusy ? applied.with(-1, Math.max(...applied.slice(-2))) : applied, failures, label),
       count(now?.perMinute ?? 0),
       count(sum(valuesOf("duplicates"))),

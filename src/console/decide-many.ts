@@ -1,59 +1,60 @@
 import { codeOf } from "../errors.ts";
-import type { Admin, ManyDecider, OpenFilter } from "../operate/admin.ts";
-import type { Decision } from "../store/quarantine/decision.ts";
-import type { DecisionKind } from "../store/quarantine/quarantine-filter.ts";
+import { checkedDecider } from "../operate/decider.ts";
+import { carryOut, decideMany } from "../store/quarantine/decide.ts";
+import { finishDecisions } from "../store/quarantine/finish-decisions.ts";
+import { countSelection } from "../store/quarantine/selection.ts";
+import type { Refused } from "./decide-panel.ts";
+import { entries } from "./entries.ts";
 import { refusal, type Page } from "./page.ts";
 import { problems } from "./problems.ts";
+import { selectionIn } from "./selection.ts";
 import { count } from "./show.ts";
-import { link, queueIn, type Visit } from "./visit.ts";
+import { link, type Visit } from "./visit.ts";
 
 /**
- * Decides about a group as its form showed it, and returns the address that shows the progress. If the form was wrong or the group has
- * changed, nothing happens, and the page says so and keeps the reason.
+ * Decides about the entries that a form counted, and returns the address that shows the progress. If the form was wrong or the entries
+ * have changed, nothing happens, and the page says so and keeps the reason.
  */
-export async function decideGroup(visit: Visit, form: URLSearchParams): Promise<Page | string> {
-  const { admin, me, query } = visit;
+export async function decideCounted(visit: Visit, form: URLSearchParams): Promise<Page | string> {
+  const { store, me, query, path } = visit;
   const field = (name: string): string => form.get(name)?.trim() ?? "";
-  const refuse = (text: string, status: number): Promise<Page> =>
-    problems(visit, {
-      alert: refusal("Nothing was decided.", text),
-      status,
-      why: field("why"),
-    });
+  const refuse = (text: string, status: number): Promise<Page> => {
+    const refused: Refused = { alert: refusal("Nothing was decided.", text), status, why: field("why") };
+    return path === "entries" ? entries(visit, refused) : problems(visit, refused);
+  };
   const kind = (["retry", "apply", "discard"] as const).find((one) => one === form.get("do"));
-  const until = new Date(field("until"));
-  const expected = Number(field(kind === "discard" ? "open" : "retryable"));
-  const [code, group] = [query.get("code"), query.get("group")];
-  const isWhole = kind !== undefined && code !== null && group !== null && Number.isSafeInteger(expected);
-  if (!isWhole || Number.isNaN(until.getTime()))
+  const chosen = selectionIn(query);
+  const until = chosen.ids === undefined ? new Date(field("until")) : undefined;
+  const number = kind === "discard" ? "open" : "retryable";
+  const namesEntries = path === "entries" || (chosen.code !== undefined && chosen.group !== undefined);
+  if (
+    kind === undefined ||
+    !namesEntries ||
+    !/^\d{1,9}$/.test(field(number)) ||
+    Number.isNaN(until?.getTime())
+  )
     return refuse("The form is incomplete. Load the page again.", 400);
+  const expected = Number(field(number));
   if (field("why") === "") return refuse("Write down the reason first.", 400);
   if (kind === "discard" && field("confirm").replaceAll(/\D/g, "") !== String(expected))
     return refuse(`To discard them, type ${expected}.`, 400);
-  const filter = { ...queueIn(query), code, group, until };
+  const selection = { ...chosen, until };
+  const decider = checkedDecider({ by: me.name, why: field("why") });
+  // The pages of earlier releases have no checksum.
+  const checksum = form.get(`${number}-checksum`) ?? undefined;
   try {
-    const { id } = await startDeciding(admin, kind, filter, { by: me.name, why: field("why"), expected });
+    const { id } = await decideMany(store, kind, selection, { ...decider, checksum }, expected);
+    // If the rest fails here, workers and relays carry it out, and the page shows how far they are.
+    if (!(await carryOut(store, id))) finishDecisions(store).catch(() => undefined);
     return link(visit, "problems", { decision: id });
   } catch (error) {
     if (codeOf(error) !== "count-changed") throw error;
-    const now = await admin.countQuarantine(filter, kind);
+    const now = (await countSelection(store, selection, { kind })).count;
+    const change =
+      now === expected ? "Other entries match now" : `${count(now)} match now, not ${count(expected)}`;
     return refuse(
-      `${count(now)} match now, not ${count(expected)}: someone else has decided, or some arrived again. The numbers below are new.`,
+      `${change}: someone else has decided, or some arrived again. The numbers below are new.`,
       409,
     );
   }
 }
-
-/**
- * Resolves with the decision after its first part, and carries out the rest meanwhile. If that fails, workers and relays do it, and the page
- * shows how far they are.
- */
-const startDeciding = (
-  admin: Admin,
-  kind: DecisionKind,
-  filter: OpenFilter,
-  decider: ManyDecider,
-): Promise<Decision> =>
-  new Promise((resolve, reject) => {
-    admin.decideMany(kind, filter, decider, { onProgress: resolve }).then(resolve, reject);
-  });

@@ -1,68 +1,93 @@
-import type { QuarantineGroup } from "../store/quarantine/list-quarantine.ts";
+import { countSelection, type Counted, type Selection } from "../store/quarantine/selection.ts";
 import { commandLine, longCommand } from "./command-line.ts";
-import { entryLink } from "./entries.ts";
 import { exact, html, type Html } from "./html.ts";
-import { count, counted, mostCounted, shape } from "./show.ts";
-import { link, type Visit } from "./visit.ts";
+import { hiddenFields } from "./selection.ts";
+import { count, counted, mostCounted } from "./show.ts";
+import { link, type Query, type Visit } from "./visit.ts";
 
 // What is written at this moment may be committed a little later. Without the margin, a set that grows would change after it was counted.
 const marginMs = 1_000;
 
-/** The form that decides about a whole group, exactly as it was shown: with its numbers and the time of the page. */
-export async function decidePanel(visit: Visit, group: QuarantineGroup, why = ""): Promise<Html> {
-  const { admin, me, now } = visit;
-  const { consumer, destination, code, error } = group;
-  const filter = { consumer, destination, code, group: group.group };
+/** What was refused, and the reason that was typed. */
+export interface Refused {
+  readonly alert: Html;
+  readonly status: number;
+  readonly why: string;
+}
+
+/** The entries that a panel decides about. */
+export interface Subject {
+  readonly filter: Query;
+  /** Those that someone has selected. */
+  readonly ids?: readonly string[] | undefined;
+  /** Describes them. */
+  readonly about: Html;
+  /** Who has decided about the newest one, if that is still being carried out. */
+  readonly decidedBy: string | undefined;
+}
+
+/** The form that decides about many entries, exactly as they were counted: it holds their checksum, and the time of the page. */
+export async function decidePanel(visit: Visit, subject: Subject, why = ""): Promise<Html> {
+  const { store, me, now, path, query } = visit;
+  const { filter, ids, about, decidedBy } = subject;
   const panel = (heading: string, more: Html): Html =>
     html`<section class="panel" id="decide"><h2>${heading}</h2>${about}${more}</section>`;
-  const examples = await admin.listQuarantine({ ...filter, limit: 2 });
-  const about = html`<p class="dim">${consumer ?? destination}: <code>${shape(error)}</code></p>
-<p class="row">${examples.map((row) => entryLink(visit, row))} <a href="${link(visit, "entries", filter)}">List all</a></p>`;
-  if (group.count > mostCounted && visit.query.get("count") !== "all")
+  const until =
+    ids === undefined ? new Date(Math.floor((now.getTime() - marginMs) / 1_000) * 1_000) : undefined;
+  const selection: Selection = { ...filter, ids, until };
+  const most = query.get("count") === "all" ? undefined : mostCounted + 1;
+  const open = await countSelection(store, selection, { kind: "discard", most });
+  if (open.count === most)
     return panel(
       "Decide on all",
       html`<p>There are more than ${count(mostCounted)}. Count them first, which can take some seconds.</p>
-<p><a class="button" href="${link(visit, "problems", { ...filter, count: "all" })}#decide">Count them</a></p>`,
+<p><a class="button" href="${link(visit, path, { ...filter, count: "all" })}#decide">Count them</a></p>`,
     );
-  const until = new Date(Math.floor((now.getTime() - marginMs) / 1_000) * 1_000);
-  const kind = code === "late" ? "apply" : "retry";
-  const [open = 0, retryable = 0] = await Promise.all(
-    (["discard", kind] as const).map((decision) => admin.countQuarantine({ ...filter, until }, decision)),
-  );
-  if (open === 0) {
-    const by = examples[0]?.decidedBy;
-    return by === undefined
+  if (open.count === 0)
+    return decidedBy === undefined
       ? panel("It failed just now", html`<p>Load the page again to decide.</p>`)
-      : panel(`${by} has decided`, html`<p>What is still listed here is on its way.</p>`);
-  }
+      : panel(`${decidedBy} has decided`, html`<p>What is still listed here is on its way.</p>`);
   if (me.may !== "decide")
-    return panel(counted(open, "message"), html`<p class="dim">You can read here, but not decide.</p>`);
-  const all = (number: number): string => (number === 1 ? "it" : `all ${count(number)}`);
-  const options = {
-    ...filter,
-    until: until.toISOString().replace(".000", ""),
-    expected: retryable,
-    why: "…",
+    return panel(counted(open.count, "message"), html`<p class="dim">You can read here, but not decide.</p>`);
+  const kind = filter["code"] === "late" ? "apply" : "retry";
+  const retryable = await countSelection(store, selection, { kind });
+  const seen = {
+    until: until?.toISOString(),
+    ...fieldsOf("retryable", retryable),
+    ...fieldsOf("open", open),
   };
-  // Only the command can repair a whole group.
-  const repairCommand = longCommand([
-    ...commandLine(visit, ["quarantine", "repair"], { group: group.group, "id-from": "header:message-id" }),
-    "--dry-run",
-  ]);
-  const retry =
-    retryable === 0
-      ? html`<p>They cannot be retried as they are. <a href="${link(visit, "entries", filter)}">Repair them one by one</a>, or discard them.</p>`
-      : html`<div><button class="main" name="do" value="${kind}">Retry ${all(retryable)}</button></div>
-<p class="dim">${code === "late" && "They may have been applied before their ids were deleted. Find out first. "}${retryable < open && `${count(open - retryable)} cannot be retried as they are. `}Later messages with the same key follow in order. If the number has changed, nothing happens.</p>`;
-  return html`<form class="panel" id="decide" method="post" action="${link(visit, "problems", filter)}" aria-labelledby="decide-title">
-<div><h2 id="decide-title">Decide on ${all(open)}</h2>${about}</div>
-<input type="hidden" name="until" value="${until.toISOString()}"><input type="hidden" name="retryable" value="${retryable}"><input type="hidden" name="open" value="${open}">
+  const flags =
+    ids === undefined ? { ...filter, until: seen.until?.replace(".000", ""), expected: retryable.count } : {};
+  const words = ["quarantine", "retry", ...(ids ?? []), kind === "apply" ? "--late" : undefined];
+  return html`<form class="panel" id="decide" method="post" action="${link(visit, path, { ...filter, id: ids, count: query.get("count") ?? undefined })}" aria-labelledby="decide-title">
+<div><h2 id="decide-title">Decide on ${all(open.count)}</h2>${about}</div>
+${hiddenFields(seen)}
 <label>Reason, recorded with your name (${me.name}) <input name="why" value="${exact(why)}" required maxlength="4096" autocomplete="off"></label>
-${retry}
-<details><summary>Discard ${open === 1 ? "it" : "them"} instead</summary>
-<label>Type ${open} to confirm <input name="confirm" inputmode="numeric" maxlength="20" autocomplete="off"></label>
-<p><button name="do" value="discard">Discard ${all(open)}</button></p></details>
-${retryable > 0 && longCommand(commandLine(visit, ["quarantine", "retry", kind === "apply" ? "--late" : undefined], options))}
-${retryable === 0 && code === "no-identity" && repairCommand}
+${retryable.count === 0 ? notRetryable(visit, filter) : retryButton(kind, retryable.count, open.count)}
+<details><summary>Discard ${open.count === 1 ? "it" : "them"} instead</summary>
+<label>Type ${open.count} to confirm <input name="confirm" inputmode="numeric" maxlength="20" autocomplete="off"></label>
+<p><button name="do" value="discard">Discard ${all(open.count)}</button></p></details>
+${retryable.count > 0 && longCommand(commandLine(visit, words, { ...flags, why: "…" }))}
 </form>`;
+}
+
+const all = (number: number): string => (number === 1 ? "it" : `all ${count(number)}`);
+
+const fieldsOf = (name: string, { count, checksum }: Counted): Query => ({
+  [name]: String(count),
+  [`${name}-checksum`]: checksum,
+});
+
+function retryButton(kind: "retry" | "apply", retryable: number, open: number): Html {
+  const label = retryable < open ? `${count(retryable)} of ${count(open)}` : all(open);
+  return html`<div><button class="main" name="do" value="${kind}">Retry ${label}</button></div>
+<p class="dim">${kind === "apply" && "They may have been applied before their ids were deleted. Find out first. "}${retryable < open && `${count(open - retryable)} cannot be retried as they are. `}Later messages with the same key follow in order. If the entries have changed, nothing happens.</p>`;
+}
+
+function notRetryable(visit: Visit, filter: Query): Html {
+  const { code, group } = filter;
+  // Only the command can repair a whole group.
+  const repair = commandLine(visit, ["quarantine", "repair"], { group, "id-from": "header:message-id" });
+  return html`<p>They cannot be retried as they are. <a href="${link(visit, "entries", filter)}">Decide one by one</a>, or discard them.</p>
+${code === "no-identity" && group !== undefined && longCommand([...repair, "--dry-run"])}`;
 }

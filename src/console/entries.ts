@@ -1,10 +1,13 @@
+import { listQuarantine } from "../store/quarantine/list-quarantine.ts";
 import type { QuarantineRow } from "../store/quarantine/quarantine-row.ts";
 import { commandLine } from "./command-line.ts";
-import { html, type Html } from "./html.ts";
+import { decidePanel, type Refused } from "./decide-panel.ts";
+import { exact, html, type Html } from "./html.ts";
 import { bar, empty, type Page } from "./page.ts";
-import { problem, short, time } from "./show.ts";
-import { table } from "./table.ts";
-import { link, queueIn, type Visit } from "./visit.ts";
+import { filterIn, hiddenFields, selectionIn, typedFields } from "./selection.ts";
+import { count, mostCounted, problem, short, time } from "./show.ts";
+import { table, type Row } from "./table.ts";
+import { link, type Query, type Visit } from "./visit.ts";
 
 const pageSize = 100;
 
@@ -12,34 +15,90 @@ const pageSize = 100;
 export const entryLink = (visit: Visit, { id, messageId }: Pick<QuarantineRow, "id" | "messageId">): Html =>
   html`<a href="${link(visit, `entry/${id}`)}">${messageId === undefined ? `Entry ${id}` : short(messageId, 60)}</a>`;
 
-/** The entries of a group, newest first. */
-export async function entries(visit: Visit): Promise<Page> {
-  const { admin, query, now } = visit;
-  const [code, group, after] = ["code", "group", "after"].map((name) => query.get(name) ?? undefined);
-  const filter = { ...queueIn(query), code, group };
-  const rows = await admin.listQuarantine({ ...filter, after, limit: pageSize });
-  const [first] = rows;
+/** Links to all entries of each consumer and destination that has some. */
+export function queueLinks(visit: Visit): Html {
+  const links = visit.queues
+    .filter(({ quarantined }) => quarantined > 0)
+    .map(
+      ({ consumer, destination, quarantined }) =>
+        html`<a href="${link(visit, "entries", { consumer, destination })}">${consumer ?? `→ ${destination}`} (${count(quarantined, mostCounted)})</a>`,
+    );
+  return html`<p class="row"><span class="dim">Filter or select:</span> <a href="${link(visit, "entries")}">all entries</a>${links}</p>`;
+}
+
+/** The entries of a filter or a selection, newest first, and the form that decides about all of them. */
+export async function entries(visit: Visit, refused?: Refused): Promise<Page> {
+  const { store, query } = visit;
+  const filter = filterIn(query);
+  const { ids } = selectionIn(query);
+  const after = query.get("after") ?? undefined;
+  const rows = await listQuarantine(store, { ...filter, ids, after, limit: pageSize });
+  const about = html`<p class="dim">${ids === undefined ? scopeText(filter) : "The entries that you selected."}</p>`;
+  const back = html`<a href="${link(visit, "entries", filter)}">Back to the list</a>`;
   return {
     title: "Entries",
     tab: "problems",
-    body: html`<div class="title"><p class="dim"><a href="${link(visit, "problems", filter)}">Problems</a></p><h1>${first === undefined ? "No entries" : problem(first.code)}</h1></div>
+    status: refused?.status,
+    body: html`<div class="title"><p class="dim"><a href="${link(visit, "problems")}">Problems</a></p>
+<h1>${ids === undefined ? heading(filter) : "Your selection"}</h1>${ids === undefined ? queueLinks(visit) : html`<p>${back}</p>`}</div>
+${refused?.alert}
+${ids === undefined && filterForm(visit, filter)}
 ${
-  first === undefined
-    ? empty("Nothing is left here.", "Someone has decided about these entries.")
-    : table({
-        kind: "list",
-        heading: bar("Newest first", commandLine(visit, ["quarantine", "list"], filter)),
-        columns: { Message: "", Error: "words", Key: "", "Last failed": "" },
-        rows: rows.map((row) => ({
-          cells: [
-            entryLink(visit, row),
-            short(row.error),
-            short(row.key ?? "–", 60),
-            time(row.lastFailedAt, now),
-          ],
-        })),
-      })
+  rows.length === 0
+    ? empty(ids?.length === 0 ? "You selected no entry." : "No open entry matches.")
+    : html`<div class="split decide-first">${list(visit, rows, ids === undefined)}
+${await decidePanel(visit, { filter, ids, about, decidedBy: rows[0]?.decidedBy }, refused?.why)}</div>`
+}`,
+  };
 }
-${rows.length === pageSize && html`<p><a class="button" href="${link(visit, "entries", { ...filter, after: rows.at(-1)?.id })}">Older</a></p>`}`,
+
+function heading({ consumer, destination, code }: Query): string {
+  const name = consumer ?? destination;
+  return `${code === undefined ? "Entries" : problem(code)}${name === undefined ? "" : ` in ${name}`}`;
+}
+
+/** Says that a decision also covers what other pages of the list show. */
+function scopeText(filter: Query): string {
+  const parts = Object.entries(filter).flatMap(([name, value]) =>
+    value === undefined ? [] : `${name} ${short(value, 60)}`,
+  );
+  return `Every open entry${parts.length === 0 ? "" : ` with ${parts.join(", ")}`}, whether it is listed here or not.`;
+}
+
+function filterForm(visit: Visit, filter: Query): Html {
+  const { consumer, destination, code, group } = filter;
+  // Encrypted errors cannot be searched.
+  const fields = Object.entries(typedFields).filter(([name]) => name !== "text" || !visit.store.sealer.seals);
+  const input = ([name, label]: readonly [string, string]): Html =>
+    html`<label>${label} <input name="${name}" value="${exact(filter[name] ?? "")}" maxlength="1024"></label>`;
+  return html`<form class="filter" action="${link(visit, "entries")}" aria-label="Filter">
+${hiddenFields({ consumer, destination, code, group })}${fields.map(input)}<button>Filter</button></form>`;
+}
+
+function list(visit: Visit, rows: readonly QuarantineRow[], isWhole: boolean): Html {
+  const filter = filterIn(visit.query);
+  const canSelect = isWhole && visit.me.may === "decide";
+  const older = link(visit, "entries", { ...filter, after: rows.at(-1)?.id });
+  return html`<form action="${link(visit, "entries")}" aria-label="Select entries">${hiddenFields(filter)}
+${table({
+  kind: "list",
+  heading: bar("Newest first", isWhole ? commandLine(visit, ["quarantine", "list"], filter) : undefined),
+  columns: { Message: "", Error: "words", For: "", Key: "", "Last failed": "n" },
+  rows: rows.map((row) => entryRow(visit, row, canSelect)),
+})}
+<p class="row actions">${canSelect && html`<button name="selected" value="yes">Decide on the selected</button>`}
+${isWhole && rows.length === pageSize && html`<a class="button" href="${older}">Older</a>`}</p></form>`;
+}
+
+function entryRow(visit: Visit, row: QuarantineRow, canSelect: boolean): Row {
+  const box = html`<input type="checkbox" name="id" value="${row.id}" aria-label="Select entry ${row.id}">`;
+  return {
+    cells: [
+      html`<span class="pick">${canSelect && box}${entryLink(visit, row)}</span>`,
+      short(row.error),
+      row.consumer ?? `→ ${row.destination}`,
+      short(row.key ?? "–", 60),
+      time(row.lastFailedAt, visit.now),
+    ],
   };
 }

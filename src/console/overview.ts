@@ -8,7 +8,7 @@ import { failingTable } from "./failing.ts";
 import { headline } from "./headline.ts";
 import { html, type Html } from "./html.ts";
 import { bar, is, type Page } from "./page.ts";
-import { count, counted, duration, mostCounted } from "./show.ts";
+import { count, counted, duration, mostCounted, short } from "./show.ts";
 import { table, type Row } from "./table.ts";
 import { link, waitingIn, type Visit } from "./visit.ts";
 
@@ -36,11 +36,13 @@ export async function overview(visit: Visit): Promise<Page> {
     row.destination === undefined ? [] : destinationRow(visit, row),
   );
   const failing = await listFailing(store);
+  const tried = queues.find((row) => row.destination === visit.query.get("tried"))?.destination;
   const command = commandLine(visit, ["status"]);
   return {
     title: "Overview",
     tab: "",
     body: html`<div data-live="alarm">${urgent ?? calm(current.length + failing.length)}</div>
+${tried !== undefined && html`<p role="status">The relays were asked to try ${tried}. Its line below shows the result in a few seconds.</p>`}
 <div data-live="notes">${notes(visit, current)}</div>
 <div data-live="failing">${failingTable(visit, failing)}</div>
 ${consumers}
@@ -81,17 +83,18 @@ function notes(visit: Visit, findings: readonly Finding[]): Html | false {
 
 function destinationRow(visit: Visit, row: QueueStatus): Row {
   const { destination, lastSentMs } = row;
+  const canTry = visit.me.may === "decide" && row.workers > 0 && (row.paused > 0 || row.error !== undefined);
   return {
     live: `destination ${destination}`,
     cells: [
       html`<a href="${link(visit, "waiting", { destination })}">${destination}</a>`,
-      row.error ?? html`<span class="dim">None</span>`,
+      row.error === undefined ? html`<span class="dim">None</span>` : short(row.error, 120),
       count(row.ready, mostCounted),
       count(row.scheduled + row.behind, mostCounted),
       problemsLink(row.quarantined, link(visit, "problems", { destination })),
       lastSentMs === undefined ? "–" : `${duration(lastSentMs)} ago`,
       duration(row.oldestMs),
-      destinationState(row),
+      html`${destinationState(row)}${canTry && html` <a class="action" href="${link(visit, "try", { destination })}" aria-label="Try now: ${destination}">Try now</a>`}`,
     ],
   };
 }

@@ -4,7 +4,8 @@ import { openGroups } from "../store/quarantine/open-groups.ts";
 import { isRowId } from "../store/safe-text.ts";
 import { listFailing } from "../store/stuck/failing.ts";
 import { commandLine } from "./command-line.ts";
-import { decidePanel } from "./decide-panel.ts";
+import { decidePanel, type Refused, type Subject } from "./decide-panel.ts";
+import { entryLink, queueLinks } from "./entries.ts";
 import { failingTable } from "./failing.ts";
 import { html, type Html } from "./html.ts";
 import { bar, empty, type Page } from "./page.ts";
@@ -13,13 +14,6 @@ import { table, type Row } from "./table.ts";
 import { link, queueIn, type Visit } from "./visit.ts";
 
 const mostGroups = 200;
-
-/** What was refused, and the reason that was typed. */
-export interface Refused {
-  readonly alert: Html;
-  readonly status: number;
-  readonly why: string;
-}
 
 /** Everything that needs a decision, a line for each cause, and the form that decides about one of them. */
 export async function problems(visit: Visit, refused?: Refused): Promise<Page> {
@@ -49,6 +43,7 @@ export async function problems(visit: Visit, refused?: Refused): Promise<Page> {
     body: html`<div class="title" data-live="title">
 <h1>${heading}${only !== undefined && ` in ${only}`}</h1>
 <p class="dim">${total > 0 && `${counted(groups.length, "cause")}. `}${all.length === mostGroups && `These are the first ${mostGroups}: decide about them to see others. `}${behind > 0 && `${counted(behind, "later message", mostCounted)} ${behind === 1 ? "waits" : "wait"} behind failed ones. `}${only !== undefined && html`<a href="${link(visit, "problems")}">Show all</a>`}</p>
+${total > 0 && queueLinks(visit)}
 </div>
 ${refused?.alert}
 <div data-live="progress">${(await runningDecisions(visit)).map(progress)}</div>
@@ -66,12 +61,23 @@ ${table({
 ${
   chosen === undefined
     ? html`<section class="panel"><h2>This cause is not in the list</h2><p>Someone may have decided about it. <a href="${link(visit, "decisions")}">See the decisions</a></p></section>`
-    : await decidePanel(visit, chosen, refused?.why)
+    : await decidePanel(visit, await subjectOf(visit, chosen), refused?.why)
 }
 </div>`
 }
 <div data-live="failing">${failingTable(visit, await listFailing(store, wanted === null ? queue : {}))}</div>`,
   };
+}
+
+async function subjectOf(
+  visit: Visit,
+  { consumer, destination, code, group, error }: QuarantineGroup,
+): Promise<Subject> {
+  const filter = { consumer, destination, code, group };
+  const examples = await visit.admin.listQuarantine({ ...filter, limit: 2 });
+  const about = html`<p class="dim">${consumer ?? destination}: <code>${shape(error)}</code></p>
+<p class="row">${examples.map((row) => entryLink(visit, row))} <a href="${link(visit, "entries", filter)}">List all</a></p>`;
+  return { filter, about, decidedBy: examples[0]?.decidedBy };
 }
 
 function groupRow(visit: Visit, group: QuarantineGroup, current: boolean): Row {

@@ -32,7 +32,8 @@ a { color: inherit; text-decoration: underline 1px color-mix(in srgb, currentCol
 a:hover { text-decoration-color: currentColor; }
 :focus-visible { outline: 2px solid var(--focus); outline-offset: 2px; border-radius: 3px; }
 code, pre, textarea { font-family: var(--mono); font-size: .893em; }
-code, h1, h2, p, summary, tbody th, .even td { overflow-wrap: anywhere; }
+body { overflow-wrap: anywhere; }
+thead, .n, dt { overflow-wrap: normal; }
 time, td, dd { font-variant-numeric: tabular-nums; }
 .skip:not(:focus) { position: absolute; left: -99rem; }
 
@@ -40,7 +41,7 @@ time, td, dd { font-variant-numeric: tabular-nums; }
 body > header, main { max-width: 88rem; margin: auto; padding: 0 24px; }
 body > header { display: flex; align-items: center; gap: 24px; height: 52px; }
 body > header::after { content: ""; position: absolute; inset: 52px 0 auto; border-top: 1px solid var(--line); }
-.brand { font-weight: 600; white-space: nowrap; margin-right: 12px; }
+.brand { font-weight: 600; white-space: nowrap; max-width: min(16rem, 45vw); overflow: hidden; text-overflow: ellipsis; margin-right: 12px; }
 .brand small { font-weight: 400; margin-left: 8px; }
 nav { display: flex; gap: 20px; align-self: stretch; white-space: nowrap; }
 nav a { line-height: 52px; color: var(--dim); text-decoration: none; }
@@ -76,10 +77,10 @@ caption { text-align: left; }
 .bar { display: flex; flex-wrap: wrap; align-items: baseline; justify-content: space-between; gap: 4px 16px; padding-bottom: 8px; }
 .cli { color: var(--dim); user-select: all; }
 .cli::before { content: "$ "; }
-code.cli span { display: inline-block; max-width: 100%; }
+code.cli span + span { display: inline-block; max-width: 100%; }
 th, td { text-align: left; padding: 8px 16px 8px 0; border-bottom: 1px solid var(--line); vertical-align: top; }
 th:last-child, td:last-child { padding-right: 0; }
-thead th { color: var(--dim); font-weight: 400; padding-block: 6px; white-space: nowrap; }
+thead th { color: var(--dim); font-weight: 400; padding-block: 6px; vertical-align: bottom; }
 tbody th { font-size: 1rem; line-height: inherit; font-weight: 500; }
 tbody th small { display: block; font-weight: 400; }
 .n { text-align: right; white-space: nowrap; }
@@ -89,22 +90,24 @@ tr[aria-current] > :first-child { box-shadow: inset 3px 0 var(--ink); }
 table:has(tr[aria-current]) :is(th, td):first-child { padding-left: 12px; }
 tr.gone { color: var(--dim); text-decoration: line-through; }
 .even { table-layout: fixed; }
+.even .n { white-space: normal; }
 .even thead th:nth-child(1) { width: 15%; }
 .even thead th:nth-child(2) { width: 14%; }
 .even thead th:nth-child(8) { width: 19%; }
 .even :is(th, td):nth-child(8) { padding-left: 24px; }
 .groups :is(th, td):last-child { padding-right: 12px; }
+.groups thead th:nth-child(2) { width: 50%; }
 .ranges { display: flex; flex-wrap: wrap; gap: 0 12px; margin-right: auto; font-size: .857rem; line-height: 24px; color: var(--dim); }
 .ranges [aria-current] { color: var(--ink); font-weight: 600; text-decoration: none; }
 .action { float: right; color: var(--dim); }
-.spark { display: block; width: 140px; height: 24px; }
+.spark { display: block; width: 140px; max-width: 100%; height: 24px; }
 .spark .line { fill: none; stroke: var(--dim); stroke-width: 1.25; vector-effect: non-scaling-stroke; }
 .spark .area { fill: var(--dim); opacity: .1; }
 .spark .fail { stroke: var(--bad); fill: none; }
 .alarm .fail { stroke: #fff; fill: none; }
 .alarm .floor { stroke: #fff; opacity: .5; }
 
-.words { overflow-wrap: anywhere; }
+.list tbody :is(th, td):not(.n), .groups tbody td:not(.n) { min-width: 7rem; }
 .list td.words { max-width: 30rem; }
 .notes { list-style: none; margin: 0; padding: 0; border-top: 1px solid var(--line); }
 .notes li { border-bottom: 1px solid var(--line); padding: 8px 0; }
@@ -112,7 +115,6 @@ tr.gone { color: var(--dim); text-decoration: line-through; }
 .payload { background: var(--soft); padding: 12px; max-height: 40rem; overflow: auto; }
 
 /* State: a shape and a word */
-.is { white-space: nowrap; }
 .is::before { content: ""; display: inline-block; width: 8px; height: 8px; margin-right: 7px; border-radius: 50%; border: 1.5px solid var(--dim); }
 .is.good::before { background: var(--good); border-color: var(--good); }
 .is.good { color: var(--dim); }
@@ -135,7 +137,14 @@ button:hover { border-color: var(--ink); }
 button.main { background: var(--ink); color: var(--page); border-color: var(--ink); }
 .panel { background: var(--soft); border: 1px solid var(--line); border-radius: 8px; padding: 16px; display: grid; gap: 12px; }
 .panel.alone { max-width: 30rem; }
-.row { display: flex; flex-wrap: wrap; gap: 8px; align-items: center; }
+.row { display: flex; flex-wrap: wrap; gap: 8px 16px; align-items: center; }
+.filter { display: grid; grid-template-columns: repeat(auto-fit, minmax(9rem, 1fr)); gap: 8px 12px; align-items: end; }
+.pick { display: flex; gap: 10px; }
+.pick input { flex: none; width: 18px; height: 18px; min-height: 0; margin: 1px 0 0; }
+.actions { background: var(--page); padding-block: 12px; }
+form:has(:checked) .actions { position: sticky; bottom: 0; border-top: 1px solid var(--line); }
+/* Someone who has selected entries does not mean all. */
+.split:has(:checked) > .panel { visibility: hidden; }
 details summary { cursor: pointer; }
 details[open] > :not(summary) { margin-top: 12px; }
 progress { appearance: none; width: 100%; height: 4px; display: block; margin-block: 8px 4px; border: 0; background: var(--line); }
@@ -152,10 +161,9 @@ progress { appearance: none; width: 100%; height: 4px; display: block; margin-bl
 /* Facts and code */
 dl { display: grid; grid-template-columns: max-content 1fr; gap: 6px 16px; }
 dt { color: var(--dim); line-height: 1.43rem; }
-dd { overflow-wrap: anywhere; }
-pre { white-space: pre-wrap; overflow-wrap: anywhere; line-height: 1.5; }
+pre { white-space: pre-wrap; line-height: 1.5; }
 .diff thead th { position: relative; padding-left: 24px; }
-.diff td { position: relative; font: .893rem/1.5 var(--mono); padding: 0 12px 0 24px; border: 0; white-space: pre-wrap; overflow-wrap: anywhere; width: 50%; }
+.diff td { position: relative; font: .893rem/1.5 var(--mono); padding: 0 12px 0 24px; border: 0; white-space: pre-wrap; width: 50%; }
 .diff td + td { border-left: 1px solid var(--line); }
 .diff tbody { background: var(--soft); }
 .diff .changed td { background: var(--mark); }
@@ -185,6 +193,7 @@ b { font-weight: 600; }
 @media (max-width: 68rem) {
   .split, .alarm { grid-template-columns: minmax(0, 1fr); }
   .split > :last-child { position: static; }
+  .decide-first > :last-child { order: -1; }
   body > header { flex-wrap: wrap; height: auto; gap: 0 16px; padding-top: 10px; border-bottom: 1px solid var(--line); }
   body > header::after { display: none; }
   nav { order: 3; width: 100%; height: 44px; overflow-x: auto; scrollbar-width: none; }
@@ -195,7 +204,8 @@ b { font-weight: 600; }
 @media (max-width: 44rem) {
   body > header, main { padding-inline: 16px; }
   main { padding-top: 16px; }
-  nav { flex-wrap: wrap; height: auto; gap: 0 12px; }
+  nav { flex-wrap: wrap; height: auto; gap: 0 6px; justify-content: space-between; font-size: .893rem; }
+  nav b { margin-left: 0; }
   [role=search] { order: 2; width: 100%; margin-top: 8px; }
   input, textarea { font-size: 16px !important; }
   input, button, .button { min-height: 40px; }
@@ -203,15 +213,16 @@ b { font-weight: 600; }
   .alarm { padding: 16px; }
   .cards thead { position: absolute; left: -99rem; }
   .cards tbody tr { display: grid; padding: 12px 0; border-bottom: 1px solid var(--line); gap: 4px 8px; }
-  .cards tbody tr > * { padding: 0; border: 0; text-align: left; box-shadow: none !important; }
+  .cards tbody tr > * { min-width: 0 !important; padding: 0; border: 0; text-align: left; box-shadow: none !important; }
+  .even .n { display: grid; align-content: space-between; }
   .even .n::before { content: attr(data-label); display: block; color: var(--dim); font: .786rem/1.143rem system-ui, sans-serif; }
-  .even tbody tr { grid-template-columns: repeat(5, 1fr); }
+  .even tbody tr { grid-template-columns: repeat(5, minmax(min-content, 1fr)); }
   .even tbody th { grid-column: span 3; }
   .even tbody td:nth-child(2) { grid-column: span 2; justify-self: end; }
   .even tbody td:nth-child(8) { grid-column: 1 / -1; padding: 0; }
   .even td:has(> .good:only-child) { display: none; }
-  .groups tbody tr { grid-template-columns: 3rem max-content max-content 1fr; column-gap: 12px; }
-  .groups tbody th { grid-column: span 3; }
+  .groups tbody tr { grid-template-columns: 3rem minmax(0, 1fr) auto; column-gap: 12px; }
+  .groups tbody th { grid-column: span 2; }
   .groups td:nth-child(3) { grid-column: 2; }
   .groups tr[aria-current] { background: var(--soft); box-shadow: 0 0 0 8px var(--soft); clip-path: inset(0 -8px); }
   .list tbody tr { display: flex; flex-wrap: wrap; gap: 2px 16px; }

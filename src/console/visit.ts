@@ -37,9 +37,15 @@ export interface Visit {
 /** What a link holds. Parts without a value are left out. */
 export type Query = Readonly<Record<string, string | undefined>>;
 
-/** An address of the console, below its base path. */
-export function link({ basePath }: Pick<Visit, "basePath">, path: string, query: Query = {}): string {
-  const given = Object.entries(query).filter((pair): pair is [string, string] => pair[1] !== undefined);
+/** An address of the console, below its base path. A list repeats its name. */
+export function link(
+  { basePath }: Pick<Visit, "basePath">,
+  path: string,
+  query: Readonly<Record<string, string | readonly string[] | undefined>> = {},
+): string {
+  const given = Object.entries(query).flatMap(([name, value = []]) =>
+    [value].flat().map((one): [string, string] => [name, one]),
+  );
   const text = new URLSearchParams(given).toString();
   return `${basePath}/${path}${text === "" ? "" : `?${text}`}`;
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { tableOf } from "../../src/cli/table.ts";
+import { tableOf, tableWithTexts } from "../../src/cli/table.ts";
 
 const head = ["id", "last failed", "error"];
 const rows = [
@@ -61,4 +61,16 @@ test("characters that are two columns wide stay in their columns", () => {
     12,
   ).split("\n");
   assert.deepEqual(lines, ["name  error", "会計  a", "🚀    b", "café  c"]);
+});
+
+test("long texts stand below their rows, whole, and no line is wider than 120", () => {
+  const texts = [`no account ${"x".repeat(170)}`, "many words ".repeat(17).trim(), "会計".repeat(90)];
+  const lines = tableWithTexts(texts, (error) => ({ at: new Date(0), error })).split("\n");
+  assert.deepEqual(lines.slice(0, 3), ["at", "1970-01-01T00:00Z", "  no account"]);
+  assert.deepEqual(
+    lines.filter((line) => line.replaceAll(/[会計]/g, "xx").length > 120),
+    [],
+  );
+  const below = lines.filter((line) => line.startsWith("  ")).join("");
+  assert.equal(below.replaceAll(" ", ""), texts.join("").replaceAll(" ", ""));
 });

@@ -96,6 +96,27 @@ test("the console in a browser", async (t) => {
       });
     });
 
+    await t.test(`an operator filters, selects two entries and retries them, ${way}`, async () => {
+      for (const id of ["a", "b", "c"]) await put(store, `${id} ${way}`, { type: way });
+      await visit(browser, `${url}/entries`, { javaScriptEnabled }, async (page) => {
+        await page.getByLabel("Type", { exact: true }).fill(way);
+        await page.getByRole("button", { name: "Filter" }).click();
+        await page.waitForURL(/type=/);
+        for (const id of ["a", "c"])
+          await page.getByLabel(`Select entry ${await entryId(store, `${id} ${way}`)}`).check();
+        await page.getByRole("button", { name: "Decide on the selected" }).click();
+        await page.waitForURL(/selected=/);
+        await page.getByLabel(/^Reason/).fill("these two are fine");
+        await page.getByRole("button", { name: "Retry all 2" }).click();
+        await page.getByText("ann retried 2 messages.").waitFor();
+      });
+      const left = await admin.listQuarantine({ type: way });
+      assert.deepEqual(
+        left.map(({ messageId }) => messageId),
+        [`b ${way}`],
+      );
+    });
+
     await t.test(`an operator mends a payload, sees the difference, and retries it, ${way}`, async () => {
       const id = `mend ${way}`;
       await put(store, id, { payload: '{"amount":"x12","card":{"number":"4111"}}' });
@@ -136,6 +157,42 @@ test("the console in a browser", async (t) => {
         (text) => text !== before,
       );
       assert.equal(await page.getByLabel(/^Reason/).inputValue(), "half a");
+    });
+  });
+
+  await t.test("no long word makes a page or one of its cells too wide", async () => {
+    const word = "W".repeat(120);
+    await put(store, word, { consumer: word, producer: word, key: word, type: word, error: word.repeat(3) });
+    await put(store, word, { key: word, error: word.repeat(3) });
+    await pool.query("update source set source = $1 where consumer = 'orders'", [word]);
+    await pool.query(
+      "update worker set report = jsonb_set(report, '{lastError}', to_jsonb($1::text)) where queue = '>email'",
+      [word],
+    );
+    await admin.pause("orders", { by: word, why: word });
+    const long = await serveConsole(t, { store, title: word, who: () => ({ name: word, may: "decide" }) });
+    const paths = [
+      ...Object.values(pagesOf(await entryId(store, word))),
+      ...["problems", "entries", "consumer", "waiting"].map((name) => `/${name}?consumer=${word}`),
+      `/message?consumer=${word}&producer=${word}&id=${word}`,
+      `/search?q=${word}`,
+      "/pause?consumer=orders",
+    ];
+    const overflowing = `[document.documentElement, ...document.querySelectorAll("tbody :is(th, td), .split > *, .panel")]
+      .filter((one) => one.scrollWidth > one.clientWidth + 1).map((one) => one.outerHTML.slice(0, 80))`;
+    await visit(browser, `${long}/`, {}, async (page) => {
+      for (const path of paths) {
+        await page.goto(long + path);
+        for (const width of [1360, 800, 360]) {
+          await page.setViewportSize({ width, height: 800 });
+          assert.deepEqual(await page.evaluate(overflowing), [], `${path.slice(0, 30)} at ${width}`);
+          const tab = await page
+            .getByRole("navigation", { name: "Main" })
+            .getByText("Decisions")
+            .boundingBox();
+          assert.ok(tab!.x + tab!.width <= width);
+        }
+      }
     });
   });
 });

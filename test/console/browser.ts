@@ -34,6 +34,8 @@ export const pagesOf = (entry: string): Readonly<Record<string, string>> => ({
   problems: "/problems",
   entry: `/entry/${entry}`,
   entries: "/entries?consumer=accounting",
+  consumer: "/consumer?consumer=accounting",
+  try: "/try?destination=email",
   message: "/message?consumer=accounting&producer=shop&id=pay-1",
   search: "/search?q=cust-2093",
   waiting: "/waiting?destination=email",

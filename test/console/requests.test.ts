@@ -1,70 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import pg from "pg";
-import { inboxConsole, type ConsoleOptions } from "../../src/console/console.ts";
+import { inboxConsole } from "../../src/console/console.ts";
 import { doctor } from "../../src/doctor/doctor.ts";
 import { postgres } from "../../src/store/postgres.ts";
-import { entryId, put, testStore, type TestStore } from "../operate/quarantine/support.ts";
-import { until } from "../support/wait.ts";
+import { entryId, put, testStore } from "../operate/quarantine/support.ts";
+import { ann, desk, formOf } from "./desk.ts";
 import { failMany } from "./shop.ts";
 import { keepLog } from "../support/log.ts";
-
-const ann = { name: "ann", may: "decide" } as const;
-const base = "http://localhost/ops/inbox";
-
-interface Answer {
-  readonly status: number;
-  readonly text: string;
-  readonly location: string;
-}
-
-/** A console, asked without a server. */
-function desk({ store }: TestStore, options: Partial<ConsoleOptions> = {}) {
-  const answer = inboxConsole({
-    store,
-    who: () => ann,
-    basePath: "/ops/inbox",
-    logger: keepLog().logger,
-    ...options,
-  });
-  const ask = async (path: string, init?: RequestInit): Promise<Answer> => {
-    const response = await answer(new Request(`${base}${path}`, init));
-    return {
-      status: response.status,
-      text: await response.text(),
-      location: response.headers.get("location") ?? "",
-    };
-  };
-  return {
-    get: (path: string) => ask(path),
-    post: (
-      path: string,
-      form: Record<string, string>,
-      headers: Record<string, string> = { "sec-fetch-site": "same-origin" },
-    ) => ask(path, { method: "POST", body: new URLSearchParams(form), headers }),
-  };
-}
-
-/** The address of a group's page, and what its form would send, once it shows so many messages. */
-async function formOf(get: (path: string) => Promise<Answer>, messages: number) {
-  const { text } = await until(
-    () => get("/problems"),
-    ({ text }) => text.includes(`name="open" value="${messages}"`),
-  );
-  const field = (name: string): string => new RegExp(`name="${name}" value="([^"]*)"`).exec(text)![1]!;
-  const path = /<form class="panel"[^>]* action="\/ops\/inbox([^"]*)"/
-    .exec(text)![1]!
-    .replaceAll("&#38;", "&");
-  return {
-    path,
-    fields: {
-      until: field("until"),
-      open: field("open"),
-      retryable: field("retryable"),
-      why: "the account is there",
-    },
-  };
-}
 
 test("strangers learn nothing, also not from an error of who", async (t) => {
   const database = await testStore(t);
@@ -173,6 +116,8 @@ test("hostile ids, payloads, headers and errors stay text on every page", async 
     "/",
     "/problems",
     "/entries",
+    `/entries?${new URLSearchParams({ key: evil, type: evil, text: evil }).toString()}`,
+    "/consumer?consumer=accounting",
     `/entry/${id}`,
     message,
     search,

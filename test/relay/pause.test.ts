@@ -127,7 +127,7 @@ test("someone can end a pause from another process, and delayed effects keep wai
     () => place.pool.query("select from worker where report ? 'pausedForMs'"),
     ({ rowCount }) => rowCount === 1,
   );
-  await tryDestinationNow(place.store, "there");
+  await tryDestinationNow(place.store, "there", { by: "ann", why: "it is back" });
   await until(place.attempts, (attempts) => attempts.includes("now: sent"));
   assert.deepEqual(await place.waiting(), ["later"]);
   await until(

@@ -9,7 +9,7 @@ import type { Io } from "../io.ts";
 import { wholeNumber } from "../options.ts";
 import { addFilter, filterOf } from "../quarantine-filter.ts";
 import { onStopSignals } from "../stop-signals.ts";
-import { counted, printRows } from "../table.ts";
+import { counted, printRows, tableWithTexts } from "../table.ts";
 import { entryCells, groupCells } from "./quarantine-list.ts";
 
 interface Options extends QuarantineFilter, DecisionOptions {
@@ -97,7 +97,7 @@ async function previewMany({ io, admin, kind, options }: Work, filter: Quarantin
   const entries = await admin.countQuarantine(filter, kind);
   const groups = await admin.groupQuarantine(filter, 1_000);
   if (options.json) io.print(JSON.stringify({ entries, groups }));
-  else if (groups.length > 0) printRows(io, groups, { json: undefined, none: "", cells: groupCells });
+  else if (groups.length > 0) io.print(tableWithTexts(groups, groupCells));
   io.say(`${matches(entries)}.${entries === 0 ? "" : ` To decide about them, add --expected ${entries}.`}`);
   const left = groups.reduce((sum, { count }) => sum + count, 0) - entries;
   if (left === 0) return;

@@ -7,7 +7,7 @@ import { storeCommand, withStore, type StoreOptions } from "../command.ts";
 import type { Io } from "../io.ts";
 import { wholeNumber } from "../options.ts";
 import { addFilter, allEntries, filterOf } from "../quarantine-filter.ts";
-import { counted, printRows, queueName } from "../table.ts";
+import { counted, printRows, queueName, tableWithTexts } from "../table.ts";
 import { exportedEvent } from "../../message/formats/exported.ts";
 
 interface Options extends QuarantineFilter, StoreOptions {
@@ -50,7 +50,8 @@ export const quarantineListCommand = (io: Io): Command =>
         if (options.bodies) return printBodies(io, admin, filter);
         if (groups) {
           const rows = await admin.groupQuarantine(filter, limit);
-          printRows(io, rows, { ...output, cells: groupCells });
+          if (json || rows.length === 0) printRows(io, rows, { ...output, cells: groupCells });
+          else io.print(tableWithTexts(rows, groupCells));
           if (rows.length === limit) io.say(`There may be more: the limit is ${limit}.`);
           return;
         }

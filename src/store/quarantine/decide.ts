@@ -5,8 +5,9 @@ import { onlyValue, queryCommitted, transaction, type Connection, type StoreCore
 import { queueOf } from "../queue/queue-name.ts";
 import { isRowId } from "../safe-text.ts";
 import { findDecision, insertDecision, type Decider, type Decision } from "./decision.ts";
-import { canBeDecided, filterValues, type DecisionKind, type QuarantineFilter } from "./quarantine-filter.ts";
+import { canBeDecided, filterValues, type DecisionKind } from "./quarantine-filter.ts";
 import type { QuarantineRow } from "./quarantine-row.ts";
+import { countedColumns, hasId, idsValue, type Counted, type Selection } from "./selection.ts";
 import { printedCommand } from "../../message/printed-command.ts";
 
 /** Rows by their primary keys. The function is in schema/quarantine.ts. */
@@ -17,10 +18,10 @@ select cardinality(inbox.decide($1::text::bigint, $2::text, $3::text::bigint[]))
 const chooseSql = `
 with chosen as (
   update inbox.quarantine q set decision_id = $14::text::bigint
-   where q.status = 'open' and q.decision_id is null and ${canBeDecided}
-  returning 1
+   where q.status = 'open' and q.decision_id is null and ${canBeDecided} and ${hasId("$15")}
+  returning q.id
 )
-select count(*)::int as matched from chosen`;
+select ${countedColumns} from chosen`;
 
 /** Few rows at once, because workers and relays wait for the slots that a decision changes. */
 const carryOutSql = "select inbox.carry_out($1::text::bigint, 500) as finished";
@@ -64,13 +65,13 @@ export async function decide(
 
 /**
  * Records a decision about all open rows that match. Rejects with `count-changed`, and decides nothing, unless `expected` rows
- * match. Call `carryOut` next. If this process dies first, workers and relays carry the decision out.
+ * match, and have the `checksum` if one is given. Call `carryOut` next. If this process dies first, workers and relays carry the decision out.
  */
 export async function decideMany(
   store: StoreCore,
   kind: DecisionKind,
-  filter: QuarantineFilter,
-  decider: Decider,
+  filter: Selection,
+  { checksum, ...decider }: Decider & { readonly checksum?: string | undefined },
   expected: number,
 ): Promise<Decision> {
   const values = [...filterValues(store, { ...filter, status: "open" }), kind];
@@ -83,8 +84,9 @@ export async function decideMany(
   };
   const id = await transaction(store, async (connection) => {
     const inserted = await insertDecision(connection, decider, decision);
-    const matched = await onlyValue<number>(connection.rows(chooseSql, [...values, inserted]));
-    if (matched === expected) return inserted;
+    const [chosen] = await connection.rows<Counted>(chooseSql, [...values, inserted, idsValue(filter)]);
+    const { count: matched, checksum: found } = chosen!;
+    if (matched === expected && found === (checksum ?? found)) return inserted;
     throw new InboxError(
       "count-changed",
       `${matched} open entries match, not ${expected}. Nothing was decided. Look again, and confirm the new number.`,

@@ -9,6 +9,7 @@ import {
   type QuarantineFilter,
 } from "./quarantine-filter.ts";
 import { openErrors, quarantineColumns, type QuarantineRow } from "./quarantine-row.ts";
+import { hasId, idsValue, type Selection } from "./selection.ts";
 
 export interface QuarantineListOptions extends QuarantineFilter {
   /** Continue after this row. */
@@ -38,7 +39,7 @@ select ${quarantineColumns}
   from inbox.quarantine q
   left join inbox.decision d on d.id = q.decision_id
  where ${matchesFilter}
-   and ($13::text is null or q.id < $13::text::bigint)
+   and ($13::text is null or q.id < $13::text::bigint) and ${hasId("$15")}
  order by q.id desc
  limit $14::int`;
 
@@ -71,10 +72,10 @@ select ${quarantineColumns}
 /** Rows of quarantine, newest first. */
 export async function listQuarantine(
   store: StoreCore,
-  { after, limit = 100, ...filter }: QuarantineListOptions,
+  { after, limit = 100, ...filter }: QuarantineListOptions & Selection,
 ): Promise<readonly QuarantineRow[]> {
   if (after !== undefined && !isRowId(after)) return [];
-  const values = [...filterValues(store, filter), after, within(limit, 1_000)];
+  const values = [...filterValues(store, filter), after, within(limit, 1_000), idsValue(filter)];
   return openErrors(store, await query<QuarantineRow>(store, listSql, values));
 }
 

@@ -1,8 +1,9 @@
 import { randomUUID } from "node:crypto";
 import { textArray } from "../array.ts";
-import { query, type StoreCore } from "../connection.ts";
+import { query, transaction, type StoreCore } from "../connection.ts";
+import { insertDecision, type Decider } from "../quarantine/decision.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
-import { safeText } from "../safe-text.ts";
+import { comparable, safeText } from "../safe-text.ts";
 
 /** What a relay reports about one of its destinations. */
 export interface RelayReport {
@@ -29,7 +30,9 @@ returning substr(w.queue, 2) as destination, w.report ->> 'tryNow' as "tryNow"`;
 
 /** By `worker_open`. Reports keep this field. */
 const tryNowSql = `
-update inbox.worker set report = report || $2::text::jsonb where queue = $1::text and closed_at is null`;
+update inbox.worker set report = report || $2::text::jsonb
+ where queue = $1::text and closed_at is null and lease_until > clock_timestamp()
+returning 1`;
 
 /** What a relay learns about a destination when it reports. */
 export interface ReportAnswer {
@@ -40,11 +43,28 @@ export interface ReportAnswer {
 
 /**
  * Makes the running relays of a destination try it within two seconds, even if it asked for its pause. They also make effects that
- * failed due. Effects with a `delayMs` keep waiting.
+ * failed due. Effects with a `delayMs` keep waiting. Resolves with false, and records no decision, if no relay is running.
  */
-export async function tryDestinationNow(store: StoreCore, destination: string): Promise<void> {
-  await query(store, tryNowSql, [destinationQueue(destination), JSON.stringify({ tryNow: randomUUID() })]);
-}
+export const tryDestinationNow = (
+  store: StoreCore,
+  destination: string,
+  decider?: Decider,
+): Promise<boolean> =>
+  transaction(store, async (connection) => {
+    const queue = destinationQueue(destination);
+    const asked = await connection.rows(tryNowSql, [
+      comparable(queue),
+      JSON.stringify({ tryNow: randomUUID() }),
+    ]);
+    if (asked.length === 0) return false;
+    if (decider !== undefined)
+      await insertDecision(connection, decider, {
+        kind: "retry",
+        queue,
+        subject: { destination, pause: "ended" },
+      });
+    return true;
+  });
 
 /** Stores what a relay reports about its destinations, for people. `closed`: this is the last report. */
 export async function reportDestinations(

@@ -33,6 +33,7 @@ export async function testStore(t: Scope, options: Omit<PostgresOptions, "schema
 
 export interface PutOptions extends Partial<Omit<QuarantineInsert, "identity" | "fingerprint" | "payload">> {
   readonly payload?: Uint8Array | string | null;
+  readonly consumer?: string;
   readonly tenant?: string;
   readonly producer?: string;
   /** Without identity: a delivery that named none. */
@@ -41,14 +42,21 @@ export interface PutOptions extends Partial<Omit<QuarantineInsert, "identity" | 
 
 /** Puts a message of the shop into quarantine, as the inbox would. */
 export async function put(store: Store, id: string, options: PutOptions = {}): Promise<void> {
-  const { payload = "{}", tenant = "", producer = "shop", named = true, ...more } = options;
+  const {
+    payload = "{}",
+    tenant = "",
+    producer = "shop",
+    named = true,
+    consumer: name = consumer,
+    ...more
+  } = options;
   const body = typeof payload === "string" ? Buffer.from(payload) : payload;
   await quarantineMessage(
     store,
-    { consumer, handlerVersion: "3" },
+    { consumer: name, handlerVersion: "3" },
     {
       identity: named
-        ? { digest: identityDigest(consumer, { tenant, producer, id }), tenant, producer, id }
+        ? { digest: identityDigest(name, { tenant, producer, id }), tenant, producer, id }
         : undefined,
       rawIdentity: undefined,
       key: undefined,

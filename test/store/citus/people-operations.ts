@@ -89,6 +89,8 @@ export const peopleOperations: Operations = {
       "",
       "problems",
       "entries",
+      "entries?id=1",
+      "consumer?consumer=accounting",
       "waiting",
       "retention",
       "decisions",

@@ -1,0 +1,42 @@
+import { checkedDecider } from "../operate/decider.ts";
+import { tryDestinationNow } from "../store/workers/report.ts";
+import { html } from "./html.ts";
+import { notice, type Page } from "./page.ts";
+import { short } from "./show.ts";
+import { link, type Visit } from "./visit.ts";
+
+const whatHappens =
+  "Within a few seconds, the relays end their pause and send again, even if the destination asked them to wait. If it still fails, they pause again. Effects with a delay keep waiting.";
+
+const noRelay = (destination: string): Page =>
+  notice(
+    409,
+    `No relay sends to ${destination}`,
+    "Nothing happened. Start one: it tries the destination at once.",
+  );
+
+/** The form that ends the pause of a destination. */
+export function tryPage(visit: Visit): Page {
+  const { query, queues, me } = visit;
+  const destination = query.get("destination") ?? "";
+  const queue = queues.find((row) => row.destination === destination);
+  if (queue === undefined || queue.workers === 0) return noRelay(destination);
+  const form = html`<form class="panel alone" method="post" action="${link(visit, "try", { destination })}">
+<label>Reason, recorded with your name (${me.name}) <input name="why" required maxlength="4096" autocomplete="off"></label>
+<div class="row"><button class="main">Try now</button></div></form>`;
+  return {
+    title: `Try ${destination}`,
+    tab: "",
+    body: html`<div class="title"><h1>Try ${destination} now</h1><p>${whatHappens}</p>
+${queue.error !== undefined && html`<p class="dim">Last error: <code>${short(queue.error, 500)}</code></p>`}</div>
+${me.may === "decide" ? form : html`<p class="dim">You can read here, but not decide.</p>`}`,
+  };
+}
+
+/** Carries the form out, and returns the address of the overview. */
+export async function decideTry(visit: Visit, form: URLSearchParams): Promise<Page | string> {
+  const destination = visit.query.get("destination") ?? "";
+  const decider = checkedDecider({ by: visit.me.name, why: form.get("why") ?? "" });
+  const asked = await tryDestinationNow(visit.store, destination, decider);
+  return asked ? link(visit, "", { tried: destination }) : noRelay(destination);
+}
