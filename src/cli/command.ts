@@ -14,7 +14,7 @@ import type { HttpAddress, HttpServer } from "./health-server.ts";
 import type { Io } from "./io.ts";
 import { serveMetrics } from "./metrics-server.ts";
 import { schemaOption } from "./options.ts";
-import { warnOfUnknownConsumers } from "./typed-values.ts";
+import { warnOfUnknownConsumers, warnOfUnknownDestination } from "./typed-values.ts";
 
 /** A command with the options that all have. `notes` stand below its options, in lines of at most 80 characters. */
 export const command = (name: string, description: string, notes = ""): Command =>
@@ -70,8 +70,9 @@ export interface Opened {
   readonly description: string;
 }
 
-/** The options that name a consumer which should exist. */
-interface NamedConsumers {
+/** The options that name a consumer or a destination which should exist. */
+interface NamedQueues {
+  readonly destination?: string | undefined;
   readonly consumer?: string | undefined;
   readonly of?: string | undefined;
   readonly successor?: string | undefined;
@@ -80,7 +81,7 @@ interface NamedConsumers {
 /** Connects, runs `use`, disconnects, and resolves with what `use` did. */
 export async function withStore<Result>(
   io: Io,
-  options: Omit<StoreOptions, "json"> & Partial<OpenOptions> & NamedConsumers,
+  options: Omit<StoreOptions, "json"> & Partial<OpenOptions> & NamedQueues,
   use: (opened: Opened) => Promise<Result>,
 ): Promise<Result> {
   const { schema, local = "existing", maxConnections = 1, metrics } = options;
@@ -100,6 +101,7 @@ export async function withStore<Result>(
     if (metrics !== undefined)
       server = await serveMetrics(io, metrics, stores === undefined ? store : undefined);
     await warnOfUnknownConsumers(io, store, [options.consumer, options.of, options.successor]);
+    await warnOfUnknownDestination(io, store, options.destination);
     const { redact, redactHeaders } = config;
     return await use({
       store,

@@ -14,6 +14,7 @@ import { time } from "./options.ts";
 import { connectKafka } from "./packages.ts";
 import { addSourceOptions, planSource, type RunSourceOptions } from "./run-source.ts";
 import { replayStored, type StoredPart } from "../compat/replay-stored.ts";
+import { warnOfUnknownConsumers } from "./typed-values.ts";
 
 /** The policy, and where the messages come from. */
 export interface ReplayFlags extends Omit<RunSourceOptions, "source">, StoreOptions {
@@ -95,6 +96,7 @@ export async function openReplaySource(
   const close = async (): Promise<void> => undefined;
   if (stored !== undefined) {
     const store = postgres(pool, { schema: storedSchema ?? flags.schema, payloadKeys: config.payloadKeys });
+    await warnOfUnknownConsumers(io, store, [stored]);
     return { source: replayStored({ store, consumer: stored, quarantined, include: flags.include }), close };
   }
   if (topics === undefined) return { source: await fileSource(io, flags, source!), close };

@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import { showList, showValue } from "../message/show-value.ts";
 import { knownConsumers } from "../store/queue/pauses.ts";
+import { queueStatus } from "../store/queue/queue-status.ts";
 import { listRetention } from "../store/retention/list-retention.ts";
 import type { Store } from "../store/store.ts";
 import type { Io } from "./io.ts";
@@ -26,6 +27,20 @@ export async function warnOfUnknownConsumers(
 async function consumersIn(store: Store): Promise<ReadonlySet<string>> {
   const withIds = (await listRetention(store)).map(({ consumer }) => consumer);
   return new Set([...withIds, ...(await knownConsumers(store))]);
+}
+
+/** Warns of a destination that has neither effects nor a relay, if others have. */
+export async function warnOfUnknownDestination(
+  io: Io,
+  store: Store,
+  name: string | undefined,
+): Promise<void> {
+  if (name === undefined) return;
+  // If the tables cannot be read, the command fails next, and explains why.
+  const known = (await queueStatus(store, 1).catch(() => [])).flatMap(({ destination }) => destination ?? []);
+  if (known.length === 0 || known.includes(name)) return;
+  const others = showList(known.map((one) => showValue(one)));
+  io.say(`warning: No destination ${showValue(name)} is in use here. Destinations in use: ${others}.`);
 }
 
 /** Warns of a duration that may have been meant in months. */

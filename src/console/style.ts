@@ -221,7 +221,7 @@ b { font-weight: 600; }
   .even tbody td:nth-child(2) { grid-column: span 2; justify-self: end; }
   .even tbody td:nth-child(8) { grid-column: 1 / -1; padding: 0; }
   .even td:has(> .good:only-child) { display: none; }
-  .groups tbody tr { grid-template-columns: 3rem minmax(0, 1fr) auto; column-gap: 12px; }
+  .groups tbody tr { grid-template-columns: 4.75rem minmax(0, 1fr) auto; column-gap: 12px; }
   .groups tbody th { grid-column: span 2; }
   .groups td:nth-child(3) { grid-column: 2; }
   .groups tr[aria-current] { background: var(--soft); box-shadow: 0 0 0 8px var(--soft); clip-path: inset(0 -8px); }

@@ -1,3 +1,4 @@
+import { withKnownNames } from "../options/known-options.ts";
 import { launcher } from "../message/printed-command.ts";
 import { wholeNumber } from "../options/whole-number.ts";
 import { checkStore } from "../store/check-store.ts";
@@ -37,6 +38,7 @@ export interface DoctorOptions {
  */
 export async function doctor(store: Store, options: DoctorOptions = {}): Promise<readonly Finding[]> {
   checkStore(store);
+  withKnownNames("doctor: ", options, { stuckAfterMs: true, now: true, oldMs: true });
   const { now = Date.now, oldMs = 3_600_000 } = options;
   const afterMs = wholeNumber("stuckAfterMs", options.stuckAfterMs, stuckAfterMs, 0, 1e12);
   const { readFacts } = await import("./facts.ts");

@@ -32,6 +32,14 @@ import { countOlder, setWindow, type RetentionScope } from "../store/retention/s
 import { retireSource } from "../store/sources/retire-source.ts";
 import { findStuck, stuckAfterMs, type Stuck } from "../store/stuck/stuck.ts";
 import { wholeNumber } from "../options/whole-number.ts";
+import {
+  pageFields,
+  quarantineFields,
+  queueFields,
+  refuseUnseenDryRun,
+  repairFields,
+  waitingFields,
+} from "./admin-fields.ts";
 import { checkedDecider } from "./decider.ts";
 import { explain, type Explanation, type ExplainRequest } from "./explain.ts";
 import { find, type Found } from "./find.ts";
@@ -41,7 +49,7 @@ import { bodyOf, entryMissing, repairedMessage, repairOf, type RepairInput } fro
 import { showEntry, showRepair, type RepairPreview, type ShownEntry } from "./show-entry.ts";
 import { consumerStates, type ConsumerState } from "../store/consumer-states.ts";
 import { pauseConsumer } from "./pause-consumer.ts";
-import { warnOfNames } from "../options/known-options.ts";
+import { withKnownNames, warnOfNames } from "../options/known-options.ts";
 
 export interface AdminOptions extends RedactionOptions {
   readonly store: Store;
@@ -205,7 +213,7 @@ export function createAdmin(options: AdminOptions): Admin {
   }
 
   function restored(entry: QuarantineEntry, changes: RepairInput): RepairInput {
-    const { payload } = changes;
+    const { payload } = withKnownNames("repair: ", changes, repairFields);
     if (payload === undefined || payload === null) return changes;
     return { ...changes, payload: redaction.restore(payload, bodyOf(entry).payload) };
   }
@@ -213,27 +221,35 @@ export function createAdmin(options: AdminOptions): Admin {
   return {
     status: () => queueStatus(store),
     consumers: () => consumerStates(store),
-    stuck: async ({ afterMs } = {}) =>
-      findStuck(store, wholeNumber("afterMs", afterMs, stuckAfterMs, 0, 1e12)),
+    async stuck(options = {}) {
+      const { afterMs } = withKnownNames("stuck: ", options, { afterMs: true });
+      return findStuck(store, wholeNumber("afterMs", afterMs, stuckAfterMs, 0, 1e12));
+    },
     pause: (consumer, decider) => pauseConsumer(store, { kind: "pause", consumer }, decider),
     resume: (consumer, decider) => pauseConsumer(store, { kind: "resume", consumer }, decider),
-    explain: (request) => explain(store, request),
+    explain: (request) =>
+      explain(
+        store,
+        withKnownNames("explain: ", request, { ...queueFields, id: true, tenant: true, producer: true }),
+      ),
     find: (text) => find(store, redaction, text),
 
-    listWaiting: (options = {}) => listWaiting(store, options),
-    countWaiting: (filter = {}) => countWaiting(store, filter),
+    listWaiting: (options = {}) =>
+      listWaiting(store, withKnownNames("filter.", options, { ...waitingFields, ...pageFields })),
+    countWaiting: (filter = {}) => countWaiting(store, withKnownNames("filter.", filter, waitingFields)),
     async retryNow(filter) {
       let total = 0;
       for (;;) {
-        const moved = await retryNow(store, filter);
+        const moved = await retryNow(store, withKnownNames("filter.", filter, waitingFields));
         if (moved === 0) return total;
         total += moved;
       }
     },
 
-    listQuarantine: (options = {}) => listQuarantine(store, options),
-    groupQuarantine: (filter = {}, limit = 100) => groupQuarantine(store, filter, limit),
-    countQuarantine: (filter = {}, decision) => countQuarantine(store, filter, decision),
+    listQuarantine: (options = {}) =>
+      listQuarantine(store, withKnownNames("filter.", options, { ...quarantineFields, ...pageFields })),
+    groupQuarantine: (filter = {}, limit = 100) => groupQuarantine(store, checkedFilter(filter), limit),
+    countQuarantine: (filter = {}, decision) => countQuarantine(store, checkedFilter(filter), decision),
     async show(id) {
       const entry = await findEntry(store, id);
       return entry && showEntry(redaction, entry);
@@ -242,7 +258,7 @@ export function createAdmin(options: AdminOptions): Admin {
 
     decide: async (kind, id, decider) => decide(store, kind, id, checkedDecider(decider)),
     async decideMany(kind, filter, { expected, ...decider }, { onProgress, signal } = {}) {
-      const { id } = await decideMany(store, kind, filter, checkedDecider(decider), expected);
+      const { id } = await decideMany(store, kind, checkedFilter(filter), checkedDecider(decider), expected);
       for (let finished = false; !finished && signal?.aborted !== true;) {
         finished = await carryOut(store, id);
         onProgress?.(await findDecision(store, id));
@@ -266,6 +282,7 @@ export function createAdmin(options: AdminOptions): Admin {
 
     countPurgeable: (options) => countPurgeable(store, checkedAge(options), queueOf(options)),
     async purge(options, decider, signal) {
+      refuseUnseenDryRun(options, "Call countPurgeable instead.");
       const ageMs = checkedAge(options);
       const queue = queueOf(options);
       const checked = checkedDecider(decider);
@@ -294,14 +311,23 @@ export function createAdmin(options: AdminOptions): Admin {
         `${JSON.stringify(consumer)} has no source ${JSON.stringify(source)}. To see its sources, run: npx --no-install inbox status`,
       );
     },
-    erase: async (consumer, identity, decider, { discard = false, effects = [], dryRun = false } = {}) =>
-      erase(
+    async erase(consumer, identity, decider, options = {}) {
+      const { discard = false, effects = [], dryRun = false, ...others } = options;
+      refuseUnseenDryRun(others, "Did you mean dryRun?");
+      withKnownNames("erase: ", options, { discard: true, effects: true, dryRun: true });
+      return erase(
         store,
         { consumer, identity, digest: createIdentityDigest(consumer)(identity), discard, effects, dryRun },
         checkedDecider(decider),
-      ),
+      );
+    },
   };
 }
 
-const checkedAge = ({ decidedBeforeMs }: PurgeOptions): number =>
-  wholeNumber("decidedBeforeMs", decidedBeforeMs, Number.NaN, 0, Number.MAX_SAFE_INTEGER);
+const checkedFilter = (filter: QuarantineFilter): QuarantineFilter =>
+  withKnownNames("filter.", filter, quarantineFields);
+
+function checkedAge(options: PurgeOptions): number {
+  const { decidedBeforeMs } = withKnownNames("purge: ", options, { ...queueFields, decidedBeforeMs: true });
+  return wholeNumber("decidedBeforeMs", decidedBeforeMs, Number.NaN, 0, Number.MAX_SAFE_INTEGER);
+}

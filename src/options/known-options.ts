@@ -41,6 +41,25 @@ export function warnOfNames<Options extends object>(
   }
 }
 
+const warnedOf = new Set<string>();
+const mostWarnings = 100;
+
+/** `warnOfNames` for what is passed again and again, such as a filter. Warns once of each name, never throws, and returns `given`. */
+export function withKnownNames<Given extends object | undefined>(
+  path: string,
+  given: Given,
+  known: NoInfer<OptionNames<NonNullable<Given>>>,
+): Given {
+  for (const name in given) {
+    if (Object.hasOwn(known, name) || warnedOf.has(path + name) || warnedOf.size >= mostWarnings) continue;
+    for (const { text, nearest, edits } of unknownNames(path, { [name]: property(given, name) }, known)) {
+      warnedOf.add(path + name);
+      warnOfOption(`${text} It is ignored.${edits <= 3 ? ` Did you mean ${nearest}?` : ""}`);
+    }
+  }
+  return given;
+}
+
 /** Warns of a wrong option that does no harm. There may be no logger yet, so it is a warning of the process. */
 export const warnOfOption = (text: string): void => process.emitWarning(text, { code: "INBOX_OPTION" });
 

@@ -1,3 +1,4 @@
+import { withKnownNames, type OptionNames } from "../options/known-options.ts";
 import { isUint8Array } from "node:util/types";
 import { InboxError } from "../errors.ts";
 import { checkContent, checkIdentity, storableKey } from "../message/check-message.ts";
@@ -14,6 +15,20 @@ import { jsonText, type NotJsonError } from "./json-text.ts";
 const longestMs = 3_155_760_000_000;
 
 const noHeaders: Readonly<Record<string, string>> = {};
+
+const fields: OptionNames<EffectInput> = {
+  id: true,
+  destination: true,
+  payload: true,
+  json: true,
+  key: true,
+  type: true,
+  time: true,
+  headers: true,
+  tenant: true,
+  delayMs: true,
+  lifetimeMs: true,
+};
 
 /** Checks an effect and returns it in its stored form. Throws `invalid-effect`. */
 export const checkEffect = (
@@ -35,7 +50,11 @@ export function readEffect(
   if (typeof input !== "object" || input === null) {
     throw invalid(undefined, `An effect must be an object, not ${showValue(input)}.`);
   }
-  const { destination, key, type, time, tenant, delayMs, lifetimeMs } = input;
+  const { destination, key, type, time, tenant, delayMs, lifetimeMs } = withKnownNames(
+    "send: ",
+    input,
+    fields,
+  );
   const { payload, headers: own } = bodyOf(id, input);
   const headers = added === undefined ? (own ?? noHeaders) : { ...added, ...own };
   checkDestination(id, destination);

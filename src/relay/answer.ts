@@ -1,3 +1,4 @@
+import { withKnownNames } from "../options/known-options.ts";
 import { wholeNumber } from "../options/whole-number.ts";
 
 // The same for every copy of this package in a process, so that their answers are recognized.
@@ -55,7 +56,19 @@ export const sent = (result?: unknown, status?: number): Sent =>
 
 /** Send the effect again later. By default the effect is at fault, and certainly did not arrive. */
 export const again = (error: unknown, how: Partial<Omit<Again, typeof mark | "error">> = {}): Again =>
-  checkNumbers({ [mark]: "again", error, ambiguous: false, fault: "effect", ...how });
+  checkNumbers({
+    [mark]: "again",
+    error,
+    ambiguous: false,
+    fault: "effect",
+    ...withKnownNames("again: ", how, {
+      ambiguous: true,
+      fault: true,
+      pauseMs: true,
+      afterMs: true,
+      status: true,
+    }),
+  });
 
 /** The destination will never accept the effect. It goes to quarantine. */
 export const refused = (error: unknown, status?: number): Refused =>

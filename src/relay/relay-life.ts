@@ -1,3 +1,4 @@
+import { withKnownNames } from "../options/known-options.ts";
 import { setTimeout as sleep } from "node:timers/promises";
 import { refuseOption } from "../message/refuse-option.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
@@ -50,7 +51,7 @@ export function relayLife(parts: RelayLifeParts): RelayLife {
 
   return {
     async start(options) {
-      const untilDrained = options?.untilDrained ?? false;
+      const untilDrained = withKnownNames("start: ", options, { untilDrained: true })?.untilDrained ?? false;
       if (typeof untilDrained !== "boolean") refuseOption("untilDrained must be true or false", untilDrained);
       await (started ??= parts.start().catch((error: unknown) => {
         started = undefined;

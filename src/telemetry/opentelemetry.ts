@@ -1,3 +1,4 @@
+import { withKnownNames } from "../options/known-options.ts";
 import {
   metrics as global,
   type BatchObservableCallback,
@@ -26,7 +27,7 @@ export class InboxInstrumentation {
   #leave: () => void = () => undefined;
 
   constructor(options: MeterOptions = {}) {
-    this.#options = options;
+    this.#options = withKnownNames("InboxInstrumentation: ", options, { store: true, logger: true });
   }
 
   getConfig(): { readonly enabled: boolean } {

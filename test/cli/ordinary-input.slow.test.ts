@@ -12,6 +12,7 @@ import type { Source } from "../../src/inbox/source.ts";
 import { json } from "../../src/message/formats/json.ts";
 import type { Message, MessageInput } from "../../src/message/message.ts";
 import { printedCommand } from "../../src/message/printed-command.ts";
+import { createOutbox } from "../../src/outbox/outbox.ts";
 import { objects, testDesk, type TestDesk } from "./desk.ts";
 import { runHere } from "./in-process.ts";
 import type { RunResult } from "./run-inbox.ts";
@@ -275,4 +276,21 @@ test("identify and run name the limit of a document with too many messages", asy
       name,
     );
   }
+});
+
+test("commands warn of an unknown destination, and a replay of an unknown consumer", async (t) => {
+  const desk = await testDesk(t);
+  await quarantine(desk);
+  const outbox = createOutbox({ store: desk.store, producer: "shop" });
+  const client = await desk.pool.connect();
+  await client.query("begin");
+  await outbox.send(client, { id: "1", destination: "email", json: {} });
+  await client.query("commit").finally(() => client.release());
+  for (const words of [["waiting"], ["quarantine", "list"], ["explain", "1"]]) {
+    const { stderr } = await desk.inbox(...words, "--destination", "emial");
+    assert.match(stderr, /No destination "emial" is in use here\. Destinations in use: "email"/);
+  }
+  assert.doesNotMatch((await desk.inbox("waiting", "--destination", "email")).stderr, /warning/);
+  const replay = ["replay", "run", "--dry-run", "--of", "accounting", "--rebuild-as", "copy"];
+  assert.match((await desk.inbox(...replay, "--stored", "Accounting")).stderr, /No consumer "Accounting"/);
 });

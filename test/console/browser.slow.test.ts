@@ -180,12 +180,14 @@ test("the console in a browser", async (t) => {
     ];
     const overflowing = `[document.documentElement, ...document.querySelectorAll("tbody :is(th, td), .split > *, .panel")]
       .filter((one) => one.scrollWidth > one.clientWidth + 1).map((one) => one.outerHTML.slice(0, 80))`;
+    const tooWide: string[] = [];
     await visit(browser, `${long}/`, {}, async (page) => {
       for (const path of paths) {
         await page.goto(long + path);
         for (const width of [1360, 800, 360]) {
           await page.setViewportSize({ width, height: 800 });
-          assert.deepEqual(await page.evaluate(overflowing), [], `${path.slice(0, 30)} at ${width}`);
+          for (const markup of await page.evaluate<string[]>(overflowing))
+            tooWide.push(`${path.slice(0, 30)} at ${width}: ${markup}`);
           const tab = await page
             .getByRole("navigation", { name: "Main" })
             .getByText("Decisions")
@@ -194,5 +196,6 @@ test("the console in a browser", async (t) => {
         }
       }
     });
+    assert.deepEqual(tooWide, []);
   });
 });

@@ -1,3 +1,4 @@
+import { withKnownNames } from "../../options/known-options.ts";
 import { codeOf, InboxError } from "../../errors.ts";
 import { errorToStore } from "../../message/error-text.ts";
 import { isRejected } from "../../message/message.ts";
@@ -77,6 +78,7 @@ export async function dryRun(
   { given, handler }: { readonly given: Given; readonly handler: Handler },
   options: DryRunOptions = {},
 ): Promise<DryRun> {
+  withKnownNames("dryRun: ", options, { values: true });
   const item = itemOf(context, given, handler);
   const { transaction } = context.settings;
   const tx = await context.store.begin(context.name, { ...transaction, workLockTimeoutMs: lockTimeoutMs });

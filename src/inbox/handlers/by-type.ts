@@ -1,3 +1,4 @@
+import { warnOfNames } from "../../options/known-options.ts";
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { invalidOption } from "../../errors.ts";
 import { addNotes, withData } from "../../message/create-message.ts";
@@ -57,6 +58,7 @@ export function byType<Schemas, Context = HandlerContext>(
     given.map(([type, one]) => [type, handlerOf(type, one as TypeHandler<unknown, Context>)]),
   );
   const other = othersHandler<Context>(options?.others);
+  warnOfNames("byType: ", options, { others: true });
   const handler: Handle<unknown, Context> = (message, context) =>
     ((message.type === undefined ? undefined : known.get(message.type)) ?? other)(message, context);
   return Object.assign(handler, {
@@ -77,6 +79,7 @@ function handlerOf<Context>(type: string, given: TypeHandler<unknown, Context>):
     throw invalidOption(
       `The handler of type ${name} must be a function or { schema, handle }. It cannot be batch(…).`,
     );
+  warnOfNames(`byType: ${type}.`, given, { schema: true, handle: true });
   const schema = given.schema as StandardSchemaV1 | undefined;
   if (schema === undefined) return (message, context) => given.handle(message, context);
   if (typeof schema?.["~standard"]?.validate !== "function")

@@ -108,7 +108,8 @@ const withoutKey =
 function logPosition(document: JsonDocument, connector: string): readonly string[] | undefined {
   if (!Object.hasOwn(positions, connector)) return undefined;
   const parts = positions[connector]!.map((field) => plain(document, ["source", field]));
-  return parts.every((part) => part !== undefined) ? parts : undefined;
+  // With an empty position, all changes of a row would have one id.
+  return parts.every((part) => part !== undefined) && parts.join("").trim() !== "" ? parts : undefined;
 }
 
 /** A snapshot reads rows from their table, not from the log. Each reading of a row is a message, known by its time. */

@@ -86,8 +86,10 @@ select message_id as id, producer, tenant, to_json(processed_at)#>>'{}' as time,
  * What another consumer has applied, as if it had been sent to this one. `store` has the tables of that consumer, in this or another
  * database. The time of a message is when it was applied there.
  */
-export const sentInbox = (store: Store, { consumer, producer }: SentInboxOptions): SentSource =>
-  fromRows({
+export function sentInbox(store: Store, options: SentInboxOptions): SentSource {
+  warnOfNames("sentInbox: ", options, { consumer: true, producer: true });
+  const { consumer, producer } = options;
+  return fromRows({
     name: `inbox of ${consumer}`,
     connect: () => store.connect(),
     select: inSchema(ledgerSql, store.schema),
@@ -95,6 +97,7 @@ export const sentInbox = (store: Store, { consumer, producer }: SentInboxOptions
     defaults: {},
     mode: "b",
   });
+}
 
 interface RowSource {
   readonly name: string;

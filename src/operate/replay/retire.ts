@@ -1,3 +1,4 @@
+import { warnOfNames } from "../../options/known-options.ts";
 import { InboxError, invalidOption } from "../../errors.ts";
 import { checkConsumer } from "../../message/check-name.ts";
 import { showValue } from "../../message/show-value.ts";
@@ -36,6 +37,13 @@ export const shortfallOf = ({ missing, stored, overruled }: Succession): number 
  * `not-caught-up`, with `consumer-retired` if it is retired already, and with `decision-needs` without who and why.
  */
 export async function retire(store: Store, options: RetireOptions): Promise<Succession> {
+  warnOfNames("retire: ", options, {
+    consumer: true,
+    successor: true,
+    allowMissing: true,
+    by: true,
+    why: true,
+  });
   const { consumer, successor } = options;
   const decider = checkedDecider(options);
   const allowed = wholeNumber("allowMissing", options.allowMissing, 0, 0, Number.MAX_SAFE_INTEGER);

@@ -1,3 +1,4 @@
+import { warnOfNames } from "../../options/known-options.ts";
 import { conversion, type Stage } from "./conversion/conversion.ts";
 import { migrationTable, needsConversion, noteStep, timeoutsOff } from "./migration-table.ts";
 import { thisRelease } from "./release.ts";
@@ -15,11 +16,9 @@ export interface ScriptOptions {
 }
 
 /** Returns what `migrate` does as one SQL script. The script finds out by itself what the database needs. */
-export function migrationScript({
-  schema: name = "inbox",
-  role,
-  transaction = true,
-}: ScriptOptions = {}): string {
+export function migrationScript(options: ScriptOptions = {}): string {
+  warnOfNames("printMigrations: ", options, { schema: true, role: true, transaction: true });
+  const { schema: name = "inbox", role, transaction = true } = options;
   const schema = quoteSchema(name);
   const { beforeSteps, afterBaseline, afterSteps } = conversion(schema);
   const converting = `to_regclass('${schema}.v13_shift') is not null`;

@@ -1,0 +1,48 @@
+// The fields of what `Admin` takes. A misspelt part of a filter would match more than was meant.
+import { invalidOption } from "../errors.ts";
+import type { OptionNames } from "../options/known-options.ts";
+import type { QuarantineFilter } from "../store/quarantine/quarantine-filter.ts";
+import type { WaitingFilter } from "../store/queue/list-waiting.ts";
+import type { RepairInput } from "./repair-message.ts";
+
+export const queueFields = { consumer: true, destination: true } as const;
+
+export const pageFields = { after: true, limit: true } as const;
+
+const messageFields = { tenant: true, producer: true, key: true, type: true } as const;
+
+export const waitingFields: OptionNames<WaitingFilter> = {
+  ...queueFields,
+  ...messageFields,
+  messageId: true,
+  code: true,
+  state: true,
+};
+
+export const quarantineFields: OptionNames<QuarantineFilter> = {
+  ...queueFields,
+  ...messageFields,
+  messageId: true,
+  code: true,
+  group: true,
+  since: true,
+  until: true,
+  text: true,
+  status: true,
+};
+
+export const repairFields: OptionNames<RepairInput> = {
+  ...messageFields,
+  payload: true,
+  id: true,
+  idFrom: true,
+  headers: true,
+};
+
+/** Throws `invalid-option` if options ask for a dry run that the call would not see, because it deletes for good. */
+export function refuseUnseenDryRun(options: object, advice: string): void {
+  const [name] =
+    Object.entries(options).find(([one, value]) => /^dry[-_]?run$/i.test(one) && value === true) ?? [];
+  if (name !== undefined)
+    throw invalidOption(`There is no option ${name}, so nothing was deleted. ${advice}`);
+}
