@@ -22,12 +22,13 @@ export function describeFailure({ plan, journal }: Played, everything = false): 
   const lines = journal.lines.filter(({ id }) => everything || id === undefined || ids.has(id));
   const shown = everything || lines.length <= 100 ? lines : [...lines.slice(0, 70), ...lines.slice(-30)];
   const release = plan.release === "src" ? "" : ` --release ${plan.release}`;
+  const kills = plan.kills === undefined ? "" : ` --kills ${plan.kills}`;
   return [
     ...broken.map(
       ({ promise, id, detail }) =>
         `seed ${plan.seed} BREAKS "${promise}": ${id === undefined ? "" : `${id}: `}${detail}`,
     ),
-    `  npm run simulate -- --seed ${plan.seed}${release} --steps ${plan.steps.map(({ number }) => number).join(",")}`,
+    `  npm run simulate -- --seed ${plan.seed}${release}${kills} --steps ${plan.steps.map(({ number }) => number).join(",")}`,
     `  ${JSON.stringify(plan.setup)}`,
     ...shown.map(({ atMs, text }) => `  ${(atMs / 1_000).toFixed(3).padStart(8)}  ${text}`),
   ].join("\n");

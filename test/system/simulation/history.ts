@@ -5,6 +5,8 @@ import { chooseSetup, weighted, type Setup } from "./setup.ts";
 /** How often each kind of step comes, if a history has it at all. world/steps.ts says what they do. */
 const weights = {
   kill: 4,
+  "kill-server": 2,
+  "kill-broker": 1,
   restart: 2,
   cut: 1,
   handler: 3,
@@ -18,7 +20,7 @@ const weights = {
   cleanup: 1,
 } as const;
 
-export type StepKind = keyof typeof weights | "send" | "settle" | "migrate" | "deploy";
+export type StepKind = keyof typeof weights | "send" | "forget" | "settle" | "migrate" | "deploy";
 
 /** A step has its own seed, so that it does the same when other steps are left out. */
 export interface Step {
@@ -33,12 +35,14 @@ export interface Plan {
   readonly release: ReleaseName;
   readonly setup: Setup;
   readonly steps: readonly Step[];
+  /** Set if it is a history of kills alone. */
+  readonly kills?: number;
 }
 
 export function planOf(seed: number, release: ReleaseName): Plan {
   const random = seededRandom(seed);
   const setup = chooseSetup(random, release);
-  const kinds = chooseKinds(random);
+  const kinds = chooseKinds(random, setup);
   if (setup.from !== undefined) {
     let at = random.whole(1, kinds.length >> 2);
     for (const kind of ["migrate", ...Array<StepKind>(setup.replicas).fill("deploy")] as const) {
@@ -46,14 +50,29 @@ export function planOf(seed: number, release: ReleaseName): Plan {
       at += random.whole(2, 5);
     }
   }
-  const steps = kinds.map((kind, index) => ({ number: index + 1, kind, seed: random.whole(0, 2 ** 31) }));
-  return { seed, release, setup, steps };
+  return { seed, release, setup, steps: stepsOf(kinds, random) };
 }
 
+/** A history of kills alone. One in ten hits PostgreSQL, and one in twenty NATS. */
+export function killPlanOf(seed: number, release: ReleaseName, kills: number): Plan {
+  const random = seededRandom(seed);
+  const setup: Setup = { ...chooseSetup(random, release), protect: "ids", from: undefined };
+  const kinds = Array.from({ length: kills }, (_, index): StepKind[] =>
+    index % 10 === 4 ? ["kill-server", "decide"] : index % 20 === 9 ? ["kill-broker", "kill"] : ["kill"],
+  );
+  return { seed, release, setup, kills, steps: stepsOf(kinds.flat(), random) };
+}
+
+const stepsOf = (kinds: readonly StepKind[], random: Random): Step[] =>
+  kinds.map((kind, index) => ({ number: index + 1, kind, seed: random.whole(0, 2 ** 31) }));
+
 /** Each history has only some kinds of steps, so that those meet each other more often. */
-function chooseKinds(random: Random): StepKind[] {
+function chooseKinds(random: Random, { forgets }: Setup): StepKind[] {
   const some = Object.entries(weights).filter(() => random.chance(0.5));
-  const chosen = Object.fromEntries([["decide", 1], ...some]) as Record<StepKind, number>;
+  const chosen = Object.fromEntries([["decide", 1], ["forget", forgets ? 4 : 0], ...some]) as Record<
+    StepKind,
+    number
+  >;
   const kinds: StepKind[] = ["send"];
   for (let left = random.whole(6, 12); left > 0; left--) {
     kinds.push(weighted(random, chosen));

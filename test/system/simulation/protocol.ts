@@ -1,10 +1,20 @@
 // What the simulation and the processes of its service tell each other.
+import type { RetryOptions } from "transactional-inbox";
 import type { Setup, Way } from "./setup.ts";
 
 export const consumer = "books";
 export const producer = "shop";
 export const destinationNames = ["mail", "bank"] as const;
 export const maxAttempts = 3;
+export const timing = { workerLeaseMs: 2_000, stopTimeoutMs: 300 };
+
+/** How messages and effects are tried again. */
+export const retryOf = ({ maxElapsedMs }: Setup): Omit<RetryOptions, "maxOutageMs"> => ({
+  delayMs: 30,
+  maxDelayMs: 300,
+  maxAttempts,
+  ...(maxElapsedMs === undefined ? {} : { maxElapsedMs }),
+});
 
 export type DestinationName = (typeof destinationNames)[number];
 
@@ -40,14 +50,27 @@ export interface EffectBody extends Wish {
 }
 
 /** The points at which a process can kill itself. */
-export const points = ["begun", "claimed", "handler", "handled", "committed", "outcome", "settled"] as const;
+export const points = [
+  "begun",
+  "claimed",
+  "handler",
+  "handled",
+  "commit-sent",
+  "committed",
+  "outcome",
+  "settled",
+  "relay-taken",
+  "relay-sending",
+  "relay-answered",
+  "relay-settled",
+] as const;
 
 export type Point = (typeof points)[number];
 
 /** What a process needs to start. */
 export interface Start {
   readonly setup: Setup;
-  readonly productUrl: string;
+  readonly program: string;
   readonly databaseUrl: string;
   readonly brokerUrl: string;
   readonly destinationUrl: string;
@@ -61,7 +84,13 @@ export interface Start {
   readonly broken: boolean;
 }
 
-export type Command = { readonly broken: boolean } | { readonly dieAt: Point };
+/** Tells a process to kill itself at a point, or the process `victim`. */
+export interface Trap {
+  readonly point: Point;
+  readonly victim: number | undefined;
+}
+
+export type Command = { readonly broken: boolean } | Trap;
 
 /** What a process reports. Times come from `now`. */
 export type Report =
@@ -81,6 +110,7 @@ export type Report =
       readonly at: number;
       readonly forMs: number;
     }
+  | { readonly kind: "trapped" }
   | { readonly kind: "log"; readonly text: string };
 
 /** Milliseconds on a clock that all processes of this machine share. */

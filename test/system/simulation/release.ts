@@ -13,41 +13,42 @@ export const releaseNames = ["4b8679f", "a35947f0", "src"] as const;
 
 export type ReleaseName = (typeof releaseNames)[number];
 
-/** A built release. Processes import it from `url`. */
+/** A built release. */
 export interface Release {
   readonly name: ReleaseName;
-  readonly url: string;
+  /** For the operator. */
   readonly product: Product;
+  /** The service with this release, for service/launch.mjs. */
+  readonly program: string;
 }
+
+/** The drivers of other databases, which knex and pg name. */
+const unused = ["pg-native", "pg-query-stream", "*sqlite3", "mariadb*", "mysql*", "oracledb", "tedious"];
 
 /** Builds a release into a directory of this repository, and loads it. */
 export async function buildRelease(name: ReleaseName, directory: string): Promise<Release> {
   const root = name === "src" ? join(import.meta.dirname, "../../..") : releasedPackage(name);
-  const outfile = join(directory, `${name}.mjs`);
-  // Its tsconfig.json says where the entry points of a release are.
-  await build({
-    ...small,
-    entryPoints: [join(import.meta.dirname, "product.ts")],
+  const [library, program] = [join(directory, `${name}.mjs`), join(directory, `${name}-service.js`)];
+  const common: BuildOptions = {
+    ...forNode,
+    // It says where the entry points of a release are.
     tsconfig: join(root, "tsconfig.json"),
-    outfile,
-  });
-  const url = pathToFileURL(outfile).href;
-  return { name, url, product: (await import(url)) as Product };
-}
-
-/** Builds the service with its clients, and returns its path. Loading them from their own files would take most of a seed's time. */
-export async function buildService(outdir: string): Promise<string> {
+    minifyWhitespace: true,
+    lineLimit: 200,
+    logLevel: "silent",
+  };
+  await build({ ...common, entryPoints: [join(import.meta.dirname, "product.ts")], outfile: library });
   await build({
-    ...small,
+    ...common,
     entryPoints: [join(import.meta.dirname, "service/service.ts")],
+    format: "cjs",
     packages: "bundle",
-    external: ["knex", "pg-native"],
-    banner: { js: 'const require = (await import("node:module")).createRequire(import.meta.url);' },
-    splitting: true,
-    outExtension: { ".js": ".mjs" },
-    outdir,
+    external: unused,
+    supported: { "dynamic-import": false },
+    define: { "import.meta.url": JSON.stringify(pathToFileURL(program).href) },
+    banner: { js: '(function (require) { "use strict";' },
+    footer: { js: "})" },
+    outfile: program,
   });
-  return join(outdir, "service.mjs");
+  return { name, program, product: (await import(pathToFileURL(library).href)) as Product };
 }
-
-const small: BuildOptions = { ...forNode, minifyWhitespace: true, lineLimit: 200, logLevel: "silent" };

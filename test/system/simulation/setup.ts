@@ -31,6 +31,16 @@ export interface Setup {
   readonly callTimeoutMs: number;
   /** Whether `acceptFrom` keeps a copy of the queue `orders`. */
   readonly archive: boolean;
+  /** Whether messages of different ways have the same keys. */
+  readonly sharedKeys: boolean;
+  /** Whether ids are deleted during the history. Each message then has a time. */
+  readonly forgets: boolean;
+  readonly startService: boolean;
+  /** `job`: the service has no relay, and one is started with `untilDrained` now and then. */
+  readonly relay: "service" | "job";
+  readonly maxElapsedMs: number | undefined;
+  /** Whether careless code shares the pool, which then has `pipeline`. Only with `pg`. */
+  readonly neighbour: boolean;
   /** The release that runs first, if the history has an upgrade. */
   readonly from: ReleaseName | undefined;
 }
@@ -53,6 +63,9 @@ export function chooseSetup(random: Random, release: ReleaseName): Setup {
   const protect = weighted(random, { ids: 6, versions: 1, idempotent: 1 });
   const tenants = random.chance(0.12) && recent ? ["a", "b"] : [];
   const others = (["refunds", "http", "accept"] as const).filter(() => random.chance(0.4));
+  // a35947f0 refuses a time without a zone.
+  const times = weighted(random, { none: 7, zoned: 7, zoneless: from === "a35947f0" ? 0 : 1 });
+  const current = from === undefined && release === "src";
   return {
     broker: weighted(random, { nats: 4, rabbitmq: 1 }),
     ways: ["orders", ...others],
@@ -67,13 +80,18 @@ export function chooseSetup(random: Random, release: ReleaseName): Setup {
     protect,
     order: weighted(random, { "park-key": 6, block: 1, skip: 1 }),
     tenants,
-    // a35947f0 refuses a time without a zone.
-    times: weighted(random, { none: 7, zoned: 7, zoneless: from === "a35947f0" ? 0 : 1 }),
+    times,
     outbox,
     effectIds: random.chance(0.5) || outbox === "own" ? "given" : "derived",
     destinations: weighted(random, { http: 1, function: 1 }),
     callTimeoutMs: random.pick([400, 3_600_000]),
     archive: random.chance(0.3) && tenants.length === 0,
+    sharedKeys: random.chance(0.6) && from === undefined,
+    forgets: random.chance(0.6) && times === "zoned" && protect === "ids",
+    startService: random.chance(0.3),
+    relay: random.chance(0.15) && current ? "job" : "service",
+    maxElapsedMs: random.chance(0.2) && current ? 500 : undefined,
+    neighbour: random.chance(0.2) && client === "pg",
     from,
   };
 }

@@ -1,21 +1,21 @@
 import { seededRandom } from "../../../examples/demo/random.ts";
-import { owedEffects } from "./check/effects.ts";
-import { leftOver, settle } from "./check/liveness.ts";
 import { checkSafety } from "./check/safety.ts";
+import { viewOf } from "./check/view.ts";
 import type { Plan } from "./history.ts";
 import { destinationNames } from "./protocol.ts";
 import type { Stage } from "./stage.ts";
 import type { Journal } from "./world/journal.ts";
 import { decide } from "./world/operator.ts";
+import { leftOver, settle, waitingIds } from "./world/settle.ts";
 import { actions, deploy, setBroken, setPause } from "./world/steps.ts";
 import { GaveUp, World } from "./world/world.ts";
 
-/** Histories with tenants take turns, because each needs the schema `inbox`. */
+/** In a database that was given, histories with tenants take turns, because each needs the schema `inbox`. */
 let withTenants: Promise<unknown> = Promise.resolve();
 
 /** Plays a history, ends all faults, and checks the promises. The journal has those that were broken. */
 export function simulate(plan: Plan, stage: Stage): Promise<Journal> {
-  if (plan.setup.tenants.length === 0) return playAndCheck(plan, stage);
+  if (plan.setup.tenants.length === 0 || stage.server !== undefined) return playAndCheck(plan, stage);
   const result = withTenants.then(() => playAndCheck(plan, stage));
   withTenants = result.catch(() => undefined);
   return result;
@@ -23,15 +23,16 @@ export function simulate(plan: Plan, stage: Stage): Promise<Journal> {
 
 async function playAndCheck(plan: Plan, stage: Stage): Promise<Journal> {
   const world = new World(plan, stage);
-  const { journal, setup } = world;
+  const { journal } = world;
   try {
     await play(world).catch((error: unknown) => {
       if (!(error instanceof GaveUp))
         journal.violate("no operation fails", (error as Error).stack ?? String(error));
     });
-    await world.fleet.close();
-    const bookings = await world.database.bookings();
-    checkSafety({ setup, journal, bookings, owed: await owedEffects(world, bookings) });
+    await world.halt();
+    // The commit of a killed process may still take a message out of the queue, so the queue is read first.
+    const waiting = await waitingIds(world);
+    checkSafety({ ...(await viewOf(world)), waiting });
   } catch (error) {
     journal.violate("the result can be read", String(error));
   } finally {

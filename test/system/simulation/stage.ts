@@ -1,67 +1,92 @@
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-
-import { startTestServer } from "../../support/server.ts";
+import { startTestServer, type TestServer } from "../../support/server.ts";
+import { givenNats, startNats } from "../../support/services/nats.ts";
 import { services } from "../../support/services/service.ts";
-import { buildRelease, buildService, type Release, type ReleaseName } from "./release.ts";
+import { buildRelease, type Release, type ReleaseName } from "./release.ts";
 import type { Setup } from "./setup.ts";
 import { natsBroker, rabbitmqBroker, type Broker } from "./world/broker.ts";
 
-/** What all seeds of a run share. */
+/** Where one history at a time is played. */
 export interface Stage {
   readonly databaseUrl: string;
-  /** The service's program. */
-  readonly program: string;
+  /** The stage's own PostgreSQL, which a history may kill. A database that was given is never killed. */
+  readonly server: TestServer | undefined;
   /** For sockets and files. */
   readonly directory: string;
   /** How long something may stand still before it counts as stuck. */
   readonly patienceMs: number;
-  /** Builds a release, once for all seeds. */
+  /** Builds a release, once for all stages. */
   release(name: ReleaseName): Promise<Release>;
   /** Connects to the broker that the environment names, or starts one. */
   broker(kind: Setup["broker"]): Promise<Broker>;
+}
+
+/** All stages of a run. */
+export interface Stages {
+  open(): Promise<Stage>;
   close(): Promise<void>;
 }
 
-/** Without `databaseUrl`, it starts a server. */
-export async function openStage(patienceMs: number, databaseUrl?: string): Promise<Stage> {
+/** Connections live for seconds here, so planning each statement five more times would take a third of the server's time. */
+const settings = {
+  deadlock_timeout: "200ms",
+  jit: "off",
+  shared_buffers: "32MB",
+  plan_cache_mode: "force_generic_plan",
+};
+
+/** Each stage has its own NATS, and without `databaseUrl` its own PostgreSQL. They share RabbitMQ, which is slow to start. */
+export function createStages(patienceMs: number, databaseUrl?: string): Stages {
   const cache = join(import.meta.dirname, "../../../.cache");
   mkdirSync(cache, { recursive: true });
   const builds = mkdtempSync(join(cache, "simulation-"));
-  const program = await buildService(builds);
-  const releases = new Map<ReleaseName, Promise<Release>>();
-  const settings = { max_connections: 400, deadlock_timeout: "200ms", jit: "off" };
-  const server = databaseUrl === undefined ? await startTestServer(settings, "trust") : undefined;
   const directory = mkdtempSync(join(tmpdir(), "simulation-"));
-  const brokers = new Map<string, Promise<Broker>>();
+  const releases = new Map<ReleaseName, Promise<Release>>();
   const closers: (() => Promise<void>)[] = [];
+  let rabbitmq: Promise<Broker> | undefined;
 
-  async function connect(kind: Setup["broker"]): Promise<Broker> {
-    const given = services[kind].given();
-    const own = given === undefined ? await services[kind].start() : undefined;
+  function release(name: ReleaseName): Promise<Release> {
+    if (!releases.has(name)) releases.set(name, buildRelease(name, builds));
+    return releases.get(name)!;
+  }
+
+  async function connectNats(): Promise<Broker> {
+    const given = givenNats();
+    const own = given === undefined ? await startNats() : undefined;
     if (own !== undefined) closers.unshift(() => own.remove());
-    const broker = await (kind === "nats" ? natsBroker : rabbitmqBroker)((given ?? own!.facts).url);
+    return closing(await natsBroker((given ?? own!.facts).url, own));
+  }
+
+  async function connectRabbitmq(): Promise<Broker> {
+    const given = services.rabbitmq.given();
+    const own = given === undefined ? await services.rabbitmq.start() : undefined;
+    if (own !== undefined) closers.unshift(() => own.remove());
+    return closing(await rabbitmqBroker((given ?? own!.facts).url));
+  }
+
+  function closing(broker: Broker): Broker {
     closers.unshift(() => broker.close());
     return broker;
   }
 
   return {
-    databaseUrl: databaseUrl ?? server!.url,
-    program,
-    directory,
-    patienceMs,
-    release(name) {
-      if (!releases.has(name)) releases.set(name, buildRelease(name, builds));
-      return releases.get(name)!;
-    },
-    broker(kind) {
-      if (!brokers.has(kind)) brokers.set(kind, connect(kind));
-      return brokers.get(kind)!;
+    async open() {
+      const server = databaseUrl === undefined ? await startTestServer(settings, "trust") : undefined;
+      if (server !== undefined) closers.unshift(() => server.stop());
+      let nats: Promise<Broker> | undefined;
+      return {
+        databaseUrl: databaseUrl ?? server!.url,
+        server,
+        directory,
+        patienceMs,
+        release,
+        broker: (kind) => (kind === "nats" ? (nats ??= connectNats()) : (rabbitmq ??= connectRabbitmq())),
+      };
     },
     async close() {
       for (const close of closers) await close();
-      await server?.stop();
       for (const made of [directory, builds]) rmSync(made, { recursive: true });
     },
   };

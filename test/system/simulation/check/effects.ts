@@ -3,6 +3,7 @@ import { consumer, producer, schemaOf, type EffectBody } from "../protocol.ts";
 import { givenId, hasGivenIds } from "../service/application.ts";
 import type { Booking } from "../world/database.ts";
 import { effectName } from "../world/journal.ts";
+import type { Entry } from "../world/operator.ts";
 import type { World } from "../world/world.ts";
 
 /** An effect that a committed transaction has requested. */
@@ -12,6 +13,14 @@ export interface Owed {
   /** What the product says about it. Unknown for the effects of a replay. */
   outcome?: EffectResult["outcome"];
 }
+
+/** Names the effects that wait for each other. */
+export const lineOf = ({ destination }: EffectBody, key: string | undefined): string =>
+  `${destination} ${key}`;
+
+/** The lines that wait for a decision. */
+export const heldLines = (entries: readonly Entry[]): Set<string> =>
+  new Set(entries.flatMap(({ effect, row }) => (effect === undefined ? [] : lineOf(effect, row.key))));
 
 /** The effects that must reach their destinations, in the order in which they were requested for each key. */
 export async function owedEffects(world: World, bookings: readonly Booking[]): Promise<Owed[]> {

@@ -2,20 +2,22 @@
 import { consumer, maxAttempts } from "../protocol.ts";
 import type { Setup } from "../setup.ts";
 import type { Booking } from "../world/database.ts";
-import { effectName, type Call, type Journal, type Sent } from "../world/journal.ts";
-import type { Owed } from "./effects.ts";
+import { effectName, type Call, type Sent } from "../world/journal.ts";
+import { isDone, type View } from "./view.ts";
 
-/** What the checks look at. */
-export interface Evidence {
-  readonly setup: Setup;
-  readonly journal: Journal;
-  readonly bookings: readonly Booking[];
-  readonly owed: readonly Owed[];
+/** What is left when all processes have ended. */
+export interface Evidence extends View {
+  /** The ids of the stored messages. */
+  readonly waiting: ReadonlySet<string>;
 }
+
+export const lostPromise = "all that was acknowledged is applied, waiting or in quarantine";
+export const doubledPromise = "one commit for each id";
 
 /** Adds each broken promise to the journal. */
 export function checkSafety(evidence: Evidence): void {
   const sent = new Map(evidence.journal.originals().map((one) => [one.body.id, one]));
+  checkAcknowledged(evidence);
   checkCommits(evidence, sent);
   const live = evidence.bookings.filter(({ by }) => by === consumer);
   for (const rows of groupBy(live, ({ key }) => key)) {
@@ -25,6 +27,15 @@ export function checkSafety(evidence: Evidence): void {
   checkIdentities(evidence);
   checkOutcomes(evidence);
   checkAttempts(evidence);
+  checkElapsed(evidence);
+}
+
+function checkAcknowledged(evidence: Evidence): void {
+  const { journal, waiting } = evidence;
+  for (const sent of journal.sent.values()) {
+    if (sent.acknowledgedAt !== undefined && !waiting.has(sent.body.id) && !isDone(evidence, sent))
+      journal.violate(lostPromise, `this ${sent.role} is nowhere`, sent.body.id);
+  }
 }
 
 function checkCommits({ setup, journal, bookings }: Evidence, sent: ReadonlyMap<string, Sent>): void {
@@ -32,7 +43,7 @@ function checkCommits({ setup, journal, bookings }: Evidence, sent: ReadonlyMap<
     const { by, id, amount, way } = rows[0]!;
     const { body, decision, way: sentBy } = sent.get(id)!;
     if (rows.length > 1 && setup.protect !== "idempotent")
-      journal.violate("one commit for each id", `${by} booked it ${rows.length} times`, id);
+      journal.violate(doubledPromise, `${by} booked it ${rows.length} times`, id);
     if (by !== consumer) continue;
     if (decision?.kind === "discard" && setup.protect === "ids")
       journal.violate("decisions hold", "it was discarded, and is booked", id);
@@ -61,7 +72,7 @@ function checkOrder(
 
 function mustPrecede({ protect, order, replicas, mode }: Setup, one: Sent, other: Sent): boolean {
   if (protect === "versions") return one.body.version < other.body.version;
-  if (order === "skip" || one.way === "http") return false;
+  if (order === "skip" || one.way === "http" || one.way !== other.way) return false;
   const otherCame = other.firstDeliveredAt!;
   // One process at a time reads the queue, so the order of its deliveries counts. Otherwise only that of storing does.
   if (replicas === 1 && one.way !== "accept") return (one.takenAt ?? Infinity) < otherCame;
@@ -134,6 +145,8 @@ function checkOutcomes({ setup, journal, owed }: Evidence): void {
     if (outcome === "sent" && journal.discardedEffects.has(name))
       journal.violate("decisions hold", `${name} was discarded, and is sent`, effect.of);
   }
+  for (const effect of journal.drained)
+    journal.violate("a relay that runs until drained leaves nothing", effectName(effect), effect.of);
   // The call of an effect that was given up may still be on its way. Old releases let handlers of a key overlap.
   const confirmed = owed.filter(
     ({ effect, outcome }) => outcome === "sent" && effect.by === consumer && setup.from === undefined,
@@ -154,9 +167,10 @@ function checkOutcomes({ setup, journal, owed }: Evidence): void {
 const lostToEachOutage = 20;
 
 function checkAttempts({ setup, journal }: Evidence): void {
-  const { exhausted, outages, cuts, deaths, lines } = journal;
+  const { exhausted, outages, cuts, deaths } = journal;
   if (
     setup.from === undefined &&
+    setup.maxElapsedMs === undefined &&
     cuts === 0 &&
     exhausted.size > lostToEachOutage * outages.size * Math.max(1, setup.tenants.length)
   )
@@ -167,7 +181,7 @@ function checkAttempts({ setup, journal }: Evidence): void {
   const calls = journal.calls.filter(({ process }) => !journal.oldProcesses.has(process));
   for (const ofDestination of groupBy(calls, ({ effect }) => effect.destination)) {
     for (const [name, { effect, count }] of failuresAmongSuccesses(ofDestination)) {
-      const retries = lines.filter(({ text }) => text === `operator: retry ${name}`).length;
+      const retries = retriesOf(journal, name);
       // An attempt is not counted if its process dies, or if the destination seems to be down at that moment.
       if (count > 2 * maxAttempts * (1 + retries) + deaths + cuts)
         journal.violate(
@@ -178,6 +192,23 @@ function checkAttempts({ setup, journal }: Evidence): void {
     }
   }
 }
+
+/** The clocks of a busy machine prove nothing about a single call, so it allows as many late ones as an effect has attempts. */
+function checkElapsed({ setup: { maxElapsedMs = Infinity }, journal }: Evidence): void {
+  for (const calls of groupBy(journal.calls, ({ effect }) => effectName(effect))) {
+    const { effect, at: firstAt } = calls[0]!;
+    const late = calls.filter(({ at }) => at > firstAt + maxElapsedMs).length;
+    if (retriesOf(journal, effectName(effect)) === 0 && late > maxAttempts + journal.deaths + journal.cuts)
+      journal.violate(
+        "no attempt begins after maxElapsedMs",
+        `${effectName(effect)}: ${late} did`,
+        effect.of,
+      );
+  }
+}
+
+const retriesOf = ({ lines }: Evidence["journal"], name: string): number =>
+  lines.filter(({ text }) => text === `operator: retry ${name}`).length;
 
 /** Counts for each effect the failures before which the destination had accepted another effect. */
 function failuresAmongSuccesses(

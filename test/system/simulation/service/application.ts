@@ -10,7 +10,7 @@ import type {
   Outbox,
   formats,
 } from "transactional-inbox";
-import { consumer, producer, schemaOf, type Body, type EffectBody } from "../protocol.ts";
+import { consumer, producer, schemaOf, type Body, type EffectBody, type Start } from "../protocol.ts";
 import type { Product } from "../release.ts";
 import type { Setup } from "../setup.ts";
 
@@ -46,6 +46,15 @@ export function formatOf({ core }: Product, { times, tenants }: Setup): ReturnTy
     ...(tenants.length === 0 ? {} : { tenantPath: "/tenant" }),
   });
 }
+
+export const storeOf = (
+  { core }: Product,
+  pool: unknown,
+  { setup, name }: Pick<Start, "setup" | "name">,
+): InboxOptions["store"] =>
+  setup.tenants.length === 0
+    ? core.postgres(pool, { schema: name })
+    : core.postgres(pool, { schema: ({ tenant }) => schemaOf(name, tenant), schemas: `${name}_*` });
 
 export const aroundOf = ({ outbox }: Setup): Pick<InboxOptions, "around"> =>
   outbox === "around" ? { around: (context, next) => contexts.run(context, next) } : {};

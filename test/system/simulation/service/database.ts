@@ -1,6 +1,7 @@
 import pg from "pg";
 import type { Start } from "../protocol.ts";
 import type { Application } from "./application.ts";
+import { useBeside } from "./neighbour.ts";
 
 /** The pool of a process, and its ORM if it has one. */
 export interface Database extends Pick<Application, "throughOrm"> {
@@ -22,11 +23,18 @@ export async function openDatabase({ setup, databaseUrl, name }: Start): Promise
       }),
     };
   }
-  const pool = new pg.Pool({ connectionString: databaseUrl, max: setup.poolSize, application_name: name });
+  const pool = new pg.Pool({
+    connectionString: databaseUrl,
+    max: setup.poolSize,
+    idleTimeoutMillis: 0,
+    application_name: name,
+    pipeline: setup.neighbour,
+  });
   // Its connections are cut.
   pool.on("error", () => undefined);
   switch (setup.client) {
     case "pg":
+      if (setup.neighbour) void useBeside(pool);
       return { pool };
     case "drizzle": {
       const [{ drizzle }, { sql }] = await Promise.all([

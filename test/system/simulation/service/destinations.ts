@@ -1,13 +1,16 @@
 import { request } from "node:http";
 import type { Answer, Effect, RelayOptions } from "transactional-inbox/relay";
-import { destinationNames, maxAttempts, now, type Start } from "../protocol.ts";
+import { destinationNames, now, retryOf, type Report, type Start } from "../protocol.ts";
 import type { Product } from "../release.ts";
-import { report } from "./report.ts";
 
 /** The relay's destinations: the built-in one for HTTP, or functions that call the same server. */
-export function destinationsOf({ relay }: Product, start: Start): RelayOptions["destinations"] {
+export function destinationsOf(
+  { relay }: Product,
+  start: Pick<Start, "setup" | "destinationUrl" | "process">,
+  report: (what: Report) => void,
+): RelayOptions["destinations"] {
   const { setup, destinationUrl } = start;
-  const options = { timeoutMs: setup.callTimeoutMs, retry: { delayMs: 30, maxDelayMs: 300, maxAttempts } };
+  const options = { timeoutMs: setup.callTimeoutMs, retry: retryOf(setup) };
   const headers = { "x-process": String(start.process) };
 
   async function deliver(effect: Effect, { signal }: { readonly signal: AbortSignal }): Promise<Answer> {

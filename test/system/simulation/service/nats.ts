@@ -3,6 +3,6 @@ import { connect } from "@nats-io/transport-node";
 import type { OpenBroker } from "./sources.ts";
 
 export const open: OpenBroker = async (product, url, identity) => {
-  const client = jetstream(await connect({ servers: url, maxReconnectAttempts: -1 }));
+  const client = jetstream(await connect({ servers: url, maxReconnectAttempts: -1, reconnectTimeWait: 100 }));
   return (stream) => product.nats.nats({ jetstream: client, stream, consumer: "service", identity });
 };

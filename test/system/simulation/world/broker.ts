@@ -1,29 +1,36 @@
 import { jetstream, jetstreamManager } from "@nats-io/jetstream";
 import { connect as connectNats } from "@nats-io/transport-node";
 import { connect as connectAmqp } from "amqplib";
+import type { Broker as Server } from "../../../support/services/broker.ts";
 
-/** A broker as the producer and the operator use it. All seeds share one. */
+/** A broker as the producer and the operator use it. */
 export interface Broker {
   readonly url: string;
   create(queue: string): Promise<void>;
   publish(queue: string, text: string): Promise<unknown>;
   remove(queue: string): Promise<unknown>;
+  /** Rejects unless these queues are there. */
+  check(queues: readonly string[]): Promise<unknown>;
+  /** Kills it and starts it again. Only a broker that serves one stage alone has this. */
+  readonly crash?: (() => Promise<void>) | undefined;
   close(): Promise<void>;
 }
 
-export async function natsBroker(url: string): Promise<Broker> {
-  const connection = await connectNats({ servers: url });
+export async function natsBroker(url: string, own: Server<unknown> | undefined): Promise<Broker> {
+  const connection = await connectNats({ servers: url, maxReconnectAttempts: -1, reconnectTimeWait: 100 });
   const manager = await jetstreamManager(connection, { timeout: 60_000 });
   const client = jetstream(connection, { timeout: 60_000 });
   return {
     url,
     async create(name) {
-      await manager.streams.add({ name, subjects: [name], storage: "memory" });
-      // What a killed process had in flight comes again after a second.
-      await manager.consumers.add(name, { durable_name: "service", ack_policy: "explicit", ack_wait: 1e9 });
+      await manager.streams.add({ name, subjects: [name], storage: own ? "file" : "memory" });
+      // What a killed process had in flight comes again after three seconds.
+      await manager.consumers.add(name, { durable_name: "service", ack_policy: "explicit", ack_wait: 3e9 });
     },
     publish: (queue, text) => client.publish(queue, text),
     remove: (queue) => manager.streams.delete(queue),
+    check: (queues) => Promise.all(queues.map((queue) => manager.consumers.info(queue, "service"))),
+    crash: own && (() => own.kill().then(() => own.start())),
     close: () => connection.close(),
   };
 }
@@ -39,6 +46,7 @@ export async function rabbitmqBroker(url: string): Promise<Broker> {
       return channel.waitForConfirms();
     },
     remove: (queue) => channel.deleteQueue(queue),
+    check: (queues) => Promise.all(queues.map((queue) => channel.checkQueue(queue))),
     close: () => connection.close(),
   };
 }

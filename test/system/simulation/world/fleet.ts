@@ -1,7 +1,8 @@
 import { fork, type ChildProcess } from "node:child_process";
 import { request } from "node:http";
+import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import type { Command, Report, Start } from "../protocol.ts";
+import type { Command, Report, Start, Trap } from "../protocol.ts";
 
 /** One process of the service. */
 export interface Member {
@@ -9,10 +10,11 @@ export interface Member {
   readonly child: ChildProcess;
   readonly ended: Promise<void>;
   ready: boolean;
+  /** Whether it has come to the point of its last trap. */
+  trapped: boolean;
 }
 
 export interface FleetOptions {
-  readonly program: string;
   readonly replicas: number;
   /** Says how to start the next process of a replica. */
   readonly next: (replica: number) => Start;
@@ -20,6 +22,18 @@ export interface FleetOptions {
   /** `failure` is what a process wrote that ended with an error. */
   readonly onEnd: (of: Start, signal: string | null, failure: string | undefined) => void;
 }
+
+const launcher = join(import.meta.dirname, "../service/launch.mjs");
+/** In so short a life, optimizing code and collecting garbage cost more than they save. */
+const execArgv = [
+  "--no-opt",
+  "--single-threaded",
+  "--min-semi-space-size=16",
+  "--no-wasm-tier-up",
+  "--wasm-lazy-compilation",
+];
+/** A process that has ended with an error is replaced a little later. */
+const backOffMs = 300;
 
 /** The processes of the service. Each is replaced when it ends, as an orchestrator would do. */
 export class Fleet {
@@ -35,8 +49,17 @@ export class Fleet {
     for (let replica = 0; replica < this.#options.replicas; replica++) this.#start(replica);
   }
 
-  tell(command: Command, members: readonly Member[] = this.members): void {
-    for (const { child } of members) child.send(command, () => undefined);
+  tell(command: Command): void {
+    for (const { child } of this.members) child.send(command, () => undefined);
+  }
+
+  /** Resolves if the process comes to the point. */
+  setTrap(member: Member, trap: Trap): Promise<void> {
+    member.trapped = false;
+    member.child.send(trap, () => undefined);
+    return new Promise((resolve) => {
+      member.child.on("message", ({ kind }: Report) => kind === "trapped" && resolve());
+    });
   }
 
   async close(): Promise<void> {
@@ -46,11 +69,12 @@ export class Fleet {
   }
 
   #start(replica: number): void {
-    const { program, next, onReport, onEnd } = this.#options;
+    const { next, onReport, onEnd } = this.#options;
     const start = next(replica);
-    // In so short a life, optimizing code and collecting garbage cost more than they save.
-    const child = fork(program, [JSON.stringify(start)], {
-      execArgv: ["--no-opt", "--single-threaded", "--min-semi-space-size=16"],
+    const child = fork(launcher, [JSON.stringify(start)], {
+      execArgv,
+      // NODE_EXTRA_CA_CERTS alone would double the cost of a start.
+      env: {},
       stdio: ["ignore", "ignore", "pipe", "ipc"],
     });
     let said = "";
@@ -60,14 +84,16 @@ export class Fleet {
         member.ready = false;
         if (!this.#closed) {
           onEnd(start, signal, code ? said : undefined);
-          this.#start(replica);
+          if (code) setTimeout(() => this.#closed || this.#start(replica), backOffMs);
+          else this.#start(replica);
         }
         resolve();
       });
     });
-    const member: Member = { start, child, ended, ready: false };
+    const member: Member = { start, child, ended, ready: false, trapped: false };
     child.on("message", (report: Report) => {
       if (report.kind === "ready") member.ready = true;
+      if (report.kind === "trapped") member.trapped = true;
       onReport(report, start);
     });
     this.members[replica] = member;

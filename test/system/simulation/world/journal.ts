@@ -60,8 +60,20 @@ export class Journal {
   readonly oldProcesses = new Set<number>();
   readonly violations: Violation[] = [];
   readonly lines: Line[] = [];
+  /** The effects that were still waiting after a relay had run until drained. */
+  readonly drained: EffectBody[] = [];
+  /** The messages of which a copy went to quarantine as late. */
+  readonly late = new Set<string>();
+  readonly kills = { process: 0, server: 0, broker: 0 };
+  /** How many processes have ended, for any reason. */
   deaths = 0;
+  /** How often connections to the database were cut, or its server was killed. */
   cuts = 0;
+  deliveries = 0;
+  decisions = 0;
+  /** How often the retention was made short, and how many ids were deleted then. */
+  forgettings = 0;
+  deletedIds = 0;
   readonly #begun = now();
 
   /** Adds a line to the history. A line with an id is shown only if that message broke a promise. */
@@ -81,6 +93,7 @@ export class Journal {
 
   delivered(text: string, at: number, to: string): void {
     const sent = this.sent.get(text)!;
+    this.deliveries++;
     sent.firstDeliveredAt = Math.min(at, sent.firstDeliveredAt ?? at);
     this.note(`${sent.role} ${sent.body.id} delivered to ${to}`, sent.body.id);
   }

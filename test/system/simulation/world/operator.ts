@@ -14,6 +14,8 @@ export interface Entry {
   readonly effect: EffectBody | undefined;
 }
 
+type Choice = "retry" | "apply" | "repair" | "discard";
+
 const known = new WeakMap<World, Map<string, Entry>>();
 
 /** The open entries of the consumer and the destinations. */
@@ -52,10 +54,12 @@ async function examine(world: World, schema: string, row: QuarantineRow): Promis
     "no-identity": message.role === "nameless",
     "handler-rejected": nature === "poison",
     "attempts-exhausted": journal.failed.has(id) || journal.cuts > 0,
-    crashed: journal.deaths > 0,
+    crashed: journal.deaths + journal.cuts > 0,
+    late: journal.forgettings > 0,
   };
   if (!reasons[row.code])
     journal.violate("only what cannot be processed goes to quarantine", `${row.code}: ${row.error}`, id);
+  if (row.code === "late") journal.late.add(id);
   if (row.code === "attempts-exhausted" && nature === "sound") journal.exhausted.add(id);
   return { schema, row, message, effect: undefined };
 }
@@ -64,7 +68,9 @@ async function examine(world: World, schema: string, row: QuarantineRow): Promis
 export async function decide(world: World, random: Random, lastWord: boolean): Promise<number> {
   const entries = (await openEntries(world)).filter(() => lastWord || random.chance(0.7));
   for (const entry of entries) {
-    const kind = choose(entry, random, lastWord);
+    const kind =
+      entry.row.code === "late" ? await chooseForLate(world, entry) : choose(entry, random, lastWord);
+    world.journal.decisions++;
     world.journal.note(
       `operator: ${kind} ${entry.effect ? effectName(entry.effect) : `${entry.message!.role} ${entry.message!.body.id}`}`,
       entry.effect?.of ?? entry.message!.body.id,
@@ -82,7 +88,14 @@ export async function decide(world: World, random: Random, lastWord: boolean): P
   return entries.length;
 }
 
-function choose({ row, message }: Entry, random: Random, lastWord: boolean): "retry" | "repair" | "discard" {
+/** Finds out whether a late message was applied, as docs/retention.md says. */
+async function chooseForLate({ database }: World, { message }: Entry): Promise<Choice> {
+  const { role, decision, body } = message!;
+  const isBooked = (await database.bookings()).some(({ by, id }) => by === consumer && id === body.id);
+  return role !== "original" || isBooked || decision !== undefined ? "discard" : "apply";
+}
+
+function choose({ row, message }: Entry, random: Random, lastWord: boolean): Choice {
   if (row.code.endsWith("-conflict") || (message !== undefined && message.role !== "original"))
     return "discard";
   const isBad = message?.decision === undefined && ["poison", "deadly"].includes(message?.body.nature ?? "");
@@ -90,11 +103,7 @@ function choose({ row, message }: Entry, random: Random, lastWord: boolean): "re
   return !lastWord && random.chance(0.2) ? "retry" : random.pick(["repair", "discard"] as const);
 }
 
-async function carryOut(
-  world: World,
-  { schema, row, message, effect }: Entry,
-  kind: "retry" | "repair" | "discard",
-): Promise<void> {
+async function carryOut(world: World, { schema, row, message, effect }: Entry, kind: Choice): Promise<void> {
   const admin = world.admin(schema);
   if (kind === "repair") {
     const amount = message!.body.amount + 1_000;
@@ -107,7 +116,9 @@ async function carryOut(
     return;
   }
   await admin.decide(kind, row.id, decider);
-  if (kind === "retry") return;
+  if (kind !== "discard") return;
   if (effect !== undefined) world.journal.discardedEffects.add(effectName(effect));
-  else if (message!.role !== "original" || row.code !== "payload-conflict") message!.decision = { kind };
+  // Discarding a copy changes nothing about the original.
+  else if (message!.role !== "original" || !["payload-conflict", "late"].includes(row.code))
+    message!.decision = { kind };
 }

@@ -53,7 +53,7 @@ function newBody({ setup, journal }: World, random: Random, burst: Burst): Body 
   return {
     id: `m${version}`,
     tenant,
-    key: `${burst.way}/${tenant}/${key}`,
+    key: `${setup.sharedKeys ? "all" : burst.way}/${tenant}/${key}`,
     type,
     time: { none: undefined, zoned: time, zoneless: time.slice(0, -1) }[setup.times],
     version,
@@ -128,5 +128,7 @@ async function callUntilTaken(world: World, { way, text }: Sent, turn: number): 
       if ((await post(member, `/${way}`, text)) !== undefined) return journal.acknowledged(text, now(), at);
     }
     await sleep(waitMs);
+    // During a lasting fault, a few more calls show all that hundreds would.
+    for (let naps = 0; waitMs >= 400 && naps < 20 && (world.broken || world.paused); naps++) await sleep(250);
   }
 }

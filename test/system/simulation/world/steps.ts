@@ -1,15 +1,15 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import type { InboxError } from "transactional-inbox";
 import type { Random } from "../../../../examples/demo/random.ts";
-import { settle } from "../check/liveness.ts";
 import type { StepKind } from "../history.ts";
-import { consumer, destinationNames, now, points, schemaOf, type EffectBody } from "../protocol.ts";
-
+import { consumer, destinationNames, now, schemaOf, type EffectBody } from "../protocol.ts";
 import { givenId } from "../service/application.ts";
 import type { Mood } from "./destinations.ts";
+import { killBroker, killProcess, killServer } from "./kills.ts";
 import { decide, decider } from "./operator.ts";
 import { redrive, sendBurst } from "./producer.ts";
 import { replayHistory } from "./replay.ts";
+import { cleanUp, forget } from "./retention.ts";
+import { settle } from "./settle.ts";
 import type { World } from "./world.ts";
 
 /** Resolves with what it did, or with `undefined` if it cannot be done now. */
@@ -21,7 +21,11 @@ const moods: readonly Mood[] = ["hanging", "hanging", "hanging", "down", "busy",
 export const actions: Readonly<Record<StepKind, Action>> = {
   send: sendBurst,
   redrive,
-  kill,
+  kill: killProcess,
+  "kill-server": killServer,
+  "kill-broker": killBroker,
+  cleanup: cleanUp,
+  forget,
   request,
   rename,
   migrate,
@@ -63,21 +67,6 @@ export const actions: Readonly<Record<StepKind, Action>> = {
       ? replayHistory(world, random)
       : undefined;
   },
-
-  async cleanup(world, random) {
-    if (!world.upgraded) return undefined;
-    const { core, retention } = world.release.product;
-    const schema = random.pick(world.database.schemas);
-    const store = world.store(schema);
-    const { identities } = await retention.createCleanup({ store }).once();
-    // A rotation is refused until each consumer has reported its retention.
-    const { ended } = await retention.rotate(store).catch((error: unknown) => {
-      if (!(error instanceof core.InboxError) || !/window/.test(error.message)) throw error;
-      return { ended: "refused" };
-    });
-    const purged = await core.createAdmin({ store }).purge({ decidedBeforeMs: 0 }, decider);
-    return `${identities} ids deleted, rotation: ${ended}, ${purged} entries purged`;
-  },
 };
 
 export function setBroken(world: World, broken: boolean): string {
@@ -103,20 +92,6 @@ export async function setPause(world: World, paused: boolean): Promise<string | 
   await world.admin().pause(consumer, decider);
   world.pauses.push({ firstProcess: world.processes + 1, endedAt: Infinity });
   return "begins";
-}
-
-/** Kills a process from outside, or lets it kill itself when a message comes to a point. */
-async function kill(world: World, random: Random): Promise<string> {
-  await world.ready();
-  const member = random.pick(world.fleet.members);
-  const point = random.chance(0.6) ? random.pick(points) : undefined;
-  if (point !== undefined) world.fleet.tell({ dieAt: point }, [member]);
-  const burst = await sendBurst(world, random);
-  await Promise.race([member.ended, sleep(point === undefined ? random.whole(0, 60) : 500)]);
-  const where = member.child.kill("SIGKILL") ? "from outside" : `at "${point}"`;
-  await member.ended;
-  await world.ready();
-  return `process ${member.start.process} ${where}, after ${burst}`;
 }
 
 async function restart(world: World, replica: number): Promise<void> {

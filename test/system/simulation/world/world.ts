@@ -13,6 +13,7 @@ import { Database } from "./database.ts";
 import { Destinations } from "./destinations.ts";
 import { Fleet } from "./fleet.ts";
 import { Journal } from "./journal.ts";
+import type { RelayJob } from "./relay-job.ts";
 
 /** Thrown when a history cannot go on. The journal says why. */
 export class GaveUp extends Error {}
@@ -39,6 +40,7 @@ export class World {
   breaks = 0;
   /** During a pause: the number of the first process that started in it, and when it ended. */
   readonly pauses: { readonly firstProcess: number; endedAt: number }[] = [];
+  job: RelayJob | undefined;
   closed = false;
   processes = 0;
   readonly plan: Plan;
@@ -56,19 +58,19 @@ export class World {
     this.database = new Database(stage.databaseUrl, this.name, plan.setup);
     this.destinations = new Destinations(this.journal, seededRandom(plan.seed));
     this.fleet = new Fleet({
-      program: stage.program,
       replicas: plan.setup.replicas,
       next: (replica) => this.#nextStart(replica),
-      onReport: (report, from) => this.#hear(report, from),
+      onReport: (report, from) => this.hear(report, from),
       onEnd: ({ process }, signal, failure) => {
         this.journal.deaths++;
         this.journal.note(
           `process ${process} ended${signal ? ` by ${signal}` : ""}${failure ? `: ${failure.slice(-700)}` : ""}`,
         );
-        // A process that starts while its connections are cut may end, and is started again.
+        // A process that starts while a server is away may end, and is started again.
         const isExcused =
           this.journal.oldProcesses.has(process) ||
-          (this.journal.cuts > 0 && /connection/i.test(failure ?? ""));
+          (this.journal.cuts + this.journal.kills.broker > 0 &&
+            /connect|database system/i.test(failure ?? ""));
         if (failure !== undefined && !isExcused)
           this.journal.violate("a process ends only when it is told to", `process ${process}`);
       },
@@ -128,7 +130,7 @@ export class World {
    */
   async eventually(promise: string, missing: () => Missing | Promise<Missing>): Promise<void> {
     const since = new Map<string, number>();
-    for (let waitMs = 20; ; waitMs = Math.min(300, waitMs * 1.3)) {
+    for (let waitMs = 40; ; waitMs = Math.min(400, waitMs * 1.5)) {
       const found = await missing();
       if (found === undefined) return;
       if (!since.has(found.detail)) since.set(found.detail, performance.now());
@@ -140,36 +142,44 @@ export class World {
     }
   }
 
-  async close(): Promise<void> {
+  /** Ends all that changes the tables. */
+  async halt(): Promise<void> {
     this.closed = true;
     await this.fleet.close();
+    await this.job?.stop();
+  }
+
+  async close(): Promise<void> {
+    await this.halt();
     this.destinations.close();
     for (const queue of this.#createdQueues) await this.broker.remove(queue);
     await this.database.close();
   }
 
+  addresses(): Pick<Start, "name" | "setup" | "databaseUrl" | "brokerUrl" | "destinationUrl"> {
+    const { name, setup, stage, broker } = this;
+    const { databaseUrl } = stage;
+    return { name, setup, databaseUrl, brokerUrl: broker.url, destinationUrl: this.#destinationUrl };
+  }
+
   #nextStart(replica: number): Start {
-    const { name, setup, stage, queues, retired, broken } = this;
+    const { name, stage, queues, retired, broken } = this;
     const release = this.deployed[replica]!;
     const process = ++this.processes;
     if (release.name !== this.plan.release) this.journal.oldProcesses.add(process);
     this.journal.note(`process ${process} starts with ${release.name}`);
     return {
-      name,
-      setup,
+      ...this.addresses(),
       process,
       queues,
       retired,
       broken,
-      productUrl: release.url,
-      databaseUrl: stage.databaseUrl,
-      brokerUrl: this.broker.url,
-      destinationUrl: this.#destinationUrl,
+      program: release.program,
       socket: join(stage.directory, `${name}-${process}`),
     };
   }
 
-  #hear(report: Report, { process }: Start): void {
+  hear(report: Report, { process }: Pick<Start, "process">): void {
     const { journal } = this;
     switch (report.kind) {
       case "ready":
@@ -207,6 +217,8 @@ export class World {
           );
         return;
       }
+      case "trapped":
+        return;
       case "log":
         return void journal.note(`process ${process} logs: ${report.text.slice(0, 400)}`, "log");
     }

@@ -1,0 +1,78 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Random } from "../../../../examples/demo/random.ts";
+import { points, type Point } from "../protocol.ts";
+import type { Member } from "./fleet.ts";
+import { sendBurst } from "./producer.ts";
+import type { World } from "./world.ts";
+
+/** How long a process may take to come to its point. Then the kill comes from outside. */
+const trapMs = 600;
+
+/** Kills a process of the service while messages arrive. */
+export async function killProcess(world: World, random: Random): Promise<string> {
+  const { member, point, burst } = await aim(world, random);
+  member.child.kill("SIGKILL");
+  await member.ended;
+  world.journal.kills.process++;
+  await world.ready();
+  return `process ${member.start.process} ${where(member, point)}, after ${burst}`;
+}
+
+/** Kills PostgreSQL while messages arrive, and starts it again. */
+export async function killServer(world: World, random: Random): Promise<string | undefined> {
+  const { stage, journal, database } = world;
+  if (stage.server === undefined) return undefined;
+  journal.cuts++;
+  const { member, point, burst } = await aim(world, random, stage.server.pid);
+  // A trap is not left set: the process id may be someone else's later.
+  if (point !== undefined && !member.trapped) {
+    member.child.kill("SIGKILL");
+    await member.ended;
+  }
+  await stage.server.kill();
+  await stage.server.restart();
+  journal.kills.server++;
+  await world.eventually("the server is back", () =>
+    database.pool.query("select").then(
+      () => undefined,
+      (error: Error) => ({ detail: error.message }),
+    ),
+  );
+  await world.ready();
+  return `PostgreSQL ${where(member, point)}, after ${burst}`;
+}
+
+/** Kills the broker while messages are in flight, and starts it again. */
+export async function killBroker(world: World, random: Random): Promise<string | undefined> {
+  const { broker, journal } = world;
+  if (broker.crash === undefined) return undefined;
+  await world.ready();
+  const burst = await sendBurst(world, random);
+  journal.kills.broker++;
+  await broker.crash();
+  await world.eventually("the broker is back", () =>
+    broker.check(Object.values(world.queues)).then(
+      () => undefined,
+      (error: Error) => ({ detail: error.message }),
+    ),
+  );
+  return `after ${burst}`;
+}
+
+/** Sends a burst, and resolves at the moment for a kill. Most often a process has then done it, at a point of its work. */
+async function aim(
+  world: World,
+  random: Random,
+  victim?: number,
+): Promise<{ member: Member; point: Point | undefined; burst: string }> {
+  await world.ready();
+  const member = random.pick(world.fleet.members);
+  const point = random.chance(0.7) ? random.pick(points) : undefined;
+  const sprung = point === undefined ? [] : [world.fleet.setTrap(member, { point, victim })];
+  const burst = await sendBurst(world, random);
+  await Promise.race([...sprung, member.ended, sleep(point === undefined ? random.whole(0, 60) : trapMs)]);
+  return { member, point, burst };
+}
+
+const where = ({ trapped }: Member, point: Point | undefined): string =>
+  trapped && point !== undefined ? `at "${point}"` : "from outside";

@@ -1,0 +1,55 @@
+import { owedEffects, heldLines, lineOf } from "../check/effects.ts";
+import { timing } from "../protocol.ts";
+import { storeOf } from "../service/application.ts";
+import { destinationsOf } from "../service/destinations.ts";
+import { effectName } from "./journal.ts";
+import { openEntries } from "./operator.ts";
+import type { World } from "./world.ts";
+
+/** One run of a relay with `untilDrained`. */
+export interface RelayJob {
+  /** The effects that were requested before it began. */
+  readonly before: ReadonlySet<string>;
+  /** The journal's counts when it began. */
+  readonly cuts: number;
+  readonly decisions: number;
+  readonly stop: () => Promise<void>;
+  ended?: "drained" | Error;
+}
+
+/** Does what a scheduler does for a service without a relay: starts a job unless one is running. It first checks the last one. */
+export async function scheduleRelay(world: World): Promise<void> {
+  const { journal, database, release, job: last } = world;
+  if (world.setup.relay !== "job" || (last !== undefined && last.ended === undefined)) return;
+  const owed = await owedEffects(world, await database.bookings());
+  if (last?.ended instanceof Error && last.cuts === journal.cuts) throw last.ended;
+  const waiting = owed.filter(({ outcome }) => outcome === "waiting");
+  const held = heldLines(await openEntries(world));
+  if (last?.ended === "drained" && last.decisions === journal.decisions)
+    journal.drained.push(
+      ...waiting
+        .filter(({ effect, key }) => last.before.has(effectName(effect)) && !held.has(lineOf(effect, key)))
+        .map(({ effect }) => effect),
+    );
+
+  const { product } = release;
+  const start = { ...world.addresses(), process: ++world.processes };
+  const log = (text: unknown): void => void journal.note(`the relay job logs: ${String(text)}`, "log");
+  const relay = product.relay.createRelay({
+    store: storeOf(product, database.pool, start),
+    logger: { error: log, warn: log, info: () => undefined, debug: () => undefined },
+    destinations: destinationsOf(product, start, (report) => world.hear(report, start)),
+    ...timing,
+  });
+  const job: RelayJob = {
+    before: new Set(waiting.map(({ effect }) => effectName(effect))),
+    cuts: journal.cuts,
+    decisions: journal.decisions,
+    stop: () => relay.stop(),
+  };
+  world.job = job;
+  relay.start({ untilDrained: true }).then(
+    () => (job.ended = "drained"),
+    (error: Error) => (job.ended = error),
+  );
+}
