@@ -25,7 +25,10 @@ import { testQueue } from "./sqs/support.ts";
 // The programs of docs/dead-letters.md on real brokers. The consumer has applied e1 and died before it acknowledged it; it has
 // never applied e2. The broker gives both up.
 
-const examples = examplesOf("docs/dead-letters.md");
+// For all but NATS, the page says to use the program of the broker's own page.
+const examples = ["rabbitmq", "sqs", "kafka", "dead-letters"].map(
+  (page) => examplesOf(`docs/${page}.md`)[0]!,
+);
 const [rabbitmq = "", sqs = "", kafka = "", nats = ""] = examples;
 const payment = (eventId: string): string => JSON.stringify({ eventId, account: "a", amount: 5 });
 
@@ -68,7 +71,7 @@ test("docs/dead-letters.md: what is behind a RabbitMQ dead-letter exchange is ap
     assert.ok(message);
     main.admin.nack(message, false, false);
   }
-  const env = { AMQP_URL: facts.url, DEAD_QUEUE: dead.queue };
+  const env = { AMQP_URL: facts.url, QUEUE: dead.queue };
   const printed = await runExample(t, database, "rabbitmq", followedBy(rabbitmq, untilSettled(2)), env);
   assert.equal(printed, "1 1\n");
   await assertBothOnce(database);
@@ -89,7 +92,7 @@ test("docs/dead-letters.md: what is in an SQS dead-letter queue is applied unles
   });
   const { region, endpoint, credentials } = queue.facts;
   const printed = await runExample(t, database, "sqs", followedBy(sqs, untilSettled(2)), {
-    ...{ DEAD_QUEUE_URL: deadUrl, AWS_REGION: region, AWS_ENDPOINT_URL_SQS: endpoint },
+    ...{ QUEUE_URL: deadUrl, AWS_REGION: region, AWS_ENDPOINT_URL_SQS: endpoint },
     ...{ AWS_ACCESS_KEY_ID: credentials.accessKeyId, AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey },
   });
   assert.equal(printed, "1 1\n");
@@ -104,6 +107,7 @@ test("docs/dead-letters.md: what is in a Kafka topic for dead letters is applied
   await main.publish([{ id: "e1", value: payment("e1") }]);
   await dead.publish(["e1", "e2"].map((id) => ({ id, value: payment(id) })));
   const example = kafka
+    .replace("process.env.TOPIC!", "process.env.TOPIC!, process.env.DEAD_TOPIC!")
     .replace(`"${confluentPackage}"`, JSON.stringify(confluentRequire.resolve(confluentPackage)))
     .replace('groupId: "accounting"', `groupId: ${JSON.stringify(main.groupId)}`);
   const env = { KAFKA_BROKERS: main.brokers.join(","), TOPIC: main.topic, DEAD_TOPIC: dead.topic };

@@ -9,7 +9,7 @@ import { testStream } from "./nats/support.ts";
 import { testQueue } from "./rabbitmq/support.ts";
 import { service } from "../support/services/service.ts";
 
-const [example = ""] = examplesOf("docs/destinations.md");
+const [, example = ""] = examplesOf("docs/destinations.md");
 
 // Behind the example: waits until nothing is to be sent, then stops as SIGTERM would.
 const untilSent = `

@@ -8,7 +8,8 @@ import { inTransaction } from "../outbox/support.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
 import { exampleDatabase, examplesOf, followedBy, runExample } from "../support/run-example.ts";
 
-const [source = "", destination = ""] = examplesOf("docs/writing-a-source.md");
+const [source = ""] = examplesOf("docs/writing-a-source.md");
+const [destination = ""] = examplesOf("docs/destinations.md");
 
 interface Call {
   readonly method: string;
@@ -63,7 +64,7 @@ test("the source of docs/writing-a-source.md applies a payment once, and settles
   assert.deepEqual(settled.sort(), ["DELETE /queue/r1", "DELETE /queue/r2", "DELETE /queue/r3"]);
 });
 
-test("the destination of docs/writing-a-source.md sends an effect with its id", async (t) => {
+test("the function of docs/destinations.md sends an effect with its id", async (t) => {
   const database = await exampleDatabase(t);
   const { pool, schema } = database;
   const outbox = createOutbox({ store: postgres(pool, { schema }), producer: "shop" });

@@ -6,7 +6,7 @@ import { postgres } from "../../src/store/postgres.ts";
 import { startRelay } from "../relay/support.ts";
 import { exampleDatabase, examplesOf, runExample } from "../support/run-example.ts";
 
-const [placeOrder = "", mailRelay = "", handler = "", relay = "", , pay = ""] = examplesOf("docs/outbox.md");
+const [handler = "", placeOrder = "", mailRelay = "", relay = "", , pay = ""] = examplesOf("docs/outbox.md");
 
 /** With the package's and the mail client's names leading to their sources here. */
 const runnable = (example: string, rest: string): string => {
@@ -23,7 +23,7 @@ const stopWhenSent = `
   await relay.stop();
   await pool.end();`;
 
-test("the first examples of docs/outbox.md send a mail for an order", async (t) => {
+test("the examples of docs/outbox.md send a mail for an order", async (t) => {
   const database = await exampleDatabase(t);
   await database.pool.query("create table orders (id text primary key)");
   const order = `await placeOrder("o1", "ann@example.com"); await pool.end();`;

@@ -63,6 +63,13 @@ test("the receiver of docs/http.md with a vendor's own check takes what that che
   );
   await database.pool.query("insert into invoice (id) values ('in_1')");
   const rest = `
+    import pg from "pg";
+    import { createInbox, postgres, sql } from "transactional-inbox";
+    import { httpReceiver } from "transactional-inbox/http";
+    const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
+    const inbox = createInbox({ store: postgres(pool), consumer: "billing" });
+    const handler = () => sql\`update invoice set paid = true\`.expecting(1);
+    const receiver = httpReceiver({ inbox, identity: "standard-webhooks", verify, handler });
     const body = JSON.stringify({ type: "invoice.paid", invoice: "in_1" });
     const now = new Date();
     for (const signature of [webhook.sign("w1", now, body), "v1,AAAA"]) {

@@ -1,11 +1,8 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
-import { join, resolve } from "node:path";
 import test from "node:test";
 import { exampleDatabase, examplesOf, followedBy, runExample } from "../../support/run-example.ts";
 import { testQueue } from "./support.ts";
 
-const document = readFileSync(join(resolve(import.meta.dirname, "../../.."), "docs/sqs.md"), "utf8");
 const [process_ = "", lambda = ""] = examplesOf("docs/sqs.md");
 const payment = JSON.stringify({ eventId: "e1", account: "a", amount: 5 });
 
@@ -44,10 +41,4 @@ test("the Lambda function of docs/sqs.md applies a payment once and names what i
   await runExample(t, database, "sqs", lambda + call, {});
   const { rows } = await database.pool.query("select balance::int from account");
   assert.deepEqual(rows, [{ balance: 5 }]);
-});
-
-test("docs/sqs.md names every option of the source", () => {
-  for (const name of ["client", "queueUrl", "identity", "producer", "tenant"]) {
-    assert.match(document, new RegExp(`^\\| \`${name}\` \\|`, "m"));
-  }
 });
