@@ -20,7 +20,9 @@ export interface BrokerFacts {
 
 /** A dead-letter queue. Its messages may have been applied already, if only their acknowledgements were lost. */
 export interface DeadLetterFacts {
+  /** The queue's name. */
   readonly name: string;
+  /** How long it keeps a message, in milliseconds. */
   readonly retentionMs: number;
   /** Whether a message's age starts at zero in this queue. SQS keeps counting from the first queue, except for FIFO queues. */
   readonly startsAnew: boolean;

@@ -6,7 +6,12 @@ import { refuseOption } from "../message/refuse-option.ts";
 
 /** Where a source finds the key of a message: in a named part of it, in a header, or through a function. */
 export type KeyOption<Part extends string, Raw> =
-  Part | { readonly header: string } | ((message: Raw) => unknown);
+  | Part
+  | {
+      /** The header that holds the key. */
+      readonly header: string;
+    }
+  | ((message: Raw) => unknown);
 
 /** Throws `invalid-option` unless `key` is a `KeyOption` for this part, or not given. */
 export function checkKeyOption(key: unknown, part: string): void {

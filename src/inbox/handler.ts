@@ -13,6 +13,7 @@ import {
 
 /** The transaction that claims the message. It works until the handler has settled; after that every use rejects. */
 export interface HandlerTx {
+  /** Runs a statement in this transaction. */
   query<Row = Record<string, unknown>>(
     text: string | Statement,
     values?: readonly unknown[],
@@ -97,6 +98,7 @@ export type OrmHandler<Orm, Data = unknown, Result = void> = MessageHandler<Data
 
 /** Handles all new messages of a transaction at once. */
 export interface BatchHandler<Data = unknown, Db = unknown> {
+  /** Handles several messages in one transaction. */
   readonly handleBatch: (messages: readonly Message<Data>[], context: HandlerContext<Db>) => unknown;
 }
 

@@ -28,6 +28,7 @@ export type DataOf<Schema> = Schema extends StandardSchemaV1 ? StandardSchemaV1.
 
 /** Applies each message of one consumer once, however often it is delivered. `Db`: what handlers get as `db`. */
 export interface Inbox<Data = unknown, Db = unknown> {
+  /** The consumer's name. */
   readonly consumer: string;
   /**
    * Claims a message, runs the handler and commits, in one transaction. Acknowledge the message only if

@@ -8,6 +8,7 @@ export type Outcome =
 
 /** The result of one delivery. The inbox never throws because of a message: the outcome says what happened. */
 export interface Processed<Result = unknown> {
+  /** What became of the message. */
   readonly outcome: Outcome;
   /** What to tell the broker. `ack` only if the work, or the body, is safely committed. */
   readonly settle: "ack" | "retry";

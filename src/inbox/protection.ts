@@ -8,23 +8,29 @@ export type Protection = IdsProtection | VersionsProtection | OffsetsProtection 
 
 /** The result of `ids()`. */
 export interface IdsProtection {
+  /** Which protection this is. */
   readonly kind: "ids";
 }
 
 /** The result of `idempotent()`. */
 export interface IdempotentProtection {
+  /** Which protection this is. */
   readonly kind: "idempotent";
 }
 
 /** The result of `versions()`. */
 export interface VersionsProtection extends VersionsOptions {
+  /** Which protection this is. */
   readonly kind: "versions";
 }
 
 /** The result of `offsets()`. */
 export interface OffsetsProtection {
+  /** Which protection this is. */
   readonly kind: "offsets";
+  /** The ids of topics, by name. */
   readonly topicIds: Readonly<Record<string, string>>;
+  /** The changed logs whose records are confirmed to be new. */
   readonly accept: readonly string[];
 }
 

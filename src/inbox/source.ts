@@ -10,6 +10,7 @@ export type { KnownLogs, SettledNote } from "../store/logs/settled-records.ts";
 
 /** One message that a source hands over. The source gets the same object back when the message is settled. */
 export interface Delivery {
+  /** The message, or what is known of a delivery that cannot be one. */
   readonly received: Received;
   /** Whether the source handed the message over before, as far as it knows. Only a hint: ids decide what is new. */
   readonly redelivered: boolean;
@@ -28,14 +29,24 @@ export interface Delivery {
 /** How a delivery ends. Each delivery gets exactly one. */
 export type Settlement =
   /** Acknowledge it. `quarantined`: it was not applied, and its body is in quarantine. */
-  | { readonly kind: "ack"; readonly quarantined?: true }
+  | {
+      /** `ack`: acknowledge the delivery. `retry`: deliver it again. `release`: give it back, because no handler has begun it. */
+      readonly kind: "ack";
+      /** With `ack`: it was not applied, and its body is in quarantine. */
+      readonly quarantined?: true;
+    }
   /** Deliver it again, after at least `afterMs` milliseconds. */
-  | { readonly kind: "retry"; readonly afterMs: number }
+  | {
+      readonly kind: "retry";
+      /** With `retry`: the shortest wait, in milliseconds. */
+      readonly afterMs: number;
+    }
   /** Give it back as if it had not been delivered: no handler has begun it. */
   | { readonly kind: "release" };
 
 /** How a run takes messages. A source sets its prefetch by it, and warns if the broker's settings do not fit. */
 export interface RunFacts {
+  /** The consumer's name. */
   readonly consumer: string;
   /** How many transactions run at the same time. */
   readonly lanes: number;
@@ -58,6 +69,7 @@ export interface Kept {
   readonly name: string;
   /** `queue`: an acknowledged message is gone. Default `log`. */
   readonly kind?: "queue" | "log" | undefined;
+  /** How long it keeps a message, in milliseconds. */
   readonly retentionMs: number;
   /** The dead-letter queue, if messages can be moved back from there. */
   readonly deadLetter?: { readonly name: string; readonly retentionMs: number } | undefined;
@@ -65,6 +77,7 @@ export interface Kept {
 
 /** What a source can do with the run it delivers to. */
 export interface Intake {
+  /** What a source may need to know about the run. */
   readonly facts: RunFacts;
   /**
    * Hands over deliveries, in the source's order. Resolves when there is room for more, so a source that

@@ -11,7 +11,15 @@ import { showValue } from "./show-value.ts";
  * pointers (RFC 6901) to parts that may differ between copies of a message.
  */
 export type FingerprintOptions =
-  { readonly by: "bytes" } | { readonly by: "json"; readonly except?: readonly string[] | undefined };
+  | {
+      /** `bytes` compares payloads exactly. `json` compares JSON by its meaning, and other payloads exactly. */
+      readonly by: "bytes";
+    }
+  | {
+      readonly by: "json";
+      /** With `json`: JSON pointers to fields that may differ between copies. */
+      readonly except?: readonly string[] | undefined;
+    };
 
 /**
  * The options as they are stored beside each fingerprint: `b` compares bytes, `j` JSON, and `j-/a,/b/c` JSON without these
@@ -24,7 +32,9 @@ export type FingerprintMode = "b" | `j${string}`;
  * `""` for a message without a payload.
  */
 export interface Fingerprint {
+  /** How it was made. */
   readonly mode: FingerprintMode;
+  /** The hash, in hex. */
   readonly digest: string;
 }
 

@@ -7,7 +7,14 @@ import { showValue } from "./show-value.ts";
  * bits count milliseconds since `epochMs` (in milliseconds since 1970; Twitter's is 1288834974657).
  */
 export type IdTime =
-  "uuidv7" | "ulid" | "ksuid" | "objectid" | { readonly snowflake: { readonly epochMs: number } };
+  | "uuidv7"
+  | "ulid"
+  | "ksuid"
+  | "objectid"
+  | {
+      /** Snowflake ids, whose time counts from `epochMs`. */
+      readonly snowflake: { readonly epochMs: number };
+    };
 
 /** Returns when an id was made, in milliseconds since 1970, or `undefined` for another kind of id. Never throws. */
 export type ReadIdTime = (id: string) => number | undefined;

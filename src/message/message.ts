@@ -5,7 +5,9 @@ import type { Origin } from "./origin.ts";
 export interface Identity {
   /** `""` if you have no tenants. Take it from the connection or the topic, never from an unverified payload. */
   readonly tenant: string;
+  /** Who produced it. */
   readonly producer: string;
+  /** The id that its producer gave it. */
   readonly id: string;
 }
 
@@ -33,9 +35,13 @@ export interface MessageInput {
 
 /** A checked message. `Data` is what the consumer's schema makes of the payload. */
 export interface Message<Data = unknown> extends Identity {
+  /** The key that orders it among others, if it has one. */
   readonly key: string | undefined;
+  /** Its type, if it has one. */
   readonly type: string | undefined;
+  /** When its producer sent it, if that is known. */
   readonly time: Date | undefined;
+  /** Its headers, by name. */
   readonly headers: Readonly<Record<string, string>>;
   /** The record that brought it, or `undefined` if no source did. It stays the same while the message waits. */
   readonly origin: Origin | undefined;
@@ -53,13 +59,19 @@ export interface Message<Data = unknown> extends Identity {
 
 /** A delivery that cannot become a message. It keeps everything that came, for quarantine. */
 export interface RejectedMessage {
+  /** Why it cannot be processed. */
   readonly rejected: { readonly code: RejectionCode; readonly text: string };
   /** The parts of the identity that could be read. Unchecked: they may hold anything. */
   readonly identity: { readonly tenant?: unknown; readonly producer?: unknown; readonly id?: unknown };
+  /** The key that orders it among others, if it has one. */
   readonly key: string | undefined;
+  /** Its type, if it has one. */
   readonly type: string | undefined;
+  /** Its headers, by name. */
   readonly headers: Readonly<Record<string, string>>;
+  /** The body, or `null` for none. */
   readonly bytes: Uint8Array | null;
+  /** The broker's record that brought it. */
   readonly origin?: Origin | undefined;
 }
 

@@ -4,9 +4,13 @@ import { toChannel } from "./to-channel.ts";
 
 /** Takes log lines. `console`, pino and winston fit. */
 export interface Logger {
+  /** Takes details. */
   debug(text: string): void;
+  /** Takes ordinary events. */
   info(text: string): void;
+  /** Takes warnings. */
   warn(text: string): void;
+  /** Takes errors. */
   error(text: string): void;
 }
 

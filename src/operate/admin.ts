@@ -52,6 +52,7 @@ import { pauseConsumer } from "./pause-consumer.ts";
 import { withKnownNames, warnOfNames } from "../options/known-options.ts";
 
 export interface AdminOptions extends RedactionOptions {
+  /** Where the inbox keeps its tables: `postgres(pool)`. */
   readonly store: Store;
   /** What the payload of a repaired message must match: usually the schema that the consumer uses. */
   readonly payloadSchema?: StandardSchemaV1 | undefined;
@@ -64,6 +65,7 @@ export type OpenFilter = Omit<QuarantineFilter, "status">;
 
 /** Nothing is decided unless exactly as many entries match as you expect. Count them first. */
 export interface ManyDecider extends Decider {
+  /** How many entries you counted. */
   readonly expected: number;
 }
 
@@ -117,6 +119,7 @@ export interface Admin {
 
   /** What is stored and not processed yet, in order. */
   listWaiting(options?: WaitingListOptions): Promise<readonly WaitingRow[]>;
+  /** How many waiting messages and effects match. */
   countWaiting(filter?: WaitingFilter): Promise<number>;
   /**
    * Lets scheduled messages and effects run now, and resolves with how many. Attempts still count, and what waits behind
@@ -166,6 +169,7 @@ export interface Admin {
   /** The last decisions, newest first. Default limit 100. */
   decisions(limit?: number): Promise<readonly Decision[]>;
 
+  /** How many entries `purge` would delete. */
   countPurgeable(options: PurgeOptions): Promise<number>;
   /**
    * Deletes entries that were decided about long ago, with their bodies, and resolves with how many. Ids stay, so a redelivery

@@ -8,10 +8,13 @@ import type { Store } from "../store/store.ts";
 
 /** Names an effect. */
 export interface EffectName {
+  /** The destination's name. */
   readonly destination: string;
+  /** Who requested it: the consumer, unless the outbox names another producer. */
   readonly producer: string;
+  /** The effect's id. */
   readonly id: string;
-  /** Default `""`. */
+  /** The tenant that it belongs to. Default `""`. */
   readonly tenant?: string | undefined;
 }
 

@@ -43,6 +43,7 @@ export type WaitsFor = "worker" | "slot" | "schedule" | "key" | "decision";
 
 /** Everything that is known of one message or effect, as of one moment. Times are the database's. */
 export interface Explanation extends Traces {
+  /** Where it stands now. */
   readonly state: MessageState;
   /** `undefined` unless it waits. */
   readonly waitsFor: WaitsFor | undefined;
@@ -54,6 +55,7 @@ export interface Explanation extends Traces {
 
 /** Which message or effect: its id, and as much of the rest as you know. */
 export interface ExplainRequest extends IdentityFilter {
+  /** The id of the message or effect. */
   readonly id: string;
 }
 

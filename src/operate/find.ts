@@ -7,7 +7,9 @@ import type { Redaction } from "./redact.ts";
 
 /** A message or an effect that was found. */
 export interface Found extends QueueFilter {
+  /** The tenant, or `""` for none. */
   readonly tenant?: string | undefined;
+  /** Who produced it. */
   readonly producer?: string | undefined;
   /** `undefined`, like the producer: none could be read. */
   readonly id?: string | undefined;

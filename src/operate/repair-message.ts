@@ -25,12 +25,17 @@ export interface RepairInput {
   readonly payload?: Uint8Array | string | null | undefined;
   /** An id for a message that has none, or for the second payload of a conflict. The id of an effect never changes. */
   readonly tenant?: string | undefined;
+  /** Another producer. */
   readonly producer?: string | undefined;
+  /** Another id. */
   readonly id?: string | undefined;
   /** Where the message holds its id, if `id` is not given: `header:message-id`, or `field:/eventId` in a JSON payload. */
   readonly idFrom?: string | undefined;
+  /** Another key. */
   readonly key?: string | undefined;
+  /** Another type. */
   readonly type?: string | undefined;
+  /** Headers that replace all of the original ones. */
   readonly headers?: Readonly<Record<string, string>> | undefined;
 }
 

@@ -9,7 +9,9 @@ import { comparable, showPayload, type ShownPayload } from "./shown-body.ts";
 
 /** A body with sensitive parts redacted. */
 export interface ShownBody {
+  /** Its headers, by name. */
   readonly headers: Readonly<Record<string, string>>;
+  /** The payload, without what is redacted. */
   readonly payload: ShownPayload;
   /** The record that brought it, such as `payments[3]@1234`. */
   readonly origin?: string | undefined;
@@ -25,7 +27,9 @@ export interface ShownEntry extends Omit<QuarantineEntry, "body" | "repairedBody
 
 /** What a repair would put in place of an entry's message. */
 export interface RepairPreview extends Identity, ShownBody {
+  /** The key that orders it among others, if it has one. */
   readonly key: string | undefined;
+  /** Its type, if it has one. */
   readonly type: string | undefined;
   /** What it changes in the payload: a unified diff, or a sentence. */
   readonly diff: string;

@@ -6,9 +6,23 @@ import type { Redaction } from "./redact.ts";
  * `hidden`: parts must be redacted, and cannot be found in this payload for certain.
  */
 export type ShownPayload =
-  | { readonly kind: "none" }
-  | { readonly kind: "text"; readonly text: string; readonly bytes: number }
-  | { readonly kind: "bytes"; readonly base64: string; readonly bytes: number }
+  | {
+      /** Whether the payload is missing, text, other bytes, or hidden as a whole. */
+      readonly kind: "none";
+    }
+  | {
+      readonly kind: "text";
+      /** With `text`: the payload. */
+      readonly text: string;
+      /** Its size. */
+      readonly bytes: number;
+    }
+  | {
+      readonly kind: "bytes";
+      /** With `bytes`: the payload. */
+      readonly base64: string;
+      readonly bytes: number;
+    }
   | { readonly kind: "hidden"; readonly bytes: number };
 
 export function showPayload(redaction: Redaction, payload: Uint8Array | null): ShownPayload {

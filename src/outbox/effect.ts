@@ -16,6 +16,7 @@ export interface EffectInput {
   readonly json?: unknown;
   /** Effects with the same tenant, key and destination are sent in order, one after another. */
   readonly key?: string | undefined;
+  /** The effect's type, such as `receipt.requested`. */
   readonly type?: string | undefined;
   /**
    * Sent as the CloudEvents attribute `time`. By it, a receiver knows a copy that comes after its id was deleted. Default: when
@@ -24,7 +25,7 @@ export interface EffectInput {
   readonly time?: Date | undefined;
   /** Headers to send. */
   readonly headers?: Readonly<Record<string, string>> | undefined;
-  /** Default `""`. */
+  /** The tenant that it belongs to. Default `""`. */
   readonly tenant?: string | undefined;
   /**
    * Wait at least this many milliseconds before sending. Later effects with the same key wait too.
@@ -36,6 +37,7 @@ export interface EffectInput {
 
 /** The result of `send`. */
 export interface SentEffect {
+  /** The effect's id. */
   readonly id: string;
   /** False if the same effect was asked for before. Nothing was added then. */
   readonly fresh: boolean;

@@ -12,6 +12,7 @@ import type { EffectInput, SentEffect } from "./effect.ts";
 import { warnOfNames } from "../options/known-options.ts";
 
 export interface OutboxOptions {
+  /** Where the inbox keeps its tables: `postgres(pool)`. */
   readonly store: Store;
   /**
    * The name of your application as a sender, 1 to 512 bytes. Receivers recognise an effect by this name and its id, so never

@@ -16,6 +16,7 @@ export interface Sent {
 /** The effect is sent again, under the same id. */
 export interface Again {
   readonly [mark]: "again";
+  /** Why it was not sent. */
   readonly error: unknown;
   /** Whether the effect may have arrived: after a timeout, or if the connection was reset. */
   readonly ambiguous: boolean;
@@ -25,13 +26,16 @@ export interface Again {
   readonly pauseMs?: number | undefined;
   /** This effect waits at least this many milliseconds, at most 7 days. Other keys go on. */
   readonly afterMs?: number | undefined;
+  /** The status with which the destination answered. */
   readonly status?: number | undefined;
 }
 
 /** The destination will never accept the effect as it is. */
 export interface Refused {
   readonly [mark]: "refused";
+  /** Why it was not sent. */
   readonly error: unknown;
+  /** The status with which the destination answered. */
   readonly status?: number | undefined;
 }
 

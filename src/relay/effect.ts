@@ -9,15 +9,23 @@ import type { TakenMessage } from "../store/queue/take.ts";
 
 /** An effect as its destination gets it. `Json`: the type of the `json` that it was requested with. */
 export interface Effect<Json = unknown> {
+  /** The destination's name. */
   readonly destination: string;
+  /** The tenant, or `""` for none. */
   readonly tenant: string;
+  /** Who produced it. */
   readonly producer: string;
   /** The same on every attempt. The receiving side recognizes copies by it. */
   readonly id: string;
+  /** The key that orders it among others, if it has one. */
   readonly key: string | undefined;
+  /** Its type, if it has one. */
   readonly type: string | undefined;
+  /** The time that is sent with it, if any. */
   readonly time: Date | undefined;
+  /** Its headers, by name. */
   readonly headers: Readonly<Record<string, string>>;
+  /** The body, or `null` for none. */
   readonly payload: Uint8Array | null;
   /** 32 hex digits that stand for destination, tenant, producer and id. Use it where these do not fit. */
   readonly digest: string;

@@ -4,6 +4,7 @@ import { listUnrouted, type Unrouted } from "./queue/unrouted.ts";
 
 /** What a consumer is doing now. */
 export interface ConsumerState {
+  /** The consumer's name. */
   readonly consumer: string;
   /**
    * `paused`: someone has paused it. `failing`: nearly every message fails. `running`: a run or a worker is alive. `receiving`: none
@@ -14,6 +15,7 @@ export interface ConsumerState {
   readonly lastAppliedMs: number | undefined;
   /** Messages applied within the last 60 seconds, estimated from the counts of two minutes. */
   readonly perMinute: number;
+  /** Who paused it and why, if it is paused. */
   readonly pause: PausedConsumer | undefined;
   /** Waiting messages that no running handler takes. */
   readonly unrouted: readonly Unrouted[];

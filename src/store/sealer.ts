@@ -8,6 +8,7 @@ import { safeJson } from "./safe-text.ts";
 export interface PayloadKey {
   /** 1 to 128 characters. Stored beside everything that the key encrypts. */
   readonly id: string;
+  /** The secret: 32 bytes. */
   readonly key: Uint8Array;
 }
 
@@ -34,7 +35,9 @@ export interface BodyOwner {
 
 /** A payload and its headers, as the producer wrote them. */
 export interface Body {
+  /** The body, or `null` for none. */
   readonly payload: Uint8Array | null;
+  /** Its headers, by name. */
   readonly headers: Readonly<Record<string, string>>;
   /** Where it came from, as `originText` writes it. */
   readonly origin?: string | undefined;

@@ -3,7 +3,9 @@ import { sqlStatements } from "../util/sql-text/lexer.ts";
 
 /** One SQL statement and its parameters (`$1`, `$2`, …). */
 export interface Statement {
+  /** The SQL, with `$1`, `$2` and so on for its values. */
   readonly text: string;
+  /** The values of its parameters. */
   readonly values?: readonly unknown[] | undefined;
   /** Keeps the statement prepared on its connection, as in the query objects of `pg`. Ignored behind a pooler. */
   readonly name?: string | undefined;
@@ -31,7 +33,9 @@ export interface HandlerFormat extends RowFormat {
 }
 
 export interface QueryResult<Row = Record<string, unknown>> {
+  /** The rows that the statement returned. */
   readonly rows: Row[];
+  /** How many rows it returned or changed. */
   readonly rowCount: number | null;
   /** The command tag's first word: `SELECT`, `INSERT`, `COMMIT`, `ROLLBACK`, … */
   readonly command: string;
@@ -71,6 +75,7 @@ function undefinedParameters(values: readonly unknown[] = []): string {
 
 /** What a handler's `tx`, and anybody's own transaction, must be able to do. */
 export interface Tx {
+  /** Runs a statement in this transaction. */
   query<Row = Record<string, unknown>>(
     text: string,
     values?: readonly unknown[],

@@ -4,11 +4,17 @@ import { storedBody, type BodyRow } from "../store/sealer.ts";
 
 /** An effect that was committed and has not been sent, as plain data. */
 export interface RequestedEffect {
+  /** The destination's name. */
   readonly destination: string;
+  /** The effect's id. */
   readonly id: string;
+  /** The tenant, or `""` for none. */
   readonly tenant: string;
+  /** The key that orders it among others, if it has one. */
   readonly key: string | undefined;
+  /** Its type, if it has one. */
   readonly type: string | undefined;
+  /** Its headers, by name. */
   readonly headers: Readonly<Record<string, string>>;
   /** The body as text, or as bytes if it is not UTF-8. `null` for none. */
   readonly payload: string | Uint8Array | null;

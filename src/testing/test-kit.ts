@@ -27,6 +27,7 @@ export interface TestKitOptions {
 
 /** A message for `deliver`, with `json` or `payload`. The producer is `test` by default. */
 export type TestMessage = (Omit<MessageInput, "producer"> | Omit<JsonMessageInput, "producer">) & {
+  /** Who produced it. */
   readonly producer?: string;
 };
 

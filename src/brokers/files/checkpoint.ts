@@ -4,7 +4,9 @@ import type { Format } from "../../message/formats/format.ts";
 
 /** Remembers the positions of sources between runs. Values are short texts. */
 export interface CheckpointStore {
+  /** Resolves with what was saved under this key, if anything. */
   load(key: string): Promise<string | undefined>;
+  /** Replaces what is saved under this key. */
   save(key: string, value: string): Promise<void>;
 }
 

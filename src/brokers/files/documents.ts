@@ -35,6 +35,7 @@ export interface DocumentsProgress {
   readonly files: number;
   /** Files that were done by an earlier run. */
   readonly skipped: number;
+  /** How many files were found. */
   readonly totalFiles: number;
   /** Files with messages that are not settled: 0 or 1. */
   readonly unsettled: number;
@@ -43,6 +44,7 @@ export interface DocumentsProgress {
 }
 
 export interface DocumentsSource extends Source {
+  /** Returns how far the source is. */
   progress(): DocumentsProgress;
 }
 

@@ -38,6 +38,7 @@ export interface NdjsonProgress {
 }
 
 export interface NdjsonSource extends Source {
+  /** Returns how far the source is. */
   progress(): NdjsonProgress;
 }
 

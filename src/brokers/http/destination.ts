@@ -29,7 +29,7 @@ export interface HttpDestinationOptions extends DeliveryOptions {
    * the tenant if `url` is a function.
    */
   readonly recipientOf?: ((effect: Effect) => string) | undefined;
-  /** Default POST. */
+  /** The method of each request. Default POST. */
   readonly method?: string | undefined;
   /** Headers of every request. They replace headers of the effect. A function is called for each request. */
   readonly headers?:
@@ -43,7 +43,10 @@ export interface HttpDestinationOptions extends DeliveryOptions {
    * the services of a cloud provider. A fixed `url` may always do that. Default false.
    */
   readonly allowPrivateAddresses?: boolean | undefined;
-  /** Certificates and keys for TLS. */
+  /**
+   * For a private authority or a client certificate: `ca`, `cert`, `key`, `passphrase` and `pfx`, as for `https.request`. Default:
+   * the authorities that Node trusts.
+   */
   readonly tls?: HttpClientOptions["tls"];
   /** Interprets a response. If it returns `undefined`, the built-in rules apply. */
   readonly judge?: ((answer: HttpAnswer, effect: Effect) => Answer | undefined) | undefined;

@@ -26,7 +26,9 @@ export type RequestHandler<Data = unknown, Db = unknown> = (
 ) => HandlerReturn<Response | void> | Promise<HandlerReturn<Response | void>>;
 
 export interface HttpReceiverOptions<Data = unknown, Db = unknown> {
+  /** The inbox that stores the ids and runs the handler. */
   readonly inbox: Inbox<Data, Db>;
+  /** Applies a new message, in the transaction that stores its id. */
   readonly handler: RequestHandler<Data, Db>;
   /** How to find the id: a format (`"stripe"`, `"cloudevents"`, `as4()`, …), or `"idempotency-key"` for an API of your own. */
   readonly identity: FormatChoice | "idempotency-key";
@@ -59,6 +61,7 @@ export interface HttpReceiverOptions<Data = unknown, Db = unknown> {
    * X-API-Key.
    */
   readonly secretHeaders?: readonly string[] | undefined;
+  /** How AS4 receipts and errors are named and signed. */
   readonly as4?: As4Answers | undefined;
 }
 

@@ -14,7 +14,9 @@ export interface OutgoingRequest {
 }
 
 export interface HttpAnswer {
+  /** The HTTP status. */
   readonly status: number;
+  /** The response's headers, by their names in lower case. */
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   /** The first 16 KiB of the body, as text. */
   readonly body: string;

@@ -2,7 +2,9 @@ import { createHmac, createPublicKey, timingSafeEqual, verify, type KeyObject } 
 
 /** The headers and the raw body of a request. */
 export interface SignedRequest {
+  /** The request's headers. */
   readonly headers: Headers;
+  /** The body, exactly as it arrived. */
   readonly body: Uint8Array;
 }
 

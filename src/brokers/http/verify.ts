@@ -6,6 +6,7 @@ import { schemes, type Scheme, type SchemeName, type SignedRequest } from "./sig
 
 /** A built-in signature scheme. */
 export interface SchemeOptions {
+  /** How the sender signs its requests. */
   readonly scheme: SchemeName;
   /** The secret as the vendor shows it, or a public key of Standard Webhooks. Give a list while you replace one. */
   readonly secret: string | readonly string[];

@@ -2,12 +2,15 @@ import { InboxError } from "../../errors.ts";
 import type { RunFacts } from "../../inbox/source.ts";
 
 export interface TopicPartition {
+  /** The topic's name. */
   readonly topic: string;
+  /** The partition's number. */
   readonly partition: number;
 }
 
 /** A position in a partition. Everything below `offset` is before it. */
 export interface Position extends TopicPartition {
+  /** An offset in that partition. */
   readonly offset: bigint;
 }
 
@@ -21,6 +24,7 @@ export interface Assignment extends TopicPartition {
 
 /** A record as the client returns it. Fields of the type `unknown` can contain anything. */
 export interface KafkaRecord extends Position {
+  /** The key that orders it among others, if it has one. */
   readonly key?: unknown;
   /** `null` is a tombstone. */
   readonly value: Uint8Array | null;
@@ -100,6 +104,7 @@ export type TopicConfig = Readonly<Record<string, string | undefined>>;
  * source decides which offsets to commit.
  */
 export interface KafkaClient {
+  /** The name of the client library. */
   readonly name: string;
   /** How long the group waits for this member to give partitions back, in milliseconds. */
   readonly rebalanceTimeoutMs: number;

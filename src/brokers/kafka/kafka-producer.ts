@@ -2,10 +2,13 @@ import { causes } from "../../errors.ts";
 
 /** A record to send. */
 export interface OutgoingRecord {
+  /** The topic's name. */
   readonly topic: string;
+  /** The record's key, or `null` for none. */
   readonly key: Buffer | null;
   /** `null` is a tombstone. */
   readonly value: Buffer | null;
+  /** Its headers, by name. */
   readonly headers: Readonly<Record<string, string>>;
   /** About how much room it takes in a request. */
   readonly bytes: number;
@@ -13,6 +16,7 @@ export interface OutgoingRecord {
 
 /** Why a record was not confirmed. */
 export interface SendFailure {
+  /** What the client reported. */
   readonly error: unknown;
   /**
    * - `too-large`: the record, or its batch, is too large.
@@ -31,6 +35,7 @@ export interface SendFailure {
  * (`acks=all`).
  */
 export interface KafkaProducer {
+  /** The name of the client library. */
   readonly name: string;
   /** Resolves when records can be sent. */
   connect(): Promise<void>;

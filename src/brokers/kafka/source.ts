@@ -8,7 +8,9 @@ import { refuseInvisible } from "../../message/check-name.ts";
 
 /** How far the source has come in a partition. */
 export interface PartitionProgress {
+  /** The topic's name. */
   readonly topic: string;
+  /** The partition's number. */
   readonly partition: number;
   /** Everything below this offset is settled. */
   readonly settledTo: bigint | undefined;
@@ -21,6 +23,7 @@ export interface PartitionProgress {
 }
 
 export interface KafkaProgress {
+  /** The partitions that this process reads. */
   readonly partitions: readonly PartitionProgress[];
   /** Messages that wait in memory for a retry. */
   readonly waiting: number;
@@ -29,6 +32,7 @@ export interface KafkaProgress {
 }
 
 export interface KafkaSource extends Source {
+  /** Returns how far the source is. */
   progress(): KafkaProgress;
 }
 

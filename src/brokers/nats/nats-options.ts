@@ -9,6 +9,7 @@ import type { NatsJetStream, NatsMessage } from "./jetstream.ts";
 export type NatsOptions = SourceIdentity & {
   /** `jetstream(connection)` of `@nats-io/jetstream`. You close the connection yourself. */
   readonly jetstream: NatsJetStream;
+  /** The name of the JetStream stream. */
   readonly stream: string;
   /** An existing durable pull consumer with explicit acknowledgement. The source does not create or change anything. */
   readonly consumer: string;

@@ -22,6 +22,7 @@ export interface NatsProgress {
 }
 
 export interface NatsSource extends Source {
+  /** Returns how far the source is. */
   progress(): NatsProgress;
 }
 

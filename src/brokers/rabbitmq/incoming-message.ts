@@ -8,11 +8,15 @@ import type { RabbitmqSettings } from "./rabbitmq-options.ts";
 export interface AmqpMessage {
   /** Counts the messages of one channel. On another channel the same tag is another message. */
   readonly tag: number;
+  /** Whether the broker has delivered it before. */
   readonly redelivered: boolean;
+  /** The exchange that it was published to. */
   readonly exchange: string;
+  /** The routing key that it was published with. */
   readonly routingKey: string;
   /** The AMQP properties, named as in amqplib: `messageId`, `timestamp`, `headers`, … */
   readonly properties: Readonly<Record<string, unknown>>;
+  /** The body, as it arrived. */
   readonly body: Uint8Array;
 }
 

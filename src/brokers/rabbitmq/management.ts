@@ -7,9 +7,9 @@ import { warnOfNames } from "../../options/known-options.ts";
 export interface Management {
   /** Such as `http://localhost:15672`, without credentials. */
   readonly url: string;
-  /** Default `guest`. */
+  /** The user of the management API. Default `guest`. */
   readonly username?: string | undefined;
-  /** Default `guest`. */
+  /** That user's password. Default `guest`. */
   readonly password?: string | undefined;
   /** The queue's virtual host. Default `/`. */
   readonly vhost?: string | undefined;

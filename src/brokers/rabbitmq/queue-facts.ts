@@ -4,6 +4,7 @@ import type { RabbitmqSettings } from "./rabbitmq-options.ts";
 
 /** Settings of the queue that decide whether the broker drops messages. AMQP does not tell them. */
 export interface QueueFacts {
+  /** The queue's type. */
   readonly type?: "classic" | "quorum" | "stream" | undefined;
   /** How often a message of a quorum queue may return before the broker drops or dead-letters it; `"unlimited"` for no limit. */
   readonly deliveryLimit?: number | "unlimited" | undefined;

@@ -19,12 +19,14 @@ export interface RabbitmqProgress {
   readonly prefetch: number;
   /** Settlements that came after their channel was lost. The broker delivers those messages again, as duplicates. */
   readonly lateSettlements: number;
+  /** How often the channel was lost. */
   readonly lostChannels: number;
   /** Parts of deliveries that are not messages, counted by reason. */
   readonly ignored: Readonly<Record<string, number>>;
 }
 
 export interface RabbitmqSource extends Source {
+  /** Returns how far the source is. */
   progress(): RabbitmqProgress;
 }
 

@@ -31,6 +31,7 @@ export interface Answers {
   keep(message: Identity, answer: Answer): Promise<BuiltStatement>;
   /** Stores a response now, unless there is one already. Resolves with the stored one. */
   keepNow(message: Identity, answer: Answer): Promise<Answer>;
+  /** Resolves with the stored response, if there is one. */
   find(message: Identity): Promise<Answer | undefined>;
   /** `request`: what is not in the body, such as method and target. */
   markOf(message: Message, request: string): RequestMark;

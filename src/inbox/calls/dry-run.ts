@@ -28,6 +28,7 @@ export interface DryRunOptions {
 
 /** What a handler did with a message. All of it was rolled back. */
 export interface DryRun {
+  /** How the handler ended. */
   readonly answer: DryRunAnswer;
   /**
    * The statements that the handler ran or returned, in the order they were sent. Without those that Prisma, TypeORM, MikroORM or
@@ -40,25 +41,53 @@ export interface DryRun {
 
 /** How the handler would have ended. `failed`: `code` is the error's code or SQLSTATE, or `""` if it has none. */
 export type DryRunAnswer =
-  | { readonly kind: "done"; readonly result?: unknown }
-  | { readonly kind: "retry-in"; readonly afterMs: number }
-  | { readonly kind: "quarantine"; readonly reason: string }
-  | { readonly kind: "failed"; readonly code: string; readonly class: ErrorClass; readonly error: string };
+  | {
+      /** Whether the handler finished, asked for a retry or for quarantine, or failed. */
+      readonly kind: "done";
+      /** With `done`: what it returned. */
+      readonly result?: unknown;
+    }
+  | {
+      readonly kind: "retry-in";
+      /** With `retry-in`: the wait that it asked for, in milliseconds. */
+      readonly afterMs: number;
+    }
+  | {
+      readonly kind: "quarantine";
+      /** With `quarantine`: the reason that it gave. */
+      readonly reason: string;
+    }
+  | {
+      readonly kind: "failed";
+      /** With `failed`: the error's code. */
+      readonly code: string;
+      /** With `failed`: the kind of failure, which decides about retries. */
+      readonly class: ErrorClass;
+      /** With `failed`: the error's text. */
+      readonly error: string;
+    };
 
 export interface DryRunStatement {
+  /** The SQL, with `$1`, `$2` and so on for its values. */
   readonly text: string;
   /** For people: kinds and lengths, or the values themselves with `values: true`. */
   readonly values: readonly string[];
   /** The first word of the command tag, such as `INSERT`. `undefined` if the statement failed or was not answered. */
   readonly command?: string | undefined;
+  /** How many rows it returned or changed. */
   readonly rowCount?: number | null | undefined;
+  /** Why it failed, if it did. */
   readonly error?: string | undefined;
 }
 
 export interface DryRunEffect {
+  /** The destination's name. */
   readonly destination: string;
+  /** The effect's id. */
   readonly id: string;
+  /** The key that orders it among others, if it has one. */
   readonly key?: string | undefined;
+  /** Its type, if it has one. */
   readonly type?: string | undefined;
   /** For people: the length, or the payload itself with `values: true`. */
   readonly payload: string;

@@ -11,12 +11,14 @@ import type { Outcome, Processed } from "../outcome.ts";
 
 /** What happened to a message inside your transaction. `applied` is true once you commit. */
 export interface JoinedResult<Result> {
+  /** What became of the message. */
   readonly outcome: Extract<
     Outcome,
     "applied" | "duplicate" | "superseded" | "stored" | "conflict" | "rejected" | "late"
   >;
   /** What `work` returned, if it ran. With `keepResults`, also for a `duplicate`. */
   readonly result?: Result | undefined;
+  /** Why it was not applied, if an error is the reason. */
   readonly error?: Error | undefined;
 }
 

@@ -17,6 +17,7 @@ export type TypeHandler<Schema = unknown, Context = HandlerContext> =
   | {
       /** A Standard Schema for the payload's JSON; `message.data` is the result. */
       readonly schema?: Schema;
+      /** Handles the messages of this type. */
       readonly handle: Handle<DataOf<Schema>, Context>;
     };
 

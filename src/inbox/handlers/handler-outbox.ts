@@ -28,7 +28,9 @@ export interface HandlerOutbox {
 
 /** What all effects of a consumer have in common. */
 export interface OutboxSettings {
+  /** The producer of all effects. */
   readonly producer: string;
+  /** Returns headers to add to an effect. Its own headers win. */
   readonly headers: (() => Readonly<Record<string, string>>) | undefined;
 }
 

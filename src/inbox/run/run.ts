@@ -32,9 +32,11 @@ export interface RunOptions extends WorkerOptions {
 
 /** What a run has done so far. */
 export interface RunStats {
+  /** Deliveries that the source has handed over. */
   readonly deliveries: number;
   /** Deliveries that have their outcome. */
   readonly settled: number;
+  /** Deliveries that have no outcome yet. */
   readonly inHand: number;
   /** The outcomes of the deliveries. */
   readonly outcomes: OutcomeCounts;
@@ -42,6 +44,7 @@ export interface RunStats {
   readonly pending: PendingStats;
   /** Milliseconds since a message had its outcome, or since the start. */
   readonly idleMs: number;
+  /** Milliseconds since the start. */
   readonly durationMs: number;
 }
 
@@ -52,6 +55,7 @@ export interface PendingStats {
    * stored before.
    */
   readonly stored: number;
+  /** Messages that were taken and have no outcome yet. */
   readonly inHand: number;
   /** Their outcomes. A message that is tried three times counts three times. */
   readonly outcomes: OutcomeCounts;
@@ -76,6 +80,7 @@ export interface Run extends AsyncDisposable {
    * twice.
    */
   stop(): Promise<RunStats>;
+  /** Returns the counts so far. */
   stats(): RunStats;
   /** For a health check. Asks the source for its lag. Never rejects. */
   health(): Promise<RunHealth>;

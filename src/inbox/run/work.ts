@@ -28,11 +28,13 @@ export interface WorkOptions extends WorkerOptions {
 
 /** What a worker has done so far. */
 export interface WorkStats {
+  /** Messages that were taken and have no outcome yet. */
   readonly inHand: number;
   /** The outcomes. A message that failed and is tried again is `stored`, and counts each time. */
   readonly outcomes: OutcomeCounts;
   /** Milliseconds since a message had its outcome, or since the start. */
   readonly idleMs: number;
+  /** Milliseconds since the start. */
   readonly durationMs: number;
 }
 
@@ -51,7 +53,9 @@ export interface Work extends AsyncDisposable {
   readonly finished: Promise<WorkStats>;
   /** Takes no more messages, finishes what has begun, and gives back the rest. May be called twice. */
   stop(): Promise<WorkStats>;
+  /** Returns the counts so far. */
   stats(): WorkStats;
+  /** Returns how the worker is doing. */
   health(): WorkHealth;
 }
 

@@ -9,7 +9,7 @@ import { isHeartbeat, unwrapSchema } from "./debezium-schema.ts";
 import { partNames, withParts, type PartOptions } from "./parts.ts";
 
 export interface DebeziumOutboxOptions extends NamedProducer, PartOptions {
-  /** How the id is read, default `text`. Use `uuid` if the converter may change between text and bytes. */
+  /** How the id is read. Use `uuid` if the converter may change between text and bytes. Default `text`. */
   readonly idRule?: IdRule | undefined;
   /** The header with the id of the outbox row. Default `id`. */
   readonly idHeader?: string | undefined;

@@ -36,7 +36,9 @@ export interface Interchange {
 }
 
 export interface EdiParty {
+  /** The party's id in the interchange's header. */
   readonly id: string;
+  /** The code for the kind of id. */
   readonly qualifier: string;
 }
 

@@ -22,7 +22,7 @@ export interface EdifactOptions extends PartOptions {
     | ((parties: { readonly sender: EdiParty; readonly recipient: EdiParty }) => ReferencePeriod)
     | undefined;
   /**
-   * `ignore` (the default) skips interchanges with the test indicator. `accept` handles them, with other identities than
+   * `ignore` skips interchanges with the test indicator. `accept` handles them, with other identities than
    * those of production.
    */
   readonly test?: "ignore" | "accept" | undefined;

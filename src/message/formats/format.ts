@@ -24,27 +24,44 @@ export interface RawDelivery {
   readonly channel?: string | undefined;
   /** Default `""`. Take it from the connection, never from the message. */
   readonly tenant?: string | undefined;
+  /** The broker's record that brought it. */
   readonly origin?: Origin | undefined;
 }
 
 /** Says where each part of a message was found, for `inbox identify`. */
 export interface Why {
+  /** Where the id comes from. */
   readonly identity: string;
+  /** What the payload is. */
   readonly payload: string;
+  /** Where the key comes from. */
   readonly key: string;
+  /** Where the time comes from. */
   readonly time: string;
 }
 
 /** What a format found: a message, which may be rejected, or something that needs no handling. */
 export type ReadItem =
-  | { readonly kind: "message"; readonly received: Received; readonly why: Why }
-  | { readonly kind: "ignored"; readonly reason: string };
+  | {
+      /** Whether this part of the delivery is a message. */
+      readonly kind: "message";
+      /** With `message`: the message, which may be a rejected one. */
+      readonly received: Received;
+      /** With `message`: where its parts were found. */
+      readonly why: Why;
+    }
+  | {
+      readonly kind: "ignored";
+      /** With `ignored`: why it is not a message. */
+      readonly reason: string;
+    };
 
 /**
  * Reads the messages out of deliveries. It never throws, and needs time and memory in proportion to the delivery. Most
  * deliveries hold one message; a batch holds several.
  */
 export interface Format {
+  /** The format's name. */
   readonly name: string;
   /** How payloads are compared, if some of their parts change when a message is sent again. Default `{ by: "json" }`. */
   readonly fingerprint?: FingerprintOptions | undefined;

@@ -71,7 +71,10 @@ export type FormatChoice = Exclude<FormatName, NeedsOptions> | Format;
 
 /** Give either `producer`, to find ids where the broker's clients usually put them, or another format as `identity`. */
 export type SourceIdentity =
-  | (NamedProducer & { readonly identity?: undefined })
+  | (NamedProducer & {
+      /** The format that finds ids. Give either this or `producer`. */
+      readonly identity?: undefined;
+    })
   | { readonly producer?: undefined; readonly identity: FormatChoice };
 
 /** Returns the format that a source's options choose. Throws `invalid-option`. */

@@ -11,7 +11,7 @@ import { partNames, withParts, type PartOptions } from "./parts.ts";
 export interface HeaderOptions extends NamedProducer, PartOptions {
   /** The header that holds the id, in any case. */
   readonly idHeader: string;
-  /** How the id is read, default `text`. */
+  /** How the id is read. Default `text`. */
   readonly idRule?: IdRule | undefined;
 }
 

@@ -13,7 +13,10 @@ import { producerReader, type NamedProducer } from "./producer.ts";
 /** Which fields of a JSON document hold the parts of a message. Give either `producer` or `producerPath`. */
 export type JsonOptions = JsonFields &
   (
-    | (NamedProducer & { readonly producerPath?: undefined })
+    | (NamedProducer & {
+        /** A JSON pointer to the producer's name. Give either this or `producer`. */
+        readonly producerPath?: undefined;
+      })
     | { readonly producer?: undefined; readonly producerPath: string }
   );
 

@@ -19,9 +19,9 @@ import { noted } from "./notes.ts";
 import { partNames, withParts, type PartOptions } from "./parts.ts";
 
 export interface X12Options extends PartOptions {
-  /** Whether each interchange is a message (the default), or each functional group. */
+  /** Whether each interchange is a message, or each functional group. Default `interchange`. */
   readonly unit?: "interchange" | "group" | undefined;
-  /** `ignore` (the default) skips test interchanges (usage indicator T). `accept` handles them, with their own identities. */
+  /** `ignore` skips test interchanges (usage indicator T). `accept` handles them, with their own identities. Default `ignore`. */
   readonly test?: "ignore" | "accept" | undefined;
 }
 

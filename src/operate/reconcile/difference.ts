@@ -31,9 +31,13 @@ export const differenceKinds = [
 
 /** A message that is not the same on both sides. */
 export interface Difference {
+  /** How the two sides differ. */
   readonly kind: DifferenceKind;
+  /** The tenant, or `""` for none. */
   readonly tenant: string;
+  /** Who produced it. */
   readonly producer: string;
+  /** The id that its producer gave it. */
   readonly id: string;
   /** When it was sent, if the list says so. */
   readonly sentAt: Date | undefined;

@@ -16,6 +16,7 @@ import { warnOfNames } from "../../options/known-options.ts";
 export interface ReconcileOptions {
   /** `postgres(pool)` with the tables of the consumer. */
   readonly store: Store;
+  /** The consumer whose applied messages are compared. */
   readonly consumer: string;
   /** What was sent: `sentFile`, `sentQuery` or `sentInbox`. */
   readonly sent: SentSource;
@@ -39,11 +40,17 @@ export interface ReconcileOptions {
 
 /** What a comparison found. */
 export interface ReconcileReport {
+  /** The consumer whose applied messages are compared. */
   readonly consumer: string;
+  /** The name of the list of sent messages. */
   readonly sentBy: string;
+  /** The producers whose messages were compared. */
   readonly producers: readonly string[];
+  /** The start of the time span, if it has one. */
   readonly since: Date | undefined;
+  /** The end of the time span. */
   readonly until: Date;
+  /** How far clocks may differ, plus how long a message takes, in milliseconds. */
   readonly marginMs: number;
   /** Whether payloads were compared, or only ids. */
   readonly payloads: boolean;
@@ -53,6 +60,7 @@ export interface ReconcileReport {
   readonly repeated: number;
   /** Messages that were sent in the span and are applied. */
   readonly applied: number;
+  /** How many differences of each kind were found. */
   readonly differences: Readonly<Record<DifferenceKind, number>>;
   /** Applied messages that are not in the list, but too close to an edge of the span to be called extra. */
   readonly atEdge: number;

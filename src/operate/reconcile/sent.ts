@@ -2,8 +2,11 @@ import type { Fingerprint } from "../../message/fingerprint.ts";
 
 /** A message that was sent, as its producer says. */
 export interface SentMessage {
+  /** The tenant, or `""` for none. */
   readonly tenant: string;
+  /** Who produced it. */
   readonly producer: string;
+  /** The id that its producer gave it. */
   readonly id: string;
   /** If the list knows the payload, it is compared, too. */
   readonly fingerprint: Fingerprint | undefined;
@@ -15,7 +18,9 @@ export interface SentMessage {
 
 /** A time span, open on a side that is `undefined`. `since` is part of it, `until` is not. */
 export interface TimeRange {
+  /** The start of the time span, if it has one. */
   readonly since: Date | undefined;
+  /** The end of the time span, if it has one. */
   readonly until: Date | undefined;
 }
 

@@ -24,6 +24,7 @@ export type ReplayMessageHandler<Data = unknown> = (
 
 /** Handles all new messages of a transaction at once in a replay. */
 export interface ReplayBatchHandler<Data = unknown> {
+  /** Handles several messages in one transaction. */
   readonly handleBatch: (messages: readonly Message<Data>[], context: ReplayContext) => unknown;
 }
 

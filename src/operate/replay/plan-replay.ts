@@ -21,12 +21,15 @@ export type ByVersion = Readonly<Record<string, number>>;
 
 /** What a replay would do. Each message counts once, however many copies the source has. */
 export interface ReplayPlan {
+  /** The kind of the replay's policy. */
   readonly policy: ReplayTarget["kind"];
   /** The name under which messages would be processed. */
   readonly consumer: string;
   /** The original consumer. */
   readonly of: string | undefined;
+  /** What happens to effects that the handler requests. */
   readonly effects: ReplayTarget["effects"];
+  /** The source's name. */
   readonly source: string;
   /** Messages that the handler would get. */
   readonly wouldRun: number;
@@ -71,9 +74,11 @@ export interface OriginalSide {
 export interface ReplayPlanOptions {
   /** `postgres(pool)`. */
   readonly store: Store;
+  /** Under which name messages are processed, and what happens to their effects. */
   readonly policy: ReplayPolicy;
   /** It is read to its end, and remembers nothing about that. */
   readonly source: ReplaySource;
+  /** Takes the source's warnings. */
   readonly onWarning?: ((text: string) => void) | undefined;
 }
 

@@ -11,19 +11,23 @@ export type ReplayEffects = "refuse" | "drop" | "send";
 
 /** Builds a read model from the same messages, beside the original consumer. */
 export interface RebuildPolicy {
+  /** Which policy this is. */
   readonly kind: "rebuild";
   /** The original consumer, which does not change. */
   readonly of: string;
   /** The name under which messages are processed. Not the original consumer's. */
   readonly consumer: string;
-  /** Default `refuse`. */
+  /** What happens to effects that the handler requests. Default `refuse`. */
   readonly effects?: "refuse" | "drop" | undefined;
 }
 
 /** Builds the next version of a projection, which takes over from the version before. */
 export interface ProjectionPolicy {
+  /** Which policy this is. */
   readonly kind: "projection";
+  /** The projection's name, without its version. */
   readonly name: string;
+  /** The version to build. Its consumer is `name@version`. */
   readonly version: number;
   /** The consumer that it takes over from. Default: the version before. Version 1 has none. */
   readonly of?: string | undefined;
@@ -36,6 +40,7 @@ export interface ProjectionPolicy {
  * the payload that it has applied.
  */
 export interface CompensatePolicy {
+  /** Which policy this is. */
   readonly kind: "compensate";
   /** The consumer whose work is corrected. */
   readonly of: string;

@@ -21,6 +21,7 @@ export interface ReplayPlace {
 export interface ReplaySource {
   /** A run continues an earlier one only if their sources have the same name. */
   readonly name: string;
+  /** Returns the source for one run or plan. */
   open(place: ReplayPlace): Source | Promise<Source>;
 }
 

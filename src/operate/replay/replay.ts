@@ -35,6 +35,7 @@ import { warnOfNames } from "../../options/known-options.ts";
 export interface ReplayOptions extends Decider {
   /** `postgres(pool)`. */
   readonly store: Store;
+  /** Under which name messages are processed, and what happens to their effects. */
   readonly policy: ReplayPolicy;
   /** Where the messages come from: `replayFile`, `replayStored`, `replayKafka`, or your own. */
   readonly source: ReplaySource;
@@ -42,7 +43,7 @@ export interface ReplayOptions extends Decider {
   readonly handler: ReplayHandler;
   /** Messages a second at most, in this process. Retries come on top. Default: as fast as it can. */
   readonly messagesPerSecond?: number | undefined;
-  /** Starts at the beginning of the source even if an earlier run can be continued. Applied messages are duplicates then. */
+  /** Starts at the beginning of the source even if an earlier run can be continued. Applied messages are duplicates then. Default false. */
   readonly fromStart?: boolean | undefined;
   /** More options of `createInbox`, such as `handlerVersion`, `payloadSchema` and `lanes`. */
   readonly inbox?: Partial<Omit<InboxOptions, "store" | "consumer">> | undefined;
@@ -52,6 +53,7 @@ export interface ReplayOptions extends Decider {
 export interface ReplayCounts {
   /** Messages that the policy did not leave out. */
   readonly deliveries: number;
+  /** Messages that this run applied. */
   readonly applied: number;
   /** Applied before under the replay's name: by an earlier run, by another process, or as copies. */
   readonly duplicates: number;
@@ -59,8 +61,11 @@ export interface ReplayCounts {
   readonly superseded: number;
   /** Waiting for another attempt, or behind a message with the same key. */
   readonly stored: number;
+  /** Messages whose id came before with another payload. */
   readonly conflicts: number;
+  /** Messages that could not be processed, and went to quarantine. */
   readonly rejected: number;
+  /** Messages that are older than the ids that are kept. */
   readonly late: number;
   /** What the policy left out. */
   readonly skipped: Readonly<Record<SkipReason, number>>;
@@ -69,15 +74,21 @@ export interface ReplayCounts {
 }
 
 export interface ReplayReport {
+  /** The id of this run. */
   readonly id: string;
+  /** The kind of the replay's policy. */
   readonly policy: ReplayTarget["kind"];
+  /** The name under which messages were processed. */
   readonly consumer: string;
+  /** The original consumer, if there is one. */
   readonly of: string | undefined;
+  /** The source's name. */
   readonly source: string;
   /** The earlier run that this one continued. */
   readonly resumes: string | undefined;
   /** `stopped`: before the end of the source. The next run continues there. */
   readonly ended: "done" | "stopped";
+  /** What became of the messages. */
   readonly counts: ReplayCounts;
 }
 
@@ -87,6 +98,7 @@ export interface Replay extends AsyncDisposable {
   readonly finished: Promise<ReplayReport>;
   /** Stops after the messages that are being handled. You can call it twice. */
   stop(): Promise<ReplayReport>;
+  /** Returns the counts so far. */
   counts(): ReplayCounts;
 }
 

@@ -8,7 +8,9 @@ import { warnOfNames } from "../../options/known-options.ts";
 export interface RetentionFacts {
   /** Everything that the consumer reads from. */
   readonly brokers: readonly BrokerFacts[];
+  /** What only you know, such as how long partners retry. */
   readonly declared?: DeclaredFacts | undefined;
+  /** The size and the rate of ids, as `measureLedger` finds them. */
   readonly measured?: Pick<LedgerCost, "bytesPerRow" | "rowsPerDay"> | undefined;
   /** Added to the longest scenario, in milliseconds. Default 86,400,000 (a day). */
   readonly marginMs?: number | undefined;
@@ -22,6 +24,7 @@ export interface RetentionPlan {
   readonly decides: Scenario | undefined;
   /** How long to keep ids, in milliseconds: the longest reach and the margin. `Infinity`: forever. */
   readonly windowMs: number;
+  /** What was added to the longest scenario, in milliseconds. */
   readonly marginMs: number;
   /** Scenarios that you did not declare. The window is only long enough if they cannot happen. */
   readonly undeclared: readonly Scenario[];

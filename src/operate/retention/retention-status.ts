@@ -11,6 +11,7 @@ export interface RetentionStatus {
   readonly windows: readonly RetentionRow[];
   /** How long effects are kept; `undefined`: they are not deleted. */
   readonly effectsWindowMs: number | undefined;
+  /** The sources of all consumers, and how far each has read. */
   readonly sources: readonly SourceRow[];
   /** The last run for messages, and the last one for effects. */
   readonly cleanups: readonly CleanupRun[];

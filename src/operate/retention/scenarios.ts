@@ -39,6 +39,7 @@ export type ScenarioName =
   | "request replay";
 
 export interface Scenario {
+  /** The way in which a copy can arrive. */
   readonly name: ScenarioName;
   /** `undefined` if it does not depend on a broker. */
   readonly broker: string | undefined;

@@ -10,28 +10,37 @@ import { comparable } from "../safe-text.ts";
 
 /** An attempt that failed, or any attempt to send an effect. */
 export interface AttemptRow {
+  /** When it was recorded. */
   readonly at: Date;
   /** `ambiguous`: the destination did not answer, so the effect is sent again under the same id. */
   readonly outcome: "failed" | "sent" | "ambiguous" | "rejected" | "expired";
+  /** The code of its failure, if it failed. */
   readonly code: string | undefined;
+  /** The text of its failure, if it failed. */
   readonly error: string | undefined;
+  /** The version of the handler that failed. */
   readonly handlerVersion: string | undefined;
   /** The status with which the destination answered. */
   readonly status: number | undefined;
   /** The destination's answer, as text, up to 4 KiB. */
   readonly result: string | undefined;
+  /** How long it took, in milliseconds, if that was measured. */
   readonly tookMs: number | undefined;
 }
 
 /** What a waiting message waits behind, and who can process it. */
 export interface WaitFacts extends WaitingRow {
+  /** The part of the queue that it is in. One worker at a time leases a slot. */
   readonly slot: number;
   /** The worker that leases the slot; `undefined`: none does. */
   readonly workerId: string | undefined;
+  /** When that lease ends. */
   readonly leasedUntil: Date | undefined;
+  /** Whether that time has passed. */
   readonly leaseExpired: boolean | undefined;
   /** The first message with the same key that is not settled. */
   readonly headId: string | undefined;
+  /** The producer of `headId`. */
   readonly headProducer: string | undefined;
   /** Its row in quarantine, if it needs a decision. */
   readonly headEntry: string | undefined;
@@ -41,9 +50,13 @@ export interface WaitFacts extends WaitingRow {
 
 /** Everything that the tables hold of one message or effect, as of one moment. Times are the database's. */
 export interface Traces extends Identity {
+  /** The consumer's name. `undefined` for effects. */
   readonly consumer: string | undefined;
+  /** The destination's name. `undefined` for messages. */
   readonly destination: string | undefined;
+  /** The hash of its identity, by which the tables know it. */
   readonly digest: string;
+  /** When this was read. */
   readonly at: Date;
   /** The message's row in the ledger. */
   readonly ledger: LedgerRow | undefined;
@@ -53,6 +66,7 @@ export interface Traces extends Identity {
   readonly inBundle: boolean;
   /** Oldest first; the last 100. */
   readonly attempts: readonly AttemptRow[];
+  /** What it waits for, if it waits. */
   readonly waiting: WaitFacts | undefined;
   /** Each time that it was quarantined, oldest first. */
   readonly quarantined: readonly QuarantineRow[];
@@ -69,13 +83,17 @@ export interface LedgerRow {
   readonly storedAt: Date | undefined;
   /** The record that brought it, such as `payments[3]@1234`, if that was kept. */
   readonly origin: string | undefined;
+  /** The version of the handler. */
   readonly handlerVersion: string;
+  /** The hash by which its payload is compared with a copy's, in hex. */
   readonly fingerprint: string;
+  /** How the fingerprint was made: `b` from bytes, `j…` from JSON. */
   readonly fingerprintMode: FingerprintMode;
 }
 
 /** How far the log of a record is applied. */
 export interface FollowedRecord {
+  /** The log's name. */
   readonly log: string;
   /** Every record up to this offset is applied or stored; `undefined`: none yet. */
   readonly applied: string | undefined;
@@ -85,7 +103,9 @@ export interface FollowedRecord {
 
 /** Which identities to look for. Everything that is given must match. */
 export interface IdentityFilter extends QueueFilter {
+  /** Only of this tenant. */
   readonly tenant?: string | undefined;
+  /** Only from this producer. */
   readonly producer?: string | undefined;
 }
 

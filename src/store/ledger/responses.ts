@@ -8,15 +8,19 @@ import { InboxStatement } from "../transaction/own-role.ts";
 export interface Answer {
   /** The method and target of the request, if its key is only valid for these. Otherwise empty. */
   readonly request: string;
+  /** The HTTP status. */
   readonly status: number;
   /** Well-formed, without NUL. */
   readonly headers: Readonly<Record<string, string>>;
+  /** The response's body. */
   readonly body: Uint8Array;
 }
 
 /** Two advisory locks of a running request, as decimal numbers: one for its key, one for its key and body. */
 export interface RequestLocks {
+  /** Names the lock that shows that a request with this key is running. */
   readonly running: string;
+  /** Names the lock that shows which request that is. */
   readonly body: string;
 }
 

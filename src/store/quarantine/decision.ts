@@ -4,14 +4,19 @@ import { safeJson, safeText, within } from "../safe-text.ts";
 
 /** Who decides, and why. */
 export interface Decider {
+  /** The name of who decides. */
   readonly by: string;
+  /** The reason. */
   readonly why: string;
 }
 
 /** What someone decided. Decisions are kept after the messages they are about. */
 export interface Decision extends Decider {
+  /** The decision's number. */
   readonly id: string;
+  /** What was decided, such as `retry`, `discard` or `pause`. */
   readonly kind: string;
+  /** When it was decided. */
   readonly at: Date;
   /** What it is about: a filter, an id, a window, or a source. */
   readonly subject: Readonly<Record<string, unknown>>;

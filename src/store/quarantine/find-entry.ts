@@ -9,8 +9,11 @@ import { openErrors, quarantineColumns, type QuarantineRow } from "./quarantine-
 export interface QuarantineEntry extends QuarantineRow {
   /** What arrived in place of a usable id, as JSON text. */
   readonly rawIdentity: string | undefined;
+  /** When its producer sent it, if that is known. */
   readonly time: Date | undefined;
+  /** The hash by which its payload is compared with a copy's, in hex. */
   readonly fingerprint: string;
+  /** How the fingerprint was made: `b` from bytes, `j…` from JSON. */
   readonly fingerprintMode: FingerprintMode;
   /** What was quarantined. `undefined`: it was processed after a retry, or deleted. */
   readonly body: Body | undefined;

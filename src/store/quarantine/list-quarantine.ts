@@ -14,20 +14,27 @@ import { hasId, idsValue, type Selection } from "./selection.ts";
 export interface QuarantineListOptions extends QuarantineFilter {
   /** Continue after this row. */
   readonly after?: string | undefined;
-  /** Default 100, at most 1,000. */
+  /** The most rows to return. Default 100, at most 1,000. */
   readonly limit?: number | undefined;
 }
 
 /** Errors of one queue that look alike: they differ only in numbers, ids and quoted texts. */
 export interface QuarantineGroup {
+  /** The consumer's name. `undefined` for effects. */
   readonly consumer: string | undefined;
+  /** The destination's name. `undefined` for messages. */
   readonly destination: string | undefined;
+  /** Why it is in quarantine, such as `attempts-exhausted`. */
   readonly code: string;
+  /** The group's id, for the filter `group`. */
   readonly group: string;
   /** The error with the differences masked. */
   readonly error: string;
+  /** How many entries it has. */
   readonly count: number;
+  /** The time of the first failure. */
   readonly firstFailedAt: Date;
+  /** The time of the last failure. */
   readonly lastFailedAt: Date;
   /** The id of the oldest row, as an example. */
   readonly sample: string;

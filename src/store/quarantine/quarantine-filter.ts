@@ -6,13 +6,19 @@ import type { QuarantineStatus } from "./quarantine-row.ts";
 
 /** Which rows of quarantine. Everything that is given must match. Without a filter: all open rows. */
 export interface QuarantineFilter extends QueueFilter {
+  /** Only with this code, such as `payload-conflict`. */
   readonly code?: string | undefined;
   /** Errors that look alike: see `groups`. */
   readonly group?: string | undefined;
+  /** Only of this tenant. */
   readonly tenant?: string | undefined;
+  /** Only from this producer. */
   readonly producer?: string | undefined;
+  /** Only the message or effect with this id. */
   readonly messageId?: string | undefined;
+  /** Only of this type. */
   readonly type?: string | undefined;
+  /** Only with this key. */
   readonly key?: string | undefined;
   /** Failed last at this time or later. */
   readonly since?: Date | undefined;
@@ -20,7 +26,7 @@ export interface QuarantineFilter extends QueueFilter {
   readonly until?: Date | undefined;
   /** A part of the error, in upper or lower case. */
   readonly text?: string | undefined;
-  /** Default `open`. */
+  /** Only with this status. Default `open`. */
   readonly status?: QuarantineStatus | "all" | undefined;
 }
 

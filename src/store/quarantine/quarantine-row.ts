@@ -11,6 +11,7 @@ export type QuarantineStatus = "open" | "retried" | "repaired" | "discarded";
 export interface QuarantineRow {
   /** A number, as text. A message that is quarantined again gets a new one. */
   readonly id: string;
+  /** `open` until someone has decided. */
   readonly status: QuarantineStatus;
   /** Whose message it is; `undefined` for an effect. */
   readonly consumer: string | undefined;
@@ -18,28 +19,43 @@ export interface QuarantineRow {
   readonly destination: string | undefined;
   /** `undefined`, like producer and message id, if no id could be read. */
   readonly tenant: string | undefined;
+  /** Who produced it. `undefined` if no identity could be read. */
   readonly producer: string | undefined;
+  /** The id that its producer gave it. `undefined` if no identity could be read. */
   readonly messageId: string | undefined;
+  /** The key that orders it among others, if it has one. */
   readonly key: string | undefined;
+  /** Its type, if it has one. */
   readonly type: string | undefined;
+  /** Why it is in quarantine, such as `attempts-exhausted`. */
   readonly code: string;
+  /** The text of the last failure. */
   readonly error: string;
   /** The same for errors that look alike. */
   readonly group: string;
+  /** How many attempts failed. */
   readonly attempts: number;
   /** How often this payload arrived. */
   readonly deliveries: number;
+  /** The size of its payload. */
   readonly payloadBytes: number;
+  /** The time of the first failure. */
   readonly firstFailedAt: Date;
+  /** The time of the last failure. */
   readonly lastFailedAt: Date;
+  /** The version of the handler that failed. */
   readonly handlerVersion: string;
   /** The earlier row of the same message, which was retried or repaired and failed again. */
   readonly previousId: string | undefined;
   /** The decision about it. An open row can have one that is still being carried out. */
   readonly decisionId: string | undefined;
+  /** What was decided, if anything. */
   readonly decision: "retry" | "apply" | "repair" | "discard" | undefined;
+  /** Who decided. */
   readonly decidedBy: string | undefined;
+  /** When that was decided. */
   readonly decidedAt: Date | undefined;
+  /** The reason for the decision. */
   readonly why: string | undefined;
 }
 

@@ -15,6 +15,7 @@ export type WaitingState = "ready" | "scheduled" | "behind";
 export interface WaitingRow {
   /** Its place in the order in which messages were stored and effects requested: a number, as text. */
   readonly position: string;
+  /** Whether it can be processed now, from `dueAt` on, or after an earlier one with its key. */
   readonly state: WaitingState;
   /** Whose message it is; `undefined` for an effect. */
   readonly consumer: string | undefined;
@@ -22,11 +23,17 @@ export interface WaitingRow {
   readonly destination: string | undefined;
   /** The source whose handler takes the message; `undefined` if it has none. */
   readonly source: string | undefined;
+  /** The tenant, or `""` for none. */
   readonly tenant: string;
+  /** Who produced it. */
   readonly producer: string;
+  /** The id that its producer gave it. */
   readonly messageId: string;
+  /** The key that orders it among others, if it has one. */
   readonly key: string | undefined;
+  /** Its type, if it has one. */
   readonly type: string | undefined;
+  /** When it was stored. */
   readonly storedAt: Date;
   /** Since then, in milliseconds. */
   readonly waitedMs: number;
@@ -40,17 +47,25 @@ export interface WaitingRow {
   readonly deferrals: number;
   /** Of the last failed attempt. */
   readonly code: string | undefined;
+  /** The text of the last failure, if any. */
   readonly error: string | undefined;
+  /** The size of its payload. */
   readonly payloadBytes: number;
 }
 
 /** Which waiting messages and effects. Everything that is given must match. */
 export interface WaitingFilter extends QueueFilter {
+  /** Only in this state. */
   readonly state?: WaitingState | undefined;
+  /** Only of this tenant. */
   readonly tenant?: string | undefined;
+  /** Only from this producer. */
   readonly producer?: string | undefined;
+  /** Only the message or effect with this id. */
   readonly messageId?: string | undefined;
+  /** Only with this key. */
   readonly key?: string | undefined;
+  /** Only of this type. */
   readonly type?: string | undefined;
   /** Of the last failed attempt. */
   readonly code?: string | undefined;
@@ -59,7 +74,7 @@ export interface WaitingFilter extends QueueFilter {
 export interface WaitingListOptions extends WaitingFilter {
   /** Continue after this position. */
   readonly after?: string | undefined;
-  /** Default 100, at most 1,000. */
+  /** The most rows to return. Default 100, at most 1,000. */
   readonly limit?: number | undefined;
 }
 

@@ -3,6 +3,7 @@ import { insertDecision, type Decider } from "../quarantine/decision.ts";
 
 /** A consumer that someone has paused. */
 export interface PausedConsumer extends Decider {
+  /** The consumer's name. */
   readonly consumer: string;
   /** For how long, in milliseconds. */
   readonly pausedMs: number;

@@ -8,7 +8,9 @@ export const relayQueue = destinationQueue("");
 
 /** Whose messages or effects: those of a consumer, or those for a destination. Give at most one. */
 export interface QueueFilter {
+  /** The consumer, for messages. */
   readonly consumer?: string | undefined;
+  /** The destination, for effects. */
   readonly destination?: string | undefined;
 }
 

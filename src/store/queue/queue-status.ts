@@ -4,7 +4,9 @@ import { queueColumns } from "./queue-name.ts";
 
 /** How a consumer or a destination is doing, as far as the database knows. Ages are in milliseconds, by its clock. */
 export interface QueueStatus {
+  /** The consumer's name. `undefined` for effects. */
   readonly consumer: string | undefined;
+  /** The destination's name. `undefined` for messages. */
   readonly destination: string | undefined;
   /** Messages or effects that can be processed now. */
   readonly ready: number;

@@ -3,6 +3,7 @@ import { waitingSources, type Taker } from "./routes.ts";
 
 /** Messages of a source that wait, although the consumer is running: none of its handlers takes them. */
 export interface Unrouted {
+  /** The consumer's name. */
   readonly consumer: string;
   /** Empty: they were stored without one. */
   readonly source: string;

@@ -4,26 +4,35 @@ import { safeText } from "../safe-text.ts";
 
 /** One run of a replay, as it is recorded. Times are the database's. */
 export interface ReplayRow extends Decider {
+  /** The id of this run. */
   readonly id: string;
+  /** The kind of the replay's policy. */
   readonly policy: "rebuild" | "projection" | "compensate";
   /** The name under which messages are processed. */
   readonly consumer: string;
   /** The original consumer. */
   readonly of: string | undefined;
+  /** The source's name. */
   readonly source: string;
+  /** What happens to effects that the handler requests. */
   readonly effects: "refuse" | "drop" | "send";
+  /** The version of the handler. */
   readonly handlerVersion: string;
   /** Messages a second at most; `undefined`: as fast as it can. */
   readonly rate: number | undefined;
   /** The earlier run that did not reach its end and was continued. */
   readonly resumes: string | undefined;
+  /** When it started. */
   readonly startedAt: Date;
   /** The last sign of life. The counts are from then. */
   readonly seenAt: Date;
+  /** When it ended, if it has. */
   readonly endedAt: Date | undefined;
   /** `undefined`: it is running, or its process died. */
   readonly ended: "done" | "stopped" | "failed" | undefined;
+  /** Why it failed, if it did. */
   readonly error: string | undefined;
+  /** What became of the messages. */
   readonly counts: Readonly<Record<string, unknown>>;
 }
 

@@ -8,7 +8,9 @@ import { destinationQueue } from "../queue/queue-name.ts";
 
 /** An effect to which the handler gave an id. */
 export interface ErasedEffect {
+  /** The destination's name. */
   readonly destination: string;
+  /** The effect's id. */
   readonly id: string;
 }
 
@@ -31,6 +33,7 @@ export interface Erased {
   readonly bodies: number;
   /** Reasons in quarantine, with the message's key, type, and the body that a repair replaced. */
   readonly quarantine: number;
+  /** Stored responses and results. */
   readonly responses: number;
   /** Errors of failed attempts, which can quote a payload. */
   readonly attempts: number;

@@ -3,6 +3,7 @@ import { isStalled } from "../sources/list-sources.ts";
 
 /** How long the ids of a consumer, or of one of its producers, are kept, and what can be deleted now. */
 export interface RetentionRow {
+  /** The consumer's name. */
   readonly consumer: string;
   /** `undefined`: all producers that have no row. */
   readonly producer: string | undefined;

@@ -2,9 +2,11 @@ import { query, type StoreCore } from "../connection.ts";
 
 /** What the ledger costs, as it was measured. */
 export interface LedgerCost {
+  /** How many ids are kept. */
   readonly rows: number;
   /** The table and its index, for one message. */
   readonly bytesPerRow: number;
+  /** How many ids are added in a day. */
   readonly rowsPerDay: number;
   /** The rate is an average of this many days: at most seven. */
   readonly days: number;

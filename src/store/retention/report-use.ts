@@ -2,7 +2,9 @@ import { query, type StoreCore } from "../connection.ts";
 
 /** When messages were applied that the database may have lost in a failover, in milliseconds since 1970, by its clock. */
 export interface LostTime {
+  /** The start, in milliseconds since 1970. */
   readonly from: number;
+  /** The end, in milliseconds since 1970. */
   readonly to: number;
 }
 

@@ -19,13 +19,17 @@ export interface TaskLease<Task extends LeasedTask = LeasedTask> {
 
 /** The last run of a task, or the one in progress. Times are the database's. */
 export interface CleanupRun {
+  /** What it deletes. */
   readonly task: CleanupTask;
   /** The worker that is deleting now. */
   readonly workerId: string | undefined;
+  /** When a run last started. */
   readonly startedAt: Date | undefined;
   /** When a run last came to its end. */
   readonly finishedAt: Date | undefined;
+  /** How many rows that run has deleted. */
   readonly deleted: number;
+  /** Why it last failed, if it did. */
   readonly lastError: string | undefined;
 }
 

@@ -26,6 +26,7 @@ export interface MigrateOptions {
 export interface MigrateResult {
   /** The version it found, 0 if there was no inbox. */
   readonly from: number;
+  /** The schema's version now. */
   readonly to: number;
   /** The names of the steps that ran, in order. If the first is `conversion`, `from` is 13: versions began again after it. */
   readonly applied: readonly string[];

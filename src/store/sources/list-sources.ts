@@ -9,8 +9,11 @@ export type SourceState = "progressing" | "stalled" | "starting";
 
 /** How far a source of a consumer has come. Times are the database's. */
 export interface SourceRow {
+  /** The consumer's name. */
   readonly consumer: string;
+  /** The source's name. */
   readonly source: string;
+  /** Whether it advances. */
   readonly state: SourceState;
   /** When it had caught up for the first time. Nothing is known about the time before. */
   readonly since: Date | undefined;

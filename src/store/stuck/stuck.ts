@@ -12,7 +12,9 @@ export const stuckAfterMs = 60_000;
 
 /** Messages of a consumer, or effects for a destination, that have been failing or overdue for too long. */
 export interface Stuck {
+  /** The consumer's name. `undefined` for effects. */
   readonly consumer: string | undefined;
+  /** The destination's name. `undefined` for messages. */
   readonly destination: string | undefined;
   /**
    * `attempt`: they keep failing, and are tried again. `sender`: they failed, and their sender must deliver them again.
