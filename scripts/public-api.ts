@@ -14,6 +14,8 @@ export interface PublicApi {
 export interface Exported {
   readonly name: string;
   readonly symbol: ts.Symbol;
+  /** Whether it is exported with `type`, even if it is a class. */
+  readonly isTypeOnly: boolean;
   /** The text of its `@deprecated` tag, if it has one. */
   readonly deprecated: string | undefined;
 }
@@ -41,7 +43,13 @@ export function readPublicApi(): PublicApi {
     const module = checker.getSymbolAtLocation(program.getSourceFile(resolve(root, source))!)!;
     const exports = checker.getExportsOfModule(module).map((alias): Exported => {
       const symbol = alias.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(alias) : alias;
-      return { name: alias.name, symbol, deprecated: deprecationOf(alias) ?? deprecationOf(symbol) };
+      const isTypeOnly = alias.declarations?.some(ts.isTypeOnlyImportOrExportDeclaration) ?? false;
+      return {
+        name: alias.name,
+        symbol,
+        isTypeOnly,
+        deprecated: deprecationOf(alias) ?? deprecationOf(symbol),
+      };
     });
     const path = name === "index" ? "transactional-inbox" : `transactional-inbox/${name}`;
     return [path, exports.sort((a, b) => a.name.localeCompare(b.name, "en"))] as const;
@@ -83,12 +91,3 @@ export const membersOf = (type: ts.Type): readonly ts.Symbol[] =>
       deprecationOf(member) === undefined
     );
   });
-
-/** Returns the type of a property as it is written, without `| undefined`. */
-export const writtenType = ({ declarations }: ts.Symbol): string =>
-  ((declarations?.[0] as ts.PropertySignature).type?.getText() ?? "")
-    .replaceAll(/\/\*\*.*?\*\/|readonly /gs, "")
-    .replaceAll(/\s+/g, " ")
-    .replace(/^\| /, "")
-    .replace(/^\((.*)\) \| undefined$/, "$1")
-    .replace(/ \| undefined$/, "");
