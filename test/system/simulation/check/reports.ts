@@ -1,6 +1,7 @@
 // What the product must report while a fault lasts, and must not report otherwise.
 import type { Stuck } from "transactional-inbox";
 import { consumer } from "../protocol.ts";
+import type { Journal } from "../world/journal.ts";
 import type { Missing } from "../world/world.ts";
 import { heldLines, lineOf } from "./effects.ts";
 import { openMessages, type View } from "./view.ts";
@@ -19,7 +20,8 @@ export function unreported(view: View, { findings, stuck }: Reports): Missing {
   if (code !== undefined) return { detail: `the doctor does not find ${code}` };
 
   const isStuck = stuck.some((one) => one.consumer === consumer);
-  if (paused && isStuck) return { detail: "a paused consumer counts as stuck" };
+  // A tenant's schema does not know of a pause in the schema `inbox`.
+  if (paused && isStuck && setup.tenants.length === 0) return { detail: "a paused consumer counts as stuck" };
   // docs/doctor.md: only `ids()` remembers a failed message that is not stored.
   const isSeen = (way: string): boolean =>
     setup.protect === "ids" || (way !== "http" && setup.order !== "block");
@@ -43,9 +45,10 @@ export function unreported(view: View, { findings, stuck }: Reports): Missing {
 }
 
 /** Finds anything that the product reports although all is done. */
-export function falseAlarm({ findings, stuck }: Reports): Missing {
-  // The simulation's server does not wait for the disk.
-  const finding = findings.find(({ code }) => code !== "commits-lost");
+export function falseAlarm({ deletedIds }: Journal, { findings, stuck }: Reports): Missing {
+  // The simulation's server does not wait for the disk. If a consumer's ids are deleted long before those of its replay, it looks new.
+  const expected = ["commits-lost", ...(deletedIds > 0 ? ["likely-rename"] : [])];
+  const finding = findings.find(({ code }) => !expected.includes(code));
   if (finding !== undefined)
     return { detail: `the doctor finds ${finding.code}: ${finding.problem.replaceAll(/\d+/g, "N")}` };
   const [one] = stuck;

@@ -163,7 +163,7 @@ function checkOutcomes({ setup, journal, owed }: Evidence): void {
   }
 }
 
-/** docs/incidents.md: a handler counts as broken after ten messages. So many more can be in flight by then. */
+/** docs/pending.md: a handler counts as broken after ten messages. So many more can be in flight by then. */
 const lostToEachOutage = 20;
 
 function checkAttempts({ setup, journal }: Evidence): void {

@@ -49,6 +49,10 @@ export class Database {
         n bigserial, by text, id text, key text, version int, amount int, way text, process int, seen int, cached text, stamp timestamptz)`);
       if (citus.rowCount === 1) await this.pool.query("select citus_schema_distribute($1)", [schema]);
     }
+    // The tenants' tables are on workers, which must know those of `inbox`.
+    if (citus.rowCount === 1 && this.schemas.includes("inbox"))
+      await this.pool.query(`select citus_add_local_table_to_metadata(oid) from pg_class
+        where relnamespace = 'inbox'::regnamespace and relkind = 'r'`);
   }
 
   async migrate({ core }: Product): Promise<void> {

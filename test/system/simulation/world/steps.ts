@@ -122,7 +122,7 @@ export async function deploy(world: World): Promise<string | undefined> {
   return `replica ${replica}`;
 }
 
-/** Drains the queue `orders`, replaces it, and retires its source, as docs/several-sources.md says. */
+/** Drains the queue `orders`, replaces it, and retires its source, as docs/pending.md says. */
 async function rename(world: World): Promise<string | undefined> {
   if (!world.upgraded || world.paused || world.broken) return undefined;
   await settle(world);
