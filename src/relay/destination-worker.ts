@@ -6,11 +6,11 @@ import { Wake } from "../util/wake.ts";
 import { retryNow } from "../store/queue/list-waiting.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
+import { chooseKeys } from "./choose-keys.ts";
 import type { DestinationHealth } from "./destination-health.ts";
 import type { DestinationSettings } from "./destination-settings.ts";
 import { EffectsInHand } from "./effects-in-hand.ts";
 import { firstPauseMs, Pause } from "./pause.ts";
-import { prepareEffects } from "./prepare-effects.ts";
 import { keepProbe, probeCandidates } from "./probe.ts";
 import { Recipients } from "./recipients.ts";
 import type { RelayContext } from "./relay-context.ts";
@@ -180,7 +180,7 @@ export class DestinationWorker {
       this.#emptyTakes = 0;
       this.#hand.took(messages.length);
       publish("relay-taken", { destination: this.name, size: messages.length });
-      this.#send(await this.#prepare(isForProbe ? keepProbe(messages, this.#pause, this.#hand) : messages));
+      this.#send(await this.#withKeys(isForProbe ? keepProbe(messages, this.#pause, this.#hand) : messages));
       return true;
     } catch (error) {
       watch.failed(error);
@@ -189,9 +189,9 @@ export class DestinationWorker {
   }
 
   /** If the database fails, this gives the effects back and rejects. */
-  async #prepare(effects: readonly TakenMessage[]): Promise<readonly TakenMessage[]> {
+  async #withKeys(effects: readonly TakenMessage[]): Promise<readonly TakenMessage[]> {
     try {
-      return await prepareEffects(this.#context.store, this.#settings, effects);
+      return await chooseKeys(this.#context.store, this.#settings, effects);
     } catch (error) {
       for (const taken of effects) this.#leaveForLater(taken);
       throw error;

@@ -3,8 +3,7 @@ import { showValue } from "../message/show-value.ts";
 import { decodeUtf8 } from "../message/utf8.ts";
 import type { AsJson } from "../outbox/destinations.ts";
 import { digestToSend } from "../store/converted-effect.ts";
-import type { TakenEffect } from "../store/effects/deadlines.ts";
-import { familyDigest, sharedIdMode } from "../store/effects/shared-ids.ts";
+import { familyDigest } from "../store/effects/shared-ids.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
 
 /** An effect as its destination gets it. `Json`: the type of the `json` that it was requested with. */
@@ -41,14 +40,18 @@ export interface Effect<Json = unknown> {
   json(): AsJson<Json>;
 }
 
+/** An effect in the hands of a relay. */
+export interface TakenEffect extends TakenMessage {
+  readonly sharesId?: boolean | undefined;
+}
+
 /** The same for effects that must stay in order: those of one tenant with the same key. */
 export const orderOf = ({ tenant, key, digest }: Pick<TakenMessage, "tenant" | "key" | "digest">): string =>
   // A tenant never contains NUL.
   key === undefined ? digest : `${tenant}\0${key}`;
 
 export function effectOf(destination: string, taken: TakenEffect): Effect {
-  const { id, payload } = taken;
-  const sharesId = taken.sharesId ?? taken.fingerprint.mode === sharedIdMode;
+  const { id, payload, sharesId = false } = taken;
   const text = (): string | null => {
     if (payload === null) return null;
     const decoded = decodeUtf8(payload);

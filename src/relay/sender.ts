@@ -1,11 +1,10 @@
 import { publish } from "../observe/events.ts";
 import type { Gate } from "../queue/gate.ts";
-import type { TakenEffect } from "../store/effects/deadlines.ts";
 import { within } from "../util/within.ts";
 import { again, isAnswer, isSent, type Answer } from "./answer.ts";
 import type { DestinationSettings } from "./destination-settings.ts";
 import type { DeliveryContext } from "./destination.ts";
-import { effectOf, orderOf } from "./effect.ts";
+import { effectOf, orderOf, type TakenEffect } from "./effect.ts";
 import type { EffectsInHand } from "./effects-in-hand.ts";
 import { answerOfError } from "./failure.ts";
 import type { Recipients } from "./recipients.ts";

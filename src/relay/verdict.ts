@@ -1,6 +1,5 @@
 import { delayAfter } from "../util/back-off.ts";
 import { errorToStore } from "../message/error-text.ts";
-import type { TakenEffect } from "../store/effects/deadlines.ts";
 import type { Verdict } from "../store/effects/settle.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
 import { again, isRefused, isSent, refused, type Answer } from "./answer.ts";
@@ -31,8 +30,7 @@ export function verdictOf(
     holdsKey: settings.afterRefusal === "wait",
   } as const;
   if (isRefused(answer)) return { ...quarantined, outcome: "rejected", code: "destination-refused" };
-  // A relay that died with the effect in hand recorded no attempt, and the effect does not stay a suspect.
-  const outcome = answer.ambiguous || taken.suspect ? "ambiguous" : "failed";
+  const outcome = answer.ambiguous ? "ambiguous" : "failed";
   if (counts && taken.attempts + 1 >= settings.retry.counted.maxAttempts)
     return { ...quarantined, outcome, code: "attempts-exhausted" };
   const policy = counts || answer.fault === "effect" ? settings.retry.counted : settings.retry.uncounted;
@@ -56,7 +54,11 @@ export const postponed = ({ lease, position }: TakenMessage, delayMs: number): V
 });
 
 /** For an effect that must not be sent any more. `undefined`: there is still time. */
-export function tooLate(taken: TakenEffect, now: number, settings: DestinationSettings): Verdict | undefined {
+export function tooLate(
+  taken: TakenMessage,
+  now: number,
+  settings: DestinationSettings,
+): Verdict | undefined {
   const { lease, position, expiresAt = Infinity, firstTriedAt = Infinity } = taken;
   if (taken.expired || now >= expiresAt) {
     const expired = { lease, position, action: "settle", outcome: "expired" } as const;

@@ -77,7 +77,10 @@ for (const destination of ["there", "batched"]) {
     assert.equal(deaths(), died);
     const attempts = await place.attempts();
     for (const id of others) assert.equal(attempts.filter((line) => line === `${id}: sent`).length, 2);
-    assert.equal(attempts.filter((line) => !line.endsWith(": sent")).length, 1);
+    assert.deepEqual(
+      attempts.filter((line) => !/: (sent|ambiguous)$/.test(line)),
+      ["killer: rejected"],
+    );
     assert.equal(begun.includes(`${destination} behind`), false);
 
     // The decision is a person's: what was behind it goes on, and nothing dies any more.

@@ -5,9 +5,10 @@ import { effectResults } from "../../src/operate/effect-results.ts";
 import { again, sent } from "../../src/relay/answer.ts";
 import type { Destination } from "../../src/relay/destination.ts";
 import type { Effect } from "../../src/relay/effect.ts";
+import { postponed } from "../../src/relay/verdict.ts";
 import { testOutbox, type TestOutbox } from "../outbox/support.ts";
 import { keepLog } from "../support/log.ts";
-import { effect, openDestination, startRelay, takeEffects, until } from "./support.ts";
+import { effect, openDestination, settleEffects, startRelay, takeEffects, until } from "./support.ts";
 
 const hourMs = 3_600_000;
 
@@ -51,7 +52,7 @@ test("an effect that expires after a timeout, or after its relay died, may have 
   await place.commit((client) => place.outbox.sendAll(client, [effect("unclear"), effect("failed")]));
   const there = ({ id }: Effect) => again("no", { ambiguous: id === "unclear", afterMs: hourMs });
   await startRelay(t, place, { there }, { logger });
-  await until(place.attempts, (attempts) => attempts.length === 3);
+  await until(place.attempts, (attempts) => attempts.length === 4);
   await place.pool.query("update waiting set expires_at = now()");
   await createAdmin({ store: place.store }).retryNow({ destination: "there" });
   await until(place.waiting, (waiting) => waiting.length === 0);
@@ -74,10 +75,10 @@ test("an effect whose relay died may have arrived, also after a plain failure an
   );
   const there = ({ id }: Effect) => (id === "died" ? again("busy", { afterMs: hourMs }) : sent());
   await startRelay(t, place, { there });
-  await until(place.attempts, (attempts) => attempts.length === 1);
+  await until(place.attempts, (attempts) => attempts.length === 2);
   const others = Array.from({ length: 400 }, (_, i) => effect(`other-${i}`));
   await place.commit((client) => place.outbox.sendAll(client, others));
-  await until(place.attempts, (attempts) => attempts.length === 401);
+  await until(place.attempts, (attempts) => attempts.length === 402);
   assert.equal((await place.pool.query("select from slot where suspect_to is not null")).rowCount, 0);
   await place.pool.query("update waiting set expires_at = now()");
   await createAdmin({ store: place.store }).retryNow({ destination: "there" });
@@ -109,4 +110,24 @@ test("after retry.maxElapsedMs an effect is not sent again until someone decides
   assert.match(entry!.error, /retry\.maxElapsedMs/);
   await admin.decide("retry", entry!.id, { by: "ann", why: "it did not arrive" });
   await until(place.attempts, (attempts) => attempts.includes("charge: sent"));
+});
+
+test("a relay's death counts as the first attempt, even if the next relay only puts the effect off", async (t) => {
+  const place = await testOutbox(t);
+  await openDestination(place.store);
+  await place.commit((client) => place.outbox.send(client, effect("died")));
+  await place.pool.query("update waiting set stored_at = stored_at - interval '1 day'");
+  await takeEffects(place.store);
+  await place.pool.query(
+    "update slot set leased_until = now() - interval '1 second' where leased_until is not null",
+  );
+  const [suspect] = await takeEffects(place.store);
+  await settleEffects(place.store, [postponed(suspect!, 0)], [suspect!.lease]);
+  await place.pool.query("update slot set suspect_to = null");
+  assert.deepEqual(await place.attempts(), ["died: ambiguous"]);
+  const there: Destination = { retry: { maxElapsedMs: 23 * hourMs }, deliver: async () => sent() };
+  await startRelay(t, place, { there });
+  await until(place.attempts, (attempts) => attempts.length === 2);
+  const [entry] = await createAdmin({ store: place.store }).listQuarantine();
+  assert.match(entry!.error, /retry\.maxElapsedMs/);
 });

@@ -18,8 +18,8 @@ for (const [stale, more] of [
     assert.equal(now!.position, before!.position);
     assert.notEqual(now!.lease.token, before!.lease.token);
     await settleEffects(store, [verdict(before!, more), verdict(now!)], [now!.lease]);
-    const { rows } = await pool.query("select outcome from attempt");
-    assert.deepEqual(rows, [{ outcome: "sent" }]);
+    const { rows } = await pool.query("select outcome from attempt order by at");
+    assert.deepEqual(rows, [{ outcome: "ambiguous" }, { outcome: "sent" }]);
     const { rows: left } = await pool.query("select message_id from waiting");
     assert.deepEqual(left, []);
   });

@@ -95,8 +95,11 @@ for (const at of relayPoints) {
       await until(place.waiting, (waiting) => waiting.length === 0);
       inOrder(arrived);
       const attempts = await place.attempts();
-      assert.equal(attempts.length, count);
-      assert.ok(attempts.every((line) => line.endsWith(": sent")));
+      const certain = attempts.filter((line) => !line.endsWith(": ambiguous"));
+      assert.equal(certain.length, count);
+      assert.ok(certain.every((line) => line.endsWith(": sent")));
+      for (const id of arrived.filter((one, i) => arrived.indexOf(one) < i))
+        assert.ok(attempts.includes(`${id}: ambiguous`), `${id} arrived twice`);
       // In doubt is what was in the dead relay's hands: four calls side by side, and what it had not written.
       const twice = arrived.length - count;
       assert.ok(twice >= 0 && twice <= count - sentBefore, `${twice} twice`);
@@ -157,5 +160,5 @@ test("relays are killed at random while others work and effects come in: nothing
     assert.deepEqual(rows, []);
   });
   inOrder(arrived);
-  assert.equal((await place.attempts()).length, count);
+  assert.equal((await place.attempts()).filter((line) => !line.endsWith(": ambiguous")).length, count);
 });

@@ -581,7 +581,12 @@ test("a relay that lost its lease sends nothing more and writes nothing over the
   await until(place.waiting, (waiting) => waiting.length === 0);
   assert.deepEqual(first.slice(0, 1), ["1"]);
   assert.ok(!first.includes("2") && !first.includes("3"));
-  assert.ok((await place.attempts()).every((line) => line.endsWith("sent")));
+  const attempts = await place.attempts();
+  for (const id of ["1", "2", "3"])
+    assert.deepEqual(
+      attempts.filter((line) => line.startsWith(id)),
+      [`${id}: ambiguous`, `${id}: sent`],
+    );
 });
 
 test("destinations that no relay has served for a day are no longer listed", async (t) => {

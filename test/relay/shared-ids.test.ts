@@ -104,3 +104,40 @@ test("effects that an older release has tried keep their key", async (t) => {
   await until(place.waiting, (waiting) => waiting.length === 0);
   assert.deepEqual(keys, { orders: [plain], subscriptions: [plain] });
 });
+
+const addOlderRelay = ({ pool }: TestOutbox, lease: string): Promise<unknown> =>
+  pool.query(
+    "insert into worker (id, queue, lease_until) values (gen_random_uuid(), '>', now() + $1::interval)",
+    [lease],
+  );
+
+test("while a relay of an older release runs, every effect gets the key that it would send", async (t) => {
+  const place = await testOutbox(t);
+  const { there, keys } = keyKeeper();
+  await addOlderRelay(place, "1 hour");
+  await request(place, "orders");
+  await request(place, "subscriptions");
+  await startRelay(t, place, { there });
+  await until(place.waiting, (waiting) => waiting.length === 0);
+  assert.deepEqual(keys, { orders: [plain, plain], subscriptions: [plain, plain] });
+});
+
+for (const [release, key] of [
+  ["an older", plain],
+  ["this", digest],
+])
+  test(`effects that a relay of ${release} release had in hand when it died get the keys that it would send`, async (t) => {
+    const place = await testOutbox(t);
+    const { there, keys } = keyKeeper();
+    await openDestination(place.store);
+    await request(place, "orders");
+    await request(place, "subscriptions");
+    await takeEffects(place.store);
+    await place.pool.query(
+      "update slot set leased_until = now() - interval '1 second' where leased_until is not null",
+    );
+    if (key === plain) await addOlderRelay(place, "-1 second");
+    await startRelay(t, place, { there });
+    await until(place.waiting, (waiting) => waiting.length === 0);
+    assert.deepEqual(keys, { orders: [plain, plain], subscriptions: [key, key] });
+  });

@@ -1,3 +1,4 @@
+import { descentOf, type Descent } from "../../message/descent.ts";
 import { identityDigest } from "../../message/identity.ts";
 import { effectDigest } from "../../outbox/effect-id.ts";
 import type { NewEffect } from "../../store/effects/effect.ts";
@@ -6,29 +7,10 @@ import type { LaneTransaction } from "../../store/transaction/lane-transaction.t
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 
-/** The name of a version of a projection, `balances@3`, or of a correction, `accounting#rounding`, in its parts. */
-export interface Descent {
-  readonly name: string;
-  readonly version: number | undefined;
-  readonly isCorrection: boolean;
-}
-
 /** An effect, and the message whose handler has requested it. */
 export interface Requested {
   readonly effect: NewEffect;
   readonly item: Item | undefined;
-}
-
-/** `undefined` for an ordinary consumer. */
-export function descentOf(consumer: string): Descent | undefined {
-  const [, name = consumer, version, correction] =
-    /^(.+?)(?:@([1-9]\d{0,9}))?(#[^#]+)?$/s.exec(consumer) ?? [];
-  if (name === consumer) return undefined;
-  return {
-    name,
-    version: version === undefined ? undefined : Number(version),
-    isCorrection: correction !== undefined,
-  };
 }
 
 /**

@@ -4,7 +4,8 @@ import type { NewEffect } from "../../store/effects/effect.ts";
 import { statement, type QueryResult } from "../../store/statement.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { asRelativesRequested, descentOf } from "./effect-relatives.ts";
+import { descentOf } from "../../message/descent.ts";
+import { asRelativesRequested } from "./effect-relatives.ts";
 import type { SentStatement, Stage } from "./run-handlers.ts";
 
 /** Stores all effects that the handlers of a transaction asked for. The answers are not waited for. */

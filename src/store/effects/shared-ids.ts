@@ -1,67 +1,84 @@
 // An idempotency key is the id of its effect, but two producers may use the same id. So the first effect reserves the id at its
-// destination, and that of any other producer is marked to be sent under its digest. Both are committed before the first attempt.
+// destination, and that of any other producer is sent under its digest. The choice is committed before the first attempt.
+import { descentOf } from "../../message/descent.ts";
 import { identityDigest } from "../../message/identity.ts";
 import type { Identity } from "../../message/message.ts";
-import { byteaArray, hexArray, numberArray } from "../array.ts";
-import { queryCommitted, type StoreCore } from "../connection.ts";
+import { hexArray } from "../array.ts";
+import { onlyValue, query, queryCommitted, type StoreCore } from "../connection.ts";
+import { convertedEffectMode } from "../converted-effect.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
 import type { TakenMessage } from "../queue/take.ts";
-
-/** Marks such an effect in `waiting.fingerprint_mode`. Effects are compared by their bytes, whatever this column says. */
-export const sharedIdMode: string = "b2";
-
-/**
- * The condition that a row of `effect f` is an effect, not a reservation. A reservation is the effect of no producer. It has the
- * position of its owner, so it stays while that waits, and as its fingerprint the owner's `familyDigest` and one more byte.
- */
-export const isRealEffect = "octet_length(f.fingerprint) <> 17";
 
 /**
  * The digest of an effect as if `balances` had requested it, and not its version `balances@3` or its correction `balances#rounding`.
  * Their effects with one id are copies, so they must have one key.
  */
-export function familyDigest(destination: string, { tenant, producer, id }: Identity): string {
-  const name = /^(.+?)(?:@[1-9]\d{0,9})?(?:#[^#]+)?$/s.exec(producer)?.[1] ?? producer;
-  return identityDigest(destinationQueue(destination), { tenant, producer: name, id });
+export const familyDigest = (destination: string, { tenant, producer, id }: Identity): string =>
+  identityDigest(destinationQueue(destination), {
+    tenant,
+    producer: descentOf(producer)?.name ?? producer,
+    id,
+  });
+
+/** In the order of `effect_key_reserves`, so that two relays cannot deadlock. */
+const reserveSql = `
+insert into inbox.effect_key as k (digest, family, reserves, shares_id)
+select e.digest, e.family, e.id, false
+  from unnest($1::text::uuid[], $2::text::uuid[], $3::text::uuid[]) with ordinality as e (digest, family, id, n)
+ order by e.id, e.n
+on conflict do nothing
+returning replace(k.digest::text, '-', '') as digest, k.shares_id as "sharesId"`;
+
+/** By `worker_open`. Relays before 0.3.0 always send the id. */
+const olderRelaysSql = `
+select case when bool_or(w.lease_until > statement_timestamp()) then 'running' when count(*) > 0 then 'dead' else 'none' end
+  from inbox.worker w where w.queue = '>' and w.closed_at is null and w.release is null`;
+
+/**
+ * By `effect_key_reserves` and `attempt_digest`. An effect keeps its id if an older relay ($4) has tried it, has died and may have
+ * tried it, or still runs. A choice that was made before stays.
+ */
+const chooseSql = `
+insert into inbox.effect_key as k (digest, family, shares_id)
+select distinct e.digest, e.family,
+       coalesce(earlier.family <> e.family, false) and $4::text <> 'running'
+         and not exists (select from inbox.attempt a
+                          where a.digest = e.digest and (a.code is distinct from 'crashed' or $4::text = 'dead'))
+  from unnest($1::text::uuid[], $2::text::uuid[], $3::text::uuid[]) as e (digest, family, id)
+  left join inbox.effect_key earlier on earlier.reserves = e.id
+on conflict (digest) do update set shares_id = k.shares_id
+returning replace(k.digest::text, '-', '') as digest, k.shares_id as "sharesId"`;
+
+interface KeyRow {
+  readonly digest: string;
+  readonly sharesId: boolean;
 }
 
-/** By `effect_pkey`, in its order, so that two relays cannot deadlock. */
-const reserveSql = `
-insert into inbox.effect (digest, position, fingerprint)
-select r.digest, r.position, r.owner
-  from unnest($1::text::uuid[], $2::text::bigint[], $3::text::bytea[]) as r (digest, position, owner)
- order by r.digest, r.position
-on conflict (digest) do nothing
-returning position::text as "position"`;
-
-/** By primary keys and `attempt_digest`. An effect that an older release has tried keeps the key that it had then. */
-const markSql = `
-update inbox.waiting w set fingerprint_mode = '${sharedIdMode}'
-  from unnest($1::text::uuid[], $2::text::bigint[], $3::text::bytea[]) as r (digest, position, owner)
-  join inbox.effect f on f.digest = r.digest
- where w.position = r.position and f.fingerprint <> r.owner
-   and not exists (select from inbox.attempt a where a.digest = w.digest)
-returning w.position::text as "position"`;
-
-/** Reserves the ids of effects. Resolves with the positions of those that it has marked, because another producer has their id. */
+/** Reserves the ids of effects, oldest first. Resolves with the digests of those that cannot have their id as their key. */
 export async function reserveIds(
   store: StoreCore,
   destination: string,
   effects: readonly TakenMessage[],
 ): Promise<ReadonlySet<string>> {
-  const queue = destinationQueue(destination);
-  const run = async (sql: string, some: readonly TakenMessage[]): Promise<ReadonlySet<string>> => {
-    if (some.length === 0) return new Set();
-    const rows = await queryCommitted<{ readonly position: string }>(store, sql, [
-      hexArray(some.map(({ id }) => identityDigest(queue, { tenant: "", producer: "", id }))),
-      numberArray(some.map(({ position }) => position)),
-      byteaArray(some.map((effect) => `${familyDigest(destination, effect)}00`)),
-    ]);
-    return new Set(rows.map(({ position }) => position));
-  };
-  const reserved = await run(reserveSql, effects);
+  if (effects.length === 0) return new Set();
+  const first = await queryCommitted<KeyRow>(store, reserveSql, digestsOf(destination, effects));
+  const reserved = new Set(first.map(({ digest }) => digest));
   const others = effects.filter(
-    ({ position, fingerprint }) => !reserved.has(position) && fingerprint.mode === "b",
+    ({ digest, fingerprint }) => !reserved.has(digest) && fingerprint.mode !== convertedEffectMode,
   );
-  return run(markSql, others);
+  if (others.length === 0) return new Set();
+  const olderRelays = await onlyValue<string>(query(store, olderRelaysSql));
+  const chosen = await queryCommitted<KeyRow>(store, chooseSql, [
+    ...digestsOf(destination, others),
+    olderRelays,
+  ]);
+  return new Set(chosen.filter(({ sharesId }) => sharesId).map(({ digest }) => digest));
 }
+
+const digestsOf = (destination: string, effects: readonly TakenMessage[]): readonly string[] => [
+  hexArray(effects.map(({ digest }) => digest)),
+  hexArray(effects.map((effect) => familyDigest(destination, effect))),
+  hexArray(
+    effects.map(({ id }) => identityDigest(destinationQueue(destination), { tenant: "", producer: "", id })),
+  ),
+];

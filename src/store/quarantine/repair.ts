@@ -3,7 +3,6 @@ import type { Fingerprint } from "../../message/fingerprint.ts";
 import type { Identity } from "../../message/message.ts";
 import { transaction, type Connection, type StoreCore } from "../connection.ts";
 import { convertedEffectMode } from "../converted-effect.ts";
-import { sharedIdMode } from "../effects/shared-ids.ts";
 import { reserve } from "../ledger/reserve.ts";
 import { lookAgain } from "../queue/parked.ts";
 import { queueOf } from "../queue/queue-name.ts";
@@ -69,7 +68,7 @@ update inbox.waiting w
    set state = 'ready', attempts = 0, deferrals = 0, slot = inbox.slot_of($7::text, $2::text::uuid), digest = $2::text::uuid,
        tenant = $3::text, producer = $4::text, message_id = $5::text, message_type = $6::text, message_key = $7::text,
        fingerprint = decode($8::text, 'hex'), headers = $10::text, payload = $11::bytea, payload_key_id = $12::text,
-       fingerprint_mode = case when w.fingerprint_mode in ('${convertedEffectMode}', '${sharedIdMode}') then w.fingerprint_mode else $9::text end
+       fingerprint_mode = case when w.fingerprint_mode = '${convertedEffectMode}' then w.fingerprint_mode else $9::text end
  where w.position = $1::text::bigint`;
 
 /**

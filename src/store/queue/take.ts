@@ -17,6 +17,12 @@ export interface TakenMessage extends StoredMessage, InHand {
   readonly lastCode?: string | undefined;
   /** Whether it is too late to send it. Only effects expire. */
   readonly expired: boolean;
+  /** When the lifetime of an effect ends. By `performance.now()`, and never later than the true time. */
+  readonly expiresAt?: number | undefined;
+  /** When an effect was first sent, by the same clock, not counting attempts before a decision about it. */
+  readonly firstTriedAt?: number | undefined;
+  /** Whether an earlier attempt to send an effect may have arrived. */
+  readonly mayHaveArrived?: boolean | undefined;
   /** Since it was stored or requested, in milliseconds. */
   readonly waitedMs: number;
   /** Why the body cannot be decrypted. The payload is null then, and the headers are empty. */
@@ -56,6 +62,14 @@ select slot, token, suspect, expired, waited_ms as "waitedMs", t."position", dig
   from inbox.take_from($1::text, $2::text::uuid, $3::int, $4::int, $5::int, $6::text::bigint, $7::text::smallint[],
                        $8::text::bigint[], $9::text::text[]) t`;
 
+/** A function, because a join here would not see effects that were committed while the statement ran. */
+const takeEffectsSql = `
+with taken as materialized (${takeSql})
+select t.*, d.left_ms as "leftMs", d.tried_ms as "triedMs", d.unclear
+  from taken t
+  left join inbox.deadlines(array(select "position"::bigint from taken),
+                            array(select "position"::bigint from taken where suspect)) d on d.effect = t."position"`;
+
 /** A waiting message or effect, as it is stored. */
 interface TakenRow
   extends
@@ -67,6 +81,9 @@ interface TakenRow
   readonly time: string | undefined;
   readonly fingerprint: string | undefined;
   readonly fingerprintMode: FingerprintMode | undefined;
+  readonly leftMs?: number | undefined;
+  readonly triedMs?: number | undefined;
+  readonly unclear?: boolean | undefined;
 }
 
 /** Gives slots back, leases free ones that have work, and resolves with what can be processed in them, oldest first. */
@@ -75,7 +92,8 @@ export async function take(
   queue: string,
   { workerId, leaseMs, maxSlots, maxMessages, maxBytes, done, sources = "all" }: TakeRequest,
 ): Promise<Taken> {
-  const rows = await queryCommitted<TakenRow>(store, takeSql, [
+  const askedAt = performance.now();
+  const rows = await queryCommitted<TakenRow>(store, queue.startsWith(">") ? takeEffectsSql : takeSql, [
     queue,
     workerId,
     leaseMs,
@@ -88,11 +106,15 @@ export async function take(
   ]);
   // An empty row only says that there is more to look through.
   const taken = rows.filter(({ position }) => position !== undefined);
-  const messages = await Promise.all(taken.map((row) => toMessage(store.sealer, queue, row)));
+  const messages = await Promise.all(taken.map((row) => toMessage(store.sealer, row, { queue, askedAt })));
   return { messages: messages.sort(byPosition), more: taken.length < rows.length };
 }
 
-async function toMessage(sealer: Sealer, queue: string, row: TakenRow): Promise<TakenMessage> {
+async function toMessage(
+  sealer: Sealer,
+  row: TakenRow,
+  { queue, askedAt }: { readonly queue: string; readonly askedAt: number },
+): Promise<TakenMessage> {
   const { headers, payload, origin, sealed } = await openBody(sealer, queue, row);
   return {
     lease: { slot: row.slot, token: row.token },
@@ -101,6 +123,9 @@ async function toMessage(sealer: Sealer, queue: string, row: TakenRow): Promise<
     deferrals: row.deferrals,
     suspect: row.suspect,
     expired: row.expired,
+    expiresAt: row.leftMs === undefined ? undefined : askedAt + row.leftMs,
+    firstTriedAt: row.triedMs === undefined ? undefined : askedAt - row.triedMs,
+    mayHaveArrived: row.unclear,
     waitedMs: row.waitedMs,
     digest: row.digest,
     tenant: row.tenant,

@@ -1,5 +1,4 @@
 import { onlyValue, query, type StoreCore } from "../connection.ts";
-import { isRealEffect } from "../effects/shared-ids.ts";
 import { pagesIn, pagesOf, type CleanupJob } from "./delete-part.ts";
 import { effectsWindow } from "./set-window.ts";
 
@@ -21,13 +20,15 @@ with cut as materialized (
      and not exists (select from inbox.attempt a where a.digest = f.digest and a.at >= cut.at)
      and not exists (select from inbox.quarantine q
                       where q.digest = f.digest and (q.status = 'open' or q.decided_at >= cut.at))
-  returning f.digest, ${isRealEffect} as is_real
+  returning f.digest
 ), attempts as (
   delete from inbox.attempt a using gone where a.digest = gone.digest
+), keys as (
+  delete from inbox.effect_key k using gone where k.digest = gone.digest
 )
-select count(*)::int as deleted from gone where is_real`;
+select count(*)::int as deleted from gone`;
 
-/** Effects that are older than their window, with their attempts. There are none if the window has no end. */
+/** Effects that are older than their window, with their attempts and keys. There are none if the window has no end. */
 export async function oldEffects(store: StoreCore, givenMs?: number): Promise<CleanupJob> {
   const windowMs = givenMs ?? (await effectsWindow(store));
   const pages = await onlyValue<number | undefined>(query(store, endSql));

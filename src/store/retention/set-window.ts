@@ -1,5 +1,4 @@
 import { onlyValue, query, type StoreCore } from "../connection.ts";
-import { isRealEffect } from "../effects/shared-ids.ts";
 import { insertDecision, type Decider } from "../quarantine/decision.ts";
 import { changeRetention } from "./move-horizons.ts";
 
@@ -39,7 +38,7 @@ select count(*)::float8 as count
 const countEffectsSql = `
 select count(*)::float8 as count
   from inbox.effect f
- where f.requested_at < clock_timestamp() - $1::float8 * interval '1 millisecond' and ${isRealEffect}`;
+ where f.requested_at < clock_timestamp() - $1::float8 * interval '1 millisecond'`;
 
 const keyOf = (scope: RetentionScope): readonly [consumer: string, producer: string] =>
   scope === "effects" ? [">", ""] : [scope.consumer, scope.producer ?? ""];

@@ -1,10 +1,12 @@
 import { nameSchema } from "../in-schema.ts";
+import { version } from "../version.ts";
 import { baseline } from "./baseline.ts";
 import { managedServers } from "./steps/managed-servers.ts";
 import { restores } from "./steps/restores.ts";
 import { deliveryCount } from "./steps/delivery-count.ts";
 import { repairedBodies } from "./steps/repaired-bodies.ts";
 import { awaitedMessages, failingRows } from "./steps/failing-work.ts";
+import { effectKeys } from "./steps/effect-keys.ts";
 import { incidents } from "./steps/incidents.ts";
 import { quickClaims } from "./steps/quick-claims.ts";
 import { routes } from "./steps/routes.ts";
@@ -29,9 +31,9 @@ export interface Release {
   readonly steps: readonly Step[];
 }
 
-/** The same as in package.json, which a bundled application does not have. */
+/** This release. */
 export const thisRelease: Release = {
-  version: "0.3.0",
+  version,
   steps: [
     {
       name: "baseline",
@@ -82,6 +84,12 @@ export const thisRelease: Release = {
       oldestRelease: "0.1.0",
       alters: ["attempt"],
       sql: (schema) => nameSchema(awaitedMessages, schema),
+    },
+    {
+      name: "effect-keys",
+      oldestRelease: "0.1.0",
+      alters: ["worker"],
+      sql: (schema) => nameSchema(effectKeys, schema),
     },
   ],
 };

@@ -1,6 +1,7 @@
 import { InboxError } from "../../errors.ts";
 import { showValue } from "../../message/show-value.ts";
 import { transaction, query, type StoreCore } from "../connection.ts";
+import { version } from "../version.ts";
 
 /** A scan of a small table. What died a week ago says nothing any more. */
 const forgetOldSql = `
@@ -14,8 +15,8 @@ select subject ->> 'successor' as successor from inbox.decision where queue = $1
 
 /** By primary key. */
 const renewSql = `
-insert into inbox.worker as w (id, queue, lease_until, careful)
-values ($1::text::uuid, $2::text, statement_timestamp() + $3::int * interval '1 millisecond', $4::boolean)
+insert into inbox.worker as w (id, queue, lease_until, careful, release)
+values ($1::text::uuid, $2::text, statement_timestamp() + $3::int * interval '1 millisecond', $4::boolean, $5::text)
 on conflict (id, queue, source) do update set lease_until = excluded.lease_until, careful = excluded.careful`;
 
 /** By `worker_open`: unclean deaths of the last hour. By `decision_unfinished`: whether there is one. */
@@ -71,7 +72,7 @@ export const heartbeat = (
         `The consumer ${showValue(queue)} is retired: ${showValue(retired.successor)} has taken over.`,
       );
     }
-    void connection.rows(renewSql, [workerId, queue, leaseMs, careful]);
+    void connection.rows(renewSql, [workerId, queue, leaseMs, careful, version]);
     const [row] = await connection.rows<Heartbeat>(diedSql, [workerId, queue]);
     return row!;
   });
