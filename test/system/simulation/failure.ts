@@ -15,8 +15,8 @@ export const brokenPromises = ({ violations }: Journal): Violation[] =>
     ({ promise }, index) => violations.findIndex((other) => other.promise === promise) === index,
   );
 
-/** Describes a failure: its seed, its steps, and only the events of the messages that broke a promise. */
-export function describeFailure({ plan, journal }: Played, everything = false): string {
+/** Describes the seed and the steps. Of the events, it shows only those of the messages that broke a promise, or `everything`. */
+export function describeHistory({ plan, journal }: Played, everything = false): string {
   const broken = brokenPromises(journal);
   const ids = new Set(broken.map(({ id }) => id));
   const lines = journal.lines.filter(({ id }) => everything || id === undefined || ids.has(id));

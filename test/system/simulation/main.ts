@@ -1,7 +1,7 @@
 // `npm run simulate -- --help`
 import { Command, InvalidArgumentError, Option } from "commander";
 import { doubledPromise, lostPromise } from "./check/safety.ts";
-import { describeFailure, shrink } from "./failure.ts";
+import { describeHistory, shrink } from "./failure.ts";
 import { killPlanOf, planOf, type Plan } from "./history.ts";
 import { releaseNames, type ReleaseName } from "./release.ts";
 import { simulate } from "./simulate.ts";
@@ -44,7 +44,7 @@ const options = new Command("npm run simulate --")
   .option("--patience <seconds>", "how long something may stand still", whole, 150)
   .option("--steps <numbers>", "plays only these steps, such as 1,4,5", (text) => text.split(",").map(whole))
   .option("--shrink", "plays a failed history again, to find the steps that it needs")
-  .option("--verbose", "shows all events of a failed history, and the product's log")
+  .option("--verbose", "shows all events of each history, and the product's log")
   .showHelpAfterError()
   .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2))
   .parse()
@@ -93,11 +93,12 @@ async function playOnOneStage(): Promise<void> {
     if (journal.violations.length === 0) {
       const seconds = (journal.lines.at(-1)!.atMs / 1_000).toFixed(1);
       console.log(`seed ${plan.seed} holds after ${seconds} s: ${summaryOf([journal])}`);
+      if (options.verbose) console.log(describeHistory({ plan, journal }, true));
       continue;
     }
     failed.push(plan.seed);
     const failure = { plan, journal };
-    console.log(describeFailure(options.shrink ? await shrink(failure, stage) : failure, options.verbose));
+    console.log(describeHistory(options.shrink ? await shrink(failure, stage) : failure, options.verbose));
   }
 }
 

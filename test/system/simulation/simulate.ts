@@ -61,4 +61,5 @@ async function play(world: World): Promise<void> {
     const decided = await decide(world, random, true);
     return decided > 0 ? { detail: `${decided} more entries are in quarantine` } : leftOver(world);
   });
+  journal.note("all is done");
 }

@@ -62,8 +62,6 @@ export class Journal {
   readonly lines: Line[] = [];
   /** The effects that were still waiting after a relay had run until drained. */
   readonly drained: EffectBody[] = [];
-  /** The messages of which a copy went to quarantine as late. */
-  readonly late = new Set<string>();
   readonly kills = { process: 0, server: 0, broker: 0 };
   /** How many processes have ended, for any reason. */
   deaths = 0;

@@ -1,5 +1,6 @@
 import type { QuarantineRow } from "transactional-inbox";
 import type { Random } from "../../../../examples/demo/random.ts";
+import { checkQuarantined } from "../check/decisions.ts";
 import { consumer, type EffectBody } from "../protocol.ts";
 import { effectName, type Sent } from "./journal.ts";
 import type { World } from "./world.ts";
@@ -47,20 +48,8 @@ async function examine(world: World, schema: string, row: QuarantineRow): Promis
   // A repaired payload was never sent.
   const message =
     journal.sent.get(text) ?? journal.originals().find(({ body }) => body.id === row.messageId)!;
-  const { id, nature } = message.body;
-  journal.note(`${message.role} ${id} is in quarantine: ${row.code}`, id);
-  const reasons: Record<string, boolean> = {
-    "payload-conflict": message.role === "conflict" || message.decision?.kind === "repair",
-    "no-identity": message.role === "nameless",
-    "handler-rejected": nature === "poison",
-    "attempts-exhausted": journal.failed.has(id) || journal.cuts > 0,
-    crashed: journal.deaths + journal.cuts > 0,
-    late: journal.forgettings > 0,
-  };
-  if (!reasons[row.code])
-    journal.violate("only what cannot be processed goes to quarantine", `${row.code}: ${row.error}`, id);
-  if (row.code === "late") journal.late.add(id);
-  if (row.code === "attempts-exhausted" && nature === "sound") journal.exhausted.add(id);
+  journal.note(`${message.role} ${message.body.id} is in quarantine: ${row.code}`, message.body.id);
+  checkQuarantined(journal, message, row);
   return { schema, row, message, effect: undefined };
 }
 

@@ -2,6 +2,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { ReplayPolicy, ReplaySource } from "transactional-inbox/replay";
 import type { Random } from "../../../../examples/demo/random.ts";
+import { checkReplay } from "../check/decisions.ts";
 import { consumer } from "../protocol.ts";
 import { aroundOf, formatOf, handlerOf } from "../service/application.ts";
 import type { Sent } from "./journal.ts";
@@ -23,9 +24,7 @@ export async function replayHistory(world: World, random: Random): Promise<strin
   };
   const fromArchive = setup.archive && random.chance(0.7);
   const { source, messages } = await (fromArchive ? archiveOf(world) : fileOf(world, title));
-  const applied = new Set(
-    (await database.bookings()).filter((row) => row.by === consumer).map(({ id }) => id),
-  );
+  const before = await database.bookings();
   const store = world.store();
   const outboxOf = (): ReturnType<typeof product.core.createOutbox> =>
     product.core.createOutbox({ store, producer: consumer });
@@ -57,27 +56,8 @@ export async function replayHistory(world: World, random: Random): Promise<strin
   }
   if (ended !== "done") journal.violate("a replay ends", `${title}: ${String(ended)}`);
 
-  const booked = (await database.bookings()).filter((row) => row.by === by);
-  for (const { body, decision } of messages) {
-    const row = booked.find(({ id }) => id === body.id);
-    if (row === undefined && decision === undefined && applied.has(body.id))
-      journal.violate(
-        "a replay applies what the consumer has applied",
-        `${title} left it out: ${JSON.stringify(running.counts())}`,
-        body.id,
-      );
-    if (
-      row !== undefined &&
-      decision !== undefined &&
-      (decision.kind === "discard" || row.amount !== decision.amount)
-    )
-      journal.violate(
-        "decisions hold in a replay",
-        `${title} booked ${row.amount} after the ${decision.kind}`,
-        body.id,
-      );
-  }
-  return `${by}, from ${fromArchive ? "the archive" : "a file"}`;
+  checkReplay(journal, { by, messages, before, after: await database.bookings() });
+  return `${by}, from ${fromArchive ? "the archive" : "a file"}: ${JSON.stringify(running.counts())}`;
 }
 
 interface History {

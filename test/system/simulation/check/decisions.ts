@@ -1,0 +1,51 @@
+// What an operator finds in quarantine, and after a replay.
+import type { QuarantineRow } from "transactional-inbox";
+import { consumer } from "../protocol.ts";
+import type { Booking } from "../world/database.ts";
+import type { Journal, Sent } from "../world/journal.ts";
+
+/** Checks that a message had a reason to go to quarantine. */
+export function checkQuarantined(
+  journal: Journal,
+  { body: { id, nature }, role, decision }: Sent,
+  { code, error }: Pick<QuarantineRow, "code" | "error">,
+): void {
+  const reasons: Record<string, boolean> = {
+    "payload-conflict": role === "conflict" || decision?.kind === "repair",
+    "no-identity": role === "nameless",
+    "handler-rejected": nature === "poison",
+    "attempts-exhausted": journal.failed.has(id) || journal.cuts > 0,
+    crashed: journal.deaths + journal.cuts > 0,
+    late: journal.forgettings > 0,
+  };
+  if (!reasons[code])
+    journal.violate("only what cannot be processed goes to quarantine", `${code}: ${error}`, id);
+  if (code === "attempts-exhausted" && nature === "sound") journal.exhausted.add(id);
+}
+
+/** A replay that has ended. */
+export interface Replayed {
+  /** The name under which it books. */
+  readonly by: string;
+  /** What its source held. */
+  readonly messages: readonly Sent[];
+  /** The business table before and after it. */
+  readonly before: readonly Booking[];
+  readonly after: readonly Booking[];
+}
+
+export function checkReplay(journal: Journal, { by, messages, before, after }: Replayed): void {
+  for (const { body, decision } of messages) {
+    const row = after.find((one) => one.by === by && one.id === body.id);
+    const wasApplied = before.some((one) => one.by === consumer && one.id === body.id);
+    if (row === undefined && decision === undefined && wasApplied)
+      journal.violate("a replay applies what the consumer has applied", `${by} left it out`, body.id);
+    if (row === undefined || decision === undefined) continue;
+    if (decision.kind === "discard" || row.amount !== decision.amount)
+      journal.violate(
+        "decisions hold in a replay",
+        `${by} booked ${row.amount} after the ${decision.kind}`,
+        body.id,
+      );
+  }
+}

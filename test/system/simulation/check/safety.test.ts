@@ -1,0 +1,181 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Journal } from "../world/journal.ts";
+import { checkQuarantined, checkReplay } from "./decisions.ts";
+import { callOf, effectOf, entryOf, madeUp } from "./made-up.ts";
+import { checkSafety, doubledPromise, lostPromise } from "./safety.ts";
+
+type Change = (history: ReturnType<typeof madeUp>) => unknown;
+
+const promisesIn = ({ violations }: Journal): string[] => [...new Set(violations.map((one) => one.promise))];
+
+function brokenBy(change: Change): string[] {
+  const history = madeUp();
+  change(history);
+  checkSafety(history);
+  return promisesIn(history.journal);
+}
+
+const double: Change = ({ bookings }) =>
+  bookings.push({ ...bookings[1]!, seen: 2, cached: "m2", stamp: null });
+const swap: Change = ({ bookings }) => {
+  const [first, second] = bookings.splice(0);
+  bookings.push({ ...second!, seen: 0 }, { ...first!, seen: 1, cached: "m2" });
+};
+
+const faults: readonly (readonly [promise: string, how: string, Change])[] = [
+  [lostPromise, "a booking is missing", ({ bookings }) => bookings.pop()],
+  [
+    lostPromise,
+    "a conflict is dropped",
+    ({ journal, m1 }) => journal.sent.set("other", { ...m1, text: "other", role: "conflict" }),
+  ],
+  [doubledPromise, "a message is booked twice", double],
+  ["decisions hold", "a discarded message is booked", ({ m1 }) => (m1.decision = { kind: "discard" })],
+  [
+    "decisions hold",
+    "a discarded effect is sent",
+    ({ journal }) => journal.discardedEffects.add("mail for m1 by books"),
+  ],
+  ["the first payload is applied, or its repair", "another is", ({ bookings }) => (bookings[0]!.amount = -1)],
+  [
+    "the first payload is applied, or its repair",
+    "a repair is ignored",
+    ({ m1 }) => (m1.decision = { kind: "repair", amount: 7 }),
+  ],
+  [
+    "a message goes to the handler of its source",
+    "another has it",
+    ({ bookings }) => (bookings[0]!.way = "http"),
+  ],
+  ["keys keep their order", "a message is overtaken", swap],
+  [
+    "keys keep their order",
+    "a version goes back",
+    (history) => [Object.assign(history.setup, { protect: "versions", replicas: 2 }), swap(history)],
+  ],
+  ["handlers of one key never overlap", "both see no row", ({ bookings }) => (bookings[1]!.seen = 0)],
+  ["each message has its own time", "two have one", ({ bookings }) => (bookings[1]!.stamp = "second 1")],
+  [
+    "callbacks run before the next handler of their key",
+    "one is late",
+    ({ bookings }) => (bookings[1]!.cached = null),
+  ],
+  [
+    "an effect has one identity",
+    "a retry has another key",
+    ({ journal }) => journal.calls.push({ ...callOf("m1", 300), key: "another" }),
+  ],
+  [
+    "two effects have two identities",
+    "they share a key",
+    ({ journal }) => (journal.calls[1] = { ...callOf("m2", 200), key: "key of m1" }),
+  ],
+  [
+    "only committed effects are sent, and none of a rebuild",
+    "one of a rebuild arrives",
+    ({ journal }) =>
+      journal.calls.push({ ...callOf("m1", 300), key: "new", effect: effectOf("m1", "rebuild") }),
+  ],
+  [
+    "an effect is recorded as sent only if it arrived",
+    "its only call failed",
+    ({ journal }) => (journal.calls[1] = callOf("m2", 200, 500)),
+  ],
+  [
+    "an effect that expired did not arrive",
+    "it did",
+    ({ owed }) =>
+      Object.assign(owed[1]!, { outcome: "expired", effect: { ...effectOf("m2"), lifetimeMs: 5 } }),
+  ],
+  [
+    "only an effect with a lifetime expires",
+    "another does",
+    ({ owed, journal }) => [(owed[1]!.outcome = "expired"), journal.calls.pop()],
+  ],
+  [
+    "a relay that runs until drained leaves nothing",
+    "an effect still waits",
+    ({ journal }) => journal.drained.push(effectOf("m2")),
+  ],
+  [
+    "effects of a key keep their order",
+    "one is overtaken",
+    ({ journal }) => (journal.calls[0] = callOf("m1", 300)),
+  ],
+  [
+    "a broken handler does not fill the quarantine",
+    "21 messages go there",
+    ({ journal }) => [
+      journal.outages.add("once"),
+      Array.from({ length: 21 }, (_, n) => journal.exhausted.add(`m${n}`)),
+    ],
+  ],
+  [
+    "an effect that fails while others succeed uses up its attempts",
+    "it fails seven times",
+    ({ journal }) =>
+      Array.from({ length: 7 }, () => journal.calls.push(callOf("m3", 300, 500), callOf("m1", 300))),
+  ],
+  [
+    "no attempt begins after maxElapsedMs",
+    "four do",
+    ({ journal, setup }) => [
+      (setup.maxElapsedMs = 500),
+      journal.calls.push(...[0, 600, 700, 800, 900].map((at) => callOf("m3", at, 500))),
+    ],
+  ],
+];
+
+for (const [promise, how, change] of faults)
+  test(`the checker refuses a history that breaks "${promise}": ${how}`, () =>
+    assert.deepEqual(brokenBy(change), [promise]));
+
+test("the checker accepts what the promises allow", () => {
+  const allowed: readonly Change[] = [
+    () => undefined,
+    (history) => [history.bookings.pop(), (history.waiting = new Set(["m2"]))],
+    ({ bookings, entries, m2 }) => [bookings.pop(), entries.push(entryOf({ message: m2 }))],
+    ({ bookings, m2 }) => [bookings.pop(), delete m2.acknowledgedAt],
+    (history) => [(history.setup.protect = "idempotent"), double(history)],
+    (history) => [(history.setup.order = "skip"), swap(history)],
+    ({ journal }) => journal.calls.push(callOf("m1", 300)),
+  ];
+  for (const change of allowed) assert.deepEqual(brokenBy(change), [], String(change));
+});
+
+test("the checker refuses an entry in quarantine that has no reason", () => {
+  for (const code of [
+    "payload-conflict",
+    "no-identity",
+    "handler-rejected",
+    "attempts-exhausted",
+    "crashed",
+    "late",
+  ] as const) {
+    const { journal, m1 } = madeUp();
+    checkQuarantined(journal, m1, { code, error: "" });
+    assert.deepEqual(promisesIn(journal), ["only what cannot be processed goes to quarantine"], code);
+  }
+  const { journal, m1 } = madeUp();
+  checkQuarantined(journal, { ...m1, role: "conflict" }, { code: "payload-conflict", error: "" });
+  assert.deepEqual(promisesIn(journal), []);
+});
+
+test("the checker refuses a replay that leaves a message out, or that ignores a decision", () => {
+  function brokenByReplay(booked: number, change: Change = () => undefined): string[] {
+    const history = madeUp();
+    const { journal, bookings: before } = history;
+    change(history);
+    const after = before.slice(0, booked).map((row) => ({ ...row, by: "rebuild" }));
+    checkReplay(journal, { by: "rebuild", messages: journal.originals(), before, after });
+    return promisesIn(journal);
+  }
+  assert.deepEqual(brokenByReplay(2), []);
+  assert.deepEqual(brokenByReplay(1), ["a replay applies what the consumer has applied"]);
+  for (const decision of [{ kind: "discard" }, { kind: "repair", amount: 7 }] as const)
+    assert.deepEqual(
+      brokenByReplay(2, ({ m1 }) => (m1.decision = decision)),
+      ["decisions hold in a replay"],
+    );
+});
