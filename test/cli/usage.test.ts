@@ -46,15 +46,15 @@ test("without any database named, a person is told which variable to set", async
   assert.match(stderr, /DATABASE_URL/);
 });
 
-for (const [name, url] of [
-  ["unreachable", "postgres://someone:s3cret-word@127.0.0.1:1/shop"],
-  ["with an encoded password", "postgres://someone:s3cret%2Dword@127.0.0.1:1/shop"],
-  ["of another kind", "mysql://someone:s3cret-word@127.0.0.1:1/shop"],
-  ["broken", "postgres://someone:s3cret-word@[:::1/shop"],
+for (const [name, url, expected] of [
+  ["unreachable", "postgres://someone:s3cret-word@127.0.0.1:1/shop", 1],
+  ["with an encoded password", "postgres://someone:s3cret%2Dword@127.0.0.1:1/shop", 1],
+  ["of another kind", "mysql://someone:s3cret-word@127.0.0.1:1/shop", 2],
+  ["broken", "postgres://someone:s3cret-word@[:::1/shop", 2],
 ] as const) {
   test(`a URL ${name} fails without telling its password`, async () => {
     const { code, stdout, stderr } = await runInbox(["migrate"], { env: { DATABASE_URL: url } });
-    assert.ok(code === 1 || code === 2, `ended with ${code}`);
+    assert.equal(code, expected);
     assert.notEqual(stderr, "");
     assert.doesNotMatch(stdout + stderr, /s3cret/);
   });

@@ -89,8 +89,7 @@ test("a role that may use the tables consumes, decides, cleans up and sets windo
     ["migrate"],
   ]) {
     const { code, stderr } = await runHere([...command, "--schema", schema], { env });
-    // 3: no source has reported progress, so nothing may be deleted.
-    assert.ok(code === 0 || code === 3, `${command.join(" ")}: ${stderr}`);
+    assert.equal(code, 0, `${command.join(" ")}: ${stderr}`);
   }
   await assert.rejects(limited.query(`alter table ${schema}.message add column x int`), { code: "42501" });
 });
@@ -120,7 +119,9 @@ test("every command that reads works where the role writes dates in German and h
     ["reconcile", "--consumer", consumer, "--other-consumer", consumer, "--other-schema", schema],
   ]) {
     const { code, stderr } = await runHere([...command, "--schema", schema], { env });
-    assert.ok(code === 0 || code === 3, `${command.join(" ")}: ${stderr}`);
+    // These find the message in quarantine.
+    const finds = ["explain rejected", "status"].includes(command.join(" "));
+    assert.equal(code, finds ? 3 : 0, `${command.join(" ")}: ${stderr}`);
   }
   const roleUrl = new URL(url);
   roleUrl.username = role;

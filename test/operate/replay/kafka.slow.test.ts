@@ -81,7 +81,7 @@ test("a topic is replayed from a time to its end as of the start, goes on after 
   const late = await column<number>(
     "select count(*)::int from done where message_id >= 'm-100' and length(message_id) = 5",
   );
-  assert.ok(late[0] === 0 || late[0] === 10, "the second run's end is as of its own start");
+  assert.deepEqual(late, [10], "the second run's end is as of its own start");
   const done = await column<string>("select message_id from done where length(message_id) = 4 order by 1");
   assert.deepEqual(done, ids(10, 40));
   const [group] = await at.admin.fetchOffsets({ groupId: "live", topics: [at.topic] });
