@@ -4,14 +4,17 @@ import { createRequire } from "node:module";
 import { Script } from "node:vm";
 
 const { program, setup } = JSON.parse(process.argv[2]);
-const cache = `${program}.${setup.client}.${setup.broker}`;
+const cache = `${program}.cache`;
 const cachedData = existsSync(cache) ? readFileSync(cache) : undefined;
 const script = new Script(readFileSync(program, "latin1"), { filename: program, cachedData });
-if (cachedData === undefined) {
-  // By then it has compiled most of what it needs.
-  setTimeout(() => {
-    writeFileSync(`${cache}.${process.pid}`, script.createCachedData());
-    renameSync(`${cache}.${process.pid}`, cache);
-  }, 3_000).unref();
-}
+
+// The first process with each pair of clients adds what it has compiled after some work.
+const marker = `${program}.${setup.client}.${setup.broker}`;
+setTimeout(() => {
+  if (existsSync(marker)) return;
+  writeFileSync(marker, "");
+  writeFileSync(`${cache}.${process.pid}`, script.createCachedData());
+  renameSync(`${cache}.${process.pid}`, cache);
+}, 3_000).unref();
+
 script.runInThisContext()(createRequire(import.meta.url));

@@ -28,8 +28,9 @@ export function runsOf(
   sources: Readonly<Record<string, Source>>,
   { inbox, archive }: { readonly inbox: Inbox; readonly archive: () => Inbox },
 ): Parts["runs"] {
-  // Ids are deleted only as far as each source has reported its progress.
-  const options = { ...timing, ...(setup.forgets ? { progressEveryMs: 250 } : {}) };
+  // Ids are deleted only as far as each source has reported its progress. The source of a killed process can be retired after four reports.
+  const progress = { progressEveryMs: setup.forgets ? 250 : 1_500 };
+  const options = { ...timing, ...(isCurrent(application.product) ? progress : {}) };
   const runs: Record<string, () => Run | Work> = {};
   for (const [way, source] of Object.entries(sources)) {
     runs[way] =
@@ -52,9 +53,7 @@ export function runsOf(
 
 /** Starts the parts, and stops them on SIGTERM. */
 export function startParts(product: Product, { setup }: Start, parts: Parts): Promise<Running> {
-  return setup.startService && "startService" in product.core
-    ? asService(product, parts)
-    : byHand(product, parts);
+  return setup.startService && isCurrent(product) ? asService(product, parts) : byHand(product, parts);
 }
 
 async function asService({ core }: Product, parts: Parts): Promise<Running> {
@@ -80,6 +79,9 @@ async function byHand(product: Product, { runs, receivers, relays }: Parts): Pro
 
 const troublesOf = (states: readonly (readonly [string, { readonly status: string }])[]): string[] =>
   states.filter(([, { status }]) => status !== "ok").map(([name, { status }]) => `${name} is ${status}`);
+
+/** Whether it is newer than a35947f0. */
+export const isCurrent = ({ core }: Product): boolean => "startService" in core;
 
 /** In 4b8679f, a message has no source, and any run takes it. */
 const hasSources = ({ core }: Product): boolean => "byType" in core;

@@ -9,7 +9,7 @@ import type { Way } from "../setup.ts";
 import { aroundOf, bodyOf, formatOf, handlerOf, storeOf, type Application } from "./application.ts";
 import { openDatabase } from "./database.ts";
 import { destinationsOf } from "./destinations.ts";
-import { runsOf, startParts, type Running } from "./parts.ts";
+import { isCurrent, runsOf, startParts, type Running } from "./parts.ts";
 import { reached, setTrap, watchEvents } from "./points.ts";
 import { report } from "./report.ts";
 import { openBroker } from "./sources.ts";
@@ -99,7 +99,7 @@ async function serve(): Promise<void> {
   });
   const destinations = destinationsOf(product, start, report);
   // Eight times as many looks would cost a fifth of a history's time, and find nothing more.
-  const pace = { ...timing, ...("startService" in core ? { pollIntervalMs: 200 } : {}) };
+  const pace = { ...timing, ...(isCurrent(product) ? { pollIntervalMs: 200 } : {}) };
   const running = await startParts(product, start, {
     runs: runsOf(application, start, Object.fromEntries(sources), { inbox, archive }),
     receivers: setup.ways.includes("http") ? { "/http": receiver } : {},

@@ -27,6 +27,7 @@ const launcher = join(import.meta.dirname, "../service/launch.mjs");
 /** In so short a life, optimizing code and collecting garbage cost more than they save. */
 const execArgv = [
   "--no-opt",
+  "--no-flush-bytecode",
   "--single-threaded",
   "--min-semi-space-size=16",
   "--no-wasm-tier-up",
