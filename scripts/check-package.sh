@@ -4,6 +4,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
+root=$PWD
 embedded_postgres=$(node -p 'require("./package.json").devDependencies["embedded-postgres"].replace(/^[^0-9]*/, "")')
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -118,5 +119,13 @@ if npx --no-install tsc >out.txt; then
   exit 1
 fi
 grep -q '^misspelled.ts.*"emial"' out.txt
+
+# The recipes for migration tools, in the same project, and then the tutorial in an empty one.
+npm install --silent --no-audit --no-fund drizzle-kit@0.31.11 knex@3.3.0
+cd "$root"
+node --import tsx scripts/manual/migration-tools.ts "$work/billing"
+mkdir "$work/transactional-inbox" "$work/shop"
+cp "$tarball" "$work/transactional-inbox"
+node --import tsx scripts/manual/tutorial.ts "$work/shop"
 
 echo "package: fine"

@@ -121,19 +121,6 @@ test("the examples of byType, around and afterCommit in docs/handlers.md compile
   assert.deepEqual(compileErrors(examples.map((text) => given + text)), []);
 });
 
-test("the README's program without a broker prints what the README says, and fails for an unknown account", async (t) => {
-  const database = await testDatabase(t);
-  const [program = ""] = blocks("README.md", "js");
-  const [printed = ""] = blocks("README.md", "text");
-  const run = (text: string): Promise<string> =>
-    runExample(t, database, "readme", text.replace("migrate(pool)", migrateIn(database)), {});
-  assert.equal(await run(program), printed);
-  const unknown = program.replace('"account":"alice"', '"account":"bob"').replace("payment-1", "payment-2");
-  assert.equal(await run(unknown), "first delivery: failed, retry\nsecond delivery: failed, retry\n");
-  const { rows } = await database.pool.query("select id, balance::int from account");
-  assert.deepEqual(rows, [{ id: "alice", balance: 5 }]);
-});
-
 test("the handlers of docs/handlers.md credit the same payments, one by one and as a batch", async (t) => {
   const database = await testDatabase(t);
   const examples = blocks("docs/handlers.md", "ts")

@@ -8,7 +8,12 @@ import { compileErrors } from "../support/compile-examples.ts";
 import { testDatabase, testUrl } from "../support/postgres.ts";
 import { examplesOf, runExample } from "../support/run-example.ts";
 
-const [handler = "", tests = "", orm = "", module = ""] = examplesOf("docs/testing.md");
+const [handler = "", tests = "", orm = ""] = examplesOf("docs/testing.md");
+/** The page asks for the same handler as a default export, and `prepare`. */
+const module = `${handler}
+export default credit;
+export const prepare = (db: import("pg").Pool) =>
+  db.query("create table account (id text primary key, balance int); insert into account values ('a', 100)");`;
 /** The ORM's type reaches the handler. */
 const typed = `
 import { certification } from "transactional-inbox/testing";
@@ -25,7 +30,7 @@ test("the test of docs/testing.md certifies its handler", async (t) => {
   assert.match(output, /pass 9\b/);
 });
 
-test("inbox certify certifies the module of docs/testing.md, and prints an object for each case", async (t) => {
+test("inbox certify certifies the handler of docs/testing.md, and prints an object for each case", async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "inbox-docs-"));
   t.after(() => rmSync(directory, { recursive: true, force: true }));
   const [file, messages] = [join(directory, "handler.ts"), join(directory, "sample.ndjson")];
