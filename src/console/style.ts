@@ -107,7 +107,8 @@ tr.gone { color: var(--dim); text-decoration: line-through; }
 .alarm .fail { stroke: #fff; fill: none; }
 .alarm .floor { stroke: #fff; opacity: .5; }
 
-.list tbody :is(th, td):not(.n), .groups tbody td:not(.n) { min-width: 7rem; }
+:is(.list, .groups) td:not(.n) { min-width: 7rem; }
+.list tbody th { min-width: 11rem; }
 .list td.words { max-width: 30rem; }
 .notes { list-style: none; margin: 0; padding: 0; border-top: 1px solid var(--line); }
 .notes li { border-bottom: 1px solid var(--line); padding: 8px 0; }
