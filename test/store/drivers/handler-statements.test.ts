@@ -10,7 +10,8 @@ const upsert =
   "insert into stock values ($1, 'listed', 1) on conflict (item) where status = $2 do update set count = stock.count + 1";
 
 async function shop(t: TestContext, transactions: "own" | "shared" | "auto") {
-  const made = await testInbox(t, { transactions, retry: { maxAttempts: 1 } });
+  // Beside another lane, a shared transaction may meet a lock and call its handlers again.
+  const made = await testInbox(t, { transactions, lanes: 1, retry: { maxAttempts: 1 } });
   await made.pool.query(
     "create table stock (item int, status text, count int); create unique index on stock (item) where status = 'listed'",
   );
