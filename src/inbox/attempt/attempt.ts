@@ -1,3 +1,4 @@
+import { hasCode, ignore } from "../../errors.ts";
 import { publish } from "../../observe/events.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import { KeyHeld } from "../../store/transaction/key-locks.ts";
@@ -16,8 +17,18 @@ import { settle } from "../settle.ts";
 import type { Way } from "../sharing/sharing.ts";
 import { runAfterCommit } from "../handlers/after-commit.ts";
 import { claimingFor, type Claimed } from "../claim/claiming.ts";
-import { checkShared, commit } from "./commit.ts";
-import { handle, type Work } from "./handle.ts";
+import { Blame, blameOf } from "../failure/blame.ts";
+import { createInterrupt } from "../handlers/interrupt.ts";
+import {
+  firstFailed,
+  runHandlers,
+  workOf,
+  type SentStatement,
+  type Stage,
+  type Work,
+} from "../handlers/run-handlers.ts";
+import { OutOfTurn } from "../handlers/turns.ts";
+import { readPayloads } from "./read-payloads.ts";
 import { KeyTurn } from "./key-turn.ts";
 import { answerKnown } from "../claim/known.ts";
 
@@ -132,6 +143,91 @@ function begin(
     keys: turn?.locks,
     keyWaitMs: way.shared ? undefined : turn?.leftMs,
   });
+}
+
+/**
+ * Reads the payloads of the new messages and runs their handlers. Throws a `Blame` if the work cannot be
+ * committed.
+ */
+async function handle(
+  context: LaneContext,
+  { tx, way }: Pick<Stage, "tx" | "way">,
+  claimed: Claimed,
+): Promise<Work> {
+  const { open, behind, later } = claimed;
+  const interrupt = createInterrupt(context, tx, open);
+  try {
+    const aside = behind.size > 0 || (later !== undefined && later.size > 0);
+    const fresh = aside ? open.filter((item) => !behind.has(item) && later?.has(item) !== true) : open;
+    const reading = readPayloads(context, fresh, way);
+    const readable = reading instanceof Promise ? await reading : reading;
+    const work = workOf(claimed, readable, await runHandlers(context, { tx, interrupt, way }, readable));
+    publish("handled", { consumer: context.name.consumer, size: work.ran.length, ms: work.workMs });
+    return work;
+  } catch (error) {
+    const { item, failure } = blameOf(error);
+    // An ORM does not tell that the connection of its transaction is lost.
+    if (tx.db !== undefined) await tx.healthy(true);
+    // A lost connection makes handlers fail in any way.
+    throw new Blame(interrupt.lost() ?? failure, item);
+  } finally {
+    interrupt.close();
+  }
+}
+
+/** Waits for the statements of a shared transaction. Throws if one has failed, or if a migration has come since their review. */
+async function checkShared(
+  { sharing }: LaneContext,
+  { tx, way: { plain } }: Pick<Stage, "tx" | "way">,
+  { ran, statements }: Work,
+): Promise<void> {
+  const holds = plain === undefined || ran.length < 2 ? undefined : tx.stillPlain(plain);
+  holds?.catch(ignore);
+  const blame = await firstFailed(statements);
+  if (blame !== undefined) throw blame;
+  if ((await holds) !== false) return;
+  sharing.profileOf(ran[0]!.handler).outdated(plain);
+  throw new OutOfTurn();
+}
+
+interface Committing {
+  /** The statement that marks the messages as done. */
+  readonly finished: Promise<void> | undefined;
+  /** Called when COMMIT is sent, unless a handler's statement before it may still take long. */
+  readonly onSent: (() => void) | undefined;
+}
+
+/**
+ * Sends COMMIT right behind the statements, without waiting for their answers: if one of them failed, the
+ * server rolls back and says so. It waits only if a statement expects a number of rows, or if the driver may
+ * have refused one. Throws a `Blame` if nothing was committed, or if that is unknown.
+ */
+async function commit(
+  tx: LaneTransaction,
+  statements: readonly SentStatement[],
+  { finished, onSent }: Committing,
+): Promise<void> {
+  finished?.catch(ignore);
+  const returned = statements.some(({ ofHandler }) => ofHandler);
+  const waits =
+    (returned && !tx.sendsAll()) || statements.some(({ statement }) => statement.expectRows !== undefined);
+  if (waits) {
+    const blame = await firstFailed(statements);
+    if (blame !== undefined) throw blame;
+  }
+  try {
+    const committed = tx.commit();
+    if (waits || !returned) onSent?.();
+    await committed;
+  } catch (error) {
+    const blame = await firstFailed(statements);
+    // The statement that ran when the connection ended is the first one without an answer.
+    if (hasCode(error, "commit-unknown")) throw new Blame(error, blame?.item);
+    if (blame !== undefined) throw blame;
+    // If `finished` failed, it says why the server refused the commit.
+    await finished;
+    throw error;
+  }
 }
 
 function noteCommit(context: LaneContext, batch: Batch, { ran, left, startedAt }: Work): void {

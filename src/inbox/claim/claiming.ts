@@ -8,7 +8,7 @@ import { claimByVersion } from "./claim-by-version.ts";
 import { claimFromQueue } from "./claim-from-queue.ts";
 import { claimNothing } from "./claim-nothing.ts";
 import type { Known } from "./known.ts";
-import type { Work } from "../attempt/handle.ts";
+import type { Work } from "../handlers/run-handlers.ts";
 import { claimOwned } from "./claim-owned.ts";
 
 /** What a claim found out about a batch. */

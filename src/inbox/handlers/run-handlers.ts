@@ -1,6 +1,6 @@
 import { hasCode } from "../../errors.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
-import type { BuiltStatement, QueryResult } from "../../store/statement.ts";
+import { unexpectedRows, type BuiltStatement, type QueryResult } from "../../store/statement.ts";
 import { collectEffects, type CollectedEffects } from "./handler-outbox.ts";
 import type { BatchHandler, MessageHandler } from "../handler.ts";
 import { keyOf, type Batch, type Item } from "../item.ts";
@@ -10,9 +10,10 @@ import { overlappingParts } from "../sharing/overlap.ts";
 import { ownWay, type Way } from "../sharing/sharing.ts";
 import type { CommitCallback } from "./after-commit.ts";
 import { callHandler, mustRunAlone } from "./call-handler.ts";
-import { firstFailed } from "../attempt/commit.ts";
+import type { Claimed } from "../claim/claiming.ts";
+import { Blame } from "../failure/blame.ts";
 import type { Interrupt } from "./interrupt.ts";
-import type { Readable } from "../attempt/read-payloads.ts";
+import type { Readable, Unreadable } from "../attempt/read-payloads.ts";
 import { sendEffects } from "./send-effects.ts";
 import { sendResults } from "./send-results.ts";
 import { superviseOrm } from "./supervise-orm.ts";
@@ -217,4 +218,71 @@ async function runBatch(
     turn: 0,
   });
   return { ran: items, results: messages.map(() => undefined) };
+}
+
+/** Finds the first statement that failed, or that changed another number of rows than expected. */
+export async function firstFailed(statements: readonly SentStatement[]): Promise<Blame | undefined> {
+  for (const { statement, answer, atFault } of statements) {
+    try {
+      const failure = unexpectedRows(statement, await answer);
+      if (failure !== undefined) return new Blame(failure, itemOf(atFault));
+    } catch (error) {
+      return new Blame(error, itemOf(atFault));
+    }
+  }
+  return undefined;
+}
+
+const itemOf = (atFault: SentStatement["atFault"]) => (typeof atFault === "function" ? atFault() : atFault);
+
+/** What a transaction did with the messages that it claimed. */
+export interface Work extends Ran {
+  /** Messages to store behind their blocked key. */
+  readonly behind: Batch;
+  /** `ran` and `behind` together, in order. */
+  readonly done: Batch;
+  /** Messages whose payloads do not fit the consumer's schema. */
+  readonly unreadable: readonly Unreadable[];
+  /** Messages to try in the next transaction. */
+  readonly left: Batch;
+}
+
+/**
+ * Sorts out what became of the claimed messages. Nothing is stored behind a message that is left, so order is
+ * kept.
+ */
+export function workOf({ open, behind }: Claimed, { unreadable }: Readable, ran: Ran): Work {
+  // Written out, because a spread took 3% of a message's processor time.
+  const { results, statements, callbacks, startedAt, workMs } = ran;
+  if (ran.ran.length === open.length)
+    return {
+      ran: ran.ran,
+      results,
+      statements,
+      callbacks,
+      startedAt,
+      workMs,
+      behind: [],
+      done: open,
+      unreadable,
+      left: [],
+    };
+  const handled = new Set(ran.ran);
+  const refused = new Set(unreadable.map(({ item }) => item));
+  const stored: Item[] = [];
+  const done: Item[] = [];
+  const left: Item[] = [];
+  let complete = true;
+  for (const item of open) {
+    if (handled.has(item)) done.push(item);
+    else if (refused.has(item)) complete = false;
+    else if (complete && behind.has(item)) {
+      stored.push(item);
+      done.push(item);
+    } else {
+      complete = false;
+      left.push(item);
+    }
+  }
+  return { ...ran, behind: stored, done, unreadable, left };
 }
