@@ -25,6 +25,11 @@ const isFailure = "t.outcome in ('failed', 'conflict', 'rejected', 'late')";
 /** Processes of 0.1.0 do not write the time. */
 const lastAt = "coalesce(t.last_at, least(t.minute + interval '1 minute', statement_timestamp()))";
 
+/** A consumer that has never had a worker, such as an archive, applies nothing. Its failures have ended when it stores again. */
+const isStoredSince = `
+exists (select from recent o where o.consumer = t.consumer and o.outcome = 'stored' and o.at >= t.at)
+and not exists (select from inbox.slot s where s.queue = t.consumer)`;
+
 /** By `tally_pkey`, `tally_applied` and `waiting_spared`. `share`: the part of a row that lies within the last 60 seconds. */
 const statesSql = `
 with recent as (
@@ -58,7 +63,8 @@ select n.consumer, coalesce(w.alive, false) as "isAlive",
           sum(t.messages * t.share) filter (where t.outcome = 'applied') as applied,
           sum(t.messages * t.share) filter (where ${isFailure} and t.at > coalesce(a.at - interval '5 seconds', '-infinity')) as failed,
           sum(t.messages) filter (where ${isFailure} and t.minute > coalesce(a.minute, '-infinity')) as failed_since
-     from recent t where t.consumer = n.consumer) r
+     from recent t
+    where t.consumer = n.consumer and not (${isFailure} and ${isStoredSince})) r
  order by n.consumer`;
 
 interface StateRow extends Pick<ConsumerState, "consumer" | "lastAppliedMs" | "perMinute"> {

@@ -5,6 +5,7 @@ import { createAdmin, createInbox, quarantine, retryIn } from "../../src/index.t
 import { createLog } from "../../src/observe/log.ts";
 import { reportProgress } from "../../src/store/sources/progress.ts";
 import { listFailing } from "../../src/store/stuck/failing.ts";
+import { addToTally } from "../../src/store/tally.ts";
 import { keepLog } from "../support/log.ts";
 import { testStore } from "../operate/quarantine/support.ts";
 import { gate, until } from "../support/wait.ts";
@@ -91,6 +92,26 @@ test("an old backlog is not stuck while it drains, but it is when its handler ha
     hanging.map(({ count, waitsFor, cause }) => [count, waitsFor, cause]),
     [[20, "turn", undefined]],
   );
+});
+
+test("an archive that release 0.1.0 has filled is not stuck, but a message without an origin is", async (t) => {
+  const { pool, inbox, stuckLater } = await setUp(t);
+  await inbox.accept(message("1"));
+  await pool.query("update message set origin = 'payments[0]@7'");
+  assert.deepEqual(await stuckLater(), []);
+  await pool.query("update message set origin = null");
+  assert.deepEqual(await stuckLater(), ["1 turn no-process"]);
+});
+
+test("an archive stops failing when it stores again, but a consumer with a worker does not", async (t) => {
+  const { store, inbox, admin } = await setUp(t);
+  const state = async (): Promise<string | undefined> => (await admin.consumers())[0]?.state;
+  await addToTally(store, consumer, [{ producer: "shop", outcome: "failed", messages: 40, agoMs: 1_000 }]);
+  assert.equal(await state(), "failing");
+  await addToTally(store, consumer, [{ producer: "shop", outcome: "stored", messages: 1 }]);
+  assert.notEqual(await state(), "failing");
+  const work = inbox.work(() => undefined);
+  await until(async () => (await state()) === "failing").finally(() => work.stop());
 });
 
 test("an archive is not stuck, but a consumer whose worker has gone is", async (t) => {

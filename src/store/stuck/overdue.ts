@@ -5,17 +5,17 @@ import { decidedAt, runningQueues } from "./queue-names.ts";
  * effect_bundle_pkey.
  */
 const heads = `
-select s.slot, h.source, h.since from generate_series(0, 63) s (slot) cross join lateral (
-  (select w.source, greatest(w.stored_at, w.last_failed_at, ${decidedAt("w.digest")}) as since from inbox.waiting w
+select s.slot, h.source, h.digest, h.since from generate_series(0, 63) s (slot) cross join lateral (
+  (select w.source, w.digest, greatest(w.stored_at, w.last_failed_at, ${decidedAt("w.digest")}) as since from inbox.waiting w
     where w.queue = n.queue and w.slot = s.slot and w.state = 'ready' order by w.position limit 1)
   union all
-  (select w.source, w.due_at from inbox.waiting w
+  (select w.source, w.digest, w.due_at from inbox.waiting w
     where w.queue = n.queue and w.slot = s.slot and w.state = 'scheduled' order by w.due_at limit 1)
   union all
-  (select null, k.due_at from inbox.parked_key k
+  (select null, null, k.due_at from inbox.parked_key k
     where k.queue = n.queue and k.slot = s.slot and k.due_at < 'infinity' order by k.due_at limit 1)) h
 union all
-(select null, '', b.requested_at from inbox.effect_bundle b where b.queue = n.queue order by b.position limit 1)`;
+(select null, '', null, b.requested_at from inbox.effect_bundle b where b.queue = n.queue order by b.position limit 1)`;
 
 /** Whether anything of the queue had an outcome after the cut. By tally_pkey and worker_open. */
 const hasSettled = `(
@@ -26,10 +26,11 @@ const hasSettled = `(
               where r.queue = h.queue and r.closed_at is null and r.lease_until > statement_timestamp()
                 and (r.report ->> 'lastSentMs')::float8 < $2::float8))`;
 
-/** An archive stores the messages of a source, and has never had a worker. */
+/** An archive stores the messages of a source, and has never had a worker. Release 0.1.0 stored only their origin. */
 const isArchived = `(
   not exists (select from inbox.slot s where s.queue = h.queue)
-  and exists (select from inbox.source o where o.consumer = h.queue and o.source = h.source and o.source <> ''))`;
+  and (exists (select from inbox.source o where o.consumer = h.queue and o.source = h.source and o.source <> '')
+       or h.source = '' and exists (select from inbox.message m where m.digest = h.digest and m.origin is not null)))`;
 
 /**
  * The sources of the queues `$1` with something that has been ready for longer than `$2` milliseconds. `drains`: a worker has taken
@@ -41,7 +42,7 @@ select h.queue, h.source, (extract(epoch from statement_timestamp() - min(h.sinc
                         where s.queue = h.queue and s.slot = coalesce(h.slot, s.slot)
                           and (s.taken_at > cut.at or (s.leased_until > statement_timestamp() and ${hasSettled})))) as drains
   from (select statement_timestamp() - $2::float8 * interval '1 millisecond' as at) cut
-  join (select n.queue, h.slot, h.source, greatest(h.since, n.resumed_at) as since
+  join (select n.queue, h.slot, h.source, h.digest, greatest(h.since, n.resumed_at) as since
           from ${runningQueues} cross join lateral (${heads}) h) h on h.since < cut.at
  where not ${isArchived}
  group by h.queue, h.source`;
