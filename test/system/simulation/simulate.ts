@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { seededRandom } from "../../../examples/demo/random.ts";
 import { checkSafety } from "./check/safety.ts";
 import { viewOf } from "./check/view.ts";
@@ -6,6 +7,7 @@ import { destinationNames } from "./protocol.ts";
 import type { Stage } from "./stage.ts";
 import type { Journal } from "./world/journal.ts";
 import { decide } from "./world/operator.ts";
+import { sendOne } from "./world/producer.ts";
 import { leftOver, settle, waitingIds } from "./world/settle.ts";
 import { actions, deploy, setBroken, setPause } from "./world/steps.ts";
 import { GaveUp, World } from "./world/world.ts";
@@ -59,7 +61,11 @@ async function play(world: World): Promise<void> {
   await world.eventually("everything drains, and a healthy system reports nothing", async () => {
     await settle(world);
     const decided = await decide(world, random, true);
-    return decided > 0 ? { detail: `${decided} more entries are in quarantine` } : leftOver(world);
+    if (decided > 0) return { detail: `${decided} more entries are in quarantine` };
+    const left = await leftOver(world);
+    // Only a later success shows that failures have ended.
+    if (left?.detail.includes("consumer-failing")) await sendOne(world, random).then(() => sleep(2_000));
+    return left;
   });
   journal.note("all is done");
 }

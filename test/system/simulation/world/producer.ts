@@ -36,6 +36,12 @@ export async function sendBurst(world: World, random: Random): Promise<string> {
   return `${messages[0]!.body.id} and ${messages.length - 1} more by ${burst.way}, ${burst.keys} keys`;
 }
 
+/** Sends one sound message to the queue `orders`. */
+export function sendOne(world: World, random: Random): Promise<void> {
+  const burst: Burst = { way: "orders", keys: "many", faults: false, odd: 0, viewed: 0 };
+  return transmitAll(world, [record(world, burst.way, "original", newBody(world, random, burst))]);
+}
+
 /** Sends payloads again that were sent before, as a redrive of dead letters or a producer's replay does. */
 export async function redrive(world: World, random: Random): Promise<string> {
   const copies = [...world.journal.sent.values()].filter(() => random.chance(0.4));
