@@ -4,7 +4,13 @@ import { changeRetention } from "./move-horizons.ts";
 
 /** Whose ids: those of all effects, of a consumer's messages, or of its messages from one producer. */
 export type RetentionScope =
-  "effects" | { readonly consumer: string; readonly producer?: string | undefined };
+  | "effects"
+  | {
+      /** The consumer's name. */
+      readonly consumer: string;
+      /** Only the ids of this producer. */
+      readonly producer?: string | undefined;
+    };
 
 /** By primary key. A new row of a producer begins with what is already deleted of its consumer. */
 const setSql = `
