@@ -48,6 +48,10 @@ async function main(): Promise<void> {
     const { benchProtections } = await import("./protections.ts");
     return benchProtections({ json: args.json, quick: args.quick });
   }
+  if (positionals[0] === "tenants") {
+    const { benchTenants } = await import("./tenants/main.ts");
+    return benchTenants({ quick: args.quick });
+  }
   if (positionals[0] === "quarantine") {
     const { benchQuarantine } = await import("./quarantine.ts");
     return benchQuarantine({ json: args.json, entries: args.quick ? 20_000 : 100_000 });

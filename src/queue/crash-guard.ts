@@ -63,7 +63,7 @@ export class CrashGuard {
   /** Everything that this process runs goes through here, so that suspects can run while nothing else runs. */
   readonly gate = createGate();
   readonly #parts: CrashGuardParts;
-  readonly #decisions: ReturnType<typeof decisionFinisher>;
+  #decisions: ReturnType<typeof decisionFinisher>;
   #died = 0;
   #diedWithSuspects = 0;
   /** How many batches of `runTogether` are running. */
@@ -126,11 +126,12 @@ export class CrashGuard {
     });
   }
 
-  /** Unregisters the process, so that it does not count as dead. */
+  /** Unregisters the process, so that it does not count as dead. It may start again. */
   async stop(): Promise<void> {
     clearInterval(this.#timer);
     await this.#beating;
     await this.#decisions.stop();
+    this.#decisions = decisionFinisher(this.#parts.store, this.#parts.onError);
     await closeWorker(this.#parts.store, this.workerId).catch(this.#parts.onError);
   }
 

@@ -1,25 +1,17 @@
-import { alarmFrom, type OnProblem } from "../doctor/alarm.ts";
-import { invalidOption } from "../errors.ts";
+import type { OnProblem } from "../doctor/alarm.ts";
 import { showValue } from "../message/show-value.ts";
-import { createLog, type Logger } from "../observe/log.ts";
-import { CrashGuard } from "../queue/crash-guard.ts";
-import { checkStore } from "../store/check-store.ts";
-import { destinationQueue, relayQueue } from "../store/queue/queue-name.ts";
+import type { Logger } from "../observe/log.ts";
 import { openSlots } from "../store/queue/slots.ts";
 import { isSchemaStores, type SchemaStores } from "../store/many-schemas/schema-stores.ts";
 import type { Store } from "../store/store.ts";
 import { checkNames, type OptionNames } from "../options/known-options.ts";
-import { wholeNumber } from "../options/whole-number.ts";
-import { reportHealth, withProblem, withStuck, type DestinationHealth } from "./destination-health.ts";
-import { destinationSettings } from "./destination-settings.ts";
-import { DestinationWorker } from "./destination-worker.ts";
+import { reportRegularly, type DestinationHealth } from "./destination-health.ts";
 import type { DeliverFunction, Destination } from "./destination.ts";
 import { relayLimits, type RelayLimits } from "./limits.ts";
 import { pollForWork } from "./poll.ts";
-import type { RelayContext } from "./relay-context.ts";
 import { relayLife, type RelayLife } from "./relay-life.ts";
+import { relayParts } from "./relay-parts.ts";
 import { relaySchemas } from "./relay-schemas.ts";
-import { StoreWatch } from "./store-watch.ts";
 import { tuned } from "../util/tuning.ts";
 
 export interface RelayOptions {
@@ -70,38 +62,25 @@ export const createRelay = (options: RelayOptions): Relay =>
 export function createRelayWith(limits: RelayLimits, options: RelayOptions): Relay {
   checkNames("", options, optionNames);
   const { store } = options;
-  if (isSchemaStores(store)) return relaySchemas(limits, { ...options, store }, createRelayWith);
+  if (isSchemaStores(store)) return relaySchemas(limits, options, store);
   return createOneRelay(limits, options, store);
 }
 
 function createOneRelay(limits: RelayLimits, options: RelayOptions, store: Store): Relay {
-  checkStore(store);
-  const names = Object.keys(options.destinations ?? {});
-  if (names.length === 0) throw invalidOption("destinations must have at least one destination.");
-  const leaseMs = wholeNumber("workerLeaseMs", options.workerLeaseMs, 10_000, 100, 86_400_000);
-  const stopTimeoutMs = wholeNumber("stopTimeoutMs", options.stopTimeoutMs, 10_000, 0, 86_400_000);
-  const log = createLog(options.logger);
-  const watch = new StoreWatch(store, log, names.map(destinationQueue));
-  const alarm = alarmFrom(store, options.onProblem, log);
-  const guard = new CrashGuard({
+  const { context, workers, queues, alarm, stopTimeoutMs, report, health } = relayParts(
+    limits,
+    options,
     store,
-    queue: relayQueue,
-    // Shorter than the leases of slots: when the slots of a dead relay are free, the others know that it is dead.
-    leaseMs: Math.max(50, Math.floor(leaseMs / 3)),
-    maxCrashes: wholeNumber("maxCrashes", options.maxCrashes, 3, 1, 1_000),
-    onError: watch.failed,
-  });
-  const context: RelayContext = { store, guard, watch, leaseMs, limits, log };
-  const workers = names.map(
-    (name) => new DestinationWorker(destinationSettings(name, options.destinations[name]!), context),
   );
+  const { guard, watch, log } = context;
+  const names = workers.map(({ name }) => name);
   let stopPolling: () => void = () => undefined;
   let stopReporting: () => Promise<void> = () => Promise.resolve();
 
   async function start(): Promise<void> {
-    await openSlots(store, names.map(destinationQueue));
+    await openSlots(store, queues);
     await guard.start();
-    stopReporting = reportHealth(context, workers);
+    stopReporting = reportRegularly(report);
     for (const worker of workers) worker.start();
     stopPolling = pollForWork(context, workers);
     watch.start();
@@ -128,12 +107,6 @@ function createOneRelay(limits: RelayLimits, options: RelayOptions, store: Store
     wake() {
       for (const worker of workers) worker.wake();
     },
-    health: () =>
-      Object.fromEntries(
-        workers.map((worker) => [
-          worker.name,
-          withProblem(withStuck(worker, watch.stuck.found), watch.problem),
-        ]),
-      ),
+    health,
   };
 }

@@ -40,13 +40,11 @@ export function withStuck(reporter: Reporter, found: readonly Stuck[]): Destinat
   return stuck.length === 0 ? reporter.health() : { ...reporter.health(), stuck };
 }
 
-const everyMs = 2_000;
-
-/**
- * Writes the health of all destinations to the database every two seconds, for `inbox status`. Returns a function that writes it
- * a last time.
- */
-export function reportHealth(context: RelayContext, reporters: readonly Reporter[]): () => Promise<void> {
+/** Returns a function that writes the health of all destinations to the database, for `inbox status`. */
+export function healthReport(
+  context: RelayContext,
+  reporters: readonly Reporter[],
+): (closed: boolean) => Promise<void> {
   const { store, guard, watch } = context;
   const lastAsked = new Map<string, string | undefined>();
   const obey = async ({ destination, tryNow }: ReportAnswer): Promise<void> => {
@@ -54,12 +52,18 @@ export function reportHealth(context: RelayContext, reporters: readonly Reporter
       await reporters.find(({ name }) => name === destination)?.tryNow();
     lastAsked.set(destination, tryNow);
   };
-  const report = (closed: boolean): Promise<void> => {
+  return (closed) => {
     const healths = reporters.map((one) => ({ destination: one.name, ...one.health() }));
     return reportDestinations(store, guard.workerId, healths, closed)
       .then(async (answers) => void (await Promise.all(answers.map(obey))))
       .catch(watch.failed);
   };
+}
+
+const everyMs = 2_000;
+
+/** Reports every two seconds. Returns a function that reports a last time. */
+export function reportRegularly(report: (closed: boolean) => Promise<void>): () => Promise<void> {
   let reporting = report(false);
   const timer = setInterval(() => {
     reporting = reporting.then(() => report(false));

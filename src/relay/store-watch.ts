@@ -41,6 +41,11 @@ export class StoreWatch {
     ];
   }
 
+  /** Does the same once. Never rejects. */
+  async look(): Promise<void> {
+    await Promise.all([this.#locks.look(), this.stuck.look()]);
+  }
+
   stop(): void {
     this.#timers?.forEach(clearInterval);
   }

@@ -1,23 +1,16 @@
 import type { DestinationHealth } from "./destination-health.ts";
 
-export type Healths = Readonly<Record<string, DestinationHealth>>;
-
-export const nothingSent: DestinationHealth = Object.freeze({
-  state: "open",
-  inHand: 0,
-  sent: 0,
-  failed: 0,
-  lastSentMs: undefined,
-  pausedForMs: undefined,
-  lastError: undefined,
-  pausedRecipients: 0,
-});
+type Healths = Readonly<Record<string, DestinationHealth>>;
 
 /** How each destination is doing, as several relays see it. */
 export function sumHealths(list: readonly Healths[]): Healths {
   const sums: Record<string, DestinationHealth> = {};
   for (const [name, one] of list.flatMap((healths) => Object.entries(healths))) {
-    const sum = sums[name] ?? nothingSent;
+    const sum = sums[name];
+    if (sum === undefined) {
+      sums[name] = one;
+      continue;
+    }
     const stuck = [...(sum.stuck ?? []), ...(one.stuck ?? [])];
     sums[name] = {
       ...(stuck.length > 0 && { stuck }),

@@ -6,7 +6,11 @@ import type { Store } from "./store.ts";
 export interface CuttableStore {
   readonly store: Store;
   /** Closes all connections that are in use. So everything fails that waits for an answer, and nothing new begins. */
-  cut(): void;
+  readonly cut: () => void;
+  /** Lets new things begin again. */
+  readonly mend: () => void;
+  /** How many connections are in use. */
+  readonly inUse: () => number;
 }
 
 /** Without this, a schema or a statement that hangs would also keep those who want to stop. */
@@ -38,6 +42,8 @@ export function cuttableStore(store: Store): CuttableStore {
         };
       },
     },
+    mend: () => void (isCut = false),
+    inUse: () => used.size,
     cut() {
       isCut = true;
       for (const connection of used) connection.discard();

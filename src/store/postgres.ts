@@ -9,6 +9,7 @@ import { createSealer, type PayloadKeys } from "./sealer.ts";
 import { checkSchema } from "./schema/install.ts";
 import { quoteSchema } from "./schema/schema-name.ts";
 import { beginInTime } from "./many-schemas/in-time.ts";
+import { renewConnections } from "./many-schemas/renew-connections.ts";
 import { schemaStores, type SchemaOf, type SchemaStores } from "./many-schemas/schema-stores.ts";
 import type { Store } from "./store.ts";
 import { warnOfNames } from "../options/known-options.ts";
@@ -67,7 +68,8 @@ export function postgres(
   const { schemas = "*" } = options as ManySchemasOptions;
   // Many schemas may wait for the connections of one pool.
   const patient = { ...options, connectTimeoutMs: options.connectTimeoutMs ?? 30_000 };
-  const storeOf = (name: string): Store => storeIn(name, driver, patient, true);
+  const driverOf = renewConnections(driver);
+  const storeOf = (name: string): Store => storeIn(name, driverOf(name), patient, true);
   return schemaStores({ driver, schemaOf: schema, pattern: schemas, storeOf });
 }
 

@@ -5,6 +5,10 @@ export class Wake {
   #woken = false;
   #end: ((woken: boolean) => void) | undefined;
 
+  get isWaiting(): boolean {
+    return this.#end !== undefined;
+  }
+
   /** Resolves with true when woken, and with false after `forMs` milliseconds. One caller may wait at a time. */
   wait(forMs?: number): Promise<boolean> {
     if (this.#woken) {

@@ -1,11 +1,13 @@
 import { setMaxListeners } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
-import { ignore, type InboxError } from "../../errors.ts";
+import { hasCode, ignore, type InboxError } from "../../errors.ts";
+import { errorToLog } from "../../message/error-text.ts";
 import type { Message } from "../../message/message.ts";
 import { Permits } from "../../util/permits.ts";
-import { tour } from "../../queue/tour.ts";
-import { hasSlots } from "../../store/queue/slots.ts";
-import { lastPosition, waits } from "../../store/queue/waits.ts";
+import { Poller } from "../../queue/poller.ts";
+import type { Backlog } from "../../store/queue/backlog.ts";
+import { listenToAll, type Hints } from "../../store/queue/hints.ts";
+import { lastPosition } from "../../store/queue/waits.ts";
 import { withWork } from "../../store/queue/with-work.ts";
 import { inTime } from "../../store/many-schemas/in-time.ts";
 import type { Store } from "../../store/store.ts";
@@ -25,15 +27,17 @@ import { strayHandler } from "./stray.ts";
 import { sourceOfTaken } from "../routing/source-names.ts";
 import { Detour } from "./detour.ts";
 
-const roundMs = 5_000;
+const scanMs = 5_000;
 const answerMs = 2_000;
 /** A transaction that takes longer may wait for a lock. Then it no longer keeps its lane from other schemas. */
 const longTransactionMs = 2_000;
 /** Each takes connections. */
 const mostReturns = 2;
+const mostAsking = 3;
 const longReturnMs = 60_000;
 const drainPauseMs = 100;
-const tellMs = 5_000;
+/** For something that is done in each schema. */
+const forAllMs = 5_000;
 const mostNamed = 100;
 
 /**
@@ -51,6 +55,8 @@ export class AllSchemas implements Worker {
   readonly #schemas = new Map<string, OneSchema>();
   /** Those that messages have named, and that do not exist. */
   readonly #missing = new Set<string>();
+  #hints: Hints | undefined;
+  #polling: Promise<void> | undefined;
   #retired: InboxError | undefined;
 
   constructor(inboxes: SchemaInboxes, run: WorkerParts) {
@@ -65,8 +71,10 @@ export class AllSchemas implements Worker {
       lanes: 1,
     };
     const context = { ...run.context, settings, payloadSchema: undefined };
+    const options = { ...run.options, listen: false };
     // Only messages without a schema come here, so their failures say nothing about the deployment, and always count.
-    this.#home = createWorker({ ...run, context, handler: this.#stray, isEnding: () => true });
+    const home = createWorker({ ...run, context, options, handler: this.#stray, isEnding: () => true });
+    this.#home = home;
     this.stopping = this.#home.stopping;
     // All schemas listen, so more than ten listeners are not a leak.
     setMaxListeners(0, this.stopping);
@@ -75,6 +83,9 @@ export class AllSchemas implements Worker {
       run,
       stopping: this.stopping,
       lanes: new Permits(run.context.settings.lanes, longTransactionMs),
+      asking: new Permits(mostAsking, longTransactionMs),
+      host: home.asHost,
+      poller: this.#createPoller(inboxes),
       returns: new Permits(mostReturns, longReturnMs),
       onMissing: (schema) => {
         this.#schemas.delete(schema);
@@ -90,15 +101,14 @@ export class AllSchemas implements Worker {
 
   async start(): Promise<void> {
     await this.#home.start();
-    const { stores } = this.#shared;
-    const nameOf = (schema: string): string => detourName(this.#consumer, schema);
-    let kept: ReadonlySet<string> = new Set();
-    const begin = async (schemas: readonly string[]): Promise<void> => {
-      for (const schema of schemas) this.#missing.delete(schema);
-      if (schemas.length > 0) kept = new Set(await withWork(stores.home, schemas.map(nameOf), false));
-    };
-    const visit = (schema: string): Promise<void> => this.#visit(schema, kept.has(nameOf(schema)));
-    void tour({ stores, roundMs, begin, visit }, this.stopping);
+    const { stores, run, poller } = this.#shared;
+    this.#polling = poller.run();
+    if (run.options.listen === true && run.mode !== "store-only")
+      this.#hints = listenToAll(
+        stores.home,
+        this.#consumer,
+        (schema) => void this.#hinted(schema).catch(ignore),
+      );
   }
 
   submit(item: Item): void {
@@ -145,7 +155,7 @@ export class AllSchemas implements Worker {
   }
 
   listening(): boolean {
-    return this.#home.listening();
+    return this.#hints?.heard() === true;
   }
 
   async drained(): Promise<void> {
@@ -167,13 +177,15 @@ export class AllSchemas implements Worker {
   async tellStores(tell: (store: Store) => Promise<unknown>): Promise<void> {
     const { stores } = this.#shared;
     await tell(stores.home);
-    const tellAll = async (): Promise<void> => {
-      for (const [schema, { state }] of this.#schemas)
-        // Copies of what is kept elsewhere may still come, so the ids must not get older.
-        if (state === "idle" || state === "direct")
-          await within(tell(inTime(stores.storeOf(schema))).catch(ignore), answerMs);
-    };
-    await within(tellAll(), tellMs);
+    const endAt = performance.now() + forAllMs;
+    // Those that were left out last time come first.
+    for (const one of [...this.#schemas.values()].sort((a, b) => a.toldAt - b.toldAt)) {
+      if (performance.now() > endAt) return;
+      // Copies of what is kept elsewhere may still come, so the ids must not get older.
+      if (one.state === "behind" || one.state === "away") continue;
+      one.toldAt = performance.now();
+      await within(tell(inTime(stores.storeOf(one.schema))).catch(ignore), answerMs);
+    }
   }
 
   retired(): InboxError | undefined {
@@ -189,8 +201,20 @@ export class AllSchemas implements Worker {
     await this.#home.finish(giveBack);
   }
 
-  close(): Promise<void> {
-    return this.#home.close();
+  async close(): Promise<void> {
+    const { asking } = this.#shared;
+    this.stop();
+    this.#hints?.close();
+    await this.#polling;
+    const endAt = performance.now() + forAllMs;
+    const close = async (one: OneSchema): Promise<void> => {
+      if (performance.now() < endAt) await one.close();
+    };
+    await within(
+      Promise.all([...this.#schemas.values()].map((one) => asking.with(() => close(one)))),
+      forAllMs,
+    );
+    await this.#home.close();
   }
 
   get #consumer(): string {
@@ -218,26 +242,46 @@ export class AllSchemas implements Worker {
 
   /** Resolves with whether messages wait for a schema. One that does not answer may have some. */
   async #lookIfWaiting(schema: string, upTo: string | undefined): Promise<boolean> {
-    const { storeOf } = this.#shared.stores;
-    const isKept = await new Detour(this.#shared, schema).waits().catch(() => true);
+    const { storeOf, home } = this.#shared.stores;
+    const isKept = await new Detour(this.#shared, schema).waits(inTime(home)).catch(() => true);
     const isWaiting =
       isKept || (await this.#shared.run.router.waits(inTime(storeOf(schema)), upTo).catch(() => true));
-    if (isWaiting) this.#of(schema).look(isKept);
+    if (isKept) this.#of(schema).look(true);
+    else if (isWaiting) this.#of(schema).wake();
     return isWaiting;
   }
 
-  /** Called for one schema after another, so that messages are found that other processes have stored. */
-  async #visit(schema: string, isKept: boolean): Promise<void> {
-    const { stores, inboxOf } = this.#shared;
-    const store = inTime(stores.storeOf(schema));
-    if (!this.#schemas.has(schema) && !isKept && !(await hasSlots(store, this.#consumer))) return;
-    const one = this.#of(schema);
-    if (isKept) return one.look(true);
-    if (one.state !== "idle") return;
-    if (this.#shared.run.mode !== "store-only" && (await waits(store, this.#consumer))) return one.look();
-    const { upkeep } = inboxOf(schema).context;
-    upkeep.keepLike(this.context.upkeep);
-    await upkeep.used();
+  #createPoller({ stores }: SchemaInboxes): Poller {
+    const nameOf = (schema: string): string => detourName(this.#consumer, schema);
+    const begin = async (schemas: readonly string[]): Promise<void> => {
+      const listed = new Set(schemas);
+      for (const schema of schemas) this.#missing.delete(schema);
+      for (const [schema, one] of this.#schemas) if (!listed.has(schema)) one.lookError = undefined;
+      const kept = new Set(await withWork(inTime(stores.home), schemas.map(nameOf), false));
+      for (const schema of schemas)
+        if (kept.has(nameOf(schema)) && !this.stopping.aborted) this.#of(schema).look(true);
+    };
+    const visit = async (schema: string, [backlog]: readonly Backlog[]): Promise<void> => {
+      const { hasSlots, dueInMs, awaitsSender } = backlog!;
+      if (hasSlots || dueInMs !== undefined || awaitsSender || this.#schemas.has(schema))
+        await this.#of(schema).visit(backlog!);
+    };
+    const failed = (schema: string, error: unknown): void => {
+      if (hasCode(error, "consumer-retired")) return this.#shared.onRetired(error as InboxError);
+      // The worker of `home` reports that.
+      if (this.#shared.host.isAway()) return;
+      const text = `Could not look for waiting messages in schema "${schema}": ${errorToLog(error)}`;
+      const one = this.#schemas.get(schema);
+      if (one !== undefined) one.lookError = text;
+      this.context.settings.log.repeated("warn", "look", text);
+    };
+    return new Poller({ stores, queues: [this.#consumer], scanMs, begin, visit, failed }, this.stopping);
+  }
+
+  async #hinted(schema: string): Promise<void> {
+    const { stores } = this.#shared;
+    if (schema === "" || schema === stores.home.schema) this.#home.wake();
+    else if ((await stores.has(schema)) && !this.stopping.aborted) this.#of(schema).wake();
   }
 
   #of(schema: string): OneSchema {

@@ -2,6 +2,7 @@ import { InboxError } from "../../errors.ts";
 import type { Message } from "../../message/message.ts";
 import { waits, waitsOf } from "../../store/queue/waits.ts";
 import { inTime } from "../../store/many-schemas/in-time.ts";
+import type { Store } from "../../store/store.ts";
 import { batch } from "../handler.ts";
 import type { Inbox } from "../inbox.ts";
 import type { Processed } from "../outcome.ts";
@@ -29,16 +30,15 @@ export class Detour {
   }
 
   /** Whether messages for this handler wait here, stored by any process. */
-  async waits(): Promise<boolean> {
-    const home = inTime(this.#shared.stores.home);
-    const sources = await this.#sources();
+  async waits(home: Store): Promise<boolean> {
+    const sources = await this.#sources(home);
     return sources === "all"
       ? waits(home, this.#name)
       : waitsOf(home, this.#name, { sources, attended: "all" });
   }
 
-  #sources(): Promise<Sources> {
-    return this.#shared.run.router.sourcesIn(inTime(this.#shared.stores.home), this.#name);
+  #sources(home: Store): Promise<Sources> {
+    return this.#shared.run.router.sourcesIn(home, this.#name);
   }
 
   /** Stores messages behind those that are here. Never rejects. */
@@ -59,7 +59,7 @@ export class Detour {
       return [];
     });
     await this.#shared.returns.with(async () => {
-      const taken = await this.#sources();
+      const taken = await this.#sources(inTime(this.#shared.stores.home));
       if (signal.aborted || taken.length === 0) return;
       const sources = taken === "all" ? undefined : taken;
       const work = this.#inbox.work(handler, { untilDrained: true, listen: false, workerLeaseMs, sources });

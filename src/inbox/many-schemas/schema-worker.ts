@@ -1,16 +1,16 @@
 import { ignore } from "../../errors.ts";
 import type { Message } from "../../message/message.ts";
-import { waits } from "../../store/queue/waits.ts";
-import { cuttableStore } from "../../store/cuttable-store.ts";
+import { cuttableStore, type CuttableStore } from "../../store/cuttable-store.ts";
+import { openSlots } from "../../store/queue/slots.ts";
+import { refuseRetired } from "../../store/replay/retire-consumer.ts";
 import { within } from "../../util/within.ts";
 import { notBegun } from "../run/acknowledgements.ts";
-import type { Trouble } from "../report/health.ts";
 import type { Item } from "../item.ts";
 import { withProtection } from "../lane-context.ts";
 import { newItem } from "../new-item.ts";
 import type { Processed } from "../outcome.ts";
 import { answer, settle } from "../settle.ts";
-import { createWorker, type Worker } from "../worker/worker.ts";
+import { createWorker, type OneWorker } from "../worker/worker.ts";
 import type { Detour } from "./detour.ts";
 import { isAway, isPausedAlone, type SchemasRun } from "./schemas-run.ts";
 import { shareLanes } from "./share-lanes.ts";
@@ -18,41 +18,43 @@ import { sourceOfTaken } from "../routing/source-names.ts";
 
 /** After so long without an outcome, the schema may be away. */
 const patienceMs = 2_000;
-const longestStartMs = 10_000;
 const lastAnswersMs = 1_000;
-const idleMs = 20_000;
+const nextLookMs = 1_000;
 
-/** The ordinary worker of one schema, and what it has in hand. */
+/** The worker that a schema has while it has work, and what it has in hand. */
 export class SchemaWorker {
   readonly #shared: SchemasRun;
   readonly #schema: string;
   readonly #onMoved: () => void;
-  readonly #worker: Worker;
-  readonly #cut: () => void;
+  readonly #worker: OneWorker;
+  readonly #cuttable: CuttableStore;
   /** In the order they came. The value is the outcome of a message that the worker did not take. */
   readonly #inHand = new Map<Item, Processed | undefined>();
   readonly #closing = new AbortController();
-  readonly #timer: NodeJS.Timeout;
+  readonly startedAt = performance.now();
   #movedAt = performance.now();
+  #lookedAt = -Infinity;
+  /** How many of its statements wait for their turn. */
+  #waiting = 0;
   #looking: Promise<void> | undefined;
   #emptying: Promise<void> = Promise.resolve();
+  #isStarted = false;
   #isAway = false;
 
   /** `onMoved`: called when a message was settled, or when the schema goes away. */
   constructor(shared: SchemasRun, schema: string, onMoved: () => void) {
-    const { run, inboxOf, lanes } = shared;
+    const { run, inboxOf, host } = shared;
     const { settings, inFlight, afterOutage } = run.context;
     const { context, wakers } = inboxOf(schema);
-    const { store, cut } = cuttableStore(context.store);
     this.#shared = shared;
     this.#schema = schema;
     this.#onMoved = onMoved;
-    this.#cut = cut;
+    this.#cuttable = cuttableStore(context.store);
     this.#worker = createWorker({
       ...run,
       context: {
         ...withProtection(context, settings.protect),
-        store: shareLanes(store, lanes),
+        store: shareLanes(this.#cuttable.store, shared, (by) => (this.#waiting += by)),
         inFlight,
         async afterOutage() {
           const isBack = await afterOutage();
@@ -60,14 +62,13 @@ export class SchemaWorker {
           return isBack;
         },
       },
-      // It would take a connection for each schema.
-      options: { ...run.options, listen: false },
       wakers,
-      onRetired: onMoved,
+      host,
+      onPendingSettled: (processed) => {
+        run.onPendingSettled(processed);
+        this.#moved(true);
+      },
     });
-    this.#timer = setInterval(() => {
-      if (this.isStuck) this.#look();
-    }, patienceMs).unref();
   }
 
   /** How many messages it takes now. */
@@ -75,9 +76,14 @@ export class SchemaWorker {
     return Math.max(0, this.#share - this.#inHand.size);
   }
 
-  /** Whether it has had messages in hand for a while, and settled none. */
+  /** Whether it has nothing to do. */
+  get isIdle(): boolean {
+    return this.#inHand.size === 0 && this.#worker.isIdle();
+  }
+
+  /** Whether it has had work for a while, and settled nothing. */
   get isStuck(): boolean {
-    return this.#inHand.size > 0 && this.#quietMs >= patienceMs;
+    return !this.isIdle && performance.now() - this.#movedAt >= patienceMs;
   }
 
   /** Messages from the waiting queue of the schema that are in hand. */
@@ -91,48 +97,46 @@ export class SchemaWorker {
     return Math.ceil((maxInHand ?? context.settings.lanes * context.settings.maxBatch * 2) / 4);
   }
 
-  get #quietMs(): number {
-    return performance.now() - this.#movedAt;
+  /** Rejects if the schema is away, its tables do not fit, or the consumer is retired. */
+  async start(hasSlots: boolean): Promise<void> {
+    const starting = this.#start(hasSlots);
+    while (!(await within(starting, lastAnswersMs)) && !this.#shared.stopping.aborted) this.check();
   }
 
-  /** Rejects if the schema is away or its tables do not fit. */
-  async start(): Promise<void> {
-    const { run, stopping } = this.#shared;
-    // Then `close` does not wait for answers.
-    this.#isAway = true;
-    const starting = this.#worker.start();
-    while (!(await within(starting, patienceMs)) && !stopping.aborted)
-      if (this.#quietMs > longestStartMs || (await isAway(this.#shared, this.#schema)))
-        throw new Error("it does not answer");
-    this.#isAway = false;
-    this.#worker.context.upkeep.keepLike(run.context.upkeep);
+  async #start(hasSlots: boolean): Promise<void> {
+    const { mode, context } = this.#shared.run;
+    const { store, name, upkeep } = this.#worker.context;
+    upkeep.keepLike(context.upkeep);
+    await this.#worker.start();
+    if (mode !== "store-only") await refuseRetired(store, name.consumer);
+    if (mode !== "store-only" && !hasSlots) await openSlots(store, [name.consumer]);
+    this.#isStarted = true;
   }
 
-  /** Whether it has had nothing to do for a while, and nothing waits in the schema. */
-  async isIdle(): Promise<boolean> {
-    if (this.#inHand.size > 0 || this.pendingInHand > 0 || this.#quietMs < idleMs) return false;
-    if (this.#shared.run.mode === "store-only") return true;
-    // Others would see waiting messages and nobody who works on them.
-    this.#movedAt = performance.now();
-    const { store, name } = this.#worker.context;
-    return !(await waits(store, name.consumer).catch(() => true));
+  /** There may be something to take from the waiting queue. */
+  wake(): void {
+    if (this.isIdle) this.#movedAt = performance.now();
+    this.#worker.wake();
   }
 
-  trouble(): Trouble {
-    return this.#worker.trouble();
+  /** Whether its lanes wait for the schema. */
+  get waitsForStore(): boolean {
+    return this.#worker.trouble().status === "store-away";
   }
 
-  /** Throws if the schema does not answer or is paused, or if another consumer took over from this one. */
+  /** Call it regularly. Throws if the schema does not answer or is paused. */
   check(): void {
-    const retired = this.#worker.retired();
-    if (retired !== undefined) throw retired;
     if (this.#isAway) throw new Error("it does not answer");
-    if (this.isStuck && isPausedAlone(this.#shared, this.#schema)) throw new Error("it is paused");
+    // Other schemas have the connections, which says nothing about this one.
+    if (this.#waiting > 0 && this.#cuttable.inUse() === 0) this.#movedAt = performance.now();
+    if (!this.isStuck || this.#shared.run.context.pause.isOn) return;
+    if (isPausedAlone(this.#shared, this.#schema)) throw new Error("it is paused");
+    if (performance.now() - this.#lookedAt >= patienceMs) this.#look();
   }
 
   /** Handles a message, or stores it first. */
   submit(item: Item): void {
-    if (this.#inHand.size === 0) this.#movedAt = performance.now();
+    if (this.isIdle) this.#movedAt = performance.now();
     this.#inHand.set(item, undefined);
     const onSettled = (processed: Processed): void => this.#settled(item, processed);
     this.#worker.submit({ ...item, onSettled });
@@ -150,7 +154,6 @@ export class SchemaWorker {
   async close(): Promise<readonly Item[]> {
     const { context } = this.#worker;
     const longestMs = (this.#shared.run.options.stopTimeoutMs ?? 10_000) + lastAnswersMs;
-    clearInterval(this.#timer);
     this.#closing.abort();
     this.#worker.stop();
     const giveBack = (items: readonly Item[]): void => {
@@ -160,8 +163,8 @@ export class SchemaWorker {
       .finish(giveBack)
       .then(() => this.#worker.close())
       .catch(ignore);
-    const isClosed = !this.#isAway && (await within(closed, longestMs));
-    if (!isClosed) this.#cut();
+    const isClosed = this.#isStarted && !this.#isAway && (await within(closed, longestMs));
+    if (!isClosed) this.#cuttable.cut();
     await within(closed, lastAnswersMs);
     const left = [...this.#inHand.keys()];
     this.#inHand.clear();
@@ -197,8 +200,14 @@ export class SchemaWorker {
 
   #answer(item: Item, processed: Processed): void {
     this.#inHand.delete(item);
-    this.#movedAt = performance.now();
     answer(this.#worker.context, item, processed);
+    this.#moved(processed.outcome === "stored");
+  }
+
+  /** `hasChangedQueue`: the poller must find out when the next waiting message is due. */
+  #moved(hasChangedQueue: boolean): void {
+    this.#movedAt = performance.now();
+    if (hasChangedQueue) this.#shared.poller.lookIn(this.#schema, nextLookMs);
     this.#onMoved();
   }
 
@@ -207,6 +216,7 @@ export class SchemaWorker {
     if (this.#closing.signal.aborted) return;
     this.#looking ??= isAway(this.#shared, this.#schema).then((away) => {
       this.#looking = undefined;
+      this.#lookedAt = performance.now();
       if (this.#closing.signal.aborted) return;
       this.#isAway = away;
       if (away) return this.#onMoved();

@@ -1,5 +1,6 @@
 import type { InboxError } from "../../errors.ts";
 import type { Permits } from "../../util/permits.ts";
+import type { Poller } from "../../queue/poller.ts";
 import { tableLocks } from "../../store/locks.ts";
 import { ping } from "../../store/ping.ts";
 import { inTime } from "../../store/many-schemas/in-time.ts";
@@ -9,7 +10,7 @@ import { within } from "../../util/within.ts";
 import type { Inbox } from "../inbox.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Wakers } from "../worker/wakers.ts";
-import type { WorkerParts } from "../worker/worker.ts";
+import type { Host, WorkerParts } from "../worker/worker.ts";
 import type { KnownHandlers } from "../routing/known-handlers.ts";
 
 /** The ordinary inbox of one schema. */
@@ -31,8 +32,12 @@ export interface SchemaInboxes {
 export interface SchemasRun extends SchemaInboxes {
   readonly run: WorkerParts;
   readonly stopping: AbortSignal;
+  readonly host: Host;
+  readonly poller: Poller;
   /** For transactions. */
   readonly lanes: Permits;
+  /** For waiting in the line of the pool. */
+  readonly asking: Permits;
   /** For schemas that get back what was kept for them. */
   readonly returns: Permits;
   /** Called when all messages of a schema that does not exist are kept in `home`. */
@@ -41,12 +46,14 @@ export interface SchemasRun extends SchemaInboxes {
   readonly onRetired: (error: InboxError) => void;
 }
 
-const answerMs = 2_000;
 const handOverMs = 10_000;
 
-/** Whether a schema answers soon. */
+/** Whether a schema answers soon. The server measures the time, so a wait for a connection does not count. */
 export const answers = (store: Store): Promise<boolean> =>
-  within(ping(inTime(store)), answerMs).catch(() => false);
+  ping(inTime(store)).then(
+    () => true,
+    () => false,
+  );
 
 /** Whether a schema is locked or does not answer, although `home` does. Otherwise the whole database is away, or the pool is full. */
 export async function isAway({ stores }: SchemaInboxes, schema: string): Promise<boolean> {

@@ -1,21 +1,32 @@
-import type { Permits } from "../../util/permits.ts";
 import type { Store } from "../../store/store.ts";
+import type { Permits } from "../../util/permits.ts";
+import type { SchemasRun } from "./schemas-run.ts";
 
-/** The same store, whose transactions wait for a permit. So the runs of all schemas together use as many lanes as one. */
-export const shareLanes = (store: Store, lanes: Permits): Store => ({
-  ...store,
-  async begin(name, options) {
-    const giveBack = await lanes.take();
-    try {
-      const tx = await store.begin.call(this, name, options);
-      return {
-        ...tx,
-        commit: () => tx.commit().finally(giveBack),
-        rollback: (reason) => tx.rollback(reason).finally(giveBack),
-      };
-    } catch (error) {
-      giveBack();
-      throw error;
-    }
-  },
-});
+/**
+ * The same store, which takes turns with those of other schemas. So all schemas together use as many lanes as one, and do not crowd
+ * the application out of the pool. `onWait`: called with 1 when a wait for a turn begins, and with -1 when it ends.
+ */
+export function shareLanes(store: Store, { lanes, asking }: SchemasRun, onWait: (by: number) => void): Store {
+  const turn = (permits: Permits): Promise<() => void> => {
+    onWait(1);
+    return permits.take().finally(() => onWait(-1));
+  };
+  return {
+    ...store,
+    connect: (timeoutMs) => turn(asking).then((giveBack) => store.connect(timeoutMs).finally(giveBack)),
+    async begin(name, options) {
+      const giveBack = await turn(lanes);
+      try {
+        const tx = await store.begin.call(this, name, options);
+        return {
+          ...tx,
+          commit: () => tx.commit().finally(giveBack),
+          rollback: (reason) => tx.rollback(reason).finally(giveBack),
+        };
+      } catch (error) {
+        giveBack();
+        throw error;
+      }
+    },
+  };
+}

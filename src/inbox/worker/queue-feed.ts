@@ -36,6 +36,8 @@ export interface QueueFeedParts {
   readonly workerId: string;
   readonly leaseMs: number;
   readonly onSettled: (processed: Processed) => void;
+  /** Whether it looks only when it is woken, because a poller looks for it. */
+  readonly isPolled: boolean;
 }
 
 const shortestIdleMs = 50;
@@ -86,8 +88,13 @@ export class QueueFeed {
     return this.#inHand;
   }
 
+  /** Whether it does nothing until it is woken or looks again. */
+  get isIdle(): boolean {
+    return this.#wake.isWaiting && this.#inHand === 0 && this.#timers.size === 0;
+  }
+
   async start(): Promise<void> {
-    await this.#report.update(this.#parts.router.taker);
+    if (!this.#parts.isPolled) await this.#report.update(this.#parts.router.taker);
     this.#feeding = this.#feed();
   }
 
@@ -144,7 +151,9 @@ export class QueueFeed {
   }
 
   async #feed(): Promise<void> {
+    const { isPolled } = this.#parts;
     let idleMs = shortestIdleMs;
+    if (isPolled) await this.#wake.wait();
     while (!this.#stopped) {
       await this.#parts.context.pause.refresh();
       const most = this.#mostInHand();
@@ -153,7 +162,7 @@ export class QueueFeed {
         continue;
       }
       const mayHaveMore = await this.#take(most);
-      const woken = mayHaveMore || (await this.#wake.wait(idleMs));
+      const woken = mayHaveMore || (await this.#wake.wait(isPolled ? undefined : idleMs));
       idleMs = woken ? shortestIdleMs : Math.min(this.#longestIdleMs, idleMs * 2);
     }
   }
@@ -171,7 +180,7 @@ export class QueueFeed {
     const { context, router, isEnding, wakeOthers } = this.#parts;
     try {
       await router.refresh();
-      await this.#report.update(router.taker);
+      if (!this.#parts.isPolled) await this.#report.update(router.taker);
       const sources = await router.sourcesIn(context.store, context.name.consumer);
       const isPaused = context.pause.isOn;
       if (!isPaused) await this.#prober.probe(sources, isEnding());

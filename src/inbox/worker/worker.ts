@@ -111,6 +111,25 @@ export interface WorkerParts {
   readonly onPendingSettled: (processed: Processed) => void;
   /** Called when the worker stops because the consumer is retired. */
   readonly onRetired?: (() => void) | undefined;
+  /** Set for the worker of one of many schemas. It then has no timers, and looks for waiting messages only when it is woken. */
+  readonly host?: Host | undefined;
+}
+
+/** What the worker of the schema `inbox` does for those of other schemas. */
+export interface Host {
+  /** It is the process that dies, so one heartbeat serves all schemas. */
+  readonly guard: CrashGuard;
+  /** Gives no connection during an outage, nor to a new server before the run has looked what it lacks. */
+  readonly store: Store;
+  /** Whether there is an outage. */
+  readonly isAway: () => boolean;
+}
+
+/** A worker for one store. */
+export interface OneWorker extends Worker {
+  readonly asHost: Host;
+  /** Whether it has nothing to do for the waiting queue now. */
+  isIdle(): boolean;
 }
 
 export type CreateWorker = (parts: WorkerParts) => Worker;
@@ -126,8 +145,9 @@ export function createWorker({
   router,
   isEnding,
   givesBack = () => false,
+  host,
   ...told
-}: WorkerParts): Worker {
+}: WorkerParts): OneWorker {
   const { settings, store, name } = context;
   const leaseMs = wholeNumber("workerLeaseMs", options.workerLeaseMs, 10_000, 100, 86_400_000);
   const stopTimeoutMs = wholeNumber("stopTimeoutMs", options.stopTimeoutMs, 10_000, 0, 86_400_000);
@@ -153,18 +173,20 @@ export function createWorker({
   let hints: Hints | undefined;
   let forget: () => void = ignore;
   let retired: InboxError | undefined;
-  const guard = new CrashGuard({
-    store,
-    queue: name.consumer,
-    leaseMs,
-    maxCrashes: settings.maxCrashes,
-    onError(error) {
-      if (hasCode(error, "consumer-retired")) return retire(error as InboxError);
-      // If the database is away, the lanes log that.
-      if (isStoreAway(error)) return;
-      settings.log.repeated("warn", "worker", `The worker's own row was not updated: ${errorToLog(error)}`);
-    },
-  });
+  const guard =
+    host?.guard ??
+    new CrashGuard({
+      store,
+      queue: name.consumer,
+      leaseMs,
+      maxCrashes: settings.maxCrashes,
+      onError(error) {
+        if (hasCode(error, "consumer-retired")) return retire(error as InboxError);
+        // If the database is away, the lanes log that.
+        if (isStoreAway(error)) return;
+        settings.log.repeated("warn", "worker", `The worker's own row was not updated: ${errorToLog(error)}`);
+      },
+    });
   const { gate } = guard;
   const inLane: LaneContext = {
     ...running,
@@ -187,6 +209,7 @@ export function createWorker({
     workerId: guard.workerId,
     leaseMs,
     onSettled: told.onPendingSettled,
+    isPolled: host !== undefined,
   });
   const acceptor: SourceAcceptor | undefined =
     mode === "inline"
@@ -253,10 +276,13 @@ export function createWorker({
   return {
     context: running,
     hasOneStore: true,
+    asHost: { guard, store: servers.forStoring(watch), isAway: () => watch.away() },
+    isIdle: () => feed.isIdle,
     stopping: stopping.signal,
     async start() {
-      forget = wakers.add(() => feed.wake());
       leavePool = share.reserve();
+      if (host !== undefined) return context.pause.load(servers.learning()).then(() => feed.start());
+      forget = wakers.add(() => feed.wake());
       context.upkeep.begin();
       await router.start();
       if (mode === "store-only") return ping(servers.learning());
@@ -297,6 +323,7 @@ export function createWorker({
       forget();
       leavePool();
       hints?.close();
+      if (host !== undefined) return feed.close();
       await context.upkeep.end();
       await feed.close();
       await guard.stop();

@@ -31,7 +31,11 @@ export interface Driver {
    * name. Rejects if it gets no connection, and calls `onLost` if it loses it. Missing if the driver cannot
    * open such a connection.
    */
-  listen?(channel: string, onNotification: () => void, onLost: () => void): Promise<() => void>;
+  listen?(
+    channel: string,
+    onNotification: (payload: string) => void,
+    onLost: () => void,
+  ): Promise<() => void>;
   /**
    * A driver with one connection beside the pool, which it opens when it is needed, until `close` is called. Missing
    * if the driver cannot open such a connection.

@@ -7,17 +7,32 @@ import { query, type StoreCore } from "../connection.ts";
 export const channelOf = (schema: string, queue: string): string =>
   `inbox_${createHash("sha256").update(`${schema}\0${queue}`).digest("hex").slice(0, 32)}`;
 
+/** Stands for all schemas in the name of a channel. Its notifications name the schema. */
+const anySchema = "*";
+
 /**
  * Tells the workers of all processes that something was stored. Runs in a transaction after the one that stored
  * it, because transactions that notify wait for each other when they commit.
  */
 export async function hint(store: StoreCore, queue: string): Promise<void> {
-  await query(store, "select pg_notify($1::text, '')", [channelOf(store.schema, queue)]);
+  const values = [channelOf(store.schema, queue), channelOf(anySchema, queue), store.schema];
+  await query(store, "select pg_notify($1::text, ''), pg_notify($2::text, $3::text)", values);
 }
 
 /** Calls `onHint` when there may be something to take, until it is closed. Takes a connection of its own. Never throws. */
 export const listen = (store: StoreCore, queue: string, onHint: () => void): Hints =>
-  new Hints(store, queue, onHint);
+  new Hints({ store, queue, channel: channelOf(store.schema, queue) }, onHint);
+
+/** The same for all schemas of the database. `onHint` gets the name that the sender gave, or an empty one after a new start. */
+export const listenToAll = (store: StoreCore, queue: string, onHint: (schema: string) => void): Hints =>
+  new Hints({ store, queue, channel: channelOf(anySchema, queue) }, onHint);
+
+/** Where to listen. */
+export interface HintsPlace {
+  readonly store: StoreCore;
+  readonly queue: string;
+  readonly channel: string;
+}
 
 const beatEveryMs = 30_000;
 const answerMs = 5_000;
@@ -31,7 +46,8 @@ const delays: Delays = { delayMs: 1_000, factor: 2, maxDelayMs: 300_000, jitter:
 export class Hints {
   readonly #store: StoreCore;
   readonly #queue: string;
-  readonly #onHint: () => void;
+  readonly #channel: string;
+  readonly #onHint: (schema: string) => void;
   /** Which connection it listens on. What an earlier one reports does not count. */
   #turn = 0;
   #failures = 0;
@@ -39,7 +55,8 @@ export class Hints {
   #timer: NodeJS.Timeout | undefined;
   #end: () => void = () => undefined;
 
-  constructor(store: StoreCore, queue: string, onHint: () => void) {
+  constructor({ store, queue, channel }: HintsPlace, onHint: (schema: string) => void) {
+    this.#channel = channel;
     this.#store = store;
     this.#queue = queue;
     this.#onHint = onHint;
@@ -65,19 +82,18 @@ export class Hints {
     const lost = (): void => {
       if (turn === this.#turn) this.#again();
     };
-    const onNotification = (): void => {
+    const onNotification = (schema: string): void => {
       if (turn !== this.#turn) return;
       this.#heard = true;
       this.#failures = 0;
       this.#later(beatEveryMs, () => this.#beat());
-      this.#onHint();
+      this.#onHint(schema);
     };
     try {
-      const channel = channelOf(this.#store.schema, this.#queue);
-      const end = await this.#store.driver.listen!(channel, onNotification, lost);
+      const end = await this.#store.driver.listen!(this.#channel, onNotification, lost);
       if (turn !== this.#turn) return end();
       this.#end = end;
-      this.#onHint();
+      this.#onHint("");
       this.#beat();
     } catch {
       lost();

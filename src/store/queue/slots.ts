@@ -1,5 +1,5 @@
 import { numberArray, textArray } from "../array.ts";
-import { onlyValue, query, type StoreCore } from "../connection.ts";
+import { query, type StoreCore } from "../connection.ts";
 import type { Lease } from "./stored-message.ts";
 
 /** By primary key: 64 rows, once for each queue. */
@@ -31,13 +31,6 @@ returning s.slot, s.lease_token::text as token`;
 export async function openSlots(store: StoreCore, queues: readonly string[]): Promise<void> {
   await query(store, openSlotsSql, [textArray(queues)]);
 }
-
-/** By primary key. */
-const hasSlotsSql = "select exists (select from inbox.slot where queue = $1::text)";
-
-/** Whether a worker of this queue has ever started. */
-export const hasSlots = (store: StoreCore, queue: string): Promise<boolean> =>
-  onlyValue(query(store, hasSlotsSql, [queue]));
 
 /** Prolongs leases and resolves with those that are still held. */
 export const renew = (

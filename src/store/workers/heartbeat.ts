@@ -17,7 +17,7 @@ select subject ->> 'successor' as successor from inbox.decision where queue = $1
 const renewSql = `
 insert into inbox.worker as w (id, queue, lease_until, careful, release)
 values ($1::text::uuid, $2::text, statement_timestamp() + $3::int * interval '1 millisecond', $4::boolean, $5::text)
-on conflict (id, queue, source) do update set lease_until = excluded.lease_until, careful = excluded.careful`;
+on conflict (id, queue, source) do update set lease_until = excluded.lease_until, careful = excluded.careful, closed_at = null`;
 
 /** By `worker_open`: unclean deaths of the last hour. By `decision_unfinished`: whether there is one. */
 const diedSql = `

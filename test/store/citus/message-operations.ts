@@ -24,7 +24,8 @@ import { LogNotes } from "../../../src/store/logs/settled-records.ts";
 import { markEnd, takeLog } from "../../../src/store/logs/take-log.ts";
 import { ping } from "../../../src/store/ping.ts";
 import { destinationQueue } from "../../../src/store/queue/queue-name.ts";
-import { hasSlots, openSlots, renew } from "../../../src/store/queue/slots.ts";
+import { readBacklogs } from "../../../src/store/queue/backlog.ts";
+import { openSlots, renew } from "../../../src/store/queue/slots.ts";
 import { take } from "../../../src/store/queue/take.ts";
 import { putOffMessage } from "../../../src/store/queue/put-off.ts";
 import { clearSuspects, findSuspects, markSuspects } from "../../../src/store/workers/suspects.ts";
@@ -319,7 +320,7 @@ export const messageOperations: Operations = {
   },
   "look at a schema": async ({ store }) => {
     await ping(store);
-    return hasSlots(store, "accounting");
+    return readBacklogs(store, ["accounting", ">mail"]);
   },
   "mark suspects": async ({ store }) => {
     const mark = { workerId: randomWorker(), queue: "accounting", digests: [stored("x").digest] };

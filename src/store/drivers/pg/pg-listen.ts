@@ -4,7 +4,8 @@ import type { PgPoolLike } from "./pg-client.ts";
 interface PgListener {
   connect(): Promise<unknown>;
   query(text: string): Promise<unknown>;
-  on(event: "notification" | "end" | "error", listener: () => void): unknown;
+  on(event: "notification", listener: (notification: { readonly payload?: string }) => void): unknown;
+  on(event: "end" | "error", listener: () => void): unknown;
   end(): Promise<unknown>;
 }
 
@@ -12,13 +13,13 @@ interface PgListener {
 export async function pgListen(
   pool: PgPoolLike,
   channel: string,
-  onNotification: () => void,
+  onNotification: (payload: string) => void,
   onLost: () => void,
 ): Promise<() => void> {
   const Client = pool.Client as new (config: unknown) => PgListener;
   const client = new Client(pool.options);
   const end = (): void => void client.end().catch(() => undefined);
-  client.on("notification", onNotification);
+  client.on("notification", ({ payload = "" }) => onNotification(payload));
   client.on("end", onLost);
   client.on("error", onLost);
   try {

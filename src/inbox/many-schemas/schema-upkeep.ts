@@ -1,0 +1,82 @@
+import { stuckLookMs } from "../../doctor/stuck-watch.ts";
+import { ignore } from "../../errors.ts";
+import { finishDecisions } from "../../store/quarantine/finish-decisions.ts";
+import type { Backlog } from "../../store/queue/backlog.ts";
+import { reportTaker } from "../../store/queue/routes.ts";
+import { closeWorker, heartbeat } from "../../store/workers/heartbeat.ts";
+import type { LaneContext } from "../lane-context.ts";
+import { RouteReport } from "../routing/route-report.ts";
+import type { SchemasRun } from "./schemas-run.ts";
+
+/** A schema without messages gets its background jobs in one of so many scans. */
+const scansForJobs = 10;
+const scansOfLease = 6;
+
+/** What the timers of an ordinary worker do, for a schema that has none. It happens when the poller comes by. */
+export class SchemaUpkeep {
+  readonly #shared: SchemasRun;
+  readonly #context: LaneContext;
+  /** At random, so that the schemas do not all come in the same scan. */
+  #jobsAt: number;
+  #reportedAt = -Infinity;
+  #isRegistered = false;
+
+  constructor(shared: SchemasRun, context: LaneContext) {
+    this.#shared = shared;
+    this.#context = context;
+    this.#jobsAt = performance.now() + Math.random() * scansForJobs * shared.poller.scanMs;
+  }
+
+  /** Records use and counts, and begins cleanup and alerts, if that is due. Never rejects. */
+  async runJobs(): Promise<void> {
+    this.#jobsAt = performance.now() + scansForJobs * this.#shared.poller.scanMs;
+    this.#context.upkeep.keepLike(this.#shared.run.context.upkeep);
+    await this.#context.upkeep.used();
+  }
+
+  /** `isBusy`: the schema has had a worker for a while. Rejects if the schema is away, or the consumer is retired. */
+  async visit({ dueInMs, awaitsSender }: Backlog, isBusy: boolean): Promise<void> {
+    const { stuck } = this.#context.upkeep;
+    const isNeeded = (isBusy || dueInMs !== undefined) && this.#shared.run.mode !== "store-only";
+    const now = performance.now();
+    if (now >= this.#jobsAt || isBusy) await this.runJobs();
+    if (!isNeeded) await this.#leave();
+    else if (!this.#isRegistered) await this.#register();
+    if (now - this.#reportedAt < stuckLookMs || !(isNeeded || awaitsSender || stuck.found.length > 0)) return;
+    const isFirst = this.#reportedAt === -Infinity;
+    this.#reportedAt = now;
+    if (isNeeded && !isFirst) await this.#register();
+    await stuck.look();
+    if (isNeeded && !isFirst) await new RouteReport(this.#context, this.#workerId).warnOfUnrouted();
+  }
+
+  /** Call it when the run ends. `hadMessages`: recently, so that there may be new problems to tell. Never rejects. */
+  async close(hadMessages: boolean): Promise<void> {
+    await this.#leave().catch(ignore);
+    if (!hadMessages) return;
+    await this.runJobs();
+    this.#context.upkeep.begin();
+    await this.#context.upkeep.end();
+  }
+
+  get #workerId(): string {
+    return this.#shared.host.guard.workerId;
+  }
+
+  /** Otherwise others would see waiting messages, and nobody who works on them. */
+  async #register(): Promise<void> {
+    const { poller, run, stopping } = this.#shared;
+    const { store, name } = this.#context;
+    const leaseMs = Math.max(3 * stuckLookMs, scansOfLease * poller.scanMs);
+    const own = { workerId: this.#workerId, queue: name.consumer, leaseMs, careful: false };
+    const { hasDecisions } = await heartbeat(store, own);
+    this.#isRegistered = true;
+    await reportTaker(store, this.#workerId, run.router.taker);
+    if (hasDecisions) await finishDecisions(store, stopping);
+  }
+
+  async #leave(): Promise<void> {
+    if (this.#isRegistered) await closeWorker(this.#context.store, this.#workerId);
+    this.#isRegistered = false;
+  }
+}

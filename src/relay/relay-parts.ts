@@ -1,0 +1,61 @@
+import { alarmFrom, type Alarm } from "../doctor/alarm.ts";
+import { invalidOption } from "../errors.ts";
+import { createLog } from "../observe/log.ts";
+import { wholeNumber } from "../options/whole-number.ts";
+import { CrashGuard } from "../queue/crash-guard.ts";
+import { checkStore } from "../store/check-store.ts";
+import { destinationQueue, relayQueue } from "../store/queue/queue-name.ts";
+import type { Store } from "../store/store.ts";
+import type { RelayOptions } from "./create-relay.ts";
+import { healthReport, withProblem, withStuck, type DestinationHealth } from "./destination-health.ts";
+import { destinationSettings } from "./destination-settings.ts";
+import { DestinationWorker } from "./destination-worker.ts";
+import type { RelayLimits } from "./limits.ts";
+import type { RelayContext } from "./relay-context.ts";
+import { StoreWatch } from "./store-watch.ts";
+
+/** What a relay has for one schema. */
+export interface RelayParts {
+  readonly context: RelayContext;
+  readonly workers: readonly DestinationWorker[];
+  /** Those of the destinations. */
+  readonly queues: readonly string[];
+  readonly alarm: Alarm | undefined;
+  readonly stopTimeoutMs: number;
+  /** Writes the health of all destinations to the database. `closed`: for the last time. Never rejects. */
+  readonly report: (closed: boolean) => Promise<void>;
+  readonly health: () => Readonly<Record<string, DestinationHealth>>;
+}
+
+/** Checks the options and makes the parts. Starts nothing. */
+export function relayParts(limits: RelayLimits, options: RelayOptions, store: Store): RelayParts {
+  checkStore(store);
+  const names = Object.keys(options.destinations ?? {});
+  if (names.length === 0) throw invalidOption("destinations must have at least one destination.");
+  const leaseMs = wholeNumber("workerLeaseMs", options.workerLeaseMs, 10_000, 100, 86_400_000);
+  const stopTimeoutMs = wholeNumber("stopTimeoutMs", options.stopTimeoutMs, 10_000, 0, 86_400_000);
+  const log = createLog(options.logger);
+  const queues = names.map(destinationQueue);
+  const watch = new StoreWatch(store, log, queues);
+  const alarm = alarmFrom(store, options.onProblem, log);
+  const guard = new CrashGuard({
+    store,
+    queue: relayQueue,
+    // Shorter than the leases of slots: when the slots of a dead relay are free, the others know that it is dead.
+    leaseMs: Math.max(50, Math.floor(leaseMs / 3)),
+    maxCrashes: wholeNumber("maxCrashes", options.maxCrashes, 3, 1, 1_000),
+    onError: watch.failed,
+  });
+  const context: RelayContext = { store, guard, watch, leaseMs, limits, log };
+  const workers = names.map(
+    (name) => new DestinationWorker(destinationSettings(name, options.destinations[name]!), context),
+  );
+  const health: RelayParts["health"] = () =>
+    Object.fromEntries(
+      workers.map((worker) => [
+        worker.name,
+        withProblem(withStuck(worker, watch.stuck.found), watch.problem),
+      ]),
+    );
+  return { context, workers, queues, alarm, stopTimeoutMs, report: healthReport(context, workers), health };
+}

@@ -1,0 +1,45 @@
+import { textArray } from "../array.ts";
+import { query, type StoreCore } from "../connection.ts";
+
+/** What a queue holds for its workers. */
+export interface Backlog {
+  readonly queue: string;
+  /** When there is something to take, in milliseconds. 0: now. `undefined`: nothing waits, except for a decision. */
+  readonly dueInMs: number | undefined;
+  /** Whether a sender was told within the last day to deliver a message again. */
+  readonly awaitsSender: boolean;
+  /** Whether a worker of the queue has ever started. */
+  readonly hasSlots: boolean;
+}
+
+/**
+ * One probe of each index while nothing waits, and otherwise one for each slot: `effect_bundle_pkey`, `waiting_ready`,
+ * `waiting_spared`, `waiting_scheduled`, `parked_key_due`, `attempt_awaited` and `slot_pkey`. If the clock went back, nobody knows what
+ * is due. It calls no function, because each server process would compile it for each schema.
+ */
+const backlogSql = `
+select q.name as queue,
+       case when exists (select from inbox.effect_bundle b where b.queue = q.name)
+              or (select true from inbox.waiting w where w.queue = q.name and w.state = 'ready' order by w.slot, w.position limit 1)
+              or (select true from inbox.waiting w
+                   where w.queue = q.name and w.state = 'scheduled' and w.last_code = 'consumer-failing' order by w.source limit 1)
+            then 0
+            when (select true from inbox.waiting w where w.queue = q.name and w.state = 'scheduled' order by w.slot, w.due_at limit 1)
+              or (select true from inbox.parked_key k where k.queue = q.name and k.due_at < 'infinity' order by k.slot, k.due_at limit 1)
+            then (select greatest(0, extract(epoch from min(least(
+                           (select min(w.due_at) from inbox.waiting w
+                             where w.queue = s.queue and w.slot = s.slot and w.state = 'scheduled'),
+                           (select min(k.due_at) from inbox.parked_key k
+                             where k.queue = s.queue and k.slot = s.slot and k.due_at < 'infinity'),
+                           case when s.whole_at > statement_timestamp() then statement_timestamp() end))
+                         - statement_timestamp()) * 1000)
+                    from inbox.slot s where s.queue = q.name)
+       end::float8 as "dueInMs",
+       exists (select from inbox.attempt a
+                where a.queue = q.name and a.awaited is not null and a.at > statement_timestamp() - interval '1 day') as "awaitsSender",
+       exists (select from inbox.slot s where s.queue = q.name) as "hasSlots"
+  from unnest($1::text::text[]) as q (name)`;
+
+/** Finds out with one statement what these queues hold. */
+export const readBacklogs = (store: StoreCore, queues: readonly string[]): Promise<readonly Backlog[]> =>
+  query<Backlog>(store, backlogSql, [textArray(queues)]);
