@@ -31,7 +31,8 @@ create table price (sku text primary key, price int);
 create table payment (id serial, amount int);
 create table payment_view (id text);
 create table balances_v3 (account text, payments int);
-create table invoice as select 'in_1' as id, false as paid;
+create table invoice as select 'in_1' as id, false as paid, false as voided;
+create table processed_messages (message_id text primary key);
 create table api_user as select 'u' as id, 'o' as organisation, 't' as token;
 create table payment_sent as select 's1' as no, '{}' as body, '2026-11-02Z'::timestamptz as sent_at`;
 

@@ -5,9 +5,9 @@ import { releasedExamples } from "./released-examples.ts";
 
 const notInstalled = /^Cannot find module '(@confluentinc|@platformatic|\.)\//;
 
-test("the examples in the documents of both releases compile under strict", () => {
-  const examples = [...releasedExamples("1416288"), ...releasedExamples("4b8679f")];
-  assert.equal(examples.length, 116);
+test("the examples in the documents of all releases compile under strict", () => {
+  const examples = releasedExamples();
+  assert.equal(examples.length, 132);
   const errors = errorsOfEach(examples.map(({ program }) => program));
   const unexpected = examples.flatMap(({ name, untyped }, i) =>
     errors[i]!.filter((text) => !notInstalled.test(text) && !untyped?.test(text)).map(

@@ -26,10 +26,10 @@ const unique = `examples_${randomBytes(8).toString("hex")}`;
 const folder = join(root, ".cache", unique);
 const load = (name: string): Promise<unknown> => import(pathToFileURL(join(folder, `${name}.mjs`)).href);
 
-test("the examples in the documents of both releases run", async (t) => {
+test("the examples in the documents of all releases run", async (t) => {
   const platformatic = platformaticPath(t);
   if (platformatic === undefined || confluentFor(t) === undefined) return;
-  const examples = [...releasedExamples("1416288"), ...releasedExamples("4b8679f")];
+  const examples = releasedExamples();
   onTestEnd(t, () => rmSync(folder, { recursive: true, force: true }));
   await buildAll(examples, {
     "@platformatic/kafka": platformatic,
@@ -143,6 +143,8 @@ async function run(
     for (const listener of signalled()) await (listener as () => unknown)();
   }
   const { declared, default: exported } = (await loading) as { declared: Declared; default: unknown };
+  // Its shutdown may go on in a callback.
+  if (/SIGTERM.*pool\.end/.test(text)) await until(() => (declared["pool"] as pg.Pool).ending);
   for (const part of [declared.relay, declared.worker]) await part?.stop?.();
 
   if (prints !== undefined) assert.match(printed.join("\n"), prints);

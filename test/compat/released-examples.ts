@@ -57,6 +57,24 @@ const at = Math.floor(Date.now() / 1000), signature = createHmac("sha256", secre
 ${post('{ "stripe-signature": `t=${at},v1=${signature}` }', event)}`,
   applies: 1,
 };
+const standardWebhook: Setting = {
+  after: `const at = new Date();
+${post(`{ "webhook-id": "1", "webhook-timestamp": String(Math.floor(+at / 1000)), "webhook-signature": webhook.sign("1", at, '${event}') }`, event)}`,
+  applies: 1,
+};
+const paying: Setting = {
+  after: "console.log(await pay(message), await pay(message));",
+  prints: /^thank you not paid yet$/,
+};
+/** Two consumers get one message, and their handler is wrapped so that it runs once. */
+const onlyOnce = (wrapped: string, applies: number): Setting => ({
+  after: `let calls = 0;
+const count = () => void calls++;
+for (const consumer of ["one", "two"]) await createInbox({ store, consumer }).process(message, ${wrapped});
+console.log(calls);`,
+  prints: /^1$/,
+  applies,
+});
 const keyed: Setting = {
   after: post(`{ "idempotency-key": '"k"', authorization: "Bearer t" }`, event).repeat(2),
   prints: /^201\n201$/,
@@ -145,11 +163,7 @@ console.log(await handler({ Records }));`,
   ...Object.fromEntries([1, 2, 3, 4, 5, 6].map((i) => [`4b8679f drivers ${i}`, { applies: 1 }])),
   // The generated client is not there for the compiler.
   "4b8679f drivers 0": { applies: 1, untyped: /'db' is|'order' does not exist/ },
-  "4b8679f http 1": {
-    after: `const at = new Date();
-${post(`{ "webhook-id": "1", "webhook-timestamp": String(Math.floor(+at / 1000)), "webhook-signature": webhook.sign("1", at, '${event}') }`, event)}`,
-    applies: 1,
-  },
+  "4b8679f http 1": standardWebhook,
   "4b8679f http 2": keyed,
   "4b8679f many-schemas 0": {
     before: `import { migrate } from "transactional-inbox";
@@ -159,10 +173,7 @@ for (const schema of ["tenant_7", "tenant_8"]) await migrate(new pg.Pool({ conne
   "4b8679f outbox 0": { after: 'await placeOrder("o1", "ann@example.com");' },
   "4b8679f outbox 2": { after: "await receive(message);", applies: 1 },
   "4b8679f outbox 4": { after: "createRelay({ ...relay, store, destinations });" },
-  "4b8679f outbox 5": {
-    after: "console.log(await pay(message), await pay(message));",
-    prints: /^thank you not paid yet$/,
-  },
+  "4b8679f outbox 5": paying,
   "4b8679f retention 1": { prints: /^restore 10 4$/ },
   "4b8679f testing 1": { after: "console.log(cases.length);", prints: /^[1-9]/ },
   "4b8679f watching 0": { before: "const pino = () => console;" },
@@ -171,13 +182,49 @@ for (const schema of ["tenant_7", "tenant_8"]) await migrate(new pg.Pool({ conne
     after: "await inbox.process(message, work);\nconsole.log(counts);",
     prints: /'applied' => 1/,
   },
+
+  "a35947f0 adopting 0": onlyOnce("withOldTable(count)", 2),
+  "a35947f0 adopting 1": onlyOnce("withOldConsumer(inbox, count)", 3),
+  "a35947f0 adopting 2": {
+    after: `let calls = 0;
+const handler = withOldProducer(inbox, () => void calls++);
+for (const producer of ["payments", "checkout"]) await inbox.process({ ...message, producer }, handler);
+console.log(calls);`,
+    prints: /^1$/,
+    applies: 2,
+  },
+  "a35947f0 decoding 0": { before: 'process.env.REGISTRY_URL = "http://127.0.0.1:1";' },
+  "a35947f0 handlers 4": {
+    after: `await inbox.process({ ...message, type: "invoice.voided", key: "in_1" }, invoices);`,
+    applies: 1,
+  },
+  "a35947f0 handlers 5": {
+    after: "await inbox.process(message, (_, { tx }) => console.log(currentTx.getStore() === tx));",
+    prints: /^true$/,
+  },
+  "a35947f0 handlers 6": {
+    after:
+      'cache.set("a", 1);\nawait inbox.process({ ...message, key: "a" }, close);\nconsole.log(cache.size);',
+    prints: /^0$/,
+    applies: 1,
+  },
+  "a35947f0 http 1": standardWebhook,
+  "a35947f0 http 3": { ...stripe, after: stripe.after!.replace("await receiver(", "await POST(") },
+  "a35947f0 outbox 2": { after: "await receive(message);", applies: 1 },
+  "a35947f0 outbox 5": paying,
 };
 
 /** Two alternatives that declare the same name, and use nothing of the package. */
 const notAProgram = "1416288 drivers 5";
 
-/** All TypeScript and JavaScript blocks of a release. */
-export function releasedExamples(commit: Released): readonly Example[] {
+/** The TypeScript and JavaScript blocks of all releases. Of 0.2.0, only those that it added or changed. */
+export function releasedExamples(): readonly Example[] {
+  const earlier = [...examplesOf("1416288"), ...examplesOf("4b8679f")];
+  const known = new Set(earlier.map(({ text }) => text));
+  return [...earlier, ...examplesOf("a35947f0").filter(({ text }) => !known.has(text))];
+}
+
+function examplesOf(commit: Released): readonly Example[] {
   const folder = releasedPackage(commit);
   const pages = readdirSync(join(folder, "docs"))
     .filter((name) => name.endsWith(".md"))
