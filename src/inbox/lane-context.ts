@@ -96,7 +96,7 @@ export function createContext(
   const settings = settingsFrom(options, limits);
   const { consumer } = options;
   checkStore(options.store);
-  const store = storeWith(options.store, settings.orm);
+  const store = storeWith(options.store, settings.orm, (text) => settings.log.warnOnce(text));
   const mode = fingerprintMode(options.fingerprint);
   const { log } = settings;
   store.driver.warnThrough?.((text) => log.warnOnce(text));

@@ -37,7 +37,12 @@ export const drizzle: OrmKind<Database, Database> = {
   isTransaction: (given) => isDatabase(given) && hasMethods(given, "rollback"),
   connectionOf: (db) => db._.session.client,
   driverOf: (db) => (typeof db._.session.client === "function" ? "postgres" : "pg"),
-  configured: (db) => ifConfigured(db._.session.client),
+  // Drizzle changes how a client of postgres.js converts times and JSON, so that one always has settings.
+  configured: ({
+    _: {
+      session: { client },
+    },
+  }) => (typeof client === "function" ? client : ifConfigured(client)),
   on(db, tx, work) {
     let sent = false;
     const query: Queries["query"] = (text, values) => {

@@ -4,6 +4,7 @@ import { test } from "node:test";
 import { EntitySchema, MikroORM, type EntityManager } from "@mikro-orm/postgresql";
 import { PrismaPg } from "@prisma/adapter-pg";
 import { drizzle, type NodePgDatabase } from "drizzle-orm/node-postgres";
+import { drizzle as drizzleOnPostgresJs } from "drizzle-orm/postgres-js";
 import knex, { type Knex } from "knex";
 import { sql as kyselySql, type Kysely } from "kysely";
 import pg from "pg";
@@ -98,6 +99,21 @@ test("the settings of an ORM's own connections apply to its handlers", async (t)
     );
     assert.deepEqual(result?.rows, [{ path }]);
   }
+});
+
+test("Drizzle on a second client of postgres.js keeps that client's settings, or the inbox warns", async (t) => {
+  const { url, schema, inboxWith } = await testInbox(t);
+  const store = postgres(postgresJsClient(t, url), { schema });
+  const own = drizzleOnPostgresJs(postgresJsClient(t, url, { connection: { search_path: "yonder" } }));
+  const text = "select current_setting('search_path') as path, timestamp '2026-01-02' as at";
+  const { result } = await inboxWith({ store, orm: own }).process(message("m"), async (_, { db }) => [
+    ...(await (db as unknown as typeof own).execute(text)),
+  ]);
+  assert.deepEqual(result, [{ path: "yonder", at: "2026-01-02 00:00:00" }]);
+
+  const { logger, logged } = keepLog();
+  inboxWith({ store, logger, orm: drizzleOnPostgresJs(postgresJsClient(t, url, { fetch_types: false })) });
+  assert.match(String(logged), /without the settings of Drizzle's own/);
 });
 
 test("an ORM whose pool leads to another database works on the store's", async (t) => {

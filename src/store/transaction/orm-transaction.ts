@@ -2,21 +2,33 @@ import { ignore } from "../../errors.ts";
 import type { Connecting, OwnConnections } from "../../orm/orm-kind.ts";
 import type { Orm } from "../../orm/orm.ts";
 import { connectInTime } from "../drivers/connect-in-time.ts";
-import type { DriverConnection } from "../drivers/driver.ts";
+import { driverFor } from "../drivers/detect.ts";
+import type { Driver, DriverConnection } from "../drivers/driver.ts";
 import { leaveGoneServers } from "../drivers/gone-server.ts";
 import { poolOver } from "../drivers/pg/orm-pool.ts";
-import type { PgPoolLike } from "../drivers/pg/pg-client.ts";
 import { pgDriver } from "../drivers/pg/pg.ts";
 import type { Store } from "../store.ts";
 import { openedTransaction, type Opened } from "./opened-transaction.ts";
 
 /** The same store, whose transactions use the ORM's pool if the ORM takes no connection from ours, or has settings of its own. */
-export function storeWith(store: Store, orm: Orm | undefined): Store {
+export function storeWith(store: Store, orm: Orm | undefined, warn: (text: string) => void): Store {
   if (orm === undefined) return store;
   if (orm.on === undefined) return openedBy(store, orm);
   const pool = orm.configured();
   if (pool === undefined || pool === store.driver.pool || store.lanePool !== undefined) return store;
-  return onPool(store, pool);
+  const options = { prepare: store.driver.prepares };
+  let driver: Driver;
+  try {
+    driver =
+      "acquire" in pool ? pgDriver(poolOver(pool as OwnConnections), options) : driverFor(pool, options);
+  } catch (error) {
+    warn(
+      `Handlers use the store's connections, without the settings of ${orm.name}'s own. ${(error as Error).message}`,
+    );
+    return store;
+  }
+  driver.warnThrough?.(warn);
+  return onPool(store, leaveGoneServers(driver));
 }
 
 const databaseSql =
@@ -32,9 +44,7 @@ async function databaseOf(connecting: Promise<DriverConnection>): Promise<string
 }
 
 /** The inbox begins and commits, on a client of the ORM. If that leads to another database, as in a test, the store's pool is used. */
-function onPool(store: Store, ofOrm: object): Store {
-  const pool = "acquire" in ofOrm ? poolOver(ofOrm as OwnConnections) : (ofOrm as PgPoolLike);
-  const driver = leaveGoneServers(pgDriver(pool, { prepare: store.driver.prepares }));
+function onPool(store: Store, driver: Driver): Store {
   /** The servers that the store has checked, which it does when it connects. */
   const checked = new Set<string | undefined>();
   let isSame: boolean | undefined;
