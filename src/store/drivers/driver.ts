@@ -6,11 +6,6 @@ import type { HandlerFormat, QueryResult } from "../statement.ts";
  */
 export interface Driver {
   readonly name: string;
-  /**
-   * Whether statements that are sent without waiting travel together. Otherwise they are sent one after
-   * another.
-   */
-  readonly pipelined: boolean;
   /** Whether it may prepare statements under names. */
   readonly prepares?: boolean;
   /** How many connections the pool can give; `undefined` if that is unknown. */

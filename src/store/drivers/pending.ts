@@ -1,6 +1,7 @@
 import { InboxError } from "../../errors.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import type { HandlerFormat, QueryResult } from "../statement.ts";
+import type { TransactionStatus } from "./driver.ts";
 
 /** A statement that has no answer yet. */
 export interface PendingStatement {
@@ -16,17 +17,13 @@ export interface Wire {
   send(statement: PendingStatement): void;
   /** How many statements are not answered yet. */
   unanswered(): number;
+  status(): TransactionStatus;
   /** Rejects every statement that is not answered, and stops listening. */
   close(error: Error): void;
 }
 
-/** How a wire reports to its connection. */
-export interface WireEvents {
-  /** The connection cannot be used any more, or its state is in doubt. */
-  lost(cause: unknown): void;
-  /** The status letter of ReadyForQuery. */
-  ready(status: string | undefined): void;
-}
+/** Called by a wire when its connection cannot be used any more, or its state is in doubt. */
+export type OnLost = (cause: unknown) => void;
 
 const maxParameters = 65_535;
 

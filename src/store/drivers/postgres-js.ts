@@ -52,7 +52,6 @@ export function postgresJsDriver(sql: PostgresJsLike): Driver {
   const seen = { dateStyle: "", backends: new WeakMap<object, Backend>() };
   return {
     name: "postgres",
-    pipelined: sql.options.prepare !== false,
     maxConnections: sql.options.max,
     pool: sql,
     warnThrough: (given) => void (warn = given),

@@ -58,7 +58,6 @@ describe("silent connections", { concurrency: 4 }, () => {
         let taken = 0;
         const counting: Driver = {
           name: plain.name,
-          pipelined: plain.pipelined,
           maxConnections: plain.maxConnections,
           async connect(timeoutMs) {
             taken++;

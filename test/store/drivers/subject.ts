@@ -16,7 +16,6 @@ export interface OpenOptions {
 /** One way to give the inbox its connections, to be held against the contract. */
 export interface Subject {
   readonly name: string;
-  readonly pipelined: boolean;
   /** Whether to test pg's query_timeout, which takes seconds. */
   readonly queryTimeout: boolean;
   /** Whether a session is the server's, and not lent by a pooler from transaction to transaction. */
@@ -43,7 +42,6 @@ function pgPool(t: Scope, url: string, options: OpenOptions, pipeline: boolean):
 
 export const pgPlain: Subject = {
   name: "pg",
-  pipelined: true,
   queryTimeout: true,
   direct: true,
   open: (t, url, options = {}) => pgDriver(pgPool(t, url, options, false)),
@@ -59,7 +57,6 @@ export const pgPipelined: Subject = {
 export const pgWrapped: Subject = {
   ...pgPlain,
   name: "wrapped pg",
-  pipelined: false,
   open(t, url, options = {}) {
     const pool = pgPool(t, url, options, false);
     const wrap = (client: pg.PoolClient): PgClientLike => ({
@@ -68,7 +65,6 @@ export const pgWrapped: Subject = {
       removeListener: (event: string, listener: (error: Error) => void) =>
         client.removeListener(event, listener),
       release: (error) => client.release(error),
-      getTransactionStatus: () => client.getTransactionStatus(),
     });
     const wrapped: PgPoolLike = {
       connect: async () => wrap(await pool.connect()),
@@ -91,7 +87,6 @@ export function postgresJsClient(
 
 export const postgresJs: Subject = {
   name: "postgres.js",
-  pipelined: true,
   queryTimeout: false,
   direct: true,
   open: (t, url, options = {}) => postgresJsDriver(postgresJsClient(t, url, { max: options.max ?? 4 })),
@@ -110,7 +105,6 @@ export const postgresJs4: Subject = {
 export const postgresJsUnprepared: Subject = {
   ...postgresJs,
   name: "postgres.js without prepare",
-  pipelined: false,
   open: (t, url, options = {}) =>
     postgresJsDriver(postgresJsClient(t, url, { max: options.max ?? 4, prepare: false })),
 };

@@ -7,28 +7,36 @@ import {
   withEarlier,
   type PendingStatement,
   type Wire,
-  type WireEvents,
+  type OnLost,
 } from "../pending.ts";
+import { transactionWatch } from "../transaction-watch.ts";
 
 /**
  * Sends the statements of a client one after another, through its public `query`: for `pg.native`, and for
  * clients in a wrapper that hides the protocol. pg deprecates a `query` while another one is running.
  */
-export function pgChain(client: PgClientLike, events: WireEvents, mayName: boolean): Wire {
+export function pgChain(client: PgClientLike, lost: OnLost, mayName: boolean): Wire {
   const waiting: PendingStatement[] = [];
   let running: PendingStatement | null = null;
   const ownTypes: TypeParsers | undefined = client.getTypeParser && {
     getTypeParser: (typeId) => ownParser(typeId) ?? client.getTypeParser!(typeId, "text"),
   };
+  const watch = transactionWatch();
   let closedBy: Error | null = null;
 
   return {
     send(statement) {
       if (closedBy) return statement.reject(closedBy);
+      try {
+        checkJson(statement.values);
+      } catch (error) {
+        return statement.reject(error);
+      }
       waiting.push(statement);
       if (!running) void run();
     },
     unanswered: () => waiting.length + (running ? 1 : 0),
+    status: watch.status,
     close(error) {
       if (closedBy) return;
       closedBy = error;
@@ -52,14 +60,13 @@ export function pgChain(client: PgClientLike, events: WireEvents, mayName: boole
           ...(format && { fields }),
         });
         const results = [answer].flat().map(resultOf);
-        events.ready(client.getTransactionStatus?.() ?? undefined);
-        statement.resolve(withEarlier(results.pop()!, results));
+        const last = results.pop()!;
+        watch.succeeded(text, last.command);
+        statement.resolve(withEarlier(last, results));
       } catch (error) {
-        if (endsTheConnection(error) || isBegin(statement.text)) events.lost(error);
+        if (endsTheConnection(error) || isBegin(statement.text)) lost(error);
         else {
-          // pg rejects before it has read the new state. In any case, an error aborts an open transaction.
-          const said = client.getTransactionStatus?.() ?? undefined;
-          events.ready(said === "T" ? "E" : said);
+          watch.failed(statement.text);
           statement.reject(error);
         }
       }
@@ -75,6 +82,12 @@ export function pgChain(client: PgClientLike, events: WireEvents, mayName: boole
 function endsTheConnection(error: unknown): boolean {
   const { code, severity } = error as { code?: unknown; severity?: unknown };
   if (severity === "FATAL" || severity === "PANIC") return true;
-  if (typeof code === "string" && /^[0-9A-Z]{5}$/.test(code)) return endsTheSession(code);
-  return !(error instanceof TypeError || error instanceof RangeError);
+  return typeof code !== "string" || !/^[0-9A-Z]{5}$/.test(code) || endsTheSession(code);
+}
+
+/** Throws where pg would. If pg 8.11 cannot convert a value, it sends no Sync, and the client never answers again. */
+function checkJson(value: unknown): void {
+  if (Array.isArray(value)) value.forEach(checkJson);
+  else if (value instanceof Object && !ArrayBuffer.isView(value) && !("toPostgres" in value))
+    JSON.stringify(value);
 }

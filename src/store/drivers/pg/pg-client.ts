@@ -107,16 +107,7 @@ interface QueryClass {
   readonly prototype: { prepare?: unknown };
 }
 
-/**
- * Whether statements of this client class can be sent in flights. False for `pg.native` and for wrapped
- * clients.
- */
-export function hasFlights(clientClass: unknown): boolean {
-  const Query = (clientClass as { Query?: QueryClass } | undefined)?.Query;
-  return typeof Query?.prototype?.prepare === "function";
-}
-
-/** The parts of `client` that flights need, or null if one is missing. */
+/** The parts of `client` that flights need, or null if one is missing, as with `pg.native` and wrappers. */
 function flightParts(client: PgClientLike): PgFlightParts | null {
   const inner = client as unknown as {
     connection?: PgProtocol;
@@ -127,8 +118,9 @@ function flightParts(client: PgClientLike): PgFlightParts | null {
   };
   const protocol = inner.connection;
   if (typeof protocol?.on !== "function" || typeof protocol.stream?.write !== "function") return null;
-  if (typeof inner.getTypeParser !== "function" || !hasFlights(inner.constructor)) return null;
-  const Query = (inner.constructor as { Query: QueryClass }).Query;
+  const { Query } = inner.constructor as { Query?: QueryClass };
+  if (typeof inner.getTypeParser !== "function" || typeof Query?.prototype?.prepare !== "function")
+    return null;
   const toWire = valueMapperOf(Query);
   if (!toWire || typeof client.readyForQuery !== "boolean" || !protocol.parsedStatements) return null;
   return {

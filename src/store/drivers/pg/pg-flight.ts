@@ -1,8 +1,9 @@
 import { AsyncResource } from "node:async_hooks";
 import { setImmediate } from "node:timers";
 import type { QueryResult } from "../../statement.ts";
+import type { TransactionStatus } from "../driver.ts";
 import { ownParser } from "../own-types.ts";
-import { isOutOfDate, withEarlier, type PendingStatement, type Wire, type WireEvents } from "../pending.ts";
+import { isOutOfDate, withEarlier, type PendingStatement, type Wire, type OnLost } from "../pending.ts";
 import type { PgField, PgFlightParts } from "./pg-client.ts";
 import { begins, groupsOf, hasBegin, wordingOf, type Entry, type Group } from "./pg-groups.ts";
 import { unnamed } from "./pg-kept-statements.ts";
@@ -19,21 +20,18 @@ import type { WireValue } from "./pg-messages.ts";
  *
  * If a tracer has wrapped the client's `query`, each statement has a Sync and a call of `query` of its own, so it gets a span.
  */
-export function pgFlights(
-  parts: PgFlightParts,
-  options: { readonly initialStatus: string | null; readonly mayName: boolean },
-  events: WireEvents,
-): Wire {
+export function pgFlights(parts: PgFlightParts, lost: OnLost, mayName: boolean): Wire {
   const { protocol, toWire, messages, statements } = parts;
   const traced = parts.isTraced();
   let waiting: Entry[] = [];
   const sent: Group[] = [];
-  const receiver = createReceiver(parts, sent, events.lost);
+  const receiver = createReceiver(parts, sent, lost);
   /** The receiver that pg has now. */
   let active: Receiver | undefined;
   let scheduled = false;
   let unanswered = 0;
-  let status = options.initialStatus;
+  /** The letter of the last ReadyForQuery. */
+  let status: string | null = "I";
   let closedBy: Error | null = null;
   statements.endTransaction();
 
@@ -50,6 +48,7 @@ export function pgFlights(
       flushSoon();
     },
     unanswered: () => unanswered,
+    status: () => statuses[status ?? ""] ?? "unknown",
     close(error) {
       if (closedBy) return;
       closedBy = error;
@@ -98,7 +97,7 @@ export function pgFlights(
     const idle = sent.length === 0;
     // BEGIN can fail, or be skipped after the COMMIT of a chain. A statement behind it would run outside a transaction.
     if (waiting.length === 0 || closedBy || (!idle && hasBegin(sent.at(-1)!))) return;
-    if (idle && !parts.isIdle()) return events.lost(new Error(usedByOthers));
+    if (idle && !parts.isIdle()) return lost(new Error(usedByOthers));
     const groups = groupsOf(waiting, sent.every(({ kind }) => kind === "inside") ? status : null, traced);
     let taken = 0;
     for (const group of groups) {
@@ -111,7 +110,7 @@ export function pgFlights(
       const flight = messages.take();
       if (protocol.stream.writable) protocol.stream.write(flight);
     } catch (error) {
-      return events.lost(error);
+      return lost(error);
     }
     if (idle) beginQuery();
   }
@@ -129,7 +128,7 @@ export function pgFlights(
       const bare = group.kind === "simple" || (group.kind === "control" && begins(entry));
       const { name, parses, describes } = (entry.use = bare
         ? unnamed()
-        : statements.use(entry, group, options.mayName));
+        : statements.use(entry, group, mayName));
       if (bare) statements.forgetUnnamed();
       if (entry.wording.changesSettings && entry.statement.format) statements.settingsChangedBy(text);
       if (group.kind === "simple") return messages.query(text);
@@ -166,7 +165,7 @@ export function pgFlights(
     if (active === undefined || !error) return;
     // This is pg's own query_timeout. The statement may still run, and may still commit.
     active = undefined;
-    events.lost(error);
+    lost(error);
   }
 
   function onParsed(): void {
@@ -176,15 +175,13 @@ export function pgFlights(
 
   function onReady(message: { status?: string } | undefined): void {
     status = message?.status ?? null;
-    events.ready(message?.status);
     const group = sent[0];
     if (!group) return;
     const { entries, error, at } = group;
     const failed = error !== undefined;
     const skippedBegin = failed && group.kind === "chain" && at === 0;
-    if (!parts.isIdle() || (!failed && !entries.at(-1)!.complete))
-      return events.lost(new Error(usedByOthers));
-    if (skippedBegin ? status !== "I" : failed && begins(entries[at])) return events.lost(error);
+    if (!parts.isIdle() || (!failed && !entries.at(-1)!.complete)) return lost(new Error(usedByOthers));
+    if (skippedBegin ? status !== "I" : failed && begins(entries[at])) return lost(error);
     sent.shift();
     endQuery(error, entries.at(-1));
     for (const entry of entries) statements.answered(entry, failed);
@@ -217,6 +214,8 @@ export function pgFlights(
   }
 }
 
+const statuses: Readonly<Record<string, TransactionStatus>> = { I: "idle", T: "open", E: "failed" };
+
 const usedByOthers = "Other code sent a query on this client after it had given the client back to the pool.";
 
 /** After an error, the server skips everything up to the next Sync. This is what it would have answered. */
@@ -238,7 +237,7 @@ interface Receiver {
 function createReceiver(
   { protocol, parserOf, receiverPrototype }: PgFlightParts,
   sent: readonly Group[],
-  lost: (cause: unknown) => void,
+  lost: OnLost,
 ): Receiver {
   const current = (): Entry | undefined => sent[0]?.entries[sent[0].at];
 

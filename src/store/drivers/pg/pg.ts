@@ -3,26 +3,12 @@ import { ignore, InboxError } from "../../../errors.ts";
 import { errorToLog } from "../../../message/error-text.ts";
 import { within } from "../../../util/within.ts";
 import type { QueryResult } from "../../statement.ts";
-import type { Driver, DriverConnection, TransactionStatus } from "../driver.ts";
+import type { Driver, DriverConnection } from "../driver.ts";
 import { connectInTime } from "../connect-in-time.ts";
-import {
-  connectionLost,
-  isOutOfDate,
-  refusal,
-  spoilsSession,
-  storeUnavailable,
-  type Wire,
-} from "../pending.ts";
+import { connectionLost, isOutOfDate, refusal, spoilsSession, storeUnavailable } from "../pending.ts";
 import { pgBeside } from "./pg-beside.ts";
 import { pgChain } from "./pg-chain.ts";
-import {
-  greet,
-  hasFlights,
-  idleSession,
-  type PgClientLike,
-  type PgPoolLike,
-  type Session,
-} from "./pg-client.ts";
+import { greet, idleSession, type PgClientLike, type PgPoolLike, type Session } from "./pg-client.ts";
 import { pgFlights } from "./pg-flight.ts";
 import { pgListen } from "./pg-listen.ts";
 
@@ -54,7 +40,6 @@ export function pgDriver(pool: PgPoolLike, options: PgDriverOptions = {}): Drive
 
   return {
     name: "pg",
-    pipelined: hasFlights(pool.Client),
     prepares: options.prepare !== false,
     maxConnections: pool.options?.max,
     pool,
@@ -78,7 +63,7 @@ export function pgDriver(pool: PgPoolLike, options: PgDriverOptions = {}): Drive
         try {
           const session = idleSession(client) ?? (await greetInTime(client, timeoutMs));
           // Our statements would become part of that transaction.
-          if (["T", "E"].includes(letterOf(client, session) ?? ""))
+          if (["T", "E"].includes(client.getTransactionStatus?.() ?? session.status ?? ""))
             throw new Error("The connection was given back inside an open transaction.");
           if (session.parts === null) warn?.(slowFallback);
           const mayName = session.server !== undefined && options.prepare !== false;
@@ -120,9 +105,6 @@ async function greetInTime(client: PgClientLike, timeoutMs: number): Promise<Ses
   throw storeUnavailable(`a connection of the pool did not answer within ${timeoutMs} ms.`);
 }
 
-const letterOf = (client: PgClientLike, { status }: Session): string | null =>
-  client.getTransactionStatus?.() ?? status;
-
 /** A full pool looks like a server that does not answer. */
 function whyNone({ totalCount, options }: PgPoolLike): string | undefined {
   if (totalCount === undefined || totalCount !== options?.max) return undefined;
@@ -158,22 +140,12 @@ function ignoreLostIdleClient(): void {
 
 function hold(client: PgClientLike, session: Session, { mayName, wanted }: Holding): DriverConnection {
   const { parts, server } = session;
-  const initialStatus = letterOf(client, session);
-  let status = statusOf(initialStatus);
   let lost: InboxError | null = null;
   let held = true;
   let hasFailed = false;
   let spoiled = false;
   let listeners: ((error: Error) => void)[] = [];
-  const events = {
-    lost: onLost,
-    ready(letter: string | undefined) {
-      status = statusOf(letter);
-    },
-  };
-  const wire: Wire = parts
-    ? pgFlights(parts, { initialStatus, mayName }, events)
-    : pgChain(client, events, mayName);
+  const wire = parts ? pgFlights(parts, onLost, mayName) : pgChain(client, onLost, mayName);
   const onEnd = () => onLost(new Error("Connection terminated"));
   client.on("error", onLost);
   client.on("end", onEnd);
@@ -210,15 +182,13 @@ function hold(client: PgClientLike, session: Session, { mayName, wanted }: Holdi
     dateStyle: () => session.dateStyle,
     // A pooler may give the server's connection to someone else as soon as it sees the COMMIT's answer.
     mayChain: () => parts !== null && server !== undefined && !spoiled && !wanted(),
-    status: () => (lost ? "lost" : status),
+    status: () => (lost ? "lost" : wire.status()),
     onLost(listener) {
       if (lost) listener(lost);
       else listeners.push(listener);
     },
     release() {
-      giveBack(
-        lost !== null || spoiled || wire.unanswered() > 0 || (status !== "idle" && status !== "unknown"),
-      );
+      giveBack(lost !== null || spoiled || wire.unanswered() > 0 || wire.status() !== "idle");
     },
     discard(reason) {
       giveBack(true, reason);
@@ -260,10 +230,3 @@ const givenBack = new InboxError(
   "connection-lost",
   "The connection was given back and cannot be used any more.",
 );
-
-function statusOf(letter: string | null | undefined): TransactionStatus {
-  if (letter === "I") return "idle";
-  if (letter === "T") return "open";
-  if (letter === "E") return "failed";
-  return "unknown";
-}

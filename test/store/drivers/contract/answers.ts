@@ -3,9 +3,8 @@ import fc from "fast-check";
 import { code, type Contract } from "./bench.ts";
 
 /** What statements are answered, alone and in bursts. */
-export function answersContract({ subject, contract }: Contract): void {
+export function answersContract({ contract }: Contract): void {
   contract("says what it is", async (_t, { driver }) => {
-    assert.equal(driver.pipelined, subject.pipelined);
     assert.equal(driver.maxConnections, 4);
   });
 
