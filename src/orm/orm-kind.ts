@@ -1,4 +1,5 @@
 import { ignore } from "../errors.ts";
+import { followCalls } from "./follow-calls.ts";
 import type { Answered, HandlerWatch } from "./handler-scope.ts";
 
 /** The result of a text. If that has several statements, it is the last result, and `all` has the list. */
@@ -89,7 +90,7 @@ export interface OrmKind<Orm = object, Db = object> {
   onAtOnce?(orm: Orm, tx: Queries): Db | undefined;
   /** Which driver the ORM uses: `on` needs a store with the same one. */
   driverOf?(orm: Orm): "pg" | "postgres" | undefined;
-  /** With `on`: its pool of `pg`, or its connections, if they have settings that a handler must get, such as a search path. */
+  /** With `on`: its pool or client, or its connections, if they have settings that a handler must get, such as a search path. */
   configured?(orm: Orm): object | OwnConnections | undefined;
   /** Tells `calls` whenever the ORM works outside a transaction that it was given. */
   watch(orm: Orm, calls: OrmCalls): void;
@@ -151,12 +152,5 @@ export function callBefore(
   name: string,
   before: (args: readonly unknown[]) => void,
 ): void {
-  const method: unknown = owner && Reflect.get(owner, name);
-  if (owner === undefined || typeof method !== "function") return;
-  const value = function (this: unknown, ...args: unknown[]): unknown {
-    before(args);
-    return Reflect.apply(method, this, args);
-  };
-  // Not enumerable, so that a copy of the object is not watched.
-  Object.defineProperty(owner, name, { value, configurable: true, writable: true });
+  followCalls(owner, name, (args) => void before(args));
 }

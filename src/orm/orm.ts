@@ -23,8 +23,7 @@ export const kindOf = (given: unknown, among = kinds): OrmKind | undefined =>
     : undefined;
 
 /** The ORM that was given to `createInbox`. */
-export interface Orm {
-  readonly name: string;
+export interface Orm extends Pick<OrmKind, "name" | "connectionOf"> {
   /**
    * Makes the `db` of a handler on the lane's own connection. Missing if the ORM must open the lane's transaction
    * itself.
@@ -77,6 +76,7 @@ export function ormFrom(given: unknown, driver: string): Orm {
   const opened = new WeakMap<object, Opened>();
   return {
     name: kind.name,
+    connectionOf: kind.connectionOf,
     configured: () => kind.configured?.(orm),
     on: kind.on && ((tx, afterCommit) => kind.onAtOnce?.(orm, tx) ?? on(tx, afterCommit)),
     transaction(work, connecting) {

@@ -1,4 +1,5 @@
 import { InboxError } from "../../errors.ts";
+import type { OrmKind } from "../../orm/orm-kind.ts";
 import { kindOf } from "../../orm/orm.ts";
 import type { QueryResult, Tx } from "../statement.ts";
 import type { TransactionStatus } from "./driver.ts";
@@ -27,7 +28,11 @@ interface PgTransactionClient {
  * Whether a transaction is really open is checked later.
  */
 export function userTransaction(given: unknown, caller = "processInTransaction"): UserTransaction {
-  const refused = (what: string, advice: string): InboxError => refusedBy(caller, what, advice);
+  const refused = (what: string, advice: string): InboxError =>
+    new InboxError(
+      "not-a-transaction",
+      `${caller} needs an open transaction and was given ${what}. ${advice}`,
+    );
   const shape = shapeOf(given);
   switch (shape) {
     case "pg client":
@@ -46,8 +51,14 @@ export function userTransaction(given: unknown, caller = "processInTransaction")
         "the postgres.js client itself",
         "Give the sql of the callback: sql.begin((sql) => ...).",
       );
-    case "orm":
-      return fromOrm(given as object, refused);
+    case "orm": {
+      const kind = kindOf(given)!;
+      if (kind.isTransaction(given as object)) return fromOrm(given as object, kind);
+      throw refused(
+        `a ${kind.name} object without a transaction`,
+        `Give what ${kind.name} passes to the callback of its transaction function.`,
+      );
+    }
     case "other":
       throw refused(
         describeGiven(given),
@@ -56,14 +67,11 @@ export function userTransaction(given: unknown, caller = "processInTransaction")
   }
 }
 
-/** Statements go past the ORM to the driver where that is possible. */
-function fromOrm(given: object, refused: (what: string, advice: string) => InboxError): UserTransaction {
-  const { name, isTransaction, connectionOf } = kindOf(given)!;
-  if (!isTransaction(given))
-    throw refused(
-      `a ${name} object without a transaction`,
-      `Give what ${name} passes to the callback of its transaction function.`,
-    );
+/** Wraps the transaction of an ORM. Statements go past the ORM to the driver where that is possible. */
+export function fromOrm(
+  given: object,
+  { name, connectionOf }: Pick<OrmKind, "name" | "connectionOf">,
+): UserTransaction {
   const over = (cause?: unknown): InboxError =>
     new InboxError(
       "not-a-transaction",
@@ -150,11 +158,4 @@ function checked(tx: Tx): UserTransaction {
 function stopIfRefused(text: string, values: readonly unknown[] | undefined): void {
   const reason = refusal(text, values);
   if (reason) throw reason;
-}
-
-function refusedBy(caller: string, what: string, advice: string): InboxError {
-  return new InboxError(
-    "not-a-transaction",
-    `${caller} needs an open transaction and was given ${what}. ${advice}`,
-  );
 }

@@ -2,6 +2,7 @@ import { hasCode, ignore, InboxError } from "../../errors.ts";
 import { textArray } from "../array.ts";
 import { connectionOver, type StoreFacts } from "../connection.ts";
 import type { DriverConnection } from "../drivers/driver.ts";
+import { sessionColumn } from "../drivers/server-activity.ts";
 import { bundleStatement } from "../effects/bundle.ts";
 import type { AskedEffect, NewEffect } from "../effects/effect.ts";
 import { conflictIn, sendStatement } from "../effects/send.ts";
@@ -52,6 +53,8 @@ export interface BeginOptions {
   readonly chain?: Chain | undefined;
   /** Whether several messages share the transaction. See `HandlerFormat`. */
   readonly shared?: boolean | undefined;
+  /** If given, the first statement also reads `sessionColumn`. That saves a round trip. */
+  readonly onSession?: (session: string) => void;
 }
 
 /**
@@ -185,24 +188,23 @@ export function laneTransaction(
   let over = false;
   /** The role in which the transaction began. */
   let role: string | undefined;
-  const { keys = [] } = options;
+  const { keys = [], onSession } = options;
+  const more = onSession === undefined ? "" : `, ${sessionColumn}`;
   let locked = keys.length === 0;
   let asked: Promise<unknown> | undefined;
   const behind = connectionOver(store, (text, values) => sendBehind({ text, values }));
 
   /** Reads the role and tries the keys, unless the claim of a single message does both. */
   function open(): void {
-    asked ??= (
-      keys.length > 1
-        ? connection.query(`select ${keysColumn("$1")}, ${roleColumn}`, [textArray(keys)])
-        : connection.query(`select ${keyColumn("$1")}, ${roleColumn}`, [keys[0]])
-    ).then(({ rows }) => opened(rows));
+    const [column, value] = keys.length > 1 ? [keysColumn, textArray(keys)] : [keyColumn, keys[0]];
+    asked ??= connection.query(`select ${column("$1")}, ${roleColumn}${more}`, [value]).then(opened);
     asked.catch(ignore);
   }
 
-  function opened(rows: readonly unknown[]): void {
+  function opened({ rows }: QueryResult<unknown>): void {
     role = roleIn(rows);
     locked ||= lockedIn(rows);
+    onSession?.((rows[0] as { session: string }).session);
   }
 
   async function waitForKeys(): Promise<void> {
@@ -229,9 +231,8 @@ export function laneTransaction(
 
   /** Says how long the work may wait for locks. */
   function limitLockWaits(): void {
-    if (options.workLockTimeoutMs !== undefined) {
+    if (options.workLockTimeoutMs !== undefined)
       void connection.query(`set local lock_timeout = ${options.workLockTimeoutMs}`);
-    }
   }
 
   function first<Row>(statement: Statement): Promise<QueryResult<Row>> {
@@ -285,11 +286,12 @@ export function laneTransaction(
   return {
     async claim(claims) {
       const statement = claimStatement(schema, name, options, claims);
-      const claiming = first(statement);
+      const claiming = first({ text: statement.text + more, values: statement.values });
       if (!locked && (claims.length > 1 || keys.length > 1)) open();
-      const { rows } = await claiming;
-      opened(rows);
-      return claimedFrom(statement, rows);
+      const answer = await claiming;
+      const claimed = claimedFrom(statement, answer.rows);
+      opened(answer);
+      return claimed;
     },
     claimNothing() {
       open();

@@ -2,12 +2,10 @@ import { codeOf, causes, ignore, InboxError } from "../../errors.ts";
 import { outsideHandlers } from "../../orm/handler-scope.ts";
 import type { Orm } from "../../orm/orm.ts";
 import { query, type StoreCore } from "../connection.ts";
-import { endTransaction, sessionColumn } from "../drivers/server-activity.ts";
-import { userTransaction } from "../drivers/user-transaction.ts";
-import type { HandlerFormat } from "../statement.ts";
+import { endTransaction } from "../drivers/server-activity.ts";
+import { fromOrm } from "../drivers/user-transaction.ts";
 import type { ConsumerName } from "../store.ts";
 import { laneTransaction, type BeginOptions, type LaneTransaction } from "./lane-transaction.ts";
-import { roleColumn } from "./own-role.ts";
 import { connectionIn, isFromServer } from "./orm-connection.ts";
 import { overhear, type Overheard } from "../drivers/pg/overheard.ts";
 
@@ -53,7 +51,7 @@ export async function openedTransaction(
   name: ConsumerName,
   options: BeginOptions,
 ): Promise<OrmTransaction> {
-  const connection = connectionIn(userTransaction(db, "The inbox"));
+  const connection = connectionIn(fromOrm(db, orm));
   const heard = overhear(client);
   /** The transaction's id and the server's process. They are only asked for if the client cannot be heard. */
   let id: string | undefined;
@@ -69,28 +67,15 @@ export async function openedTransaction(
   });
   if (options.isolation !== "read committed")
     void connection.query(`set transaction isolation level ${options.isolation}`);
-  const tx = laneTransaction(
-    store,
-    heard ? connection : { ...connection, query: identifying },
-    name,
-    options,
-  );
-
-  /** Lets the first statement, which reads the role, read the ids too. That saves a round trip. */
-  async function identifying<Row>(text: string, values?: readonly unknown[], format?: HandlerFormat) {
-    if (format !== undefined || !text.endsWith(roleColumn))
-      return connection.query<Row>(text, values, format);
-    const answer = await connection.query<Row & { session?: string }>(`${text}, ${sessionColumn}`, values);
-    [pid, id] = answer.rows[0]?.session?.split(" ") ?? [];
-    return answer;
-  }
+  const onSession = (session: string): void => void ([pid, id] = session.split(" "));
+  const tx = laneTransaction(store, connection, name, heard ? options : { ...options, onSession });
 
   /** Ends the session from outside. If the inbox's role may not do that, the ORM's own may. */
   async function endOnServer(): Promise<void> {
     if (pid === undefined || id === undefined) return;
     const session = { pid, id };
     await endTransaction(store.driver, session).catch(() =>
-      orm.transaction((other) => endTransaction(userTransaction(other), session), {
+      orm.transaction((other) => endTransaction(fromOrm(other, orm), session), {
         connectTimeoutMs: options.connectTimeoutMs,
         shared: false,
       }),
@@ -112,8 +97,11 @@ export async function openedTransaction(
     if (row?.status !== "committed") throw failure ?? refusedCommit();
   }
 
-  return {
-    ...tx,
+  // Not a spread, which took 1% of a message's processor time with Prisma.
+  return Object.assign<
+    LaneTransaction,
+    Pick<OrmTransaction, "db" | "supervise" | "healthy" | "commit" | "rollback">
+  >(tx, {
     db,
     supervise(given) {
       supervisor = given;
@@ -144,7 +132,7 @@ export async function openedTransaction(
       end(new Error("The inbox rolls back."));
       await ended;
     },
-  };
+  });
 }
 
 interface PgClient {
