@@ -1,0 +1,46 @@
+import assert from "node:assert/strict";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { test } from "node:test";
+
+const root = resolve(import.meta.dirname, "..");
+const read = (path: string): string => readFileSync(join(root, path), "utf8");
+
+const generated = ["api.md", "cli.md", "errors.md", "options.md", "signals.md", "types.md"];
+
+/** Pages to which earlier releases send their users, as in an error message. */
+const citedByReleases = [
+  "docs/adopting.md",
+  "docs/console.md",
+  "docs/deploying.md",
+  "docs/drivers.md",
+  "docs/failover.md",
+  "docs/http.md",
+  "docs/identity.md",
+  "docs/kafka.md#message-ids",
+  "docs/nestjs.md",
+];
+
+function exists(citation: string): boolean {
+  const [page = "", anchor] = citation.split("#");
+  if (!existsSync(join(root, page))) return false;
+  return anchor === undefined || new RegExp(`^#+ ${anchor.replaceAll("-", "[ -]")}$`, "im").test(read(page));
+}
+
+test("the guides have at most 35,000 words together", () => {
+  const words = readdirSync(join(root, "docs"))
+    .filter((name) => name.endsWith(".md") && !generated.includes(name))
+    .flatMap((name) => read(`docs/${name}`).trim().split(/\s+/)).length;
+  assert.ok(words <= 35_000, `${words} words: shorten a page before you add to one`);
+});
+
+test("every page that the source or an earlier release cites exists", () => {
+  const cited = readdirSync(join(root, "src"), { recursive: true, encoding: "utf8" })
+    .filter((path) => path.endsWith(".ts"))
+    .flatMap((path) => read(`src/${path}`).match(/\bdocs\/[a-z-]+\.md(#[a-z-]+)?/g) ?? []);
+  assert.ok(cited.length > 0);
+  assert.deepEqual(
+    [...cited, ...citedByReleases].filter((citation) => !exists(citation)),
+    [],
+  );
+});
