@@ -298,11 +298,13 @@ function stateOf(tree: ts.SourceFile): string[] {
 
 /** The state that all inboxes of a process share, and why. */
 const sharedState: Readonly<Record<string, string>> = {
+  "inbox/attempt/key-turn: followed": "promise hooks are on or off for the whole process",
   "message/json-meaning: openKeys": "scratch space of one synchronous call",
   "observe/events: listeners": "subscriptions are for the whole process",
   "observe/events: mirrors": "diagnostics channels belong to the process",
   "observe/log: unflushed": "written when the process exits",
   "observe/messaging-system: systems": "the broker of each queue, for spans",
+  "orm/handler-scope: watchesOrm": "promise hooks are on or off for the whole process",
   "store/effects/effect-gate: gates": "any outbox must find the replay that owns its transaction",
   "store/in-schema: texts": "a cache of statement texts",
   "testing/databases: own": "one test server for each process",
