@@ -304,6 +304,7 @@ const sharedState: Readonly<Record<string, string>> = {
   "observe/events: mirrors": "diagnostics channels belong to the process",
   "observe/log: unflushed": "written when the process exits",
   "observe/messaging-system: systems": "the broker of each queue, for spans",
+  "options/known-options: warnedOf": "each warning is given once in a process",
   "orm/handler-scope: watchesOrm": "promise hooks are on or off for the whole process",
   "store/effects/effect-gate: gates": "any outbox must find the replay that owns its transaction",
   "store/in-schema: texts": "a cache of statement texts",
