@@ -1,6 +1,4 @@
 import type { Plan } from "./history.ts";
-import { simulate } from "./simulate.ts";
-import type { Stage } from "./stage.ts";
 import type { Journal, Violation } from "./world/journal.ts";
 
 /** A history and what happened in it. */
@@ -35,7 +33,7 @@ export function describeHistory({ plan, journal }: Played, everything = false): 
 }
 
 /** Leaves out ever smaller parts of a history, as long as it still breaks the same promise. */
-export async function shrink(failure: Played, stage: Stage): Promise<Played> {
+export async function shrink(failure: Played, play: (plan: Plan) => Promise<Journal>): Promise<Played> {
   const { promise } = failure.journal.violations[0]!;
   let shortest = failure;
   for (let size = failure.plan.steps.length >> 1; size > 0; size >>= 1) {
@@ -44,7 +42,7 @@ export async function shrink(failure: Played, stage: Stage): Promise<Played> {
         ...shortest.plan,
         steps: shortest.plan.steps.filter((_, index) => index < end - size || index >= end),
       };
-      const journal = await simulate(plan, stage);
+      const journal = await play(plan);
       if (journal.violations.some((violation) => violation.promise === promise)) shortest = { plan, journal };
     }
   }

@@ -98,7 +98,12 @@ async function playOnOneStage(): Promise<void> {
     }
     failed.push(plan.seed);
     const failure = { plan, journal };
-    console.log(describeHistory(options.shrink ? await shrink(failure, stage) : failure, options.verbose));
+    console.log(
+      describeHistory(
+        options.shrink ? await shrink(failure, (shorter) => simulate(shorter, stage)) : failure,
+        options.verbose,
+      ),
+    );
   }
 }
 

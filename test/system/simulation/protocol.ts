@@ -110,7 +110,7 @@ export type Report =
       readonly at: number;
       readonly forMs: number;
     }
-  | { readonly kind: "trapped" }
+  | { readonly kind: "trapped" | "stalled" }
   | { readonly kind: "log"; readonly text: string };
 
 /** Milliseconds on a clock that all processes of this machine share. */

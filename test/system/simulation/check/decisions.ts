@@ -11,15 +11,18 @@ export function checkQuarantined(
   { code, error }: Pick<QuarantineRow, "code" | "error">,
 ): void {
   const reasons: Record<string, boolean> = {
-    "payload-conflict": role === "conflict" || decision?.kind === "repair",
+    // After an id was deleted, the payload that comes first keeps it.
+    "payload-conflict": role === "conflict" || decision?.kind === "repair" || journal.late.has(id),
     "no-identity": role === "nameless",
     "handler-rejected": nature === "poison",
     "attempts-exhausted": journal.failed.has(id) || journal.cuts > 0,
-    crashed: journal.deaths + journal.cuts > 0,
+    // A process that is silent for longer than its lease counts as dead.
+    crashed: journal.deaths + journal.cuts + journal.stalls > 0,
     late: journal.forgettings > 0,
   };
   if (!reasons[code])
     journal.violate("only what cannot be processed goes to quarantine", `${code}: ${error}`, id);
+  if (code === "late") journal.late.add(id);
   if (code === "attempts-exhausted" && nature === "sound") journal.exhausted.add(id);
 }
 

@@ -53,6 +53,7 @@ export function madeUp(): MadeUp & { readonly m1: Sent; readonly m2: Sent } {
     protect: "ids",
     order: "park-key",
     tenants: [],
+    callTimeoutMs: 3_600_000,
     maxElapsedMs: undefined,
     from: undefined,
   };

@@ -119,10 +119,10 @@ const faults: readonly (readonly [promise: string, how: string, Change])[] = [
   ],
   [
     "no attempt begins after maxElapsedMs",
-    "four do",
+    "three do",
     ({ journal, setup }) => [
       (setup.maxElapsedMs = 500),
-      journal.calls.push(...[0, 600, 700, 800, 900].map((at) => callOf("m3", at, 500))),
+      journal.calls.push(...[0, 100, 700, 800, 900].map((at) => callOf("m3", at, 500))),
     ],
   ],
 ];

@@ -112,6 +112,13 @@ async function serve(): Promise<void> {
   await running.finished;
 }
 
+// On a machine that is this slow, a lease may end although nothing has died.
+let tickedAt = performance.now();
+setInterval(() => {
+  if (performance.now() - tickedAt > timing.workerLeaseMs / 2) report({ kind: "stalled" });
+  tickedAt = performance.now();
+}, timing.workerLeaseMs / 4).unref();
+
 process.once("disconnect", () => process.exit());
 process.on("message", (command: Command) => {
   if ("broken" in command) broken = command.broken;

@@ -62,11 +62,15 @@ export class Journal {
   readonly lines: Line[] = [];
   /** The effects that were still waiting after a relay had run until drained. */
   readonly drained: EffectBody[] = [];
+  /** The messages of which a copy went to quarantine as late. */
+  readonly late = new Set<string>();
   readonly kills = { process: 0, server: 0, broker: 0 };
   /** How many processes have ended, for any reason. */
   deaths = 0;
   /** How often connections to the database were cut, or its server was killed. */
   cuts = 0;
+  /** How often the machine was so slow that a lease may have ended. */
+  stalls = 0;
   deliveries = 0;
   decisions = 0;
   /** How often the retention was made short, and how many ids were deleted then. */

@@ -217,6 +217,8 @@ export class World {
           );
         return;
       }
+      case "stalled":
+        return void journal.stalls++;
       case "trapped":
         return;
       case "log":
