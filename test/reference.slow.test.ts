@@ -4,7 +4,10 @@ import { basename, join, resolve } from "node:path";
 import { test } from "node:test";
 import { build } from "esbuild";
 import { forNode } from "../scripts/bundle.ts";
+import { documentedTypes } from "../scripts/documented-types.ts";
 import { entryPoints } from "../scripts/entry-points.ts";
+import { fieldsOf } from "../scripts/fields.ts";
+import { readPublicApi } from "../scripts/public-api.ts";
 import { referencePages } from "../scripts/reference-pages.ts";
 import { runHere } from "./cli/in-process.ts";
 
@@ -15,12 +18,40 @@ const sectionOf = (page: string, title: string): string =>
     .split("\n## ")
     .find((text) => text.startsWith(`${title}\n`)) ?? assert.fail(`${page} has no section ${title}`);
 
+const api = readPublicApi();
+
 test("the reference pages are up to date", () => {
-  const stale = Object.entries(referencePages()).filter(([path, text]) => read(path) !== text);
+  const stale = Object.entries(referencePages(api)).filter(([path, text]) => read(path) !== text);
   assert.deepEqual(
     stale.map(([path]) => `${path}: run npm run docs`),
     [],
   );
+});
+
+test("every field of an option or result type has a meaning", () => {
+  const fields = documentedTypes(api).flatMap(({ title, symbol }) =>
+    fieldsOf(api.checker, symbol).map((field) => ({ ...field, title })),
+  );
+  assert.ok(fields.length > 1_000, `${fields.length} fields`);
+  assert.deepEqual(
+    fields
+      .filter(({ meaning }) => meaning === "")
+      .map(({ title, name }) => `${title}.${name} needs a doc comment`),
+    [],
+  );
+});
+
+test("a table shows type, default and meaning, also of inherited fields and of the variants of a union", () => {
+  assert.match(
+    sectionOf("docs/options.md", "NdjsonOptions"),
+    /^\| `maxLineBytes` \| `number` \| 16 MiB \| The longest line/m,
+  );
+  assert.match(sectionOf("docs/options.md", "ConsoleOptions"), /^\| `redact` \| `string\[\]` \|/m);
+  assert.match(
+    sectionOf("docs/options.md", "FingerprintOptions"),
+    /^\| `by` \| `"bytes" \\\| "json"` \| required \|/m,
+  );
+  assert.match(sectionOf("docs/types.md", "Processed"), /^\| `outcome` \| `Outcome` \|/m);
 });
 
 // The next two ask the bundler and --help, so they also notice what the generators overlook.

@@ -41,6 +41,7 @@ export interface RelayOptions {
 export interface Relay extends RelayLife {
   /** Looks for effects now. Call it after a commit in the same process, to save up to 25 ms. */
   wake(): void;
+  /** Returns how each destination is doing, by its name. */
   health(): Readonly<Record<string, DestinationHealth>>;
 }
 

@@ -6,6 +6,7 @@ import type { RelayContext } from "./relay-context.ts";
 export interface DestinationHealth {
   /** `paused`: it or the database does not answer, and is tried again. `failing`: nearly all of its last 100 effects failed. */
   readonly state: "open" | "paused" | "failing";
+  /** Effects that were taken and have no result yet. */
   readonly inHand: number;
   /** Since the relay started. */
   readonly sent: number;
