@@ -106,27 +106,12 @@ async function main(): Promise<void> {
       `one at a time: p50 ${rounded(low.inboxP50Ms)} ms, by hand ${rounded(low.plainP50Ms)} ms\n` +
         `bytes a message: ${Math.round(bytes.inbox)}, keyed by text ${Math.round(bytes.textbook)}\n`,
     );
-    const table = new Table({ head: ["ratio", "measured", "at least / at most"], style: { head: [] } });
-    for (const [name, value] of Object.entries(ratios))
-      table.push([name, value, bars[name as keyof typeof bars]]);
+    const table = new Table({ head: ["ratio", "measured"], style: { head: [] } });
+    table.push(...Object.entries(ratios));
     process.stdout.write(`${table.toString()}\n`);
   } finally {
     await server.stop();
   }
 }
-
-/** What this project asks of itself; the numbers are goals, not measurements. */
-const bars = {
-  sequentialVsTextbook: "≥ 10",
-  sequentialVsUnsafe: "≥ 3",
-  statementsVsTextbook: "≥ 16",
-  statementsVsUnsafe: "≥ 4",
-  setVsTextbook: "≥ 25",
-  statementsVsNoInbox: "≥ 0.8",
-  unkeyedVsTextbook: "≥ 3",
-  duplicatesVsClaimOnly: "≥ 0.9",
-  lowRateP50VsPlain: "≤ 1.1",
-  bytesVsTextbook: "≤ 0.63",
-} as const;
 
 await main();
