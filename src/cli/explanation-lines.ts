@@ -16,6 +16,7 @@ const states: Readonly<Record<MessageState, string>> = {
   discarded: "discarded: it will not be processed",
   failed: "failed: it is not stored, so the broker delivers it again",
   expired: "expired: it was not sent in time",
+  ambiguous: "ambiguous: it has expired, but an attempt may have arrived, so ask the destination",
   unknown: "unknown",
 };
 

@@ -26,7 +26,7 @@ export const isDocumentFormat = (name: IdentityName): name is DocumentFormatName
   (documentFormatNames as readonly string[]).includes(name);
 
 /** Where messages have their ids. */
-export interface IdentityOptions extends PartOptions {
+export interface IdentityOptions extends Omit<PartOptions, "tenantFrom"> {
   readonly identity?: IdentityName;
   readonly producer?: string;
   /** The producer if the format needs one and none is given. */
@@ -34,6 +34,8 @@ export interface IdentityOptions extends PartOptions {
   readonly idPath?: string;
   readonly idHeader?: string;
   readonly idRule?: IdRule;
+  readonly tenantPath?: string;
+  readonly tenantHeader?: string;
   /** The function of the module that `--decoder` names. */
   readonly decode?: Decoder;
 }
@@ -145,7 +147,13 @@ export function makeFormat(name: IdentityName, options: IdentityOptions): Format
   const values = used.map((flag) => [flag, flag.endsWith("Path") ? asPointer(options[flag]) : options[flag]]);
   const standIn = options.usualProducer ?? (lacksProducer(name, options) ? "?" : undefined);
   if (options.producer === undefined && needsProducer(name)) values.push(["producer", standIn]);
-  const own = Object.fromEntries(values) as FormatOptions[FormatName];
+  const { tenantPath: path, tenantHeader: header, ...rest } = Object.fromEntries(values) as IdentityOptions;
+  if (path !== undefined && header !== undefined)
+    throw new UsageError("Give either --tenant-path or --tenant-header.");
+  const own = {
+    ...rest,
+    tenantFrom: (path ?? header) === undefined ? undefined : { path, header },
+  } as FormatOptions[FormatName];
   const format = isDocumentFormat(name) ? documentFormats[name](own) : formatByName(name, own);
   const wrong = givenFlags(options).find(
     (flag) => !used.includes(flag) && !isHarmless(flag, options[flag]!, format),

@@ -24,6 +24,7 @@ const states: Readonly<Record<MessageState, readonly ["" | "good" | "wait" | "ba
   discarded: ["", "Discarded"],
   failed: ["bad", "Failed, and not stored: the broker delivers it again"],
   expired: ["bad", "Not sent in time"],
+  ambiguous: ["bad", "Expired, but it may have arrived: ask the destination"],
   unknown: ["", "Unknown: it never arrived, or its id was deleted"],
 };
 

@@ -18,7 +18,7 @@ import type { Store } from "../store/store.ts";
  * - `ready`, `scheduled`, `behind`: it waits. See `waitsFor`.
  * - `quarantined`: it needs a decision. `discarded`: someone decided not to process it.
  * - `failed`: attempts failed and it is not stored, so the broker delivers it again.
- * - `expired`: the effect was not sent in time.
+ * - `expired`: the effect was not sent in time. `ambiguous`: it expired after an attempt that may have arrived.
  * - `unknown`: there is no trace of it.
  */
 export type MessageState =
@@ -32,6 +32,7 @@ export type MessageState =
   | "discarded"
   | "failed"
   | "expired"
+  | "ambiguous"
   | "unknown";
 
 /**
@@ -93,7 +94,11 @@ function stateOf(traces: Traces, open: boolean): MessageState {
   if (ledger?.processedAt !== undefined) return ledger.handlerVersion === "" ? "superseded" : "applied";
   if (log?.passed === true) return "applied";
   const end = attempts.findLast(({ outcome }) => outcome === "sent" || outcome === "expired");
-  if (end !== undefined) return end.outcome as "sent" | "expired";
+  if (end?.outcome === "sent") return "sent";
+  if (end !== undefined)
+    return end.code !== undefined || attempts.some(({ outcome }) => outcome === "ambiguous")
+      ? "ambiguous"
+      : "expired";
   if (waiting !== undefined) return waiting.state;
   if (open) return "quarantined";
   if (inBundle) return "ready";

@@ -61,6 +61,10 @@ test("an effect that expires after a timeout, or after its relay died, may have 
     "ambiguous",
     "expired",
   ]);
+  const stateOf = async (id: string): Promise<string> =>
+    (await createAdmin({ store: place.store }).explain({ destination: "there", producer: "orders", id }))[0]!
+      .state;
+  assert.deepEqual([await stateOf("died"), await stateOf("failed")], ["ambiguous", "expired"]);
   assert.ok(logged.some((line) => /^error: .*has expired\. An earlier attempt may have arrived/.test(line)));
   assert.ok(logged.some((line) => /^warn: .*"failed".*has expired\. It was not sent/.test(line)));
 });

@@ -7,19 +7,28 @@ import { partitionKey } from "./partition-key.ts";
 import { producerReader, type NamedProducer } from "./producer.ts";
 import { oneOf, warnOfNames } from "../../options/known-options.ts";
 import { partNames, withParts, type PartOptions } from "./parts.ts";
+import { headerPlace } from "./place.ts";
 
 export interface HeaderOptions extends NamedProducer, PartOptions {
   /** The header that holds the id, in any case. */
   readonly idHeader: string;
+  /** Short for `tenantFrom: { header }`. */
+  readonly tenantHeader?: string | undefined;
   /** How the id is read. Default `text`. */
   readonly idRule?: IdRule | undefined;
 }
 
 /** Messages with their id in a header of Kafka, HTTP, NATS or AMQP. Throws `invalid-option`. */
 export function header(options: HeaderOptions): Format {
-  warnOfNames("header: ", options, { ...partNames, producer: true, idHeader: true, idRule: true });
+  warnOfNames("header: ", options, {
+    ...partNames,
+    producer: true,
+    idHeader: true,
+    idRule: true,
+    tenantHeader: true,
+  });
   const idRule = oneOf("idRule", options.idRule ?? undefined, ["text", "uuid"]);
-  const { idHeader } = options;
+  const { idHeader, tenantHeader } = options;
   if (typeof idHeader !== "string" || idHeader === "") {
     throw invalidOption(`idHeader must be the name of a header, not ${showValue(idHeader)}.`);
   }
@@ -30,9 +39,9 @@ export function header(options: HeaderOptions): Format {
     key: "the broker's key, else the CloudEvents attribute partitionkey",
     time: "none",
   };
-  return withParts(options, {
+  const format: Format = {
     name: "header",
-    settings: JSON.stringify([options.producer, idRule, options.tenantHeader ?? options.tenantPath]),
+    settings: JSON.stringify([options.producer, idRule, options.tenantFrom ?? tenantHeader]),
     identityHeaders: [idHeader],
     read(delivery) {
       const producer = producerOf(delivery.channel);
@@ -43,7 +52,9 @@ export function header(options: HeaderOptions): Format {
       if (idRule === "uuid") headers["inbox-id-rule"] = "uuid";
       return readAs(delivery, why, { producer, id, payload: delivery.body, key, headers });
     },
-  });
+  };
+  const ownTenant = tenantHeader === undefined ? undefined : headerPlace(tenantHeader, "tenantHeader");
+  return withParts(options, format, { ownTenant });
 }
 
 /** NATS JetStream messages, with the publisher's id in the header `Nats-Msg-Id`. */

@@ -8,6 +8,7 @@ import { keyText } from "./header-value.ts";
 import { idField, jsonField } from "./json-field.ts";
 import { fieldNames, noId } from "./no-id.ts";
 import { partNames, withParts, type PartOptions } from "./parts.ts";
+import { fieldPlace } from "./place.ts";
 import { producerReader, type NamedProducer } from "./producer.ts";
 
 /** Which fields of a JSON document hold the parts of a message. Give either `producer` or `producerPath`. */
@@ -23,12 +24,20 @@ export type JsonOptions = JsonFields &
 interface JsonFields extends PartOptions {
   /** The JSON pointer (RFC 6901) to the id, such as `/eventId`. The id is a string or a whole number. */
   readonly idPath: string;
+  /** Short for `tenantFrom: { path }`. */
+  readonly tenantPath?: string | undefined;
 }
 
 /** Plain JSON documents with their id in a field. Throws `invalid-option`. */
 export function json(options: JsonOptions): Format {
-  warnOfNames("json: ", options, { idPath: true, producer: true, producerPath: true, ...partNames });
-  const { idPath, producerPath } = options;
+  warnOfNames("json: ", options, {
+    idPath: true,
+    producer: true,
+    producerPath: true,
+    tenantPath: true,
+    ...partNames,
+  });
+  const { idPath, producerPath, tenantPath } = options;
   if (options.producer !== undefined && producerPath !== undefined)
     warnOfOption("json: producer is ignored, because producerPath is given.");
   const idTokens = parsePointer(idPath, "idPath");
@@ -46,7 +55,7 @@ export function json(options: JsonOptions): Format {
     settings: JSON.stringify([
       options.producer,
       producerPath,
-      options.tenantPath ?? options.tenantHeader,
+      options.tenantFrom ?? tenantPath,
       options.timePath ?? options.timeHeader,
     ]),
     idTokens,
@@ -62,7 +71,8 @@ export function json(options: JsonOptions): Format {
       return readAs(delivery, why, { producer, id, payload: delivery.body, key: keyText(delivery.key) });
     },
   };
-  return withParts(options, format, () => lastRead);
+  const ownTenant = tenantPath === undefined ? undefined : fieldPlace(tenantPath, "tenantPath");
+  return withParts(options, format, { documentOf: () => lastRead, ownTenant });
 }
 
 type ProducerOf = (document: JsonDocument, channel: string | undefined) => string | undefined | Fault;

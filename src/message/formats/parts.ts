@@ -3,6 +3,8 @@ import type { Fault } from "../check-message.ts";
 import { addNotes, changeMessage } from "../create-message.ts";
 import { readJson, type JsonDocument } from "../json-document.ts";
 import { isRejected, type Message, type Received, type RejectedMessage } from "../message.ts";
+import { property } from "../property.ts";
+import { refuseOption } from "../refuse-option.ts";
 import { timeRule } from "../read-time.ts";
 import { rejectMessage } from "../reject-message.ts";
 import { fault, isFault, type Format, type RawDelivery, type ReadItem, type Why } from "./format.ts";
@@ -21,10 +23,11 @@ export interface PartOptions {
   readonly keyPath?: string | undefined;
   /** The header with the key. */
   readonly keyHeader?: string | undefined;
-  /** The field with the tenant, which each message must have. Use it only if other tenants cannot write this field. */
-  readonly tenantPath?: string | undefined;
-  /** The header with the tenant, if only your own services can set it. Default: the tenant of the source. */
-  readonly tenantHeader?: string | undefined;
+  /**
+   * The field or header with the tenant, which each message must have. Use only one that other tenants cannot write. Default: the tenant
+   * of the source. Adding it later makes stored ids new.
+   */
+  readonly tenantFrom?: { readonly path: string } | { readonly header: string } | undefined;
   /** The field with the time: ISO 8601, an HTTP date or a Unix time. A message with anything else there is rejected. */
   readonly timePath?: string | undefined;
   /** The header with the time. */
@@ -36,8 +39,7 @@ export const partNames: OptionNames<PartOptions> = {
   typeHeader: true,
   keyPath: true,
   keyHeader: true,
-  tenantPath: true,
-  tenantHeader: true,
+  tenantFrom: true,
   timePath: true,
   timeHeader: true,
 };
@@ -46,21 +48,27 @@ type Part = "type" | "key" | "tenant" | "time";
 type Places = Readonly<Record<Part, Place | undefined>>;
 
 /** Returns the JSON document of a payload. A format that has parsed it already gives its own. */
-type DocumentOf = (received: Pick<Received, "bytes">) => JsonDocument | string;
+export type DocumentOf = (received: Pick<Received, "bytes">) => JsonDocument | string;
 
 const parsePayload: DocumentOf = ({ bytes }) => readJson(bytes);
+
+export interface OwnParts {
+  readonly documentOf?: DocumentOf;
+  /** Where an option of this format alone finds the tenant. */
+  readonly ownTenant?: Place | undefined;
+}
 
 /** Makes a format take the parts that the options name from there. Throws `invalid-option`. */
 export function withParts(
   options: PartOptions | undefined,
   format: Format,
-  documentOf = parsePayload,
+  { documentOf = parsePayload, ownTenant }: OwnParts = {},
 ): Format {
   const given = options ?? {};
   const places: Places = {
     type: placeOf("type", given, format),
     key: placeOf("key", given, format),
-    tenant: placeOf("tenant", given, format),
+    tenant: tenantPlace(given.tenantFrom) ?? ownTenant,
     time: placeOf("time", given, format),
   };
   const { type, key, tenant, time } = places;
@@ -87,17 +95,29 @@ export function withParts(
   };
 }
 
-function placeOf(part: Part, options: PartOptions, format: Format): Place | undefined {
+function placeOf(part: Exclude<Part, "tenant">, options: PartOptions, format: Format): Place | undefined {
   const path = options[`${part}Path`];
   const header = options[`${part}Header`];
   if (header === undefined) return path === undefined ? undefined : fieldPlace(path, `${part}Path`);
   if (path === undefined) return headerPlace(header, `${part}Header`);
-  // Each format keeps the one that it has always read, because another tenant would make stored ids new.
+  // Each format keeps the one that it has always read.
   const readsHeader = format.name === "header";
   warnOfOption(
     `Give either ${part}Path or ${part}Header. ${part}${readsHeader ? "Path" : "Header"} is ignored.`,
   );
   return readsHeader ? headerPlace(header, `${part}Header`) : fieldPlace(path, `${part}Path`);
+}
+
+/**
+ * The option is not called `tenantPath` or `tenantHeader`, because most formats have always ignored those names. A tenant is part of the
+ * identity, so a program that has passed one would apply its old messages again.
+ */
+function tenantPlace(from: PartOptions["tenantFrom"]): Place | undefined {
+  if (from === undefined) return undefined;
+  const [path, header] = [property(from, "path"), property(from, "header")];
+  if (typeof path === "string" && header === undefined) return fieldPlace(path, "tenantFrom.path");
+  if (typeof header === "string" && path === undefined) return headerPlace(header, "tenantFrom.header");
+  return refuseOption("tenantFrom must be either { path } or { header }", from);
 }
 
 function explained(item: ReadItem, { key, time }: Places): ReadItem {

@@ -12,9 +12,14 @@ import { corpus } from "./corpus.ts";
 import { readAll, readOne, refuseOne } from "./read.ts";
 
 const at = "2026-01-01T10:00:00.000Z";
-const inHeaders = { typeHeader: "X-Type", keyHeader: "x-key", tenantHeader: "x-tenant", timeHeader: "x-at" };
+const inHeaders = {
+  typeHeader: "X-Type",
+  keyHeader: "x-key",
+  tenantFrom: { header: "x-tenant" },
+  timeHeader: "x-at",
+};
 const headers = { "x-type": "paid", "x-key": "alice", "x-tenant": "north", "x-at": at };
-const inFields = { typePath: "/kind", keyPath: "/account", tenantPath: "/shop", timePath: "/at" };
+const inFields = { typePath: "/kind", keyPath: "/account", tenantFrom: { path: "/shop" }, timePath: "/at" };
 const fields = { kind: "paid", account: "alice", shop: "north", at };
 
 function make(name: formats.FormatName, parts: formats.PartOptions = {}): formats.Format {
@@ -83,11 +88,24 @@ for (const [name, delivery] of Object.entries(withPayloads) as [formats.FormatNa
     const { type, key, tenant, time } = readOne(make(name, inFields), delivery);
     assert.deepEqual([type, key, tenant, time?.toISOString()], ["paid", "alice", "north", at]);
     assert.equal(storedType(make(name, inFields), readOne(make(name), delivery)), "paid");
-    const { rejected, bytes } = refuseOne(make(name, { tenantPath: "/Shop" }), delivery);
+    const { rejected, bytes } = refuseOne(make(name, { tenantFrom: { path: "/Shop" } }), delivery);
     assert.match(rejected.text, /^No tenant: the field "\/Shop" is missing\. .*\bshop\b/);
     assert.match(Buffer.from(bytes!).toString(), /"account":"alice"/);
   });
 }
+
+test("tenantPath and tenantHeader count only in the formats that have always read them, so stored ids stay", () => {
+  const readers = (option: object): readonly string[] =>
+    Object.entries(withPayloads)
+      .filter(([name, one]) => {
+        const delivery = { ...one, headers: { ...(one.headers as object | undefined), ...headers } };
+        return readOne(make(name as formats.FormatName, option), delivery).tenant === "north";
+      })
+      .map(([name]) => name);
+  assert.deepEqual(readers({ tenantPath: "/shop" }), ["json"]);
+  assert.deepEqual(readers({ tenantHeader: "x-tenant" }), ["header", "nats"]);
+  assert.throws(() => make("stripe", { tenantFrom: { path: "/shop", header: "x-tenant" } }), /either/);
+});
 
 test("Standard Webhooks have the body's type, and are not refused without a usable one", () => {
   const read = (text: string) =>
@@ -132,7 +150,13 @@ test("a time without a zone is read as UTC with a warning, and counts as 14 hour
 });
 
 test("files that json and header have done are not read again", () => {
-  assert.equal(make("json", inFields).settings, '["shop",null,"/shop","/at"]');
-  assert.equal(make("header", inHeaders).settings, '["shop","text","x-tenant"]');
+  assert.equal(
+    formats.json({ idPath: "/id", producer: "shop", tenantPath: "/shop", timePath: "/at" }).settings,
+    '["shop",null,"/shop","/at"]',
+  );
+  assert.equal(
+    formats.header({ idHeader: "id", producer: "shop", tenantHeader: "x-tenant" }).settings,
+    '["shop","text","x-tenant"]',
+  );
   assert.equal(make("stripe", { typePath: "/kind" }).settings, undefined);
 });
