@@ -250,6 +250,7 @@ const sharedNames = {
   stopTimeoutMs: true,
   workerLeaseMs: true,
   listen: true,
+  format: true,
 } as const;
 
 const runNames: OptionNames<RunOptions> = {

@@ -1,3 +1,4 @@
+import type { Format } from "../message/formats/format.ts";
 import type { Received } from "../message/message.ts";
 import type { LogPosition, RecordPosition } from "../store/logs/log-position.ts";
 import type { KnownLogs, SettledNote } from "../store/logs/settled-records.ts";
@@ -141,6 +142,8 @@ export interface Source {
   readonly temporary?: boolean | undefined;
   /** Whether its messages have no ids, and each delivery has a `position`. This needs `protect: offsets()`. */
   readonly byOffset?: boolean | undefined;
+  /** The format that reads its deliveries. If a message without a type is retried, the format looks for one again. */
+  readonly format?: Format | undefined;
   /** Starts delivering. Rejects if the broker cannot be reached at all. */
   start(intake: Intake): Promise<void>;
   /**

@@ -76,6 +76,7 @@ export function documents(options: DocumentsOptions): DocumentsSource {
   return {
     name: `documents:${basename(from)}`,
     temporary: true,
+    format,
     async start(intake) {
       const paths = await documentPaths(from, options.onNotice ?? intake.warn);
       const parts = { paths, format, items, intake, tenant, maxFileBytes, checkpoints, onNotice };

@@ -76,6 +76,7 @@ export function createNdjsonSource(options: NdjsonOptions, limits: Partial<Ndjso
   return {
     name: `ndjson:${fileName}`,
     temporary: true,
+    format: toFormat(identity),
     async start(intake) {
       const input = typeof from === "string" ? await openFile(from) : streamInput(from, fileName);
       // Only a file can be continued.

@@ -83,7 +83,7 @@ export class WaitingRequests<Data> {
 
   #start(options: WorkOptions, requestFor: (message: Message) => Request): Work {
     const { inbox, handler } = this.#options;
-    const { source, maxAnswerBytes } = this.#settings;
+    const { source, format, maxAnswerBytes } = this.#settings;
     // Nobody gets a response, but a 5xx must still roll back.
     const checked = (value: unknown): unknown =>
       isResponse(value) ? storedResponse(value, "", maxAnswerBytes).then(() => undefined) : value;
@@ -91,7 +91,7 @@ export class WaitingRequests<Data> {
       const value = handler(message, { ...context, request: requestFor(message) });
       return isThenable(value) ? Promise.resolve(value).then(checked) : checked(value);
     };
-    return inbox.work(handle, { ...options, sources: [source].concat(options.sources ?? []) });
+    return inbox.work(handle, { format, ...options, sources: [source].concat(options.sources ?? []) });
   }
 
   #hasWorker(): boolean {

@@ -59,6 +59,7 @@ export function createKafkaSource(settings: KafkaSettings): KafkaSource {
   return {
     name: `kafka:${settings.topics.join(",")}`,
     byOffset: items === undefined,
+    format: settings.format,
     async start(intake) {
       consumer = new GroupConsumer(settings, items, intake);
       await consumer.start();

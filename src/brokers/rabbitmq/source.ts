@@ -63,6 +63,7 @@ export function createRabbitmqSource(
 
   return {
     name: `rabbitmq:${queue}`,
+    format: settings.format,
     async start(intake) {
       const facts = await findQueueFacts(queue, settings, intake.warn);
       if (facts.type === "stream") throw streamRefused(queue);

@@ -22,6 +22,8 @@ export interface Keeper {
   readonly soon: (delayMs: number) => void;
   /** Whether the worker ends when its messages are done. It then does not wait for a broken handler to be mended. */
   readonly isEnding?: () => boolean;
+  /** Whether the source is paused. It resumes only when the lanes have given back its messages, so no lane may wait. */
+  readonly givesBack?: () => boolean;
 }
 
 /**

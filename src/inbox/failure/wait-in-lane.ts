@@ -2,7 +2,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { ignore } from "../../errors.ts";
 import { nextDelay } from "../../queue/retry.ts";
 import { announce } from "../report/announce.ts";
-import { isRecalled } from "../run/source-pause.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { leave } from "./blocked-keys.ts";
@@ -18,7 +17,7 @@ const lookMs = 250;
  * it should be tried, and with false if it went to quarantine, or a stop or a pause gives it back.
  */
 export async function waitInLane(
-  { stopping, stash }: Keeper,
+  { stopping, stash, givesBack = () => false }: Keeper,
   context: LaneContext,
   { item, failure }: { readonly item: Item; readonly failure: Failure },
 ): Promise<boolean> {
@@ -28,12 +27,11 @@ export async function waitInLane(
   announce(context, item, { outcome: "failed", error: failure.error });
   const key = item.order;
   const canStash = item.pending === undefined && key !== undefined;
-  const mustGoBack = (): boolean => canStash && item.delivery !== undefined && isRecalled(item.delivery);
   await context.aside(async () => {
-    await pause(delayMs, stopping, mustGoBack);
-    if (!canStash) await context.pause.over(stopping);
+    await pause(delayMs, stopping, givesBack);
+    if (!canStash && !givesBack()) await context.pause.over(stopping);
   });
-  if (!stopping.aborted && !mustGoBack() && !(canStash && context.pause.isOn)) return true;
+  if (!stopping.aborted && !givesBack() && !(canStash && context.pause.isOn)) return true;
   // Later messages of the lane must not run either. They join this one, and a stop or a pause gives all of them back.
   if (canStash) stash.add(item, key, 0);
   else leave(context, item);

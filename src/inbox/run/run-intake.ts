@@ -115,6 +115,6 @@ export class RunIntake {
     const { kind } = acknowledgements.add(delivery, processed);
     this.#appetite?.settled(delivery, kind === "ack");
     if (kind !== "ack") onRetried();
-    if (kind !== "release") this.pause.releaseIfDone();
+    if (kind !== "release" || inHand.size === 0) this.pause.releaseIfDone();
   }
 }

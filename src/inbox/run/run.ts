@@ -13,7 +13,7 @@ export interface RunOptions extends WorkerOptions {
   readonly mode?: "inline" | "store-first" | undefined;
   /**
    * The most deliveries in flight, being handled or waiting for a lane. Default: two full batches for each lane. From RabbitMQ, NATS and
-   * SQS, only as many of these as the run can begin soon, so that replicas share a backlog.
+   * SQS, the run takes only as many of these as it can begin soon, so that replicas share a backlog.
    */
   readonly maxInHand?: number | undefined;
   /** The most payload bytes in flight. One larger message is taken alone. Default 64 MiB. */

@@ -89,7 +89,11 @@ export class SourceRun implements Run {
           ),
       },
       handler,
-      options: { ...options, listen: options.listen ?? mode !== "inline" },
+      options: {
+        ...options,
+        listen: options.listen ?? mode !== "inline",
+        format: options.format ?? source.format,
+      },
       mode,
       wakers,
       router: this.#router,
@@ -103,7 +107,7 @@ export class SourceRun implements Run {
     this.#inHand = new InHand(most, stopping);
     this.#acknowledgements = new Acknowledgements(source, settings.log);
     // With many schemas, the messages of a slow one would fill a small hand.
-    const adapts = options.maxInHand === undefined && this.#worker.hasOneStore;
+    const adapts = this.#worker.hasOneStore;
     const periodMs = Math.max(soonMs, 2 * settings.maxTransactionMs);
     this.#intake = new RunIntake({
       context: this.#worker.context,

@@ -16,6 +16,7 @@ export class Pause {
   readonly #store: StoreCore;
   readonly #consumer: string;
   readonly #log: Log;
+  readonly #listeners = new Set<() => void>();
   #outer: Pause | undefined;
   #isOn = false;
   #askedAt = -Infinity;
@@ -46,6 +47,16 @@ export class Pause {
   /** With many schemas, a pause in the schema `inbox` holds for all. */
   follow(outer: Pause): void {
     this.#outer = outer;
+  }
+
+  /** Calls `listener` when an answer differs from the one before. Returns a function that ends this. */
+  onChange(listener: () => void): () => void {
+    const forgetOuter = this.#outer?.onChange(listener);
+    this.#listeners.add(listener);
+    return () => {
+      this.#listeners.delete(listener);
+      forgetOuter?.();
+    };
   }
 
   /** Asks the database, unless the last answer is fresh. Without an answer within a second, the last one holds. Never rejects. */
@@ -96,5 +107,6 @@ export class Pause {
     if (isOn === this.#isOn) return;
     this.#isOn = isOn;
     this.#log.warn(isOn ? this.answer.error.message : `Consumer ${showValue(this.#consumer)} is resumed.`);
+    for (const listener of this.#listeners) listener();
   }
 }

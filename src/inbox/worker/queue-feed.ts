@@ -1,6 +1,8 @@
 import { ignore, InboxError } from "../../errors.ts";
 import { receiveMessage, withOrigin } from "../../message/create-message.ts";
 import { errorToLog } from "../../message/error-text.ts";
+import type { Format } from "../../message/formats/format.ts";
+import { withStoredType } from "../../message/formats/stored-type.ts";
 import { isRejected } from "../../message/message.ts";
 import { readOrigin } from "../../message/origin.ts";
 import { showValue } from "../../message/show-value.ts";
@@ -35,6 +37,7 @@ export interface QueueFeedParts {
   readonly wakeOthers: () => void;
   readonly workerId: string;
   readonly leaseMs: number;
+  readonly format: Format | undefined;
   readonly onSettled: (processed: Processed) => void;
   /** Whether it looks only when it is woken, because a poller looks for it. */
   readonly isPolled: boolean;
@@ -217,10 +220,12 @@ export class QueueFeed {
   }
 
   #itemOf(taken: TakenMessage, grant: HeldSlot): Item | undefined {
-    const { context, handler, onSettled } = this.#parts;
+    const { context, handler, format, onSettled } = this.#parts;
     const { tenant, producer, id, key, type, time, headers, payload, origin = "" } = taken;
     const received = receiveMessage({ tenant, producer, id, key, type, time, headers, payload });
-    const message = withOrigin(received, readOrigin(origin));
+    // Only after a failure: most messages without a type need none, and should not be parsed twice.
+    const typed = taken.lastCode === undefined ? received : withStoredType(format, received);
+    const message = withOrigin(typed, readOrigin(origin));
     if (isRejected(message)) {
       const text = `The stored message ${showValue(id)} cannot be read: ${message.rejected.text}`;
       context.settings.log.repeated("warn", "unreadable", text);

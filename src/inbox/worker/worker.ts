@@ -1,6 +1,7 @@
 import { setMaxListeners } from "node:events";
 import { hasCode, ignore, type InboxError } from "../../errors.ts";
 import { errorToLog } from "../../message/error-text.ts";
+import type { Format } from "../../message/formats/format.ts";
 import { CrashGuard, largestGroup } from "../../queue/crash-guard.ts";
 import { cuttableStore } from "../../store/cuttable-store.ts";
 import { ping } from "../../store/ping.ts";
@@ -52,6 +53,8 @@ export interface WorkerOptions {
    * `store-first`, false for a run that handles inline.
    */
   readonly listen?: boolean | undefined;
+  /** Looks for the type again when a message without one is retried. Default: the format of the source or the receiver. */
+  readonly format?: Format | undefined;
 }
 
 /** The part that `run` and `work` share: lanes that are fed from the waiting queue, and survive crashes and outages. */
@@ -167,6 +170,7 @@ export function createWorker({
       stopping: stopping.signal,
       stash,
       isEnding,
+      givesBack,
       soon: (delayMs) => feed.soon(delayMs),
     }),
   };
@@ -208,6 +212,7 @@ export function createWorker({
     wakeOthers: wakers.wakeAll,
     workerId: guard.workerId,
     leaseMs,
+    format: options.format,
     onSettled: told.onPendingSettled,
     isPolled: host !== undefined,
   });

@@ -156,7 +156,9 @@ test("a stop gives back at once what nobody has begun", async (t) => {
     },
   };
   const run = inbox.run(sqs({ ...queue, client, identity }), handler, { maxInHand: 30 });
-  while (run.stats().deliveries < 30) await new Promise((resolve) => setTimeout(resolve, 10));
+  // The limit is not a target: with one slow lane, the run leaves the rest to other replicas.
+  while (run.stats().deliveries < 2) await new Promise((resolve) => setTimeout(resolve, 10));
+  assert.equal(run.stats().deliveries, 2);
   emptyPolls = 0;
   const stopping = run.stop();
   open();

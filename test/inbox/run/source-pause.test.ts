@@ -47,3 +47,31 @@ for (const when of ["before the pause", "after the resume"])
     assert.deepEqual(told, ["pause", "release 0", "release 1", "resume"]);
     assert.deepEqual(handled, ["first"]);
   });
+
+test('with order "block", a source resumes although its message is behind a stored one that waits', async (t) => {
+  const { inbox, store } = await testInbox(t, { consumer: "blocked", order: "block" });
+  const admin = createAdmin({ store });
+  const told: string[] = [];
+  const handled: string[] = [];
+  let intake: Intake | undefined;
+  const source: Source = {
+    name: "memory",
+    start: async (given) => void (intake = given),
+    settle: async (settlements) => void told.push(...settlements.map(([, { kind }]) => kind)),
+    pause: async () => void told.push("pause"),
+    resume: async () => void told.push("resume"),
+    stop: async () => undefined,
+    close: async () => undefined,
+  };
+  await inbox.accept(message("stored", { key: "k" }), { source: "memory" });
+  const run = inbox.run(source, ({ id }) => (handled.push(id), retryIn(3_600_000)));
+  onTestEnd(t, async () => void (await run.stop()));
+  await until(() => handled.length > 0 && intake !== undefined);
+  await intake!.deliver([{ received: createMessage(message("later", { key: "k" })), redelivered: false }]);
+  await admin.pause("blocked", who);
+  await until(() => told.includes("pause"));
+  await admin.resume("blocked", who);
+  await until(() => told.includes("resume"));
+  assert.deepEqual(told, ["pause", "release", "resume"]);
+  assert.ok(!handled.includes("later"));
+});
