@@ -8,6 +8,7 @@ import { isOlder, thisRelease, type Release } from "./release.ts";
 import { carryRights, explainRights, grantRights, noteRights } from "./rights.ts";
 import { quoteSchema } from "./schema-name.ts";
 import { migrationScript, type ScriptOptions } from "./script.ts";
+import { stepStatements } from "./step-statements.ts";
 import { warnOfNames } from "../../options/known-options.ts";
 
 /** Where to install, and for whom. */
@@ -121,8 +122,7 @@ async function migrateOnce(
       lockMs,
     );
     for (const [i, step] of pending.entries()) {
-      // Without values a text may hold many statements. All are part of the open transaction.
-      await connection.query(step.sql(schema));
+      for (const statement of stepStatements(step, schema)) await connection.query(statement);
       await connection.query(noteStep(schema, installed.version + i + 1, step));
       if (converting !== undefined && i === 0) await convert(connection, converting.afterBaseline, options);
     }

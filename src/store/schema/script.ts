@@ -4,6 +4,7 @@ import { migrationTable, needsConversion, noteStep, timeoutsOff } from "./migrat
 import { thisRelease } from "./release.ts";
 import { carryRights, grantRights, noteRights } from "./rights.ts";
 import { quoteSchema } from "./schema-name.ts";
+import { stepStatements } from "./step-statements.ts";
 
 /** What the script is for. */
 export interface ScriptOptions {
@@ -27,7 +28,7 @@ export function migrationScript(options: ScriptOptions = {}): string {
       `-- ${i + 1} ${step.name}\n` +
       onlyIf(
         `not exists (select from ${schema}.migration where version = ${i + 1})`,
-        `${execute(step.sql(schema))}\n${noteStep(schema, i + 1, step)};`,
+        `${stepStatements(step, schema).map(execute).join("\n")}\n${noteStep(schema, i + 1, step)};`,
       ),
   );
   // All at the start, and in the order in which most transactions use them, so that a deadlock is rare.
