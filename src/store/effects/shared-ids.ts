@@ -36,16 +36,21 @@ select case when bool_or(w.lease_until > statement_timestamp()) then 'running' w
 
 /**
  * By `effect_key_reserves` and `attempt_digest`. An effect keeps its id if an older relay ($4) has tried it, has died and may have
- * tried it, or still runs. A choice that was made before stays.
+ * tried it, or still runs.
  */
+const sharingSql = `
+select replace(e.digest::text, '-', '') as digest
+  from unnest($1::text::uuid[], $2::text::uuid[], $3::text::uuid[]) as e (digest, family, id)
+  join inbox.effect_key earlier on earlier.reserves = e.id and earlier.family <> e.family
+ where $4::text <> 'running'
+   and not exists (select from inbox.attempt a
+                    where a.digest = e.digest and (a.code is distinct from 'crashed' or $4::text = 'dead'))`;
+
+/** By `effect_key_pkey`. A choice that was made before stays. */
 const chooseSql = `
 insert into inbox.effect_key as k (digest, family, shares_id)
-select distinct e.digest, e.family,
-       coalesce(earlier.family <> e.family, false) and $4::text <> 'running'
-         and not exists (select from inbox.attempt a
-                          where a.digest = e.digest and (a.code is distinct from 'crashed' or $4::text = 'dead'))
-  from unnest($1::text::uuid[], $2::text::uuid[], $3::text::uuid[]) as e (digest, family, id)
-  left join inbox.effect_key earlier on earlier.reserves = e.id
+select distinct e.digest, e.family, e.digest = any ($3::text::uuid[])
+  from unnest($1::text::uuid[], $2::text::uuid[]) as e (digest, family)
 on conflict (digest) do update set shares_id = k.shares_id
 returning replace(k.digest::text, '-', '') as digest, k.shares_id as "sharesId"`;
 
@@ -68,9 +73,17 @@ export async function reserveIds(
   );
   if (others.length === 0) return new Set();
   const olderRelays = await onlyValue<string>(query(store, olderRelaysSql));
-  const chosen = await queryCommitted<KeyRow>(store, chooseSql, [
-    ...digestsOf(destination, others),
+  const [digests, families, ids] = digestsOf(destination, others);
+  const sharing = await query<Pick<KeyRow, "digest">>(store, sharingSql, [
+    digests,
+    families,
+    ids,
     olderRelays,
+  ]);
+  const chosen = await queryCommitted<KeyRow>(store, chooseSql, [
+    digests,
+    families,
+    hexArray(sharing.map(({ digest }) => digest)),
   ]);
   return new Set(chosen.filter(({ sharesId }) => sharesId).map(({ digest }) => digest));
 }

@@ -49,14 +49,13 @@ const serverSql = "select inbox.history() as history, inbox.stamp() as stamp";
  * without new records writes nothing.
  */
 const noteSql = `
-with given as (
-  select * from unnest($2::text::text[], $3::text::bigint[], $4::text::text[], $5::text::bigint[])
-    as g (log, settled_offset, settled_digest, next_offset)
-), noted as (
+with noted as (
   insert into inbox.log as l (consumer, log, epoch, settled_offset, settled_digest, settled_range, history, stamp)
   select $1::text, log, 0, settled_offset, settled_digest, int8range(settled_offset, greatest(next_offset, settled_offset + 1)),
          $6::text, $7::text
-    from given order by log
+    from unnest($2::text::text[], $3::text::bigint[], $4::text::text[], $5::text::bigint[])
+      as g (log, settled_offset, settled_digest, next_offset)
+   order by log
   on conflict (consumer, log) do update
     set settled_offset = excluded.settled_offset, settled_digest = excluded.settled_digest,
         settled_range = excluded.settled_range, history = excluded.history, stamp = excluded.stamp
@@ -64,7 +63,7 @@ with given as (
           is distinct from (excluded.settled_offset, excluded.settled_digest, excluded.settled_range, excluded.history, excluded.stamp)
 )
 select o.log
-  from given
+  from (select * from unnest($2::text::text[], $3::text::bigint[]) as g (log, settled_offset)) given
   join inbox.log_owner o on o.consumer = $1::text and o.log = given.log
  where o.applied is null or o.applied < given.settled_offset`;
 

@@ -6,20 +6,20 @@ import { effectsWindow } from "./set-window.ts";
 const endSql = `
 select ${pagesIn("f")} as pages from inbox.effect f order by f.digest limit 1`;
 
+const cut = "statement_timestamp() - $3::float8 * interval '1 millisecond'";
+
 /**
  * By a scan of some pages, because every request would have to write an index on the time. Effects stay while they wait, and if an
  * attempt or a decision is younger than the window: see waiting_pkey, attempt_digest and quarantine_digest.
  */
 const deleteSql = `
-with cut as materialized (
-  select statement_timestamp() - $3::float8 * interval '1 millisecond' as at
-), gone as (
-  delete from inbox.effect f using cut
-   where f.ctid >= $1::text::tid and f.ctid < $2::text::tid and f.requested_at < cut.at
+with gone as (
+  delete from inbox.effect f
+   where f.ctid >= $1::text::tid and f.ctid < $2::text::tid and f.requested_at < ${cut}
      and not exists (select from inbox.waiting w where w.position = f.position and w.state <> 'discarded')
-     and not exists (select from inbox.attempt a where a.digest = f.digest and a.at >= cut.at)
+     and not exists (select from inbox.attempt a where a.digest = f.digest and a.at >= ${cut})
      and not exists (select from inbox.quarantine q
-                      where q.digest = f.digest and (q.status = 'open' or q.decided_at >= cut.at))
+                      where q.digest = f.digest and (q.status = 'open' or q.decided_at >= ${cut}))
   returning f.digest
 ), attempts as (
   delete from inbox.attempt a using gone where a.digest = gone.digest

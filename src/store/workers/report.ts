@@ -31,7 +31,7 @@ returning substr(w.queue, 2) as destination, w.report ->> 'tryNow' as "tryNow"`;
 /** By `worker_open`. Reports keep this field. */
 const tryNowSql = `
 update inbox.worker set report = report || $2::text::jsonb
- where queue = $1::text and closed_at is null and lease_until > clock_timestamp()
+ where queue = $1::text and closed_at is null and lease_until > statement_timestamp()
 returning 1`;
 
 /** What a relay learns about a destination when it reports. */

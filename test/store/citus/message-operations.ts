@@ -320,7 +320,8 @@ export const messageOperations: Operations = {
   },
   "look at a schema": async ({ store }) => {
     await ping(store);
-    return readBacklogs(store, ["accounting", ">mail"]);
+    const backlogs = await readBacklogs(store, ["accounting", ">mail"]);
+    return backlogs.map(({ dueInMs, ...backlog }) => ({ ...backlog, isDue: dueInMs === 0 }));
   },
   "mark suspects": async ({ store }) => {
     const mark = { workerId: randomWorker(), queue: "accounting", digests: [stored("x").digest] };

@@ -12,6 +12,7 @@ import { readKnownProblems, writeKnownProblems } from "../../../src/store/doctor
 import { quarantineProblems } from "../../../src/store/doctor/quarantine-problems.ts";
 import { countDecided } from "../../../src/store/quarantine/decision.ts";
 import { openGroups } from "../../../src/store/quarantine/open-groups.ts";
+import { countSelection } from "../../../src/store/quarantine/selection.ts";
 import { listReplays, noteReplay, startReplay } from "../../../src/store/replay/runs.ts";
 import { giveTask, takeTask } from "../../../src/store/retention/task-lease.ts";
 import { measureLedger } from "../../../src/store/retention/measure-ledger.ts";
@@ -48,6 +49,7 @@ export const peopleOperations: Operations = {
     (await openGroups(store, { limit: 9, most: 9 })).map((row) => [row.code, row.count]).sort(),
     (await quarantineProblems(store)).length,
     await admin.countQuarantine({}, "retry"),
+    (await countSelection(store, {}, { kind: "discard", most: 9 })).count,
   ],
   "retry an entry": async ({ admin, inbox }) => {
     const [entry] = await admin.listQuarantine({ messageId: "rejected" });
@@ -102,7 +104,9 @@ export const peopleOperations: Operations = {
       statuses.push([page, (await answer(new Request(`http://localhost/${page}`))).status]);
     return statuses;
   },
-  doctor: async ({ store }) => (await doctor(store)).map(({ code }) => code).sort(),
+  // placement.slow.test.ts has the findings about Citus.
+  doctor: async ({ store }) =>
+    (await doctor(store)).flatMap(({ code }) => (code.startsWith("citus") ? [] : code)).sort(),
   "remember problems": async ({ store }) => {
     await noteStoppedDuplicates(store);
     const lease = await takeTask(store, "alerts", randomWorker(), { leaseMs: 60_000, notWithinMs: 0 });

@@ -7,7 +7,7 @@ export interface Catalog {
   readonly volatility: ReadonlyMap<string, string>;
   /** The functions that read and write the text of a type. */
   readonly conversions: ReadonlyMap<string, readonly string[]>;
-  /** Functions that must run on the server that was asked: those of sequences, and the inbox's own that read tables. */
+  /** Functions that must run on the server that was asked: those of sequences and advisory locks, and the inbox's own that read tables. */
   readonly local: ReadonlyMap<string, string>;
 }
 
@@ -28,7 +28,7 @@ export async function readCatalog(pool: pg.Pool, schema: string): Promise<Catalo
   const conversions = await pairs("select oid::text, typinput::oid || ' ' || typoutput::oid from pg_type");
   const local = await pairs(
     `select p.oid::text, p.proname::text from pg_proc p join pg_language l on l.oid = p.prolang
-      where p.proname = any ($1) or (l.lanname = 'plpgsql' and p.pronamespace = $2::regnamespace)`,
+      where p.proname = any ($1) or p.proname ~ '^pg_(try_)?advisory_' or (l.lanname = 'plpgsql' and p.pronamespace = $2::regnamespace)`,
     [[...localFunctions, ...sizeFunctions], schema],
   );
   return {
@@ -39,14 +39,26 @@ export async function readCatalog(pool: pg.Pool, schema: string): Promise<Catalo
 }
 
 /**
- * What Citus would refuse in a statement, or do wrong, if all of its tables are in one distributed schema. Tried with Citus 13.2. Most rules
+ * What Citus would refuse in a statement, or do wrong, if all of its tables are in one distributed schema, or are managed on the coordinator. Tried with Citus 13.2. Most rules
  * are in its multi_router_planner.c.
  */
 export function faultsOf(tree: TreeValue, catalog: Catalog): readonly string[] {
   const queries = [...nodesIn(tree)].filter(({ kind }) => kind === "QUERY");
-  return [
-    ...new Set([...queries.flatMap((query) => faultsIn(query, catalog)), ...farFunctions(tree, catalog)]),
-  ];
+  const faults = [...queries.flatMap((query) => faultsIn(query, catalog)), ...farFunctions(tree, catalog)];
+  if ([...nodesIn(tree)].some(needsFirstWorker))
+    faults.push("an insert inside with that reads only another part of it");
+  return [...new Set(faults)];
+}
+
+/** Citus 13.2 sends the rows that such an insert reads to its first worker, so the statement fails while that one is down. */
+function needsFirstWorker({ kind, fields: { ctequery } }: TreeNode): boolean {
+  if (kind !== "COMMONTABLEEXPR" || !isNode(ctequery) || ctequery.fields["commandType"] !== insert)
+    return false;
+  const subqueries = itemsOf(ctequery.fields["rtable"])
+    .filter(isNode)
+    .map(({ fields }) => fields["subquery"]);
+  const read = [...nodesIn(subqueries)];
+  return read.some(isPartOfWith) && !read.some(isTable);
 }
 
 /** The numbers of a query's `commandType`. */
@@ -55,7 +67,15 @@ const [select, update, insert, remove] = ["1", "2", "3", "4"] as const;
 function faultsIn({ fields }: TreeNode, catalog: Catalog): readonly string[] {
   const { commandType, targetList, jointree, returningList, onConflict, rtable } = fields;
   const sources = itemsOf(rtable).filter(isNode);
-  if (commandType === select || !sources.some(isTable)) return [];
+  if (!sources.some(isTable)) return [];
+  if (commandType === select) {
+    // Citus 13.2 gives all of its columns the type of the first.
+    const changes = [...nodesIn(fields["cteList"])].some((node) =>
+      /^[234]$/.test(textOf(node.fields["commandType"])),
+    );
+    const wide = sources.some((source) => itemsOf(source.fields["functions"]).length > 1);
+    return changes && wide ? ["unnest of several arrays beside a table, after a with that changes rows"] : [];
+  }
   const subqueries = sources.map((source) => source.fields["subquery"]).filter((one) => isNode(one));
   const faults: string[] = [];
   if (commandType === update || commandType === remove) {
@@ -67,6 +87,9 @@ function faultsIn({ fields }: TreeNode, catalog: Catalog): readonly string[] {
       faults.push("a stable function of a column, or inside case or coalesce, in where or set");
     if (mixesColumns(merged, catalog))
       faults.push("a stable function of a column in a subquery without offset 0");
+    // Only if the table is on the coordinator.
+    if ([...nodesIn(jointree)].some(isCtid) && [...nodesIn(rtable)].some(isPartOfWith))
+      faults.push("ctid in the where of a change that reads a part of with");
   }
   if (commandType === insert && subqueries.length === 0 && fields["hasSubLinks"] === "true")
     faults.push("a subquery in an insert of values");
@@ -110,6 +133,10 @@ function farFunctions(tree: TreeValue, catalog: Catalog): readonly string[] {
 
 const isTable = ({ kind, fields }: TreeNode): boolean =>
   kind === "RANGETBLENTRY" && fields["rtekind"] === "0";
+
+const isPartOfWith = ({ fields }: TreeNode): boolean => fields["ctelevelsup"] !== undefined;
+
+const isCtid = ({ kind, fields }: TreeNode): boolean => kind === "VAR" && fields["varattno"] === "-1";
 
 const isParameter = ({ kind, fields }: TreeNode): boolean => kind === "PARAM" && fields["paramkind"] === "0";
 

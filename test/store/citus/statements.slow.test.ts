@@ -50,6 +50,14 @@ const refusedStatements = {
   "insert into decision (kind, decided_by, reason, subject) select 'retry', consumer, '', '{}' from source":
     "a new identity in an insert that reads a table",
   "delete from bookmark returning updated_at::text": "a function in returning that is not immutable",
+  "with gone as (delete from route returning consumer), noted as (insert into bookmark select consumer, '', '' from gone) select 1":
+    "an insert inside with that reads only another part of it",
+  "select pg_try_advisory_xact_lock(1) from bookmark":
+    "pg_try_advisory_xact_lock in a statement that reads a table",
+  "with cut as materialized (select 'a' as name) delete from bookmark b using cut where b.ctid < '(1,0)' and b.source = cut.name":
+    "ctid in the where of a change that reads a part of with",
+  "with gone as (delete from route) select from unnest(array['a'], array[1]) as g (name, n) join bookmark on source = name":
+    "unnest of several arrays beside a table, after a with that changes rows",
   "select nextval('lease') from bookmark": "nextval in a statement that reads a table",
   "select pg_relation_size('message') from bookmark": "pg_relation_size in a statement that reads a table",
 };
