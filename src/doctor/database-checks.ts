@@ -1,5 +1,6 @@
 import { ifAny, type Check } from "./check.ts";
 import { lostMessages } from "./lost-messages.ts";
+import { placementProblem } from "./placement-watch.ts";
 
 /** Why the inbox cannot work, or loses messages. */
 export const databaseChecks = {
@@ -34,6 +35,8 @@ export const databaseChecks = {
         .map((name) => `alter ${name === "fsync" ? "system" : `role ${role}`} set ${name} = on;`)
         .concat("select pg_reload_conf();"),
     })),
+
+  "citus-placement": ({ tablesApart }) => placementProblem(tablesApart),
 
   "messages-lost": ({ sources }) =>
     lostMessages(sources.flatMap(({ consumer, lost }) => (lost === undefined ? [] : [{ consumer, lost }]))),

@@ -1,3 +1,4 @@
+import { tablesApart } from "../store/doctor/citus-placement.ts";
 import { listIdFaults } from "../store/doctor/id-faults.ts";
 import { ledgerGrowth } from "../store/doctor/ledger-growth.ts";
 import { likelyRenames } from "../store/doctor/likely-renames.ts";
@@ -40,6 +41,7 @@ export async function readFacts(store: Store, now: () => number, { oldMs, stuckA
     allowsTransactions: canBegin,
     collationChanged: await collationChanged(store, server),
     tables,
+    tablesApart: server.citus ? await tablesApart(store) : [],
     oldTransaction: await oldTransaction(store, oldMs),
     queues: await rowsOf((from) => queueStatus(from, mostCounted + 1)),
     stuck: await rowsOf((from) => findStuck(from, stuckAfterMs)),

@@ -17,6 +17,7 @@ import { reportDestinations } from "../../src/store/workers/report.ts";
 import type { Store } from "../../src/store/store.ts";
 import { runHere } from "../cli/in-process.ts";
 import { consumer, put, putMany } from "../operate/quarantine/support.ts";
+import { storeOnFakeCitus } from "./fake-citus.ts";
 import { letTimePass } from "./time-passes.ts";
 import { keepLog } from "../support/log.ts";
 import { onTestEnd } from "../support/cleanup.ts";
@@ -96,6 +97,7 @@ const faults: Record<FindingCode, (given: Given) => Promise<Planted | "skipped" 
     return { store: postgres(await testPool(t, { url: own.href }), { schema }) };
   },
   "commits-lost": async ({ withSetting }) => ({ store: await withSetting("synchronous_commit=off") }),
+  "citus-placement": async (given) => ({ store: await storeOnFakeCitus(given, { onWorker: ["pg_am"] }) }),
   "messages-lost": async ({ store, pool }) => {
     await reportUse(store, consumer, { retentionMs: Infinity, fromQueue: true });
     await pool.query("update source set lost = tstzrange(now() - interval '5 s', now())");

@@ -43,3 +43,14 @@ test("migrate names an empty table of versions", async (t) => {
     message: /"migration" is empty/,
   });
 });
+
+test("the script does not take a table of the application for one of the inbox", async (t) => {
+  const { pool, schema } = await testDatabase(t);
+  await pool.query(
+    `create table ${schema}.route (consumer text, source text, bound boolean, reserved boolean)`,
+  );
+  await assert.rejects(pool.query(await printMigrations({ schema, transaction: false })), {
+    code: "42P07",
+    message: /route already exists/,
+  });
+});

@@ -26,6 +26,11 @@ export class FailoverWatch {
     return this.#last?.lost;
   }
 
+  /** Whether the last answer came from Citus. */
+  get onCitus(): boolean {
+    return this.#last?.citus === true;
+  }
+
   /** Resolves with whether it succeeded. Until a report succeeds, ids are kept longer. */
   async report(retentionMs: number): Promise<boolean> {
     try {

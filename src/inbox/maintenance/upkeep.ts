@@ -1,5 +1,6 @@
 import type { Alarm } from "../../doctor/alarm.ts";
 import { lockLookMs, LockWatch } from "../../doctor/lock-watch.ts";
+import { PlacementWatch } from "../../doctor/placement-watch.ts";
 import { stuckLookMs, StuckWatch } from "../../doctor/stuck-watch.ts";
 import type { IdWatch } from "../../observe/id-watch.ts";
 import type { Log } from "../../observe/log.ts";
@@ -41,6 +42,7 @@ export class Upkeep {
   readonly #cleanup: BackgroundCleanup;
   readonly #locks: LockWatch;
   readonly stuck: StuckWatch;
+  readonly placement: PlacementWatch;
   readonly #idMemory: IdMemory;
   #recordedAt = -Infinity;
   #busyAt: number | undefined;
@@ -58,6 +60,7 @@ export class Upkeep {
     this.#cleanup = new BackgroundCleanup(parts);
     this.#locks = new LockWatch(store, log);
     this.stuck = new StuckWatch(store, [consumer], log);
+    this.placement = new PlacementWatch(store, log);
     this.#idMemory = new IdMemory(parts);
   }
 
@@ -159,6 +162,7 @@ export class Upkeep {
   async record(): Promise<void> {
     this.#recordedAt = performance.now();
     this.#answers = await this.#failover.report(this.#window.ms);
+    if (this.#answers && this.#failover.onCitus) await this.placement.look();
     await this.#syncIds();
   }
 

@@ -150,6 +150,7 @@ export class AllSchemas implements Worker {
       lastError,
       transactions,
       stuck,
+      placement: all.find((one) => one.placement !== undefined)?.placement ?? home.placement,
       schemas: Object.fromEntries(named) as Trouble["schemas"],
     };
   }

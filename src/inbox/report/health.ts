@@ -21,6 +21,11 @@ export interface Health {
    * there are none. It does not change `status`: a restart would not help.
    */
   readonly stuck?: readonly (Stuck & { readonly schema?: string })[] | undefined;
+  /**
+   * On Citus: why a crash could apply a message twice or lose it, and what to do, as of ten minutes ago at most. Missing if the tables are
+   * placed safely. It does not change `status`.
+   */
+  readonly placement?: string | undefined;
   /** While `failing`, the last error. If the run `ended` with an error, that one. */
   readonly lastError: string | undefined;
   /** Milliseconds since a message had its outcome, or since the start. */
@@ -44,7 +49,7 @@ export interface Health {
 }
 
 /** What keeps messages from being applied. */
-export interface Trouble extends Pick<Health, "transactions" | "stuck"> {
+export interface Trouble extends Pick<Health, "transactions" | "stuck" | "placement"> {
   readonly status: "ok" | "failing" | "store-away";
   readonly lastError?: string | undefined;
   readonly schemas?: Readonly<Record<string, "failing" | "store-away">> | undefined;
@@ -55,10 +60,10 @@ export function troubleIn(context: LaneContext, isStoreAway: boolean): Trouble {
   const locked = context.upkeep.locked();
   if (locked !== undefined) return { status: "store-away", lastError: locked };
   const error = context.recent.failing();
-  const stuck = context.upkeep.stuck.found;
+  const found = { stuck: context.upkeep.stuck.found, placement: context.upkeep.placement.problem };
   return error === undefined
-    ? { status: "ok", stuck }
-    : { status: "failing", stuck, lastError: failureText(context, error) };
+    ? { status: "ok", ...found }
+    : { status: "failing", ...found, lastError: failureText(context, error) };
 }
 
 interface Facts extends Pick<Health, "idleMs" | "inHand"> {
@@ -76,6 +81,7 @@ export function healthOf(context: LaneContext, facts: Facts): Health {
     status,
     paused: context.pause.isOn,
     ...(trouble.stuck?.length ? { stuck: trouble.stuck } : {}),
+    ...(trouble.placement === undefined ? {} : { placement: trouble.placement }),
     lastError,
     schemas: trouble.schemas,
     transactions: trouble.transactions,

@@ -1,5 +1,6 @@
 import { hasCode } from "../../errors.ts";
 import { onlyValue, query, transaction, type StoreCore } from "../connection.ts";
+import { citusColumn } from "./citus-placement.ts";
 
 /** What the server says about itself, and about the role that asks. */
 export interface ServerFacts {
@@ -12,6 +13,7 @@ export interface ServerFacts {
   /** Settings that keep commits safe in a crash, and are off. */
   readonly unsafe: readonly string[];
   readonly autovacuum: boolean;
+  readonly citus: boolean;
   /** Its clock, in milliseconds since 1970. */
   readonly atMs: number;
 }
@@ -24,7 +26,7 @@ select quote_ident(current_user) as role, quote_ident(current_database()) as dat
        current_setting('default_transaction_isolation') as isolation,
        (select coalesce(json_agg(s.name), '[]')
           from unnest(array['fsync', 'synchronous_commit']) as s (name) where current_setting(s.name) = 'off') as unsafe,
-       current_setting('autovacuum')::boolean and current_setting('track_counts')::boolean as autovacuum,
+       current_setting('autovacuum')::boolean and current_setting('track_counts')::boolean as autovacuum, ${citusColumn},
        (extract(epoch from clock_timestamp()) * 1000)::float8 as "atMs"`;
 
 /** One row by its oid. Before PostgreSQL 15, databases did not record the version of their collation. */

@@ -1,4 +1,5 @@
 import { query, type StoreCore } from "../connection.ts";
+import { citusColumn } from "../doctor/citus-placement.ts";
 
 /** When messages were applied that the database may have lost in a failover, in milliseconds since 1970, by its clock. */
 export interface LostTime {
@@ -17,6 +18,8 @@ export interface UseAnswer {
   readonly lost: LostTime | undefined;
   /** The tables are a new copy, which may be complete. It holds everything up to this time at least. */
   readonly copiedAt: number | undefined;
+  /** Whether the database has Citus. */
+  readonly citus: boolean;
 }
 
 export interface Use {
@@ -30,7 +33,7 @@ export interface Use {
 const reportSql = `
 select floor(extract(epoch from lower(lost)) * 1000)::float8 as "from", ceil(extract(epoch from upper(lost)) * 1000)::float8 as "to",
        stamp, floor(extract(epoch from checked_at) * 1000)::float8 as "checkedAt",
-       floor(extract(epoch from copied_at) * 1000)::float8 as "copiedAt"
+       floor(extract(epoch from copied_at) * 1000)::float8 as "copiedAt", ${citusColumn}
   from inbox.check_use($1::text, $2::text::float8, $3::text::boolean, $4::text, $5::text::float8)`;
 
 /**

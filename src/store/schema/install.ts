@@ -2,13 +2,13 @@ import { setTimeout as pause } from "node:timers/promises";
 import { hasCode, InboxError, invalidOption } from "../../errors.ts";
 import { driverFor } from "../drivers/detect.ts";
 import type { Driver, DriverConnection } from "../drivers/driver.ts";
+import { keepPlacement, stepStatements } from "./citus.ts";
 import { conversion, type Stage } from "./conversion/conversion.ts";
 import { migrationTable, needsConversion, noteStep, timeoutsOff } from "./migration-table.ts";
 import { isOlder, thisRelease, type Release } from "./release.ts";
 import { carryRights, explainRights, grantRights, noteRights } from "./rights.ts";
 import { quoteSchema } from "./schema-name.ts";
 import { migrationScript, type ScriptOptions } from "./script.ts";
-import { stepStatements } from "./step-statements.ts";
 import { warnOfNames } from "../../options/known-options.ts";
 
 /** Where to install, and for whom. */
@@ -121,6 +121,7 @@ async function migrateOnce(
       pending.flatMap(({ alters }) => alters.map((table) => `${schema}.${table}`)),
       lockMs,
     );
+    if (pending.length > 0) await connection.query(keepPlacement(schema));
     for (const [i, step] of pending.entries()) {
       for (const statement of stepStatements(step, schema)) await connection.query(statement);
       await connection.query(noteStep(schema, installed.version + i + 1, step));
@@ -218,6 +219,12 @@ export async function checkSchema(
     );
   }
   refuseTooOld(name, installed, release);
+  if (place.atWorker) {
+    throw new InboxError(
+      "schema-missing",
+      `This server is a worker of Citus, and has only a part of schema ${schema}. Connect to the coordinator.`,
+    );
+  }
 }
 
 // Twice as long as a transaction usually takes (maxTransactionMs). Where transactions always take longer, the migration has to wait longer.
@@ -260,6 +267,8 @@ interface Place {
   readonly schema: boolean;
   readonly installed: boolean;
   readonly unconverted: boolean;
+  /** Citus shows the tables on its workers too, but not the sequences, and each server has its own advisory locks. */
+  readonly atWorker: boolean;
 }
 
 /** Reads the catalog only, which every role may. */
@@ -270,7 +279,10 @@ async function lookAt(connection: DriverConnection, name: string): Promise<Place
             exists (select from pg_namespace n where n.nspname = $1::text) as schema,
             exists (select from pg_class c join pg_namespace n on n.oid = c.relnamespace
                      where n.nspname = $1::text and c.relname = 'migration') as installed,
-            ${needsConversion("$1::text")} as unconverted`,
+            ${needsConversion("$1::text")} as unconverted,
+            coalesce(current_setting('citus.version', true), '') <> ''
+              and not exists (select from pg_class c join pg_namespace n on n.oid = c.relnamespace
+                               where n.nspname = $1::text and c.relname = 'position') as "atWorker"`,
     [name],
   );
   return rows[0]!;

@@ -1,10 +1,10 @@
 import { warnOfNames } from "../../options/known-options.ts";
+import { keepPlacement, stepStatements } from "./citus.ts";
 import { conversion, type Stage } from "./conversion/conversion.ts";
 import { migrationTable, needsConversion, noteStep, timeoutsOff } from "./migration-table.ts";
-import { thisRelease } from "./release.ts";
+import { thisRelease, type Step } from "./release.ts";
 import { carryRights, grantRights, noteRights } from "./rights.ts";
 import { quoteSchema } from "./schema-name.ts";
-import { stepStatements } from "./step-statements.ts";
 
 /** What the script is for. */
 export interface ScriptOptions {
@@ -23,14 +23,7 @@ export function migrationScript(options: ScriptOptions = {}): string {
   const schema = quoteSchema(name);
   const { beforeSteps, afterBaseline, afterSteps } = conversion(schema);
   const converting = `to_regclass('${schema}.v13_shift') is not null`;
-  const [baseline, ...later] = thisRelease.steps.map(
-    (step, i) =>
-      `-- ${i + 1} ${step.name}\n` +
-      onlyIf(
-        `not exists (select from ${schema}.migration where version = ${i + 1})`,
-        `${stepStatements(step, schema).map(execute).join("\n")}\n${noteStep(schema, i + 1, step)};`,
-      ),
-  );
+  const [baseline, ...later] = thisRelease.steps.map((step, i) => stepScript(schema, step, i + 1));
   // All at the start, and in the order in which most transactions use them, so that a deadlock is rare.
   const altered = new Set(["log", "waiting", ...thisRelease.steps.flatMap(({ alters }) => alters)]);
   const locks = [...altered].map(
@@ -44,7 +37,7 @@ ${timeoutsOff.replace("\nselect", "perform")};
 perform pg_advisory_xact_lock(hashtextextended('transactional-inbox ${name}', 0));
 end
 $migration$;
-create schema if not exists ${schema};${noteRights(schema)}
+create schema if not exists ${schema};${noteRights(schema)}${keepPlacement(schema)}
 
 ${convertIf(needsConversion(`'${name}'`), beforeSteps)}
 ${migrationTable(schema)}
@@ -56,6 +49,26 @@ ${later.join("\n")}
 ${convertIf(converting, afterSteps)}${carryRights(schema)}
 ${role === undefined ? "" : grantRights(schema, role)}`;
   return transaction ? `begin isolation level read committed;\n${script}commit;\n` : script;
+}
+
+/** A step that does nothing if it is installed. Tables are created outside of `do`, because Citus does not place those that are created inside. */
+function stepScript(schema: string, step: Step, version: number): string {
+  const isMissing = `not exists (select from ${schema}.migration where version = ${version})`;
+  let script = `-- ${version} ${step.name}\n`;
+  let block: string[] = [];
+  for (const statement of stepStatements(step, schema)) {
+    const table = /^create table (\S+)/.exec(statement)?.[1];
+    if (table === undefined) block.push(execute(statement));
+    else {
+      // A table of the application must not be taken for the inbox's.
+      block.push(
+        `if to_regclass('${table}') is not null then raise duplicate_table using message = 'relation ${table} already exists'; end if;`,
+      );
+      script += `${onlyIf(isMissing, block.join("\n"))}${statement.replace("table", "table if not exists")};\n`;
+      block = [];
+    }
+  }
+  return script + onlyIf(isMissing, [...block, `${noteStep(schema, version, step)};`].join("\n"));
 }
 
 /** Knex takes each question mark for a parameter, so the script has none. */

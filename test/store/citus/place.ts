@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type pg from "pg";
@@ -10,6 +10,11 @@ import type { Store } from "../../../src/store/store.ts";
 import { onTestEnd, type Scope } from "../../support/cleanup.ts";
 import { keepLog } from "../../support/log.ts";
 import { installInbox, testPool, testSchema, type TestPoolOptions } from "../../support/postgres.ts";
+
+export const citusUrl = process.env["CITUS_URL"] ?? "";
+
+/** Options of a test that needs a cluster. CI has none: there, statements.slow.test.ts keeps the statements within what Citus takes. */
+export const onCluster = { skip: citusUrl === "" && "CITUS_URL is not set", timeout: 600_000 };
 
 /** A schema with an inbox and an account, in which operations are tried. */
 export interface Place {
@@ -31,19 +36,28 @@ export interface Place {
 
 export interface PlaceOptions extends Omit<TestPoolOptions, "schema"> {
   readonly url: string;
-  /** Whether the schema is a distributed one of Citus. Default false. */
-  readonly distributed?: boolean;
+  /** What Citus distributes: the whole schema, or only the accounts, by their id. Default: nothing. */
+  readonly distributed?: "schema" | "accounts";
 }
 
-export async function openPlace(t: Scope, { distributed = false, ...options }: PlaceOptions): Promise<Place> {
+/** The statement of docs/scaling.md that lets Citus manage the inbox's tables. */
+export function recipeFor(schema: string): string {
+  const page = readFileSync(join(import.meta.dirname, "../../../docs/scaling.md"), "utf8");
+  return /```sql\n(select citus_add_local[^`]+)```/.exec(page)![1]!.replace("'inbox'", `'${schema}'`);
+}
+
+export async function openPlace(t: Scope, { distributed, ...options }: PlaceOptions): Promise<Place> {
   const { url } = options;
   const schema = await testSchema(t, url);
   await installInbox({ url, schema });
   const searchPath = `-c search_path=${schema},public`;
   const pool = await testPool(t, { ...options, options: [searchPath, options.options].join(" ") });
+  if (distributed === "accounts") await pool.query(recipeFor(schema));
   await pool.query("create table account (id int primary key, balance bigint not null)");
   await pool.query("insert into account values (1, 0)");
-  if (distributed) await pool.query("select citus_schema_distribute($1)", [schema]);
+  if (distributed === "schema") await pool.query("select citus_schema_distribute($1)", [schema]);
+  if (distributed === "accounts")
+    await pool.query("select create_distributed_table('account', 'id', shard_count => 4)");
   const store = postgres(pool, { schema });
   const { logger } = keepLog();
   const inboxWith = (more: Partial<InboxOptions>): Inbox =>

@@ -9,3 +9,14 @@ export function stepStatements(step: Step, schema: string): readonly string[] {
     return text.slice(tokens[0]!.at, last.at + last.text.length);
   });
 }
+
+/** If Citus manages the inbox's tables, it also gets those that this transaction creates. Otherwise they would commit separately. */
+export const keepPlacement = (schema: string): string => `
+do $placement$
+begin
+if to_regclass('pg_dist_partition') is not null then
+  perform set_config('citus.use_citus_managed_tables', 'on', true)
+     from pg_dist_partition p where p.logicalrelid = to_regclass('${schema}.message');
+end if;
+end
+$placement$;`;
