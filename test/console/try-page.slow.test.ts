@@ -1,9 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { createInbox } from "../../src/inbox/create-inbox.ts";
 import { createAdmin } from "../../src/operate/admin.ts";
 import { again, sent } from "../../src/relay/answer.ts";
+import { createRelay } from "../../src/relay/create-relay.ts";
+import { postgres } from "../../src/store/postgres.ts";
+import { payment, tenantDatabase } from "../inbox/many-schemas/support.ts";
 import { testOutbox } from "../outbox/support.ts";
 import { effect, startRelay, until } from "../relay/support.ts";
+import { onTestEnd } from "../support/cleanup.ts";
+import { keepLog } from "../support/log.ts";
 import { desk } from "./desk.ts";
 
 test("an operator tries a destination that asked for an hour's pause, and the relay sends", async (t) => {
@@ -29,4 +35,28 @@ test("an operator tries a destination that asked for an hour's pause, and the re
     made.map(({ by, why, subject }) => [by, why, subject["destination"]]),
     [["ann", form.why, "there"]],
   );
+});
+
+test("a relay of many schemas reacts too", async (t) => {
+  const { pool } = await tenantDatabase(t, ["a"]);
+  const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}` });
+  const { logger } = keepLog();
+  await createInbox({ store, consumer: "accounting", logger }).process(payment("a", "m"), (_, { outbox }) => {
+    outbox.send({ destination: "mail", payload: "hello" });
+  });
+  const long = again("429", { fault: "destination", pauseMs: 3_600_000 });
+  const relay = createRelay({
+    store,
+    logger,
+    destinations: { mail: ({ attempt }) => (attempt === 1 ? long : sent()) },
+  });
+  await relay.start();
+  onTestEnd(t, () => relay.stop());
+  const { get, post } = desk({ store: store.storeOf("tenant_a") });
+  await until(
+    () => get("/"),
+    ({ text }) => /Paused for[^]*>Try now</.test(text),
+  );
+  assert.equal((await post("/try?destination=mail", { why: "the quota was raised" })).status, 303);
+  await until(() => relay.health()["mail"]!.sent === 1);
 });
