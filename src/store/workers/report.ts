@@ -48,7 +48,7 @@ export interface ReportAnswer {
 export const tryDestinationNow = (
   store: StoreCore,
   destination: string,
-  decider?: Decider,
+  decider: Decider,
 ): Promise<boolean> =>
   transaction(store, async (connection) => {
     const queue = destinationQueue(destination);
@@ -57,12 +57,11 @@ export const tryDestinationNow = (
       JSON.stringify({ tryNow: randomUUID() }),
     ]);
     if (asked.length === 0) return false;
-    if (decider !== undefined)
-      await insertDecision(connection, decider, {
-        kind: "retry",
-        queue,
-        subject: { destination, pause: "ended" },
-      });
+    await insertDecision(connection, decider, {
+      kind: "retry",
+      queue,
+      subject: { destination, pause: "ended" },
+    });
     return true;
   });
 
