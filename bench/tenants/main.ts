@@ -49,8 +49,8 @@ async function measure(url: string, tenants: number): Promise<object> {
   let sent = 0;
   const relay = createRelay({ store, logger, destinations: { mail: () => void sent++ } });
 
-  /** `idleRate`: the statements a second that are not the messages'. */
-  async function oneForEach(type: string, idleRate: number): Promise<object> {
+  /** The count includes the scan that goes on meanwhile, so it is higher on a slow machine. */
+  async function oneForEach(type: string): Promise<object> {
     progress(`one message for each tenant: ${type}`);
     const wanted = acknowledged() + tenants;
     const { statements, seconds } = await cost(figures, async () => {
@@ -59,8 +59,7 @@ async function measure(url: string, tenants: number): Promise<object> {
       await sleep(afterMs);
     });
     return {
-      statementsEach: rounded((statements - idleRate * seconds) / tenants),
-      withScan: rounded(statements / tenants),
+      statementsEach: rounded(statements / tenants),
       seconds: rounded(seconds - afterMs / 1_000),
     };
   }
@@ -71,12 +70,12 @@ async function measure(url: string, tenants: number): Promise<object> {
     return rounded(statements / seconds);
   }
 
-  const firstMessage = await oneForEach("first", 0);
+  const firstMessage = await oneForEach("first");
   const idleInbox = await idle();
-  const laterMessage = await oneForEach("later", idleInbox);
+  const laterMessage = await oneForEach("later");
   await relay.start();
   const idleWithRelay = await idle();
-  const messageAndEffect = await oneForEach("with-effect", idleWithRelay);
+  const messageAndEffect = await oneForEach("with-effect");
   const { outcomes } = await run.stop();
   await relay.stop();
   await end();

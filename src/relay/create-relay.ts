@@ -68,11 +68,9 @@ export function createRelayWith(limits: RelayLimits, options: RelayOptions): Rel
 }
 
 function createOneRelay(limits: RelayLimits, options: RelayOptions, store: Store): Relay {
-  const { context, workers, queues, alarm, stopTimeoutMs, report, health } = relayParts(
-    limits,
-    options,
+  const { context, workers, queues, alarm, stopTimeoutMs, report, health } = relayParts(limits, options, {
     store,
-  );
+  });
   const { guard, watch, log } = context;
   const names = workers.map(({ name }) => name);
   let stopPolling: () => void = () => undefined;

@@ -53,7 +53,7 @@ export class DestinationWorker {
     this.#settings = settings;
     this.#context = context;
     const { pauseAfter } = tuned(settings.destination, limits);
-    this.#pause = new Pause(pauseAfter, longestPauseMs);
+    this.#pause = new Pause(pauseAfter, longestPauseMs, context.asked?.get(name));
     this.#recipients = new Recipients(settings, pauseAfter);
     this.#record = new TrackRecord(name, log, store.schema);
     this.#slots = new SlotLeases({

@@ -16,6 +16,11 @@ export interface Consequence {
   readonly pausedForMs: number | undefined;
 }
 
+/** Until when a destination has asked to get nothing. With many schemas, it holds for all. */
+export interface AskedPause {
+  until: number;
+}
+
 /**
  * Pauses a destination or a recipient when its breaker opens or it asks for a pause. After the pause one effect is sent as a
  * probe. Its answer ends the pause or begins a longer one. Times come from `performance.now()`.
@@ -26,12 +31,14 @@ export class Pause {
   readonly #delays: Delays;
   /** `undefined` while there is no pause. */
   #beganAt: number | undefined;
-  /** Until when nothing is sent: because it was asked for, at all, and of what has failed before. */
-  #until = { asked: 0, fresh: 0, failed: 0 };
+  readonly #asked: AskedPause;
+  /** Until when nothing is sent: at all, and of what has failed before. */
+  #until = { fresh: 0, failed: 0 };
   #pauses = 0;
 
   /** `pauseAfter`: how many different effects in a row must fail. */
-  constructor(pauseAfter: number, longestPauseMs: number) {
+  constructor(pauseAfter: number, longestPauseMs: number, asked: AskedPause = { until: 0 }) {
+    this.#asked = asked;
     this.#pauseAfter = pauseAfter;
     this.#delays = { delayMs: firstPauseMs, factor: 2, maxDelayMs: longestPauseMs, jitter: 0.4 };
   }
@@ -43,19 +50,20 @@ export class Pause {
 
   /** How long an effect must wait before it may be sent. `fresh`: it has not failed yet. */
   waitMs(now: number, fresh: boolean): number {
-    return Math.max(0, this.#until.asked - now, this.#until[fresh ? "fresh" : "failed"] - now);
+    return Math.max(0, this.#asked.until - now, this.#until[fresh ? "fresh" : "failed"] - now);
   }
 
   /** Lets a probe go at once, whoever began the pause. */
   skip(): void {
-    this.#until = { asked: 0, fresh: 0, failed: 0 };
+    this.#asked.until = 0;
+    this.#until = { fresh: 0, failed: 0 };
   }
 
   /** The destination accepted or refused an effect. Returns true if that ends a pause. */
   answered({ digest }: TakenMessage, now: number): boolean {
     this.#breaker.succeeded(digest);
     // Such a call began before the destination asked for the pause.
-    if (!this.isOn || now < this.#until.asked) return false;
+    if (!this.isOn || now < this.#asked.until) return false;
     this.#beganAt = undefined;
     this.#pauses = 0;
     this.skip();
@@ -83,9 +91,9 @@ export class Pause {
   }
 
   #ask(now: number, pauseMs: number): number | undefined {
-    if (this.#until.asked >= now + pauseMs) return undefined;
+    if (this.#asked.until >= now + pauseMs) return undefined;
     this.#beganAt = now;
-    this.#until.asked = now + pauseMs;
+    this.#asked.until = now + pauseMs;
     return pauseMs;
   }
 

@@ -2,6 +2,7 @@ import type { Log } from "../observe/log.ts";
 import type { CrashGuard } from "../queue/crash-guard.ts";
 import type { Store } from "../store/store.ts";
 import type { RelayLimits } from "./limits.ts";
+import type { AskedPause } from "./pause.ts";
 import type { StoreWatch } from "./store-watch.ts";
 
 /** What the destinations of one relay share. */
@@ -12,4 +13,6 @@ export interface RelayContext {
   readonly leaseMs: number;
   readonly limits: RelayLimits;
   readonly log: Log;
+  /** By destination. Set if the relays of other schemas send there, too. */
+  readonly asked?: ReadonlyMap<string, AskedPause> | undefined;
 }

@@ -5,7 +5,6 @@ import { wholeNumber } from "../options/whole-number.ts";
 import { CrashGuard } from "../queue/crash-guard.ts";
 import { checkStore } from "../store/check-store.ts";
 import { destinationQueue, relayQueue } from "../store/queue/queue-name.ts";
-import type { Store } from "../store/store.ts";
 import type { RelayOptions } from "./create-relay.ts";
 import { healthReport, withProblem, withStuck, type DestinationHealth } from "./destination-health.ts";
 import { destinationSettings } from "./destination-settings.ts";
@@ -28,7 +27,11 @@ export interface RelayParts {
 }
 
 /** Checks the options and makes the parts. Starts nothing. */
-export function relayParts(limits: RelayLimits, options: RelayOptions, store: Store): RelayParts {
+export function relayParts(
+  limits: RelayLimits,
+  options: RelayOptions,
+  { store, asked }: Pick<RelayContext, "store" | "asked">,
+): RelayParts {
   checkStore(store);
   const names = Object.keys(options.destinations ?? {});
   if (names.length === 0) throw invalidOption("destinations must have at least one destination.");
@@ -46,7 +49,7 @@ export function relayParts(limits: RelayLimits, options: RelayOptions, store: St
     maxCrashes: wholeNumber("maxCrashes", options.maxCrashes, 3, 1, 1_000),
     onError: watch.failed,
   });
-  const context: RelayContext = { store, guard, watch, leaseMs, limits, log };
+  const context: RelayContext = { store, guard, watch, leaseMs, limits, log, asked };
   const workers = names.map(
     (name) => new DestinationWorker(destinationSettings(name, options.destinations[name]!), context),
   );

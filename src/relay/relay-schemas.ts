@@ -24,8 +24,9 @@ export function relaySchemas(limits: RelayLimits, options: RelayOptions, stores:
     shareDestination(name, given),
   );
   const destinations = Object.fromEntries(shared.map(({ name, destination }) => [name, destination]));
+  const asked = new Map(shared.map(({ name }) => [name, { until: 0 }]));
   // Checks the options now, and not with the first effect. It never starts.
-  const blank = relayParts(limits, { ...options, destinations }, stores.home);
+  const blank = relayParts(limits, { ...options, destinations }, { store: stores.home });
   /** Those that had effects. */
   const relays = new Map<string, CuttableStore & { readonly relay: SchemaRelay }>();
   const stopping = new AbortController();
@@ -43,7 +44,10 @@ export function relaySchemas(limits: RelayLimits, options: RelayOptions, stores:
       if (backlogs.every(({ dueInMs }) => dueInMs === undefined)) return;
       const cuttable = cuttableStore(stores.storeOf(schema));
       const own = { ...options, destinations, logger: namedLogger(log, schema) };
-      relays.set(schema, { ...cuttable, relay: new SchemaRelay(relayParts(limits, own, cuttable.store)) });
+      relays.set(schema, {
+        ...cuttable,
+        relay: new SchemaRelay(relayParts(limits, own, { store: cuttable.store, asked })),
+      });
     }
     const { relay, mend } = relays.get(schema)!;
     mend();

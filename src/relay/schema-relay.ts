@@ -59,8 +59,8 @@ export class SchemaRelay {
       backlogs.some(({ queue, dueInMs }) => queue === destinationQueue(name) && dueInMs === 0);
     // A paused destination only gets a probe now and then, which is not worth a heartbeat in each schema.
     const hasWork = workers.some((worker) => {
-      const { inHand, state } = worker.health();
-      return state !== "paused" && (inHand > 0 || isDue(worker.name));
+      const { inHand, state, pausedForMs } = worker.health();
+      return state !== "paused" && pausedForMs === undefined && (inHand > 0 || isDue(worker.name));
     });
     if (hasWork !== this.#isSending) {
       await (hasWork ? guard.start() : guard.stop());

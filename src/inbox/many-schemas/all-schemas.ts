@@ -144,7 +144,8 @@ export class AllSchemas implements Worker {
     const ofSchemas = [...this.#schemas].flatMap(([schema, one]) =>
       (one.trouble().stuck ?? []).map((row) => ({ ...row, schema })),
     );
-    const stuck = [...(home.stuck ?? []), ...ofSchemas].slice(0, mostNamed);
+    // A schema does not know of a pause in `home`.
+    const stuck = this.context.pause.isOn ? [] : [...(home.stuck ?? []), ...ofSchemas].slice(0, mostNamed);
     return {
       status,
       lastError,

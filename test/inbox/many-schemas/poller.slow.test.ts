@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { createAdmin, createInbox, postgres, retryIn } from "../../../src/index.ts";
 import { Poller, type PollerParts } from "../../../src/queue/poller.ts";
-import { again, createRelay, sent } from "../../../src/relay.ts";
+import { again, createRelay, sent, type Effect } from "../../../src/relay.ts";
 import { query } from "../../../src/store/connection.ts";
 import { listenToAll } from "../../../src/store/queue/hints.ts";
 import type { Store } from "../../../src/store/store.ts";
@@ -166,6 +166,30 @@ test("a relay retries the effects of one schema while another is locked, and has
   const open =
     "select from tenant_a.worker where closed_at is null union all select from tenant_b.worker where closed_at is null";
   await until(async () => (await pool.query(open)).rowCount === 0);
+});
+
+test("a pause that a destination asks for holds for all schemas", async (t) => {
+  const { pool, store, logger, newInbox } = await setUp(t, ["a", "b"]);
+  const request = (tenant: string) =>
+    newInbox().process(
+      payment(tenant, "m"),
+      (_, { outbox }) => void outbox.send({ destination: "mail", payload: tenant }),
+    );
+  const calls: (string | null)[] = [];
+  const mail = (effect: Effect) => {
+    calls.push(effect.text());
+    return again("too many", { pauseMs: hourMs });
+  };
+  const relay = createRelay({ store, logger, destinations: { mail } });
+  await relay.start();
+  onTestEnd(t, () => relay.stop());
+  await request("a");
+  await until(() => relay.health()["mail"]!.state === "paused");
+  await request("b");
+  await until(
+    async () => (await pool.query("select from tenant_b.worker where report ? 'pausedForMs'")).rowCount === 1,
+  );
+  assert.deepEqual(calls, ["a"]);
 });
 
 test("a connection is replaced when it has sent very many different statements to schemas", async (t) => {
