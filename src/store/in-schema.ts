@@ -1,5 +1,7 @@
 import { quoteSchema } from "./schema/schema-name.ts";
 
+/** The texts of one schema take about 50 KB. */
+const mostSchemas = 64;
 const texts = new Map<string, Map<string, string>>();
 
 /**
@@ -12,6 +14,7 @@ export function inSchema(sql: string, schema: string): string {
   const text = nameSchema(sql, quoteSchema(schema));
   const others = texts.get(schema) ?? new Map<string, string>();
   texts.set(schema, others.set(sql, text));
+  if (texts.size > mostSchemas) texts.delete(texts.keys().next().value!);
   return text;
 }
 
