@@ -56,7 +56,8 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
   const turn = KeyTurn.of(context, batch);
   if (turn?.take() === false) {
     if (batch.length > 1) return partsOf(batch, undefined);
-    if (!(await turn.wait())) return turn.freeCallers() ? [batch] : keyHeld(context, batch[0]!);
+    if (!(await turn.wait(context.settings.log)))
+      return turn.freeCallers() ? [batch] : keyHeld(context, batch[0]!);
   }
   // Handlers that share unasked cannot await a call, so their calls wait like any others.
   const caller = way.plain === undefined ? (turn ?? batch[0]!.caller) : batch[0]!.caller;

@@ -1,10 +1,12 @@
 import { InboxError } from "../../errors.ts";
+import type { Log } from "../../observe/log.ts";
+import { within } from "../../util/within.ts";
 import { callingTurn, inTurn, restScope } from "../../orm/handler-scope.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 
 /** The keys that are taken, each with the turns that wait for it, in order. */
-type Seats = Map<string, Set<() => void> | undefined>;
+type Seats = Map<string, Map<KeyTurn, () => void> | undefined>;
 
 /** The seats of each pool, and those of each turn for the calls that run inside it. */
 const seatsOf = new WeakMap<object, Seats>();
@@ -14,6 +16,10 @@ const followed = new Set<KeyTurn>();
 
 /** How long a message waits for a key while it keeps others waiting: in a worker's lane, or for a handler with another key. */
 const shortWaitMs = 1_000;
+
+const callbackCycle =
+  "Callbacks of afterCommit are waiting for each other's key. One of them gives its key up, so the next handler of that key may run " +
+  "before it has ended. Call the inbox last in a callback, or use the outbox.";
 
 /**
  * The right of one transaction to run handlers of its keys. Within a process, a turn waits in memory for the one before it, which ends
@@ -28,7 +34,7 @@ export class KeyTurn {
   readonly #deadline: number;
   /** The turns that led to this one by calling the inbox, the nearest first. */
   #callers: readonly KeyTurn[];
-  /** The callers that may be part of a deadlock. Any cycle has a call whose key sorts before that of its caller. */
+  /** The calling handlers that hold other keys. The holder of this one may be waiting for their keys or rows. */
   #suspects: readonly KeyTurn[];
   /** The caller whose lock covers this transaction. */
   #lender: KeyTurn | undefined;
@@ -42,14 +48,17 @@ export class KeyTurn {
     this.#names = names;
     this.#batch = batch;
     this.#callers = KeyTurn.#chainOf(batch[0]!.caller);
-    this.#suspects = this.#callers.filter((turn) => turn.#names.some((held) => held > name));
     const host = this.#callers.find((turn) => turn.#names.includes(name));
+    this.#suspects = host === undefined ? this.#callers.filter((turn) => turn.#state === "open") : [];
     const owner = host ?? store.driver.pool ?? store.driver;
     let seats = seatsOf.get(owner);
     if (seats === undefined) seatsOf.set(owner, (seats = new Map() as Seats));
     this.#seats = seats;
-    const isShort = failures.keepsMessages || this.#suspects.length > 0;
-    this.#deadline = performance.now() + (isShort ? shortWaitMs : settings.handlerTimeoutMs);
+    // A cycle of keys has a call whose key sorts before that of its caller. That one gives way first.
+    const isFirst = this.#suspects.some((turn) => turn.#names.some((held) => held > name));
+    let waitMs = this.#suspects.length > 0 ? 2 * shortWaitMs : settings.handlerTimeoutMs;
+    if (isFirst || failures.keepsMessages) waitMs = shortWaitMs;
+    this.#deadline = performance.now() + waitMs;
   }
 
   /** `undefined` if no message has a key. */
@@ -105,33 +114,44 @@ export class KeyTurn {
   }
 
   /** Waits for the key of a single message, after `take` has failed. Resolves with false if the time is over. */
-  wait(): Promise<boolean> {
-    const waiting = this.#seats.get(this.#names[0]!) ?? new Set();
+  async wait(log: Log): Promise<boolean> {
+    const waiting = this.#seats.get(this.#names[0]!) ?? new Map<KeyTurn, () => void>();
     this.#seats.set(this.#names[0]!, waiting);
-    return new Promise((resolve) => {
-      const handOver = (): void => {
-        clearTimeout(timer);
-        this.#open();
-        resolve(true);
-      };
-      const timer = setTimeout(() => {
-        waiting.delete(handOver);
-        resolve(false);
-      }, this.leftMs);
-      waiting.add(handOver);
-    });
+    const handedOver = new Promise<void>((resolve) => waiting.set(this, resolve));
+    if (this.#callbacks.length > 0 && !(await within(handedOver, Math.min(shortWaitMs, this.leftMs))))
+      for (const caller of this.#callbacks) {
+        if (!waiting.has(this) || !caller.#holdsUp(this.#names[0]!, new Set())) continue;
+        log.warnOnce(callbackCycle);
+        caller.end();
+      }
+    await within(handedOver, this.leftMs);
+    return !waiting.delete(this);
+  }
+
+  /** The callers that are running their callbacks. None if a handler is among the callers, because that one can give way. */
+  get #callbacks(): readonly KeyTurn[] {
+    if (this.#callers.some((turn) => turn.#state === "open")) return [];
+    return this.#callers.filter((turn) => turn.#state === "closing");
+  }
+
+  /** Whether a callback that has this key waits for this turn, through calls of the inbox. */
+  #holdsUp(name: string, seen: Set<KeyTurn>): boolean {
+    if (seen.has(this)) return false;
+    seen.add(this);
+    return this.#names
+      .flatMap((held) => [...(this.#seats.get(held)?.keys() ?? [])])
+      .flatMap((call) => call.#callbacks)
+      .some((turn) => turn.#names.includes(name) || turn.#holdsUp(name, seen));
   }
 
   /**
-   * Called when the wait was in vain. The key's holder may be waiting for a caller of this turn, so those give up their keys: a handler
-   * must run again, and a callback goes on without. Returns true if the message should wait again, because no handler repeats the call.
+   * Called when the wait was in vain: the calling handlers must give way and run again. Returns true if the message should wait again,
+   * because they have all gone on without it, and so will not repeat the call.
    */
   freeCallers(): boolean {
-    for (const turn of this.#suspects) {
-      if (turn.#state === "open") turn.#mustGiveWay = true;
-      else turn.end();
-    }
-    return this.#suspects.length > 0 && this.#suspects.every((turn) => turn.#state === "ended");
+    const open = this.#suspects.filter((turn) => turn.#state === "open");
+    for (const turn of open) turn.#mustGiveWay = true;
+    return this.#suspects.length > 0 && open.length === 0;
   }
 
   /** Why the transaction must begin again, whatever its handlers did. */
@@ -166,9 +186,14 @@ export class KeyTurn {
     this.#lender = undefined;
     for (const name of this.#names) {
       const waiting = this.#seats.get(name);
-      const next = waiting?.values().next().value;
+      const next = waiting?.entries().next().value;
       if (next === undefined) this.#seats.delete(name);
-      else if (waiting!.delete(next)) next();
+      else {
+        const [turn, handOver] = next;
+        waiting!.delete(turn);
+        turn.#open();
+        handOver();
+      }
     }
     if (followed.delete(this) && followed.size === 0) restScope();
     this.#onEnd?.forEach((listener) => listener());

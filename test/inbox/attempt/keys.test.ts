@@ -287,6 +287,16 @@ describe("a handler that calls the inbox with its own key", () => {
     assert.deepEqual(seen, ["outer", "awaited", "awaited", "outer", "a", "a", "a too", "a too"]);
   });
 
+  test("may reuse the object of a call that it does not await", async (t) => {
+    const { inbox } = await testInbox(t);
+    const calls: Promise<Processed>[] = [];
+    await inbox.process(keyed("outer"), () => {
+      const reused = keyed("a");
+      for (const id of ["a", "b", "c"]) calls.push(inbox.process(Object.assign(reused, { id }), nothing));
+    });
+    assert.deepEqual(outcomes(await Promise.all(calls)), ["applied", "applied", "applied"]);
+  });
+
   test("may end during a call that other code awaits, which then runs again with the key", async (t) => {
     const { inbox, pool } = await testInbox(t);
     await pool.query("insert into account (id) values (1)");
@@ -347,8 +357,54 @@ describe("two handlers that call the inbox with each other's key", { concurrency
       const all = await Promise.all([cross(kit.inbox, "x", "y"), cross(other, "y", "x")]);
       assert.deepEqual(outcomes(all), ["applied", "applied"]);
       assert.deepEqual(await kit.effects(), { x: 1, y: 1, "from x": 1, "from y": 1 });
+      const warnings = kit.logged.filter((line) => line.includes("waiting for each other's key"));
+      assert.equal(warnings.length, from === "callback" ? 1 : 0);
     });
 });
+
+for (const other of ["a", "z"])
+  describe(`a call with the other key ${other}`, { concurrency: true }, () => {
+    test("leaves a callback its own key, however long it waits", async (t) => {
+      const { inbox } = await testInbox(t);
+      const seen: string[] = [];
+      const [held, called] = [gate(), gate()];
+      const holder = inbox.process(keyed("slow", other), async () => {
+        held.open();
+        await called.opened;
+        await sleep(1_200);
+      });
+      await held.opened;
+      const first = inbox.process(keyed("first"), (_, { afterCommit }) =>
+        afterCommit(async () => {
+          called.open();
+          seen.push((await inbox.process(keyed("fee", other), nothing)).outcome);
+        }),
+      );
+      await called.opened;
+      await Promise.all([holder, first, inbox.process(keyed("second"), () => void seen.push("second"))]);
+      assert.deepEqual(seen, ["applied", "second"]);
+    });
+
+    test("makes its handler give way if the key's holder waits for that handler's row", async (t) => {
+      const { inbox, pool } = await testInbox(t, { retry: { maxAttempts: 1 } });
+      await pool.query("insert into account (id) values (1)");
+      const [locked, held] = [gate(), gate()];
+      const order = inbox.process(keyed("order"), async (_, { tx }) => {
+        await tx.query("update account set balance = balance - 1");
+        locked.open();
+        await held.opened;
+        const { settle } = await inbox.process(keyed("note", other), nothing);
+        if (settle !== "ack") throw new Error("The call was not applied.");
+      });
+      await locked.opened;
+      const restock = inbox.process(keyed("restock", other), () => {
+        held.open();
+        return sql`update account set balance = balance + 10`;
+      });
+      assert.deepEqual(outcomes(await Promise.all([order, restock])), ["applied", "applied"]);
+      assert.deepEqual((await pool.query("select balance::int from account")).rows, [{ balance: 9 }]);
+    });
+  });
 
 test("shared transactions take no more locks than their connections may count on", async (t) => {
   const { inbox } = await testInbox(t, { lanes: 1, limits: { slowStart: false } });
