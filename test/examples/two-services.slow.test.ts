@@ -5,20 +5,16 @@ import type { Books } from "../../examples/two-services/play/books.ts";
 import { killsIn, type PlayResult } from "../../examples/two-services/play/result.ts";
 import type { Order, OrderPlaced } from "../../examples/two-services/order-placed.ts";
 import { commandsOf, runDocumented, type Ended } from "../support/documented-command.ts";
+import { service } from "../support/services/service.ts";
 
-const [, fromDatabaseToDatabase = "", throughRabbitmq = "", atTheWorstMoments = ""] = commandsOf(
-  "examples/two-services/README.md",
-);
+const [, fromDatabaseToDatabase = "", throughRabbitmq = ""] = commandsOf("examples/two-services/README.md");
 
 test("the commands of examples/two-services/README.md are those that the tests run", () => {
   assert.deepEqual(commandsOf("examples/two-services/README.md"), [
     "npm ci",
     "npm run example -- --broker none --seconds 20",
     "AMQP_URL=amqp://guest:guest@127.0.0.1:5672 npm run example",
-    // By test/system/chain.
-    "npm run chain -- --broker none --kills 500 --seed 1",
   ]);
-  assert.ok(atTheWorstMoments.includes("chain"));
 });
 
 function agree({ code, stdout, stderr }: Ended): void {
@@ -35,7 +31,13 @@ test("orders, ledger and receipts agree after everything was killed, from databa
   agree(await runDocumented(fromDatabaseToDatabase, ["--seconds", "5", "--seed", "5", "--json"]));
 });
 
-// test/system/chain shows the way through RabbitMQ.
+test("orders, ledger and receipts agree after everything was killed, through RabbitMQ", async (t) => {
+  const broker = await service(t, "rabbitmq");
+  if (broker === undefined) return;
+  const more = ["--broker", "rabbitmq", "--seconds", "5", "--seed", "5", "--json"];
+  agree(await runDocumented(fromDatabaseToDatabase, more, { AMQP_URL: broker.url }));
+});
+
 test("without a broker the example says how to start one or do without; wrong options are refused", async () => {
   const { code, stdout, stderr } = await runDocumented(throughRabbitmq, ["--seconds", "1"], {
     AMQP_URL: "amqp://127.0.0.1:1",

@@ -13,7 +13,7 @@ import {
 } from "../../src/index.ts";
 import { createRelay } from "../../src/relay.ts";
 import { ping } from "../../src/store/ping.ts";
-import type { Body } from "../system/chaos/messages.ts";
+import type { Body } from "./upgrade-load/messages.ts";
 
 /** What the process reports when it starts. */
 export type Told =

@@ -12,25 +12,14 @@ export interface Stage {
   readonly world: World;
   readonly fleet: Fleet;
   readonly customers: Customers;
-  /** Only given if the broker may be killed. */
-  readonly broker: OwnBroker | undefined;
   readonly random: Random;
   /** Aborted when the play is to end early. */
   readonly signal: AbortSignal;
 }
 
-/** A broker that only this play uses, so that it may be killed. */
-export interface OwnBroker {
-  kill(): Promise<void>;
-  /** Starts it again with the same data. */
-  start(): Promise<void>;
-}
-
 export interface PlayOptions {
   /** Without it, relays write straight into the next database. */
   readonly amqpUrl: string | undefined;
-  /** A broker that `killing` may kill. */
-  readonly broker?: OwnBroker | undefined;
   readonly random: Random;
   readonly signal: AbortSignal;
   /** Loaded before each program. */
@@ -47,7 +36,7 @@ const lookEveryMs = 50;
 
 /** Lets customers order while `killing` kills, waits until everything has arrived, and compares the books. */
 export async function play(options: PlayOptions): Promise<PlayResult> {
-  const { amqpUrl, broker, random, preload, onStep, killing } = options;
+  const { amqpUrl, random, preload, onStep, killing } = options;
   const hopeless = new AbortController();
   const signal = AbortSignal.any([options.signal, hopeless.signal]);
   onStep("Starting two databases");
@@ -67,7 +56,7 @@ export async function play(options: PlayOptions): Promise<PlayResult> {
       signal,
     });
     onStep(`${customerCount} customers place orders; processes are killed`);
-    const kills = await killing({ world, fleet, customers, broker, random, signal });
+    const kills = await killing({ world, fleet, customers, random, signal });
     onStep("No more kills; waiting until all is sent and entered");
     await customers.stop();
     const late = performance.now() + drainTimeoutMs;

@@ -12,7 +12,7 @@ export interface Operator {
 
 const lookEveryMs = 200;
 
-/** Works beside the kills; a server that is away is asked again later. */
+/** Works beside the load. A look that fails is repeated later. */
 export function startOperator(pool: pg.Pool, schema: string): Operator {
   const store = postgres(pool, { schema });
   let stopped = false;
@@ -23,7 +23,7 @@ export function startOperator(pool: pg.Pool, schema: string): Operator {
         where q.status = 'open' and w.holds_key order by q.id limit 200`,
     );
     for (const { id } of rows) {
-      await decide(store, "discard", id, { by: "chaos", why: "it will never work" });
+      await decide(store, "discard", id, { by: "ann", why: "it will never work" });
     }
   }
 

@@ -1,93 +1,13 @@
 import assert from "node:assert/strict";
-import { execFile } from "node:child_process";
-import { join } from "node:path";
 import { test } from "node:test";
-import { fileURLToPath } from "node:url";
 import type pg from "pg";
 import { seededRandom } from "../../../examples/demo/random.ts";
 import { createInbox, migrate, postgres } from "../../../src/index.ts";
 import type { MessageHandler } from "../../../src/index.ts";
 import { testDatabase } from "../../support/postgres.ts";
 import type { Scope } from "../../support/cleanup.ts";
-import type { ChaosReport } from "./chaos.ts";
 import { check } from "./check.ts";
-import { faultsOf } from "./faults.ts";
 import { createMessages, type Messages } from "./messages.ts";
-
-const tsx = fileURLToPath(import.meta.resolve("tsx"));
-
-const run = (args: readonly string[]): Promise<{ code: number; stdout: string; stderr: string }> =>
-  new Promise((resolve) => {
-    const command = ["--import", tsx, join(import.meta.dirname, "main.ts"), ...args];
-    execFile(process.execPath, command, (error, stdout, stderr) =>
-      resolve({ code: error === null ? 0 : Number(error.code), stdout, stderr }),
-    );
-  });
-
-test("survives eleven kills, one of them of the server, and says so", async () => {
-  // CI runs the other mode, with more kills.
-  const { code, stdout, stderr } = await run([
-    "--kills",
-    "11",
-    "--seed",
-    "3",
-    "--mode",
-    "store-first",
-    "--json",
-  ]);
-  assert.equal(code, 0, stderr);
-  const report = JSON.parse(stdout) as ChaosReport;
-  assert.equal(report.mode, "store-first");
-  assert.equal(report.kills, 11);
-  assert.equal(report.serverKills, 1);
-  assert.equal(report.lost, 0);
-  assert.equal(report.doubled, 0);
-  assert.ok(report.applied > 20, `${report.applied} applied`);
-  assert.ok(report.redeliveries > 0);
-});
-
-test("refuses options it does not know, and says how it is used", async () => {
-  for (const args of [
-    ["--kills", "none"],
-    ["--kill", "3"],
-    ["--kills", "0"],
-    ["--mode", "none"],
-  ]) {
-    const { code, stdout, stderr } = await run(args);
-    assert.equal(code, 2);
-    assert.equal(stdout, "");
-    assert.match(stderr, /Usage: npm run chaos/);
-  }
-});
-
-test("fails for whatever is not as it must be", () => {
-  const good: ChaosReport = {
-    ...{
-      mode: "inline",
-      seed: 1,
-      kills: 5,
-      serverKills: 0,
-      killedAt: {},
-      poisonDeaths: 0,
-      deliveries: 9,
-      redeliveries: 1,
-    },
-    ...{
-      unsettled: 0,
-      messages: 8,
-      applied: 8,
-      quarantined: {},
-      lost: 0,
-      doubled: 0,
-      wrong: [],
-      durationMs: 1,
-    },
-  };
-  assert.deepEqual(faultsOf(good, 5), []);
-  for (const bad of [{ lost: 1 }, { doubled: 1 }, { unsettled: 1 }, { kills: 4 }, { wrong: ["this"] }]) {
-    assert.equal(faultsOf({ ...good, ...bad }, 5).length, 1, JSON.stringify(bad));
-  }
-});
 
 /** Tables as a run without any fault leaves them. */
 async function goodTables(t: Scope): Promise<{ pool: pg.Pool; messages: Messages }> {
