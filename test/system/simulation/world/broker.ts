@@ -19,6 +19,8 @@ export interface Broker {
 export async function natsBroker(url: string, own: Server<unknown> | undefined): Promise<Broker> {
   const connection = await connectNats({ servers: url, maxReconnectAttempts: -1, reconnectTimeWait: 100 });
   const manager = await jetstreamManager(connection, { timeout: 60_000 });
+  // A request that is sent while the server is down gets no answer.
+  const impatient = await jetstreamManager(connection, { timeout: 1_000, checkAPI: false });
   const client = jetstream(connection, { timeout: 60_000 });
   return {
     url,
@@ -29,7 +31,7 @@ export async function natsBroker(url: string, own: Server<unknown> | undefined):
     },
     publish: (queue, text) => client.publish(queue, text),
     remove: (queue) => manager.streams.delete(queue),
-    check: (queues) => Promise.all(queues.map((queue) => manager.consumers.info(queue, "service"))),
+    check: (queues) => Promise.all(queues.map((queue) => impatient.consumers.info(queue, "service"))),
     crash: own && (() => own.kill().then(() => own.start())),
     close: () => connection.close(),
   };
