@@ -1,4 +1,5 @@
 import { PermanentError } from "../../../src/errors.ts";
+import { createOutbox } from "../../../src/outbox/outbox.ts";
 import { groupHistory } from "../../../src/store/quarantine/group-history.ts";
 import { deriveSources, hasFormerWorker } from "../../../src/store/queue/former-release.ts";
 import { changeRoutes, changeSource, forgetRoute, nextSources } from "../../../src/store/queue/routes.ts";
@@ -28,10 +29,14 @@ export const routeOperations: Operations = {
     const [group] = await admin.groupQuarantine({ consumer });
     return [unrouted, await groupHistory(store, group!, { steps: 2, stepMs: 3_600_000 })];
   },
-  "give waiting messages another source": async ({ store }) => [
-    await changeSource(store, consumer, { bodies: [`${"0".repeat(32)} 00`], from: "process", to: "a" }),
-    await nextSources(store, consumer),
-  ],
+  "give waiting messages another source": async ({ store, pool }) => {
+    // The worker may or may not have looked at the key again before it stopped.
+    await pool.query("update parked_key set due_at = now() where queue = $1", [consumer]);
+    return [
+      await changeSource(store, consumer, { bodies: [`${"0".repeat(32)} 00`], from: "process", to: "a" }),
+      await nextSources(store, consumer),
+    ];
+  },
   "find the sources of what an earlier release stores": async ({ store }) => {
     await changeRoutes(store, consumer, { change: "mention", sources: ["a", "c"] });
     await deriveSources(store, consumer);
@@ -43,6 +48,12 @@ export const routeOperations: Operations = {
       (_, { outbox }) => void outbox.send({ destination: "versions", json: {} }),
     );
     return outcome;
+  },
+  "record the attempt of a relay that died": async ({ store, inTransaction, pool, column }) => {
+    const effect = { destination: "suspects", id: "1", payload: "x" };
+    await inTransaction((tx) => createOutbox({ store, producer: "orders" }).send(tx, effect));
+    const positions = await column("select position from waiting where queue = '>suspects'");
+    return (await pool.query<object>("select unclear from deadlines($1, $1)", [positions])).rows;
   },
   "pause, resume and probe": async ({ admin, store }) => [
     await admin.pause(consumer, ann),
