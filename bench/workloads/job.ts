@@ -1,4 +1,4 @@
-// Each run has a process of its own, so that its memory can be measured, and no run warms up the next.
+// Each side has a process of its own, so that its memory can be measured, and its promise hooks do not slow the other.
 import { measure, type Job } from "./measure.ts";
 
-process.stdout.write(JSON.stringify(await measure(JSON.parse(process.argv[2]!) as Job)));
+process.on("message", (job: Job) => void measure(job).then((figures) => process.send!(figures)));

@@ -1,6 +1,6 @@
-import { execFile } from "node:child_process";
+import { fork, type ChildProcess } from "node:child_process";
 import { join } from "node:path";
-import { parseArgs, promisify } from "node:util";
+import { parseArgs } from "node:util";
 import { bundle } from "../../scripts/bundle.ts";
 import { admin, benchServer, median } from "../setup.ts";
 import type { Figures, Job } from "./measure.ts";
@@ -11,6 +11,9 @@ interface Pair {
   readonly hand: Figures;
   readonly inbox: Figures;
 }
+
+/** Node.js needs some 20,000 messages until it has compiled their path. */
+const compilingMs = 12_000;
 
 /**
  * `npm run bench -- workloads [--only WORD] [--delay MS] [--statements plain|named] [--rounds N] [--quick] [--json]`: the inbox against
@@ -36,21 +39,31 @@ export async function benchWorkloads(args: readonly string[]): Promise<void> {
     .flatMap((workload) => values.statements.map((statements) => ({ workload, statements })))
     .filter(({ workload, statements }) => statements === "plain" || workloads[workload]!.named !== false);
   const rounds = Number(values.rounds ?? (values.quick ? 1 : 3));
-  const times = values.quick ? { warmUpMs: 0, ms: 500 } : { warmUpMs: 2_000, ms: 4_000 };
+  const times = values.quick ? { warmUpMs: 0, ms: 500 } : { warmUpMs: 1_000, ms: 3_000 };
+  const children = new Map<string, ChildProcess>();
   const program = await bundle(join(import.meta.dirname, "job.ts"));
   const server = await benchServer();
 
+  /** Measures in a process that has run for a while. Workloads without an ORM share theirs. */
   async function run(job: Omit<Job, "url">): Promise<Figures> {
+    const name = `${job.consumer} ${workloads[job.workload]!.orm === undefined ? "" : job.workload}`;
+    let child = children.get(name);
+    if (child === undefined) {
+      children.set(name, (child = fork(program, { execArgv: [] })));
+      if (!values.quick) await runIn(child, { ...job, delayMs: 0, ms: compilingMs });
+    }
+    return runIn(child, job);
+  }
+
+  async function runIn(child: ChildProcess, job: Omit<Job, "url">): Promise<Figures> {
     const database = `bench_workloads_${process.pid}`;
     await admin(server.url, [`create database ${database}`]);
     try {
       const url = Object.assign(new URL(server.url), { pathname: `/${database}` }).href;
-      const { stdout, stderr } = await promisify(execFile)(process.execPath, [
-        program,
-        JSON.stringify({ ...job, url }),
-      ]);
-      process.stderr.write(stderr);
-      return JSON.parse(stdout) as Figures;
+      return await new Promise<Figures>((resolve, reject) => {
+        child.removeAllListeners("exit").once("exit", () => reject(new Error(`${job.workload} failed.`)));
+        child.once("message", resolve).send({ ...job, url });
+      });
     } finally {
       await admin(server.url, [`drop database ${database} with (force)`]);
     }
@@ -75,6 +88,7 @@ export async function benchWorkloads(args: readonly string[]): Promise<void> {
       }
     }
   } finally {
+    for (const child of children.values()) child.kill();
     await server.stop();
   }
 }
