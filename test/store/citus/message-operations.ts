@@ -29,7 +29,7 @@ import { openSlots, renew } from "../../../src/store/queue/slots.ts";
 import { take } from "../../../src/store/queue/take.ts";
 import { putOffMessage } from "../../../src/store/queue/put-off.ts";
 import { clearSuspects, findSuspects, markSuspects } from "../../../src/store/workers/suspects.ts";
-import { startRelay } from "../../relay/support.ts";
+import { openDestination, takeEffects, startRelay } from "../../relay/support.ts";
 import { keepLog } from "../../support/log.ts";
 import { until } from "../../support/wait.ts";
 import { failed, name, randomWorker, stored } from "../support.ts";
@@ -217,6 +217,19 @@ export const messageOperations: Operations = {
     await tryDestinationNow(store, "charges", { by: "ann", why: "it is back" });
     await relay.start({ untilDrained: true });
     return Object.values(shares).sort();
+  },
+  "send an effect that a dead relay had in hand": async ({ t, store, inTransaction }) => {
+    const effect = { id: "1", destination: "orphans", json: 1, lifetimeMs: 3_600_000 };
+    await inTransaction((tx) => createOutbox({ store, producer: "orders" }).send(tx, effect));
+    await openDestination(store, "orphans");
+    await takeEffects(store, "orphans", { leaseMs: 1 });
+    const [suspect] = await until(
+      () => takeEffects(store, "orphans", { leaseMs: 1 }),
+      (taken) => taken.length === 1,
+    );
+    const relay = await startRelay(t, { store }, { orphans: () => sent() });
+    await relay.start({ untilDrained: true });
+    return [suspect!.mayHaveArrived, suspect!.expiresAt !== undefined];
   },
   "unpack effects, one of them under a known id": async ({ store, inbox, inTransaction, admin }) => {
     const id = effectIdOf("accounting", { producer: "shop", id: "bulk" }, 3);
