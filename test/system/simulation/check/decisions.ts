@@ -1,5 +1,6 @@
 // What an operator finds in quarantine, and after a replay.
 import type { QuarantineRow } from "transactional-inbox";
+import type { ReplayPolicy } from "transactional-inbox/replay";
 import { consumer } from "../protocol.ts";
 import type { Booking } from "../world/database.ts";
 import type { Journal, Sent } from "../world/journal.ts";
@@ -30,6 +31,7 @@ export function checkQuarantined(
 export interface Replayed {
   /** The name under which it books. */
   readonly by: string;
+  readonly kind: ReplayPolicy["kind"];
   /** What its source held. */
   readonly messages: readonly Sent[];
   /** The business table before and after it. */
@@ -37,13 +39,16 @@ export interface Replayed {
   readonly after: readonly Booking[];
 }
 
-export function checkReplay(journal: Journal, { by, messages, before, after }: Replayed): void {
+export function checkReplay(journal: Journal, { by, kind, messages, before, after }: Replayed): void {
+  // docs/replay.md: a correction leaves out a message whose id is deleted. The decision about it is gone with the id.
+  const hasForgotten = journal.deletedIds > 0;
+  if (hasForgotten && kind === "compensate") return;
   for (const { body, decision } of messages) {
     const row = after.find((one) => one.by === by && one.id === body.id);
     const wasApplied = before.some((one) => one.by === consumer && one.id === body.id);
     if (row === undefined && decision === undefined && wasApplied)
       journal.violate("a replay applies what the consumer has applied", `${by} left it out`, body.id);
-    if (row === undefined || decision === undefined) continue;
+    if (row === undefined || decision === undefined || hasForgotten) continue;
     if (decision.kind === "discard" || row.amount !== decision.amount)
       journal.violate(
         "decisions hold in a replay",

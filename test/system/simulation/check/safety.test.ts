@@ -168,7 +168,7 @@ test("the checker refuses a replay that leaves a message out, or that ignores a 
     const { journal, bookings: before } = history;
     change(history);
     const after = before.slice(0, booked).map((row) => ({ ...row, by: "rebuild" }));
-    checkReplay(journal, { by: "rebuild", messages: journal.originals(), before, after });
+    checkReplay(journal, { by: "rebuild", kind: "rebuild", messages: journal.originals(), before, after });
     return promisesIn(journal);
   }
   assert.deepEqual(brokenByReplay(2), []);

@@ -56,7 +56,7 @@ export async function replayHistory(world: World, random: Random): Promise<strin
   }
   if (ended !== "done") journal.violate("a replay ends", `${title}: ${String(ended)}`);
 
-  checkReplay(journal, { by, messages, before, after: await database.bookings() });
+  checkReplay(journal, { by, kind, messages, before, after: await database.bookings() });
   return `${by}, from ${fromArchive ? "the archive" : "a file"}: ${JSON.stringify(running.counts())}`;
 }
 
