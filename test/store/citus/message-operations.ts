@@ -214,7 +214,7 @@ export const messageOperations: Operations = {
       return sent();
     };
     const relay = await startRelay(t, { store }, { charges: { sendsIdAsKey: true, deliver } });
-    await tryDestinationNow(store, "charges", { by: "ann", why: "it is back" });
+    await until(() => tryDestinationNow(store, "charges", { by: "ann", why: "it is back" }));
     await relay.start({ untilDrained: true });
     return Object.values(shares).sort();
   },

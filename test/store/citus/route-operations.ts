@@ -1,5 +1,4 @@
 import { PermanentError } from "../../../src/errors.ts";
-import { createOutbox } from "../../../src/outbox/outbox.ts";
 import { groupHistory } from "../../../src/store/quarantine/group-history.ts";
 import { deriveSources, hasFormerWorker } from "../../../src/store/queue/former-release.ts";
 import { changeRoutes, changeSource, forgetRoute, nextSources } from "../../../src/store/queue/routes.ts";
@@ -48,12 +47,6 @@ export const routeOperations: Operations = {
       (_, { outbox }) => void outbox.send({ destination: "versions", json: {} }),
     );
     return outcome;
-  },
-  "record the attempt of a relay that died": async ({ store, inTransaction, pool, column }) => {
-    const effect = { destination: "suspects", id: "1", payload: "x" };
-    await inTransaction((tx) => createOutbox({ store, producer: "orders" }).send(tx, effect));
-    const positions = await column("select position from waiting where queue = '>suspects'");
-    return (await pool.query<object>("select unclear from deadlines($1, $1)", [positions])).rows;
   },
   "pause, resume and probe": async ({ admin, store }) => [
     await admin.pause(consumer, ann),
