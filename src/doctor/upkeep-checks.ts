@@ -123,7 +123,7 @@ export const upkeepChecks = {
   isolation: ({ server: { role, isolation } }) =>
     /repeatable|serializable/.test(isolation) && {
       problem: `Transactions of the role ${role} are ${isolation} by default.`,
-      why: "The inbox works, but is slower: transactions that meet are rolled back and tried again.",
+      why: "Handlers run at that level, so transactions that meet are rolled back and tried again. At repeatable read, a handler can miss the last commit of its key.",
       fix: "Unless your handlers need this, change it, then restart the processes of the inbox:",
       commands: [`alter role ${role} set default_transaction_isolation = 'read committed';`],
     },

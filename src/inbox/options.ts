@@ -106,7 +106,7 @@ export interface InboxOptions<
   readonly maxCrashes?: number | undefined;
   /**
    * The isolation level of transactions. With `repeatable read` and `serializable`, conflicts are retried.
-   * Default `read committed`.
+   * Default `read committed`, which leaves a stricter `default_transaction_isolation` of the session as it is.
    */
   readonly isolation?: IsolationLevel | undefined;
   /** Says what kind of failure an error is, before the built-in rules are asked. */

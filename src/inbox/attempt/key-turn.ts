@@ -48,7 +48,10 @@ export class KeyTurn {
     this.#names = names;
     this.#batch = batch;
     this.#callers = KeyTurn.#chainOf(batch[0]!.caller);
-    const host = this.#callers.find((turn) => turn.#names.includes(name));
+    const holder = this.#callers.find((turn) => turn.#names.includes(name));
+    // Inside a shared transaction, the call would miss what other messages have done to its key. That transaction gives way at once.
+    const isShared = holder !== undefined && holder.#state === "open" && holder.#batch.length > 1;
+    const host = isShared ? undefined : holder;
     this.#suspects = host === undefined ? this.#callers.filter((turn) => turn.#state === "open") : [];
     const owner = host ?? store.driver.pool ?? store.driver;
     let seats = seatsOf.get(owner);
@@ -58,7 +61,7 @@ export class KeyTurn {
     const isFirst = this.#suspects.some((turn) => turn.#names.some((held) => held > name));
     let waitMs = this.#suspects.length > 0 ? 2 * shortWaitMs : settings.handlerTimeoutMs;
     if (isFirst || failures.keepsMessages) waitMs = shortWaitMs;
-    this.#deadline = performance.now() + waitMs;
+    this.#deadline = performance.now() + (isShared ? 0 : waitMs);
   }
 
   /** `undefined` if no message has a key. */
@@ -201,7 +204,7 @@ export class KeyTurn {
 
   #open(): void {
     this.#lender = this.#callers.find(
-      (turn) => turn.#state === "open" && turn.#names.includes(this.#names[0]!),
+      (turn) => turn.#state === "open" && turn.#batch.length === 1 && turn.#names.includes(this.#names[0]!),
     );
     this.#state = "open";
   }

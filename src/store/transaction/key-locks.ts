@@ -18,9 +18,11 @@ export const keysColumn = (parameter: string): string =>
 export const lockedIn = (rows: readonly unknown[]): boolean =>
   (rows[0] as { readonly locked?: unknown } | undefined)?.locked === "true";
 
-/** Waits for the locks of a list of keys. */
+/** Waits for the locks of a list of keys, and tells the isolation level, which may be the session's default. */
 export const lockKeysSql = `
-select (count(pg_advisory_xact_lock(hashtextextended(k, 0))) > 0)::text as locked from unnest($1::text::text[]) k`;
+select (count(pg_advisory_xact_lock(hashtextextended(k, 0))) > 0)::text as locked,
+       current_setting('transaction_isolation') as isolation
+  from unnest($1::text::text[]) k`;
 
 /** Whether that wait has ended by a lock timeout, a statement timeout or a deadlock. */
 export const gaveUp = (error: unknown): boolean =>

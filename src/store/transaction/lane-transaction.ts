@@ -209,13 +209,13 @@ export function laneTransaction(
 
   async function waitForKeys(): Promise<void> {
     void connection.query(changeLockTimeoutSql, [String(options.keyWaitMs ?? options.claimLockTimeoutMs)]);
-    const locking = connection.query(lockKeysSql, [textArray(keys.toSorted())]);
+    const locking = connection.query<{ isolation: string }>(lockKeysSql, [textArray(keys.toSorted())]);
     void connection.query(restoreLockTimeoutSql);
     const { rows } = await locking.catch((error: unknown) => {
       throw gaveUp(error) ? new KeyHeld(error) : error;
     });
     if (!lockedIn(rows)) throw unclearAnswer();
-    if (options.isolation !== "read committed")
+    if (/repeatable|serializable/.test(rows[0]!.isolation))
       throw new InboxError("busy", "The transaction's snapshot is older than the last commit of its key.");
   }
 

@@ -186,6 +186,47 @@ for (const isolation of ["read committed", "repeatable read", "serializable"] as
     assert.deepEqual(await second, { outcome: "applied", settle: "ack", result: 1 });
   });
 
+test("if the session's default is repeatable read, a message that has waited for another process sees its changes", async (t) => {
+  const kit = await testInbox(t);
+  const options = `-c search_path=${kit.schema} -c default_transaction_isolation=repeatable\\ read`;
+  const other = kit.inboxWith({ store: postgres(await testPool(t, { options }), { schema: kit.schema }) });
+  const begun = gate();
+  const first = kit.inbox.process(keyed("a"), async () => {
+    begun.open();
+    await someoneWaits(kit);
+    return sql`insert into account (id) values (1)`;
+  });
+  await begun.opened;
+  const { result } = await other.process(
+    keyed("b"),
+    async (_, { tx }) => (await tx.query("select from account")).rowCount,
+  );
+  assert.equal((await first).outcome, "applied");
+  assert.equal(result, 1);
+});
+
+for (const form of ["shared", "batch"] as const)
+  test(`a call from a ${form} transaction sees the earlier messages of its key`, async (t) => {
+    const options = { transactions: "shared", lanes: 1, limits: { slowStart: false } } as const;
+    const { inbox, pool } = await testInbox(t, { ...options, retry: { maxAttempts: 1 } });
+    const count: MessageHandler = () => sql`insert into account select 1, count(*) from applied`;
+    const handler: MessageHandler = async ({ id }, { tx }) => {
+      if (id === "deposit") return void (await tx.query("insert into applied values ('deposit')"));
+      const { settle } = await inbox.process(keyed("credit", "b"), count);
+      if (settle !== "ack") throw new Error("The call was not applied.");
+    };
+    const all = await inbox.processBatch(
+      [keyed("deposit", "b"), keyed("transfer", "a")],
+      form === "shared"
+        ? handler
+        : batch(async (messages, context) => {
+            for (const message of messages) await handler(message, context);
+          }),
+    );
+    assert.deepEqual(outcomes(all), ["applied", "applied"]);
+    assert.deepEqual((await pool.query("select balance::int from account")).rows, [{ balance: 1 }]);
+  });
+
 test("with versions, a message waits for the key before it locks the entity", async (t) => {
   const kit = await testInbox(t, {
     protect: versions({ entity: ({ key }) => key, version: ({ id }) => id }),
