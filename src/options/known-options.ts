@@ -22,6 +22,16 @@ export function checkNames<Options extends object>(
 /** Options that decide which messages count as the same. If one is lost to a typing error, messages are doubled or dropped. */
 const decidesIdentity = /^(?:identity|id[A-Z].*|producer(?:Path)?|tenant.*|period|unit)$/;
 
+const useTenantFrom = (place: string): string =>
+  " Tenants are not told apart by it, so two tenants' messages with one id count as one. " +
+  `Use tenantFrom: { ${place} }. If messages were applied without it, adding it makes their copies new.`;
+
+/** Most formats must go on ignoring these options, or their stored ids would change. */
+const tenantAdvice = new Map([
+  ["tenantPath", useTenantFrom("path")],
+  ["tenantHeader", useTenantFrom("header")],
+]);
+
 /**
  * `checkNames` for calls that have always accepted unknown options: it warns of them. It throws only for a misspelt option that
  * decides the identity of messages.
@@ -31,13 +41,14 @@ export function warnOfNames<Options extends object>(
   options: Options | undefined,
   known: NoInfer<OptionNames<Options>>,
 ): void {
-  for (const { text, nearest, edits } of unknownNames(path, options ?? {}, known)) {
+  for (const { name, text, nearest, edits } of unknownNames(path, options ?? {}, known)) {
     const question = edits <= 3 ? ` Did you mean ${nearest}?` : "";
     if (edits <= 2 && decidesIdentity.test(nearest) && property(options, nearest) === undefined)
       throw invalidOption(
         `${text}${question} It decides the ids. If messages were applied without it, adding it makes their copies new.`,
       );
-    warnOfOption(`${text} It is ignored.${question}`);
+    const advice = Object.hasOwn(known, "tenantFrom") ? tenantAdvice.get(name) : undefined;
+    warnOfOption(`${text} It is ignored.${advice ?? question}`);
   }
 }
 
@@ -75,6 +86,7 @@ export function orWarn<Value>(check: () => Value, fallback: NoInfer<Value>): Val
 }
 
 interface UnknownName {
+  readonly name: string;
   readonly text: string;
   readonly nearest: string;
   readonly edits: number;
@@ -86,6 +98,7 @@ function unknownNames(path: string, options: unknown, known: object): readonly U
   return Object.entries(options)
     .filter(([name, value]) => value !== undefined && !Object.hasOwn(known, name))
     .map(([name]) => ({
+      name,
       text: `There is no option ${path}${showValue(name).slice(1, -1)}.`,
       ...Object.keys(known)
         .map((nearest) => ({ nearest, edits: editsBetween(name.slice(0, 64), nearest) }))

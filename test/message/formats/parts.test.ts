@@ -107,6 +107,19 @@ test("tenantPath and tenantHeader count only in the formats that have always rea
   assert.throws(() => make("stripe", { tenantFrom: { path: "/shop", header: "x-tenant" } }), /either/);
 });
 
+test("a format that ignores tenantPath or tenantHeader warns that tenants are not told apart", (t) => {
+  const warn = t.mock.method(process, "emitWarning", () => undefined);
+  const silent = (option: object, place: string): readonly string[] =>
+    Object.keys(withPayloads).filter((name) => {
+      warn.mock.resetCalls();
+      make(name as formats.FormatName, option);
+      const advice = new RegExp(`Tenants are not told apart.*tenantFrom: \\{ ${place} \\}`);
+      return !warn.mock.calls.some(({ arguments: [text] }) => advice.test(String(text)));
+    });
+  assert.deepEqual(silent({ tenantPath: "/shop" }, "path"), ["json"]);
+  assert.deepEqual(silent({ tenantHeader: "x-tenant" }, "header"), ["header", "nats"]);
+});
+
 test("Standard Webhooks have the body's type, and are not refused without a usable one", () => {
   const read = (text: string) =>
     readOne(formats.standardWebhooks(), { body: text, headers: { "webhook-id": "1" } });
