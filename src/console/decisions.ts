@@ -1,10 +1,14 @@
-import { subjectText } from "../store/quarantine/decision.ts";
+import { subjectText, type Decision } from "../store/quarantine/decision.ts";
 import { commandLine } from "./command-line.ts";
 import { html } from "./html.ts";
 import { bar, empty, type Page } from "./page.ts";
 import { count, short, time } from "./show.ts";
 import { table } from "./table.ts";
 import type { Visit } from "./visit.ts";
+
+/** "Try now" is stored as a retry that ends a pause. */
+const what = ({ kind, subject }: Decision): string =>
+  kind === "retry" && subject["pause"] === "ended" ? "try now" : kind;
 
 /** Who decided what, when and why. */
 export async function decisions(visit: Visit): Promise<Page> {
@@ -25,7 +29,7 @@ ${
         rows: made.map((one) => ({
           cells: [
             short(one.by, 60),
-            one.kind,
+            what(one),
             short(one.why, 500),
             html`<span class="dim">${short(subjectText(one))}</span>`,
             one.finishedAt === undefined ? `${count(one.done)} of ${count(one.matched)}` : count(one.done),

@@ -35,6 +35,7 @@ test("an operator tries a destination that asked for an hour's pause, and the re
     made.map(({ by, why, subject }) => [by, why, subject["destination"]]),
     [["ann", form.why, "there"]],
   );
+  assert.match((await get("/decisions")).text, />try now</);
 });
 
 test("a relay of many schemas reacts too", async (t) => {
