@@ -23,6 +23,7 @@ export function checkQuarantined(
   };
   if (!reasons[code])
     journal.violate("only what cannot be processed goes to quarantine", `${code}: ${error}`, id);
+  if (role === "original") journal.quarantined.add(id);
   if (code === "late") journal.late.add(id);
   if (code === "attempts-exhausted" && nature === "sound") journal.exhausted.add(id);
 }

@@ -179,3 +179,15 @@ test("the checker refuses a replay that leaves a message out, or that ignores a 
       ["decisions hold in a replay"],
     );
 });
+
+test('only with order "block" may a message be overtaken, and only one that went to quarantine', () => {
+  const overtaken = (order: string, isQuarantined: boolean): string[] =>
+    brokenBy((history) => {
+      Object.assign(history.setup, { order });
+      if (isQuarantined) history.journal.quarantined.add("m1");
+      swap(history);
+    });
+  assert.deepEqual(overtaken("block", true), []);
+  assert.deepEqual(overtaken("block", false), ["keys keep their order"]);
+  assert.deepEqual(overtaken("park-key", true), ["keys keep their order"]);
+});

@@ -65,9 +65,13 @@ function checkOrder(
   const firsts = groupBy(rows, ({ id }) => id).map(([row]) => sent.get(row!.id)!);
   for (const [index, message] of firsts.entries()) {
     const overtaker = firsts.slice(0, index).find((other) => mustPrecede(setup, message, other));
-    // A late message is applied when someone decides.
-    if (overtaker !== undefined && !journal.late.has(message.body.id))
-      journal.violate("keys keep their order", `${overtaker.body.id} was applied before it`, message.body.id);
+    const { id } = message.body;
+    // These are applied when someone decides, and their key does not wait for that.
+    const leftItsKey =
+      journal.late.has(id) ||
+      (setup.order === "block" && setup.protect !== "versions" && journal.quarantined.has(id));
+    if (overtaker !== undefined && !leftItsKey)
+      journal.violate("keys keep their order", `${overtaker.body.id} was applied before it`, id);
   }
 }
 

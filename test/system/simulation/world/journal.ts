@@ -64,6 +64,8 @@ export class Journal {
   readonly drained: EffectBody[] = [];
   /** The messages of which a copy went to quarantine as late. */
   readonly late = new Set<string>();
+  /** The messages that went to quarantine themselves, and not as a second payload. */
+  readonly quarantined = new Set<string>();
   readonly kills = { process: 0, server: 0, broker: 0 };
   /** How many processes have ended, for any reason. */
   deaths = 0;
