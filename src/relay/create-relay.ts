@@ -12,6 +12,7 @@ import { pollForWork } from "./poll.ts";
 import { relayLife, type RelayLife } from "./relay-life.ts";
 import { relayParts } from "./relay-parts.ts";
 import { relaySchemas } from "./relay-schemas.ts";
+import { skippable } from "./skip-pauses.ts";
 import { tuned } from "../util/tuning.ts";
 
 export interface RelayOptions {
@@ -103,6 +104,7 @@ function createOneRelay(limits: RelayLimits, options: RelayOptions, store: Store
 
   return {
     ...relayLife({ start, stop, stores: () => Promise.resolve([store]), destinations: names }),
+    ...skippable(() => workers),
     wake() {
       for (const worker of workers) worker.wake();
     },

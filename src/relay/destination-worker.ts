@@ -100,11 +100,16 @@ export class DestinationWorker {
     this.#work.wake();
   }
 
-  /** Lets a probe go at once, and makes effects that failed due: up to 1,000 for each kind of failure. */
-  async tryNow(): Promise<void> {
+  /** Lets a probe go at once, to the destination and to each of its recipients. */
+  skipPauses(): void {
     this.#pause.skip();
     this.#recipients.skipPauses();
     this.#room.wake();
+  }
+
+  /** Skips the pauses, and makes effects that failed due: up to 1,000 for each kind of failure. */
+  async tryNow(): Promise<void> {
+    this.skipPauses();
     for (const code of ["destination-failed", "destination-unclear"])
       await retryNow(this.#context.store, { destination: this.name, code });
   }

@@ -12,6 +12,7 @@ import { relayLife } from "./relay-life.ts";
 import { relayParts } from "./relay-parts.ts";
 import { SchemaRelay } from "./schema-relay.ts";
 import { shareDestination } from "./share-destination.ts";
+import { skippable } from "./skip-pauses.ts";
 import { sumHealths } from "./sum-healths.ts";
 
 const scanMs = 2_000;
@@ -86,6 +87,7 @@ export function relaySchemas(limits: RelayLimits, options: RelayOptions, stores:
       stores: async () => (await stores.list()).map(stores.storeOf),
       destinations: Object.keys(destinations),
     }),
+    ...skippable(() => [...relays.values()].flatMap(({ relay }) => relay.parts.workers)),
     wake() {
       for (const [schema, { relay }] of relays) if (relay.isBusy) poller.lookIn(schema, 0);
     },

@@ -1,5 +1,7 @@
 import { ignore } from "../errors.ts";
 import type { Work, WorkOptions } from "../inbox/run/work.ts";
+import type { Relay } from "../relay/create-relay.ts";
+import { skipPauses } from "../relay/skip-pauses.ts";
 import { onlyValue, query, transaction, type StoreCore } from "../store/connection.ts";
 import { hint } from "../store/queue/hints.ts";
 import { lookAgain } from "../store/queue/parked.ts";
@@ -11,6 +13,14 @@ export interface Unsettled {
   readonly line?: string | undefined;
   /** Delivers it again. Resolves with why it is still unsettled, or with `undefined` if it is settled. */
   readonly again: () => Promise<string | undefined>;
+}
+
+/** What `drain` runs besides the handlers that the kit has delivered to. */
+export interface DrainOptions {
+  /** Starts a worker for messages that you stored yourself: `(options) => inbox.work(handler, options)`. */
+  readonly work?: ((options: WorkOptions) => Work) | undefined;
+  /** A new relay. It is started when all messages are done, and stopped when their effects are. */
+  readonly relay?: Relay | undefined;
 }
 
 const mostTries = 100;
@@ -25,11 +35,14 @@ update inbox.waiting set due_at = statement_timestamp()
  where position = any (array(select position from inbox.waiting
                               where due_at > statement_timestamp() and ($1::boolean or not starts_with(queue, '>'))
                                 for update skip locked))
-returning position::text as "position", queue, coalesce(last_error, last_code, 'It is delayed.') as why`;
+returning position::text as "position", queue, last_failed_at::text as "failedAt",
+          coalesce(last_error, last_code, 'It is delayed.') as why`;
 
 interface Hurried {
   readonly position: string;
   readonly queue: string;
+  /** Changes with each attempt, but not when an effect is put off without one. */
+  readonly failedAt: string | null;
   readonly why: string;
 }
 
@@ -59,25 +72,39 @@ export class Retries {
   }
 
   /** See `TestKit.drain`. */
-  async drain(other: Promise<unknown> | undefined): Promise<void> {
+  async drain({ work, relay }: DrainOptions): Promise<void> {
+    await this.#redeliver();
     const running: Work[] = [];
-    const started = this.#redeliver().then(() => this.#startWorkers(running));
-    const worked = started.then(() => Promise.all(running.map(({ finished }) => finished)));
-    const done = Promise.all([worked, other]);
+    try {
+      if (await onlyValue<boolean>(query(this.#store, waitsSql)))
+        for (const start of [...this.#workers.values(), ...(work ? [work] : [])])
+          running.push(start({ untilDrained: true }));
+      await this.#hurryUntil(Promise.all(running.map(({ finished }) => finished)));
+    } finally {
+      await Promise.allSettled(running.map((one) => one.stop()));
+    }
+    if (relay === undefined) return;
+    try {
+      // Last, because it does not wait for effects that are requested after its start.
+      await this.#hurryUntil(relay.start({ untilDrained: true }), relay);
+    } finally {
+      await relay.stop();
+    }
+  }
+
+  async #hurryUntil(done: Promise<unknown>, relay?: Relay): Promise<void> {
     // It may reject while the loop below waits for the database.
     done.catch(ignore);
-    const tries = new Map<string, number>();
-    try {
-      do {
-        for (const { position, why } of await this.#hurry(other !== undefined)) {
-          tries.set(position, (tries.get(position) ?? 0) + 1);
-          if (tries.get(position)! > mostTries) throw endless(why);
-        }
-      } while (!(await within(done, hurryEveryMs)));
-    } finally {
-      await started.catch(ignore);
-      await Promise.allSettled(running.map((work) => work.stop()));
-    }
+    const failures = new Map<string, Set<string>>();
+    do {
+      if (relay !== undefined) skipPauses(relay);
+      for (const { position, failedAt, why } of await this.#hurry(relay !== undefined)) {
+        if (failedAt === null) continue;
+        const times = (failures.get(position) ?? new Set<string>()).add(failedAt);
+        failures.set(position, times);
+        if (times.size >= mostTries) throw endless(why);
+      }
+    } while (!(await within(done, hurryEveryMs)));
   }
 
   async #redeliver(): Promise<void> {
@@ -94,11 +121,6 @@ export class Retries {
       }
       if (why !== undefined && tries === mostTries) throw endless(why);
     }
-  }
-
-  async #startWorkers(running: Work[]): Promise<void> {
-    if (!(await onlyValue<boolean>(query(this.#store, waitsSql)))) return;
-    for (const start of this.#workers.values()) running.push(start({ untilDrained: true }));
   }
 
   /** Makes everything that waits for a time due now. */

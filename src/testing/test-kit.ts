@@ -11,6 +11,7 @@ import type { PayloadKeys } from "../store/sealer.ts";
 import { within } from "../util/within.ts";
 import { testServer } from "./databases.ts";
 import { requestedEffects, type RequestedEffect } from "./requested-effects.ts";
+import type { DrainOptions } from "./retries.ts";
 import { Senders } from "./senders.ts";
 import type { TestWebhook } from "./signed-request.ts";
 import { takeSnapshot } from "./snapshot.ts";
@@ -54,10 +55,10 @@ export interface TestKit extends AsyncDisposable {
     webhook: TestWebhook,
   ) => Promise<Response>;
   /**
-   * Retries what has failed, without delays, until it is applied or in quarantine. Rejects after 100 tries. `other`: the end of a worker
-   * or a relay that you run until it is drained. Its delays are skipped too.
+   * Retries what has failed, without delays, until it is applied or in quarantine. Then `relay` sends the effects, without delays or
+   * pauses. Rejects after 100 tries of one message or effect.
    */
-  readonly drain: (other?: Promise<unknown>) => Promise<void>;
+  readonly drain: (options?: DrainOptions) => Promise<void>;
   /** Returns the effects that were committed and have not been sent, oldest first. */
   readonly effects: () => Promise<RequestedEffect[]>;
   /** Ends the pool and drops the database. May be called twice. */
@@ -100,7 +101,10 @@ export async function createTestKit(options: TestKitOptions = {}): Promise<TestK
       },
       deliver: (inbox, handler, message) => senders.deliver(inbox, handler, { producer: "test", ...message }),
       webhook: (receiver, webhook) => senders.webhook(receiver, webhook),
-      drain: (other) => senders.retries.drain(other),
+      async drain(others = {}) {
+        checkNames("", others, { work: true, relay: true });
+        await senders.retries.drain(others);
+      },
       effects: () => requestedEffects(store),
       close,
       [Symbol.asyncDispose]: close,

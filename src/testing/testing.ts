@@ -14,6 +14,7 @@ import { textOfProblem } from "./problem-text.ts";
 
 export { createTestKit, type TestKit, type TestKitOptions, type TestMessage } from "./test-kit.ts";
 export type { RequestedEffect } from "./requested-effects.ts";
+export type { DrainOptions } from "./retries.ts";
 export type { TestWebhook } from "./signed-request.ts";
 
 /** A message to try the handler with. */

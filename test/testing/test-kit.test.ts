@@ -12,7 +12,7 @@ import {
   type InboxOptions,
   type MessageHandler,
 } from "../../src/index.ts";
-import { createRelay, sent } from "../../src/relay.ts";
+import { again, createRelay, sent, type DeliverFunction, type Relay } from "../../src/relay.ts";
 import { createTestKit, type TestWebhook } from "../../src/testing/testing.ts";
 import { keepLog } from "../support/log.ts";
 import { testUrl } from "../support/postgres.ts";
@@ -103,8 +103,8 @@ test("drain gives up on a message that is put off forever, at its sender or stor
   await assert.rejects(kit.drain(), /gave up.*100 tries/);
   await kit.reset();
   await inbox.accept({ producer: "shop", id: "2", json: {} });
-  await using work = inbox.work(() => retryIn(hourMs), { untilDrained: true });
-  await assert.rejects(kit.drain(work.finished), /gave up.*100 tries/);
+  const drained = kit.drain({ work: (options) => inbox.work(() => retryIn(hourMs), options) });
+  await assert.rejects(drained, /gave up.*100 tries/);
 });
 
 for (const scheme of ["standard-webhooks", "stripe", "github", "shopify"] as const) {
@@ -186,7 +186,7 @@ test("effects are values in the order of their requests, also many of one handle
   assert.ok(file!.dueAt!.getTime() > Date.now() + hourMs / 2);
 });
 
-test("drain skips the delays of a relay that runs until it is drained", async () => {
+test("drain skips the delays of a relay", async () => {
   await kit.deliver(inboxWith(), book, { id: "1", json: {} });
   const attempts: number[] = [];
   const email = {
@@ -201,8 +201,47 @@ test("drain skips the delays of a relay that runs until it is drained", async ()
     destinations: { email },
     logger: keepLog().logger,
   });
-  await kit.drain(relay.start({ untilDrained: true }));
+  await kit.drain({ relay });
   assert.deepEqual([attempts, await kit.effects()], [[1, 2, 3], []]);
+});
+
+const relayTo = (email: DeliverFunction): Relay =>
+  createRelay({ store: postgres(kit.pool), destinations: { email }, logger: keepLog().logger });
+
+test("drain starts the relay after the last retry, so the effect of a retried handler is sent", async () => {
+  const events: string[] = [];
+  const flaky: MessageHandler = (_, { outbox }) => {
+    if (events.push("handler") < 3) throw new Error("not yet");
+    outbox.send({ destination: "email", json: {} });
+  };
+  await kit.deliver(inboxWith(), flaky, { id: "1", json: {} });
+  const relay = relayTo(() => {
+    events.push("mail");
+    return sent();
+  });
+  const start: Relay["start"] = (options) => {
+    events.push("start");
+    return relay.start(options);
+  };
+  await kit.drain({ relay: { ...relay, start } });
+  assert.deepEqual([events, await kit.effects()], [["handler", "handler", "handler", "start", "mail"], []]);
+});
+
+const hourOff = again("down", { fault: "destination", pauseMs: hourMs });
+const mail: MessageHandler = (_, { outbox }) => outbox.send({ destination: "email", json: {} });
+
+test("drain skips the pauses of a destination", async () => {
+  for (let id = 0; id < 8; id++) await kit.deliver(inboxWith(), mail, { id: `${id}`, json: {} });
+  let calls = 0;
+  await kit.drain({ relay: relayTo(() => (++calls <= 13 ? hourOff : sent())) });
+  assert.deepEqual([calls, await kit.effects()], [13 + 8, []]);
+});
+
+test("drain gives up on a destination that stays down, after 100 real calls", async () => {
+  await kit.deliver(inboxWith(), mail, { id: "1", json: {} });
+  const relay = relayTo(() => hourOff);
+  await assert.rejects(kit.drain({ relay }), /gave up.*100 tries.*down/);
+  assert.ok(relay.health()["email"]!.failed >= 100);
 });
 
 test("a kit reads encrypted effects with payloadKeys, and drops its database when it closes", async () => {
