@@ -107,7 +107,7 @@ test("Drizzle on a second client of postgres.js keeps that client's settings, or
   const own = drizzleOnPostgresJs(postgresJsClient(t, url, { connection: { search_path: "yonder" } }));
   const text = "select current_setting('search_path') as path, timestamp '2026-01-02' as at";
   const { result } = await inboxWith({ store, orm: own }).process(message("m"), async (_, { db }) => [
-    ...(await (db as unknown as typeof own).execute(text)),
+    ...(await (db as typeof own).execute(text)),
   ]);
   assert.deepEqual(result, [{ path: "yonder", at: "2026-01-02 00:00:00" }]);
 

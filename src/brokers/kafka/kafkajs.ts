@@ -126,8 +126,12 @@ async function open(given: Given, request: ClientRequest, events: ClientEvents):
     }
     events.warn(`The Kafka client restarts: ${error.message}`);
     // Count restarts only while a broker answers. BrokerWatch limits the time without one.
-    admin.listTopics().then(() => {
-      if (++restarts >= maxRestarts) events.failed(gaveUp(error));
+    admin.listTopics().then((existing) => {
+      if (++restarts < maxRestarts) return;
+      // The last error may only be a consequence of the restarts.
+      const gone = topics.find((topic) => !existing.includes(topic));
+      const text = `The topic ${gone} does not exist any more.`;
+      events.failed(gaveUp(gone === undefined ? error : new Error(text, { cause: error })));
     }, ignore);
   });
 

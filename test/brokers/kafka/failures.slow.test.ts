@@ -151,10 +151,7 @@ describe("failures at the broker", { concurrency: true }, () => {
         await at.admin.deleteTopics({ topics: [at.topic] });
         const error = await driven.ended;
         assert.ok(error instanceof InboxError && error.code === "source-failed", String(error));
-        assert.match(
-          error.message,
-          name === "kafkajs" ? /does not host this topic/ : /topic .* does not exist any more/,
-        );
+        assert.match(error.message, /topic .* does not exist any more/);
         assert.ok(driven.warnings.length > 0);
       });
 
