@@ -51,7 +51,7 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
   ],
   "local-postgres": [],
   service: ["brokers", "relay", "inbox", "message"],
-  testing: ["options", "local-postgres", "brokers", "inbox", "outbox", "orm", "store", "message"],
+  testing: ["options", "local-postgres", "brokers", "relay", "inbox", "outbox", "orm", "store", "message"],
   nestjs: ["inbox", "orm", "outbox", "message", "observe"],
   compat: ["*"],
   "entry point": ["*"],
