@@ -85,7 +85,7 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
       return [open];
     }
     if (fresh > 0 && !tx.hasKeys()) await tx.waitForKeys();
-    const work = await KeyTurn.during(caller, handle.bind(undefined, context, { tx, way }, claimed));
+    const work = await KeyTurn.during(caller, handle.bind(undefined, context, { tx, way, turn }, claimed));
     if (way.shared) await checkShared(context, { tx, way }, work);
     if (work.ran.length < open.length) await claiming.release(tx, work);
     // Callbacks may need the connection, and whatever else is left needs the lane.
@@ -152,11 +152,12 @@ function begin(
  */
 async function handle(
   context: LaneContext,
-  { tx, way }: Pick<Stage, "tx" | "way">,
+  { tx, way, turn }: Pick<Stage, "tx" | "way"> & { readonly turn: KeyTurn | undefined },
   claimed: Claimed,
 ): Promise<Work> {
   const { open, behind, later } = claimed;
   const interrupt = createInterrupt(context, tx, open);
+  if (turn !== undefined) turn.interrupt = (error) => interrupt.end(error);
   try {
     const aside = behind.size > 0 || (later !== undefined && later.size > 0);
     const fresh = aside ? open.filter((item) => !behind.has(item) && later?.has(item) !== true) : open;

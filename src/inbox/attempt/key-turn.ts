@@ -28,6 +28,8 @@ const callbackCycle =
  * A handler that awaits a call with its own key would wait for itself. So such a call runs inside the handler's turn.
  */
 export class KeyTurn {
+  /** Stops waiting for its handlers. */
+  interrupt: ((error: Error) => void) | undefined;
   readonly #names: readonly string[];
   readonly #batch: Batch;
   readonly #seats: Seats;
@@ -149,12 +151,15 @@ export class KeyTurn {
 
   /**
    * Called when the wait was in vain: the calling handlers must give way and run again. Returns true if the message should wait again,
-   * because they have all gone on without it, and so will not repeat the call.
+   * because the one that made the call is committed or over, and so will not repeat it.
    */
   freeCallers(): boolean {
-    const open = this.#suspects.filter((turn) => turn.#state === "open");
-    for (const turn of open) turn.#mustGiveWay = true;
-    return this.#suspects.length > 0 && open.length === 0;
+    for (const turn of this.#suspects) {
+      if (turn.#state !== "open") continue;
+      turn.#mustGiveWay = true;
+      turn.interrupt?.(turn.conflict!);
+    }
+    return this.#suspects.length > 0 && this.#batch[0]!.caller!.#state !== "open";
   }
 
   /** Why the transaction must begin again, whatever its handlers did. */

@@ -15,6 +15,8 @@ export interface Interrupt {
    * full time: the time starts again for all of them.
    */
   race<T>(handler: PromiseLike<T>): Promise<T>;
+  /** Stops waiting now. */
+  end(error: Error): void;
   /** The error of the connection, once it is lost. */
   lost(): Error | undefined;
   close(): void;
@@ -40,7 +42,7 @@ class Watch implements Interrupt {
 
   constructor({ settings, signal }: LaneContext, tx: LaneTransaction, batch: Batch) {
     this.#timeoutMs = settings.handlerTimeoutMs;
-    tx.onLost((error) => this.#end((this.#lost = error)));
+    tx.onLost((error) => this.end((this.#lost = error)));
     for (const { pending } of batch) if (pending !== undefined) this.#follow(pending.grant.lost, leaseLost);
     if (signal !== undefined) this.#follow(signal, stopping);
   }
@@ -53,7 +55,7 @@ class Watch implements Interrupt {
 
   race<T>(handler: PromiseLike<T>): Promise<T> {
     if (this.#timer !== undefined) this.#timer.refresh();
-    else this.#timer = setTimeout(() => this.#end(tookTooLong(this.#timeoutMs)), this.#timeoutMs);
+    else this.#timer = setTimeout(() => this.end(tookTooLong(this.#timeoutMs)), this.#timeoutMs);
     return new Promise<T>((resolve, fail) => {
       this.#rejects.push(fail);
       if (this.#ended !== undefined) fail(this.#ended);
@@ -70,14 +72,14 @@ class Watch implements Interrupt {
     for (const list of this.#lists) list.delete(this);
   }
 
-  #end(error: Error): void {
+  end(error: Error): void {
     this.#ended ??= error;
     this.#controller?.abort(error);
     for (const reject of this.#rejects) reject(error);
   }
 
   #follow(signal: AbortSignal, reason: () => Error): void {
-    if (signal.aborted) return this.#end(reason());
+    if (signal.aborted) return this.end(reason());
     const list = watchesOf.get(signal) ?? Watch.#listen(signal, reason);
     if (!list.has(this)) this.#lists.push(list.add(this));
   }
@@ -85,7 +87,7 @@ class Watch implements Interrupt {
   static #listen(signal: AbortSignal, reason: () => Error): Set<Watch> {
     const list = new Set<Watch>();
     watchesOf.set(signal, list);
-    signal.addEventListener("abort", () => list.forEach((watch) => watch.#end(reason())), { once: true });
+    signal.addEventListener("abort", () => list.forEach((watch) => watch.end(reason())), { once: true });
     return list;
   }
 }

@@ -403,6 +403,37 @@ describe("two handlers that call the inbox with each other's key", { concurrency
     });
 });
 
+test("two handlers that repeat their call with each other's key until it is acknowledged are both applied", async (t) => {
+  const { inbox, effects } = await testInbox(t, { retry: { maxAttempts: 1 } });
+  const begun = { x: gate(), y: gate() };
+  const apply: MessageHandler = ({ id }) => sql`insert into applied (message_id) values (${id})`;
+  const cross = (own: "x" | "y", wanted: "x" | "y") =>
+    inbox.process(keyed(own, own), async (message, context) => {
+      begun[own].open();
+      await begun[wanted].opened;
+      while ((await inbox.process(keyed(`from ${own}`, wanted), apply)).settle !== "ack") await sleep(10);
+      return apply(message, context);
+    });
+  assert.deepEqual(outcomes(await Promise.all([cross("x", "y"), cross("y", "x")])), ["applied", "applied"]);
+  assert.deepEqual(await effects(), { x: 1, y: 1, "from x": 1, "from y": 1 });
+});
+
+test("the callback of a call keeps waiting for its key when the outer handler gives way", async (t) => {
+  const { inbox } = await testInbox(t);
+  const [held, gaveWay] = [gate(), gate()];
+  const holder = inbox.process(keyed("slow", "fees"), () => (held.open(), gaveWay.opened));
+  await held.opened;
+  const fees: Promise<Processed>[] = [];
+  const credit: MessageHandler = (_, { afterCommit }) =>
+    afterCommit(() => fees[fees.push(inbox.process(keyed("fee", "fees"), nothing)) - 1]);
+  const transfer = inbox.process(keyed("transfer", "payer"), async (_, { signal }) => {
+    signal.addEventListener("abort", () => gaveWay.open());
+    await inbox.process(keyed("credit", "payee"), credit);
+  });
+  assert.deepEqual(outcomes(await Promise.all([transfer, holder])), ["applied", "applied"]);
+  assert.deepEqual(outcomes(await Promise.all(fees)), ["applied"]);
+});
+
 for (const other of ["a", "z"])
   describe(`a call with the other key ${other}`, { concurrency: true }, () => {
     test("leaves a callback its own key, however long it waits", async (t) => {
