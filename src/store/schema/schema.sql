@@ -1968,6 +1968,7 @@ declare
   valid_slots smallint[];
   valid_tokens bigint[];
   settled bigint[];
+  removed_position bigint;
   failed_at timestamptz;
   due timestamptz[];
   failed record;
@@ -1980,23 +1981,25 @@ begin
            order by s.slot
              for no key update) l;
   if cardinality(positions) > 0 then
-    with removed as (
-      delete from "inbox".waiting w
-       using unnest(slots, tokens, positions, states, outcomes, codes, errors, statuses, results, took)
-          as v (slot, token, position, state, outcome, code, error, status, result, took_ms)
-        join unnest(valid_slots, valid_tokens) as held (slot, token) on held.slot = v.slot and held.token = v.token
-       where v.state is null and w.position = v.position and w.queue = queue_name
-      returning w.position, w.digest, w.tenant, w.producer, w.message_id, v.outcome, v.code, v.error, v.status, v.result,
-                v.took_ms
-    ), written as (
+    for removed_position in
+      with removed as (
+        delete from "inbox".waiting w
+         using unnest(slots, tokens, positions, states, outcomes, codes, errors, statuses, results, took)
+            as v (slot, token, position, state, outcome, code, error, status, result, took_ms)
+          join unnest(valid_slots, valid_tokens) as held (slot, token) on held.slot = v.slot and held.token = v.token
+         where v.state is null and w.position = v.position and w.queue = queue_name
+        returning w.position, w.digest, w.tenant, w.producer, w.message_id, v.outcome, v.code, v.error, v.status, v.result,
+                  v.took_ms
+      )
       insert into "inbox".attempt
         (position, digest, queue, outcome, tenant, producer, message_id, code, error, status, result, took_ms)
       select r.position, r.digest, queue_name, r.outcome, r.tenant, r.producer, r.message_id, r.code, r.error, r.status,
              r.result, r.took_ms
         from removed r
       returning position
-    )
-    select array_agg(w.position) into settled from written w;
+    loop
+      settled := array_append(settled, removed_position);
+    end loop;
     if coalesce(cardinality(settled), 0) < cardinality(positions) then
       -- The others are scheduled or quarantined, and their keys are parked. Without an outcome there was no attempt.
       failed_at := clock_timestamp();
@@ -2010,27 +2013,26 @@ begin
                last_failed_at = case when v.outcome is null then w.last_failed_at else failed_at end,
                last_code = case when v.outcome is null then w.last_code else v.code end,
                last_error = case when v.outcome is null then w.last_error else v.error end
-          from unnest(slots, tokens, positions, states, due, holds, counts, outcomes, codes, errors, statuses, results, took,
-                      groups, shapes)
-            as v (slot, token, position, state, due_at, holds, counts, outcome, code, error, status, result, took_ms,
-                  error_group, shape)
+          from unnest(slots, tokens, positions, states, due, holds, counts, outcomes, codes, errors) with ordinality
+            as v (slot, token, position, state, due_at, holds, counts, outcome, code, error, n)
           join unnest(valid_slots, valid_tokens) as held (slot, token) on held.slot = v.slot and held.token = v.token
          where v.state is not null and w.position = v.position and w.queue = queue_name
            and w.state in ('ready', 'scheduled')
-        returning w.position, w.state, w.digest, w.tenant, w.producer, w.message_id, v.outcome, v.code, v.error, v.status,
-                  v.result, v.took_ms, v.error_group, v.shape
-      ), written as (
-        insert into "inbox".attempt
-          (position, digest, queue, outcome, tenant, producer, message_id, code, error, status, result, took_ms)
-        select k.position, k.digest, queue_name, k.outcome, k.tenant, k.producer, k.message_id, k.code, k.error, k.status,
-               k.result, k.took_ms
-          from kept k where k.outcome is not null
+        returning w.position, w.state, v.n
       )
-      select array_agg(k.position) as positions,
+      select array_agg(k.position) as positions, array_agg(k.n) as verdicts,
              array_agg(k.position) filter (where k.state = 'quarantined') as quarantined,
-             array_agg(k.error_group) filter (where k.state = 'quarantined') as groups,
-             array_agg(k.shape) filter (where k.state = 'quarantined') as shapes
+             array_agg(groups[k.n]) filter (where k.state = 'quarantined') as groups,
+             array_agg(shapes[k.n]) filter (where k.state = 'quarantined') as shapes
         into failed from kept k;
+      insert into "inbox".attempt
+        (position, digest, queue, outcome, tenant, producer, message_id, code, error, status, result, took_ms)
+      select w.position, w.digest, queue_name, v.outcome, w.tenant, w.producer, w.message_id, v.code, v.error, v.status,
+             v.result, v.took_ms
+        from unnest(positions, outcomes, codes, errors, statuses, results, took) with ordinality
+          as v (position, outcome, code, error, status, result, took_ms, n)
+        join "inbox".waiting w on w.position = v.position
+       where v.n = any (failed.verdicts) and v.outcome is not null;
       if failed.quarantined is not null then
         perform "inbox".quarantine_effects(failed.quarantined, failed.groups, failed.shapes);
       end if;
