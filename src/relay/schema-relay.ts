@@ -54,7 +54,8 @@ export class SchemaRelay {
     const { context, workers, queues } = this.parts;
     const { store, guard, watch } = context;
     watch.works();
-    if (!this.#isStarted) await openSlots(store, queues);
+    // The schema may have been dropped and created again.
+    if (backlogs.some(({ hasSlots }) => !hasSlots)) await openSlots(store, queues);
     const isDue = (name: string): boolean =>
       backlogs.some(({ queue, dueInMs }) => queue === destinationQueue(name) && dueInMs === 0);
     // A paused destination only gets a probe now and then, which is not worth a heartbeat in each schema.

@@ -10,7 +10,7 @@ import { onTestEnd } from "../../support/cleanup.ts";
 import { keepLog } from "../../support/log.ts";
 import { testPool } from "../../support/postgres.ts";
 import { inTime, until } from "../../support/wait.ts";
-import { lockTenant, memoryBroker, payment, tenantDatabase } from "./support.ts";
+import { addTenant, lockTenant, memoryBroker, payment, tenantDatabase } from "./support.ts";
 
 const consumer = "accounting";
 const hourMs = 3_600_000;
@@ -166,6 +166,29 @@ test("a relay retries the effects of one schema while another is locked, and has
   const open =
     "select from tenant_a.worker where closed_at is null union all select from tenant_b.worker where closed_at is null";
   await until(async () => (await pool.query(open)).rowCount === 0);
+});
+
+test("a relay sends the effects of a schema that was dropped and created again", async (t) => {
+  const { pool, store, logger, newInbox } = await setUp(t, ["a"]);
+  const ask = (id: string) =>
+    newInbox().process(payment("a", id), (_, { outbox }) => {
+      outbox.send({ destination: "mail", payload: id });
+    });
+  const calls: (string | null)[] = [];
+  const mail = (effect: Effect) => void calls.push(effect.text());
+  const relay = createRelay({ store, logger, destinations: { mail } });
+  await ask("before");
+  await relay.start();
+  onTestEnd(t, () => relay.stop());
+  await until(() => calls.length === 1);
+  await until(
+    async () => (await pool.query("select from tenant_a.worker where closed_at is null")).rowCount === 0,
+  );
+  await pool.query("alter schema tenant_a rename to former_a");
+  await addTenant(pool, "a");
+  await ask("after");
+  await until(() => calls.length === 2);
+  assert.deepEqual(calls, ["before", "after"]);
 });
 
 test("a pause that a destination asks for holds for all schemas", async (t) => {
