@@ -46,14 +46,37 @@ const prismaReason = (message: string): string =>
 const statementStart = /^\s*(?:\(|--|\/\*|(?:select|insert|update|delete|merge|with|values|call|do)\s)/i;
 
 /** Knex and MikroORM write "statement - reason". MikroORM fills in the values, and appends the row that failed. */
-function withoutStatement({ message, detail, hint }: OrmError): string {
+function withoutStatement(error: OrmError): string {
+  const { message, detail, hint } = error;
   let text = message;
   for (const [name, value] of Object.entries({ detail, hint }))
     if (typeof value === "string") text = text.replace(`\n - ${name}: ${value}`, "");
-  if (!statementStart.test(text)) return text;
+  const reason = serversText(error, text);
+  if (reason !== undefined) return reason;
+  if (error.name === "PostgresError" || !statementStart.test(text)) return text;
   // The last one outside of quotes, because a statement may subtract.
   let reasonAt = 0;
   for (const { 0: token, index } of text.matchAll(/'[^']*'|"[^"]*"| - /g))
     if (token === " - ") reasonAt = index + token.length;
   return text.slice(reasonAt);
+}
+
+/** The fields of an error of pg beside its message. */
+const otherFields = [
+  ...["severity", "code", "detail", "hint", "position", "internalPosition", "internalQuery", "where"],
+  ...["schema", "table", "column", "dataType", "constraint", "file", "line", "routine"],
+];
+
+/** The end of `text` that the server wrote, which may contain " - " too. pg keeps the length of the server's answer, so that gives its size. */
+function serversText(error: OrmError, text: string): string | undefined {
+  // A field has a letter before it and a NUL behind it. Around them are the length, a last NUL, and the field "VERROR".
+  let size = Number(Reflect.get(error, "length")) - 4 - 1 - 7 - 2;
+  for (const name of otherFields) {
+    const value: unknown = Reflect.get(error, name);
+    if (typeof value === "string") size -= Buffer.byteLength(value) + 2;
+  }
+  const bytes = Buffer.from(text);
+  const at = bytes.length - size;
+  if (at === 0) return text;
+  return at > 3 && bytes.toString("utf8", at - 3, at) === " - " ? bytes.toString("utf8", at) : undefined;
 }

@@ -79,7 +79,7 @@ const calls: Readonly<Record<string, Calls>> = {
 
 for (const name of subjectNames)
   test(`errors of ${name} lead with their cause, make one group, and quote no values`, async (t) => {
-    const { inboxWith, store, orm } = await testOrm(t, name);
+    const { inboxWith, store, orm, pool } = await testOrm(t, name);
     const { insert, refused = [] } = calls[name.split(" ")[0]!]!;
     const { logger, logged } = keepLog();
     const inbox = inboxWith({ store, orm, logger, retry: { maxAttempts: 1 } });
@@ -112,4 +112,12 @@ for (const name of subjectNames)
     assert.match(logged.join(), /violates check constraint/);
     assert.doesNotMatch(logged.join(), /SECRET|\\u000a|\(at [^)]*runtime/);
     assert.doesNotMatch(JSON.stringify(await admin.listQuarantine()), /SECRET|9999 -|9999,/);
+
+    await pool.query(`create function refuse() returns trigger language plpgsql as
+                        $$ begin raise 'Update of a closed account - Zürich 17'; end $$;
+                      create trigger refuse before insert on account for each row execute function refuse()`);
+    assert.match(
+      await errorOf((db) => tooRich(db, "Bern")),
+      /^(?:\w+: )?Update of a closed account - Zürich 17 \(P0001\)/,
+    );
   });
