@@ -35,12 +35,13 @@ update inbox.waiting set due_at = statement_timestamp()
  where position = any (array(select position from inbox.waiting
                               where due_at > statement_timestamp() and ($1::boolean or not starts_with(queue, '>'))
                                 for update skip locked))
-returning position::text as "position", queue, last_failed_at::text as "failedAt",
+returning position::text as "position", queue, attempts, last_failed_at::text as "failedAt",
           coalesce(last_error, last_code, 'It is delayed.') as why`;
 
 interface Hurried {
   readonly position: string;
   readonly queue: string;
+  readonly attempts: number;
   /** Changes with each attempt, but not when an effect is put off without one. */
   readonly failedAt: string | null;
   readonly why: string;
@@ -96,13 +97,19 @@ export class Retries {
     // It may reject while the loop below waits for the database.
     done.catch(ignore);
     const failures = new Map<string, Set<string>>();
+    const counted = new Map<string, number>();
+    // A paused destination is tried with one effect after another, and none uses up its attempts.
+    let probes = 0;
     do {
       if (relay !== undefined) skipPauses(relay);
-      for (const { position, failedAt, why } of await this.#hurry(relay !== undefined)) {
+      for (const { position, attempts, failedAt, why } of await this.#hurry(relay !== undefined)) {
         if (failedAt === null) continue;
-        const times = (failures.get(position) ?? new Set<string>()).add(failedAt);
-        failures.set(position, times);
-        if (times.size >= mostTries) throw endless(why);
+        const times = failures.get(position) ?? new Set<string>();
+        if (times.has(failedAt)) continue;
+        probes = relay !== undefined && counted.get(position) === attempts ? probes + 1 : 0;
+        counted.set(position, attempts);
+        failures.set(position, times.add(failedAt));
+        if (times.size >= mostTries || probes >= mostTries) throw endless(why);
       }
     } while (!(await within(done, hurryEveryMs)));
   }

@@ -237,11 +237,12 @@ test("drain skips the pauses of a destination", async () => {
   assert.deepEqual([calls, await kit.effects()], [13 + 8, []]);
 });
 
-test("drain gives up on a destination that stays down, after 100 real calls", async () => {
-  await kit.deliver(inboxWith(), mail, { id: "1", json: {} });
+test("drain gives up on a destination that stays down, after 100 real calls for all its effects", async () => {
+  for (let id = 0; id < 8; id++) await kit.deliver(inboxWith(), mail, { id: `${id}`, json: {} });
   const relay = relayTo(() => hourOff);
   await assert.rejects(kit.drain({ relay }), /gave up.*100 tries.*down/);
-  assert.ok(relay.health()["email"]!.failed >= 100);
+  const { failed } = relay.health()["email"]!;
+  assert.ok(failed >= 100 && failed < 400, String(failed));
 });
 
 test("a kit reads encrypted effects with payloadKeys, and drops its database when it closes", async () => {
