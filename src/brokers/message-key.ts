@@ -42,6 +42,6 @@ export function readKey<Raw>(
       return undefined;
     }
   }
-  const value = headerValue(headers, key.header);
+  const value = headerValue(headers, key.header, "text or number");
   return isFault(value) ? undefined : value;
 }

@@ -57,11 +57,13 @@ export const headerPlace = (name: string): string => `The header ${showValue(nam
 export function headerValue(
   headers: unknown,
   name: string,
-  rule: IdRule = "text",
+  rule: IdRule | "text or number" = "text",
 ): string | undefined | Fault {
   const wanted = name.toLowerCase();
   const read = (value: unknown): string | undefined | Fault => {
     if (value === undefined || value === null) return undefined;
+    const isWhole = Number.isSafeInteger(value) || typeof value === "bigint";
+    if (rule === "text or number" && isWhole) return keyText(value);
     return rule === "uuid" ? uuidText(value, name) : valueText(value, headerPlace(name));
   };
   let found: string | undefined | Fault;

@@ -96,8 +96,8 @@ export function withParts(
 }
 
 function placeOf(part: Exclude<Part, "tenant">, options: PartOptions, format: Format): Place | undefined {
-  const path = options[`${part}Path`];
-  const header = options[`${part}Header`];
+  const path = options[`${part}Path`] ?? undefined;
+  const header = options[`${part}Header`] ?? undefined;
   if (header === undefined) return path === undefined ? undefined : fieldPlace(path, `${part}Path`);
   if (path === undefined) return headerPlace(header, `${part}Header`);
   // Each format keeps the one that it has always read.

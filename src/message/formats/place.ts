@@ -58,7 +58,7 @@ export function headerPlace(name: string, option: string): Place {
   if (typeof name !== "string") refuseOption(`${option} must be the name of a header`, name);
   // The delivery comes first, because only its values show bytes that are not UTF-8, and a header that is repeated.
   const text: Place["text"] = ({ delivery, headers }) =>
-    headerValue(delivery?.headers, name) ?? headerValue(headers, name);
+    headerValue(delivery?.headers, name, "text or number") ?? headerValue(headers, name);
   return {
     name: `the header ${name}`,
     quoted: `the header ${showValue(name)}`,

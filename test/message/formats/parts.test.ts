@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { readKey } from "../../../src/brokers/message-key.ts";
 import * as formats from "../../../src/compat/formats.ts";
 import { notesOf } from "../../../src/message/create-message.ts";
 import { documentFormatNames, needsProducer } from "../../../src/message/formats/formats.ts";
@@ -172,4 +173,15 @@ test("files that json and header have done are not read again", () => {
     '["shop","text","x-tenant"]',
   );
   assert.equal(make("stripe", { typePath: "/kind" }).settings, undefined);
+});
+
+test("a header with a whole number, as AMQP has them, is a key", () => {
+  const given = { id: "1", account: 17 };
+  assert.equal(readOne(make("header", { keyHeader: "account" }), { body: "{}", headers: given }).key, "17");
+  assert.equal(readKey({ header: "account" }, { message: {}, part: "", headers: given }, assert.fail), "17");
+});
+
+test("null names no place", () => {
+  const format = make("json", { keyHeader: null as never, typePath: null as never });
+  assert.equal(readOne(format, { body: '{"id":"1"}' }).key, undefined);
 });
