@@ -1,4 +1,5 @@
 import type { HttpReceiver } from "../brokers/http/receiver.ts";
+import { handlersOfService, type ServiceWork } from "../brokers/http/waiting-requests.ts";
 import { ignore, invalidOption } from "../errors.ts";
 import type { Run } from "../inbox/run/run.ts";
 import type { Work } from "../inbox/run/work.ts";
@@ -77,7 +78,8 @@ export async function startService(options: ServiceOptions): Promise<Service> {
   async function start(): Promise<void> {
     for (const relay of relays) await relay.start();
     if (stopping.signal.aborted) return;
-    for (const [path, receiver] of Object.entries(receivers)) begin(path, () => receiver.work());
+    const together: ServiceWork = { [handlersOfService]: new Map() };
+    for (const [path, receiver] of Object.entries(receivers)) begin(path, () => receiver.work(together));
     for (const [name, run] of Object.entries(runs)) begin(name, run);
     if (options.port !== undefined) await entrance.listen(options.port, options.host);
   }

@@ -77,9 +77,11 @@ export class Retries {
     await this.#redeliver();
     const running: Work[] = [];
     try {
-      if (await onlyValue<boolean>(query(this.#store, waitsSql)))
+      if (await onlyValue<boolean>(query(this.#store, waitsSql))) {
         for (const start of [...this.#workers.values(), ...(work ? [work] : [])])
           running.push(start({ untilDrained: true }));
+        if (running.length === 0) throw new Error(noWorker);
+      }
       await this.#hurryUntil(Promise.all(running.map(({ finished }) => finished)));
     } finally {
       await Promise.allSettled(running.map((one) => one.stop()));
@@ -145,6 +147,9 @@ export class Retries {
     return hurried;
   }
 }
+
+const noWorker =
+  "Stored messages wait, but the kit knows no handler for them. Give kit.webhook the receiver itself, or call kit.drain({ work }).";
 
 const endless = (why: string): Error =>
   new Error(`drain gave up: something is neither done nor in quarantine after ${mostTries} tries. ${why}`);

@@ -173,3 +173,21 @@ test("wrong options are refused with what to give", async (t) => {
   ] as const)
     await assert.rejects(startService(options as ServiceOptions), { code: "invalid-option", message });
 });
+
+test("receivers of two inboxes with one consumer and source are refused, unless they have one handler", async (t) => {
+  const { inboxWith } = await testInbox(t);
+  const [one, other] = [(): void => undefined, (): void => undefined];
+  const start = (handler: MessageHandler<unknown, void>, source?: string) =>
+    startService({
+      signals: false,
+      receivers: {
+        "/a": httpReceiver({ inbox: inboxWith({}), identity, handler: one }),
+        "/b": httpReceiver({ inbox: inboxWith({}), identity, handler, source }),
+      },
+    });
+  await assert.rejects(start(other), /Give each its own source/);
+  for (const service of [await start(one), await start(other, "b")]) {
+    assert.notEqual((await service.health()).status, "stopping");
+    await service.stop();
+  }
+});

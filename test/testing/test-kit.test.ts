@@ -97,6 +97,11 @@ test("drain ends with a message in quarantine when its attempts are used up", as
   ]);
 });
 
+test("drain rejects if a stored message has no worker", async () => {
+  await inboxWith().accept({ producer: "shop", id: "1", json: {} });
+  await assert.rejects(kit.drain(), /knows no handler/);
+});
+
 test("drain gives up on a message that is put off forever, at its sender or stored", async () => {
   const inbox = inboxWith();
   await kit.deliver(inbox, () => retryIn(hourMs), { id: "1", json: {} });

@@ -19,6 +19,12 @@ interface Namesakes {
 
 const namesakesOf = new WeakMap<object, Map<string, Namesakes>>();
 
+/** An option of `work` by which a service compares the receivers of all its inboxes: their handlers, by consumer and source. */
+export const handlersOfService: unique symbol = Symbol("handlers of a service");
+
+/** What a service gives to `work`. */
+export type ServiceWork = WorkOptions & { readonly [handlersOfService]?: Map<string, unknown> };
+
 // GitHub waits 10 seconds for an answer.
 const catchUpMs = 3_000;
 
@@ -41,8 +47,12 @@ export class WaitingRequests<Data> {
   }
 
   /** See `HttpReceiver.work`. */
-  work(options: WorkOptions = {}): Work {
-    if (this.#namesakes.differ) throw this.#sharedName();
+  work(options: ServiceWork = {}): Work {
+    const { inbox, handler } = this.#options;
+    const handlers = options[handlersOfService];
+    const name = `${inbox.consumer}\0${this.#settings.source}`;
+    if (this.#namesakes.differ || (handlers?.get(name) ?? handler) !== handler) throw this.#sharedName();
+    handlers?.set(name, handler);
     this.#forgetEnded();
     const work = this.#start(options, requestOf);
     this.#namesakes.workers.add(work);
