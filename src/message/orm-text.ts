@@ -18,13 +18,19 @@ const valuesFrom: Readonly<Record<string, RegExp>> = {
   Error: /(?<=^Invalid value) [{[] /,
 };
 
+/** An application's own errors can have the same names. These are members of TypeORM's and MikroORM's, and a frame of Sequelize. */
+const isOfOrm = (error: Error): boolean =>
+  "criteria" in error ||
+  "getEntity" in error ||
+  /\n +at (?:Object\.)?escape\d* |sql-string/.test(error.stack ?? "");
+
 /** Returns an error's message without the statement, the values and the source code that an ORM has put into it. */
 export function withoutOrmValues(error: OrmError): string {
   const { name, message } = error;
   if (name.startsWith("PrismaClient")) return prismaReason(message);
   if (typeof error.severity === "string" || "sqlState" in error) return withoutStatement(error);
   const at = Object.hasOwn(valuesFrom, name) ? message.search(valuesFrom[name]!) : -1;
-  return at < 0 ? message : message.slice(0, at);
+  return at >= 0 && isOfOrm(error) ? message.slice(0, at) : message;
 }
 
 /** Drizzle's and Prisma's texts can also be recognised where a handler has copied them into an error of its own. */

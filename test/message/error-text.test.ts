@@ -111,3 +111,12 @@ test("a dash in an error that no ORM wrote stays, and line breaks become spaces 
   assert.equal(errorToStore(new Error("update failed - no stock")), "update failed - no stock");
   assert.equal(errorToLog(new Error("two\n  lines")), "two lines");
 });
+
+test("an application's own error keeps its text, although an ORM has errors of that name", () => {
+  const text = "Invoice not found (inv_12), ask billing";
+  assert.equal(errorToLog(Object.assign(new Error(text), { name: "NotFoundError" })), text);
+  assert.equal(
+    errorToLog(new Error("Invalid value [ 1, 2 ] for amount")),
+    "Invalid value [ 1, 2 ] for amount",
+  );
+});
