@@ -2,9 +2,11 @@ import { ignore } from "../errors.ts";
 import type { Work, WorkOptions } from "../inbox/run/work.ts";
 import type { Relay } from "../relay/create-relay.ts";
 import { skipPauses } from "../relay/skip-pauses.ts";
+import { textArray } from "../store/array.ts";
 import { onlyValue, query, transaction, type StoreCore } from "../store/connection.ts";
 import { hint } from "../store/queue/hints.ts";
 import { lookAgain } from "../store/queue/parked.ts";
+import { destinationQueue } from "../store/queue/queue-name.ts";
 import { within } from "../util/within.ts";
 
 /** A delivery that its broker or sender would repeat. */
@@ -28,12 +30,12 @@ const hurryEveryMs = 5;
 
 const waitsSql = `
 select exists (select from inbox.waiting
-                where not starts_with(queue, '>') and state in ('ready', 'scheduled', 'behind')) as waits`;
+                where not starts_with(queue, '>') and state = any ($1::text::text[])) as waits`;
 
 const hurrySql = `
 update inbox.waiting set due_at = statement_timestamp()
  where position = any (array(select position from inbox.waiting
-                              where due_at > statement_timestamp() and ($1::boolean or not starts_with(queue, '>'))
+                              where due_at > statement_timestamp() and (queue = any ($1::text::text[]) or not starts_with(queue, '>'))
                                 for update skip locked))
 returning position::text as "position", queue, attempts, last_failed_at::text as "failedAt",
           coalesce(last_error, last_code, 'It is delayed.') as why`;
@@ -74,25 +76,32 @@ export class Retries {
 
   /** See `TestKit.drain`. */
   async drain({ work, relay }: DrainOptions): Promise<void> {
-    await this.#redeliver();
-    const running: Work[] = [];
-    try {
-      if (await onlyValue<boolean>(query(this.#store, waitsSql))) {
-        for (const start of [...this.#workers.values(), ...(work ? [work] : [])])
-          running.push(start({ untilDrained: true }));
-        if (running.length === 0) throw new Error(noWorker);
-      }
-      await this.#hurryUntil(Promise.all(running.map(({ finished }) => finished)));
-    } finally {
-      await Promise.allSettled(running.map((one) => one.stop()));
-    }
+    await this.#drainMessages(work);
     if (relay === undefined) return;
     try {
-      // Last, because it does not wait for effects that are requested after its start.
+      // After the messages, because it does not wait for effects that are requested after its start.
       await this.#hurryUntil(relay.start({ untilDrained: true }), relay);
     } finally {
       await relay.stop();
     }
+    // A destination may have delivered to the kit.
+    await this.#drainMessages(work);
+  }
+
+  async #drainMessages(work: DrainOptions["work"]): Promise<void> {
+    const waits = (states: readonly string[]): Promise<boolean> =>
+      onlyValue<boolean>(query(this.#store, waitsSql, [textArray(states)]));
+    await this.#redeliver();
+    if (!(await waits(["ready", "scheduled", "behind"]))) return;
+    const running: Work[] = [];
+    try {
+      for (const start of [...this.#workers.values(), ...(work ? [work] : [])])
+        running.push(start({ untilDrained: true }));
+      await this.#hurryUntil(Promise.all(running.map(({ finished }) => finished)));
+    } finally {
+      await Promise.allSettled(running.map((one) => one.stop()));
+    }
+    if (await waits(["ready", "scheduled"])) throw new Error(noWorker);
   }
 
   async #hurryUntil(done: Promise<unknown>, relay?: Relay): Promise<void> {
@@ -104,7 +113,9 @@ export class Retries {
     let probes = 0;
     do {
       if (relay !== undefined) skipPauses(relay);
-      for (const { position, attempts, failedAt, why } of await this.#hurry(relay !== undefined)) {
+      for (const { position, attempts, failedAt, why } of await this.#hurry(
+        Object.keys(relay?.health() ?? {}),
+      )) {
         if (failedAt === null) continue;
         const times = failures.get(position) ?? new Set<string>();
         if (times.has(failedAt)) continue;
@@ -132,10 +143,10 @@ export class Retries {
     }
   }
 
-  /** Makes everything that waits for a time due now. */
-  async #hurry(effectsToo: boolean): Promise<readonly Hurried[]> {
+  /** Makes all messages due now, and the effects of these destinations. */
+  async #hurry(destinations: readonly string[]): Promise<readonly Hurried[]> {
     const hurried = await transaction(this.#store, async (connection) => {
-      const rows = await connection.rows<Hurried>(hurrySql, [effectsToo]);
+      const rows = await connection.rows<Hurried>(hurrySql, [textArray(destinations.map(destinationQueue))]);
       if (rows.length > 0)
         await lookAgain(
           connection,

@@ -98,7 +98,9 @@ test("drain ends with a message in quarantine when its attempts are used up", as
 });
 
 test("drain rejects if a stored message has no worker", async () => {
-  await inboxWith().accept({ producer: "shop", id: "1", json: {} });
+  await inboxWith({ consumer: "archive" }).accept({ producer: "shop", id: "1", json: {} });
+  await assert.rejects(kit.drain(), /knows no handler/);
+  await kit.deliver(inboxWith(), book, { id: "2", json: {} });
   await assert.rejects(kit.drain(), /knows no handler/);
 });
 
@@ -234,6 +236,20 @@ test("drain starts the relay after the last retry, so the effect of a retried ha
 
 const hourOff = again("down", { fault: "destination", pauseMs: hourMs });
 const mail: MessageHandler = (_, { outbox }) => outbox.send({ destination: "email", json: {} });
+
+test("drain retries what a destination delivers to the kit, and keeps the delays of other destinations", async () => {
+  const later: MessageHandler = (_, { outbox }) => {
+    outbox.send({ destination: "email", json: {} });
+    outbox.send({ destination: "reminder", json: {}, delayMs: hourMs });
+  };
+  await kit.deliver(inboxWith(), later, { id: "1", json: {} });
+  const relay = relayTo(async () => void (await kit.deliver(inboxWith(), failing(1), { id: "2", json: {} })));
+  await kit.drain({ relay });
+  assert.deepEqual(await booked(), ["2"]);
+  assert.deepEqual(await rows("select queue from inbox.waiting where due_at > now()"), [
+    { queue: ">reminder" },
+  ]);
+});
 
 test("drain skips the pauses of a destination", async () => {
   for (let id = 0; id < 8; id++) await kit.deliver(inboxWith(), mail, { id: `${id}`, json: {} });
