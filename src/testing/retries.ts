@@ -128,18 +128,21 @@ export class Retries {
   }
 
   async #redeliver(): Promise<void> {
-    for (let tries = 1; this.#unsettled.length > 0; tries++) {
-      let why: string | undefined;
+    const tries = new Map<Unsettled, number>();
+    while (this.#unsettled.length > 0) {
+      let gaveUp: string | undefined;
       for (const delivery of this.#unsettled.splice(0)) {
         if (this.holds(delivery.line)) {
           this.hold(delivery);
           continue;
         }
         const failure = await delivery.again();
-        if (failure !== undefined) this.hold(delivery);
-        why ??= failure;
+        if (failure === undefined) continue;
+        this.hold(delivery);
+        tries.set(delivery, (tries.get(delivery) ?? 0) + 1);
+        if (tries.get(delivery) === mostTries) gaveUp ??= failure;
       }
-      if (why !== undefined && tries === mostTries) throw endless(why);
+      if (gaveUp !== undefined) throw endless(gaveUp);
     }
   }
 
@@ -163,4 +166,7 @@ const noWorker =
   "Stored messages wait, but the kit knows no handler for them. Give kit.webhook the receiver itself, or call kit.drain({ work }).";
 
 const endless = (why: string): Error =>
-  new Error(`drain gave up: something is neither done nor in quarantine after ${mostTries} tries. ${why}`);
+  new Error(
+    `drain gave up: something is neither done nor in quarantine after ${mostTries} tries. ${why} ` +
+      "If all messages of a test fail, they use up no attempts, as after a bad deployment. Give that inbox retry: { maxOutageMs: 0 }.",
+  );

@@ -97,6 +97,15 @@ test("drain ends with a message in quarantine when its attempts are used up", as
   ]);
 });
 
+test("with maxOutageMs 0, five messages that all fail end in quarantine", async () => {
+  const deliverFive = async (inbox: ReturnType<typeof inboxWith>): Promise<void> => {
+    for (let id = 0; id < 5; id++) await kit.deliver(inbox, failing(Infinity), { id: `${id}`, json: {} });
+  };
+  await deliverFive(inboxWith({ retry: { maxOutageMs: 0, maxAttempts: 3 } }));
+  await kit.drain();
+  assert.equal((await rows("select from inbox.waiting where state = 'quarantined'")).length, 5);
+});
+
 test("drain rejects if a stored message has no worker", async () => {
   await inboxWith({ consumer: "archive" }).accept({ producer: "shop", id: "1", json: {} });
   await assert.rejects(kit.drain(), /knows no handler/);
