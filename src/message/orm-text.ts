@@ -3,6 +3,7 @@ export const failedQuery = "Failed query";
 
 interface OrmError extends Error {
   readonly severity?: unknown;
+  readonly code?: unknown;
   readonly detail?: unknown;
   readonly hint?: unknown;
 }
@@ -28,7 +29,8 @@ const isOfOrm = (error: Error): boolean =>
 export function withoutOrmValues(error: OrmError): string {
   const { name, message } = error;
   if (name.startsWith("PrismaClient")) return prismaReason(message);
-  if (typeof error.severity === "string" || "sqlState" in error) return withoutStatement(error);
+  const isOfServer = typeof error.severity === "string" && /^[0-9A-Z]{5}$/.test(String(error.code));
+  if (isOfServer || "sqlState" in error) return withoutStatement(error);
   const at = Object.hasOwn(valuesFrom, name) ? message.search(valuesFrom[name]!) : -1;
   return at >= 0 && isOfOrm(error) ? message.slice(0, at) : message;
 }

@@ -114,6 +114,8 @@ test("a dash in an error that no ORM wrote stays, and line breaks become spaces 
 
 test("an application's own error keeps its text, although an ORM has errors of that name", () => {
   const text = "Invoice not found (inv_12), ask billing";
+  const severe = Object.assign(new Error("Call to ledger failed - 503"), { severity: "high" });
+  assert.equal(errorToLog(severe), "Call to ledger failed - 503");
   assert.equal(errorToLog(Object.assign(new Error(text), { name: "NotFoundError" })), text);
   assert.equal(
     errorToLog(new Error("Invalid value [ 1, 2 ] for amount")),
