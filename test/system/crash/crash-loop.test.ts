@@ -117,7 +117,9 @@ test("nothing is written for a message while nothing crashes: 1,000 messages lea
   await pool.query(`
     create sequence touched;
     create function touch() returns trigger language plpgsql as $$ begin perform nextval('touched'); return null; end $$;
-    create trigger touch after insert or update on worker for each row when (new.source = '') execute function touch();`);
+    -- The column report is left out, because it is written by the clock.
+    create trigger touch after insert or update of lease_until, careful, suspects, suspected, closed_at on worker
+      for each row when (new.source = '') execute function touch();`);
   const touches = async (): Promise<number> => {
     const { rows } = await pool.query<{ n: number }>(
       "select case when is_called then last_value else 0 end::int as n from touched",
