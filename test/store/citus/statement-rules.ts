@@ -131,8 +131,9 @@ function farFunctions(tree: TreeValue, catalog: Catalog): readonly string[] {
   });
 }
 
+/** PostgreSQL 14 calls the node RTE. */
 const isTable = ({ kind, fields }: TreeNode): boolean =>
-  kind === "RANGETBLENTRY" && fields["rtekind"] === "0";
+  (kind === "RANGETBLENTRY" || kind === "RTE") && fields["rtekind"] === "0";
 
 const isPartOfWith = ({ fields }: TreeNode): boolean => fields["ctelevelsup"] !== undefined;
 
