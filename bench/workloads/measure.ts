@@ -60,7 +60,8 @@ export async function measure(job: Job): Promise<Figures> {
   const applied = Number((await direct.query<{ sum: string }>(workload.applied)).rows[0]?.sum);
   if (applied !== backlog.done)
     throw new Error(`${backlog.done} messages were acknowledged, and ${applied} applied.`);
-  await Promise.all([pool.end(), direct.end()]);
+  // The database may be dropped while the last connections are still closing.
+  await Promise.all([pool, direct].map((one) => one.on("error", () => undefined).end()));
   return {
     rate,
     cpuUs: (user + system) / count,
