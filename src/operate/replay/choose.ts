@@ -86,5 +86,5 @@ function choiceOf(
   if (was("repaired")) return "repaired";
   if (was("discarded") || decided.some(({ isAbandoned }) => isAbandoned))
     return record === undefined ? "stored" : (skipReason(message, record, undefined) ?? "take");
-  return record === undefined ? undefined : "take";
+  return record === undefined || decided.some(({ isLate }) => isLate) ? undefined : "take";
 }

@@ -11,17 +11,19 @@ const countSql = `select count(*)::int as count from inbox.quarantine q where ${
 
 /**
  * A discarded message has no later row, so its body goes with this one. If its id is still known, an attempt keeps the time of the
- * decision, so that the id is deleted after its window. Two purges at once share the rows.
+ * decision, so that the id is deleted after its window. For a replay, it also keeps that a copy was late.
+ * Two purges at once share the rows.
  */
 const purgeSql = `
 with gone as (
   delete from inbox.quarantine
    where id in (select q.id from inbox.quarantine q where ${old}
                  order by q.decided_at limit 1000 for update skip locked)
-  returning position, status, decided_at, digest, queue, tenant, producer, message_id
+  returning position, status, code, decided_at, digest, queue, tenant, producer, message_id
 ), decided as (
   insert into inbox.attempt (at, digest, queue, outcome, tenant, producer, message_id, code)
-  select g.decided_at, g.digest, g.queue, 'rejected', g.tenant, g.producer, g.message_id, g.status
+  select g.decided_at, g.digest, g.queue, 'rejected', g.tenant, g.producer, g.message_id,
+         case when g.status = 'discarded' and g.code = 'late' then g.code else g.status end
     from gone g join inbox.message m on m.digest = g.digest and m.processed_at is null
 ), bodies as (
   delete from inbox.waiting w using gone

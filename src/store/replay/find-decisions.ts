@@ -9,21 +9,29 @@ export interface Decided {
   readonly discarded: readonly Fingerprint[];
   /** Whether the id is known, and nothing of it is applied or can be. That stays so when its entries are purged. */
   readonly isAbandoned: boolean;
+  /** Whether only a late copy has made the id known. The message may have been applied before, so no decision is about it. */
+  readonly isLate: boolean;
 }
+
+/** Whether a late copy of a message is in quarantine, or was discarded. By `quarantine_digest` and `attempt_digest`. */
+export const hasLateCopy = (digest: string): string => `(
+  exists (select from inbox.quarantine q where q.digest = ${digest} and q.code = 'late' and q.status in ('open', 'discarded'))
+  or exists (select from inbox.attempt a where a.digest = ${digest} and a.outcome = 'rejected' and a.code = 'late'))`;
 
 /** By `quarantine_digest` and primary keys. Always one row for each digest, in their order. */
 const decidedSql = `
-select coalesce(d.repaired, '[]') as repaired, coalesce(d.discarded, '[]') as discarded,
+select coalesce(d.repaired, '[]') as repaired, coalesce(d.discarded, '[]') as discarded, l.is_late as "isLate",
        exists (select from inbox.ledger m
-                where m.digest = c.digest and m.processed_at is null
+                where m.digest = c.digest and m.processed_at is null and not l.is_late
                   and not exists (select from inbox.waiting w where w.position = m.position and w.state <> 'discarded')) as "isAbandoned"
   from unnest($1::text::uuid[]) with ordinality as c (digest, n)
+ cross join lateral (select ${hasLateCopy("c.digest")} as is_late offset 0) l
  cross join lateral (
    select json_agg(p.payload) filter (where q.status = 'repaired') as repaired,
           json_agg(p.payload) filter (where q.status = 'discarded') as discarded
      from inbox.quarantine q
     cross join lateral (select json_build_object('digest', encode(q.fingerprint, 'hex'), 'mode', q.fingerprint_mode) as payload) p
-    where q.digest = c.digest) d
+    where q.digest = c.digest and not (l.is_late and q.code in ('late', 'payload-conflict') and q.status = 'discarded')) d
  order by c.n`;
 
 /** What was decided about messages, by their digests and in their order. */

@@ -2,6 +2,7 @@ import { InboxError } from "../../errors.ts";
 import { showValue } from "../../message/show-value.ts";
 import { query, transaction, type StoreCore } from "../connection.ts";
 import { insertDecision, type Decider } from "../quarantine/decision.ts";
+import { hasLateCopy } from "./find-decisions.ts";
 
 /** How far a successor has come, as of one moment. */
 export interface Succession {
@@ -26,7 +27,7 @@ select count(m.processed_at)::float8 as applied,
        count(*) filter (where s.digest is not null and s.processed_at is null
                           and (m.processed_at is not null or o.state in ('ready', 'scheduled', 'behind')))::float8 as stored,
        count(*) filter (where s.processed_at is not null
-                          and (m.processed_at is null and coalesce(o.state, 'discarded') = 'discarded'
+                          and (m.processed_at is null and coalesce(o.state, 'discarded') = 'discarded' and not ${hasLateCopy("m.digest")}
                                or exists (select from inbox.quarantine q where q.digest = m.digest and q.status = 'repaired'))
                           and not exists (select from inbox.quarantine q where q.digest = s.digest))::float8 as overruled,
        (select count(*) from inbox.waiting w

@@ -3,6 +3,7 @@ import test, { type TestContext } from "node:test";
 import { codeOf } from "../../../src/errors.ts";
 import { createAdmin, quarantine, type MessageHandler } from "../../../src/index.ts";
 import { compareSuccessor, planReplay, retire } from "../../../src/replay.ts";
+import { moveHorizon } from "../../support/horizon.ts";
 import { lineOf, messageOf, payments, testReplay, why, type Payment } from "./support.ts";
 
 const history = [
@@ -78,3 +79,26 @@ test("messages that wait or are in quarantine are missing if the successor has n
   await newer!.processBatch([waiting!, failed!], () => []);
   await retire(store, { ...names, ...why });
 });
+
+for (const state of ["open", "discarded", "purged"] as const)
+  test(`a rebuild takes a message whose late copy is ${state}`, async (t) => {
+    const { store, pool, inbox, replay, lines, column } = await testReplay(t);
+    const admin = createAdmin({ store });
+    const all = payments(3);
+    const time = new Date(Date.now() - 7_200_000);
+    const [first, second] = all.map((one) => ({ ...messageOf(one), time }));
+    await inbox.processBatch(all.map(messageOf), () => []);
+    await moveHorizon(store, "accounting", { windowMs: 3_600_000 });
+    await pool.query("delete from message where message_id <> 'p-2'");
+    // The second id comes back with another payload, so that the true one is a conflict.
+    for (const copy of [first!, { ...second!, payload: "{}" }, second!]) await inbox.process(copy, () => []);
+    const entries = await admin.listQuarantine();
+    assert.deepEqual(entries.map(({ code }) => code).sort(), ["late", "late", "payload-conflict"]);
+    if (state !== "open") for (const { id } of entries) await admin.decide("discard", id, why);
+    if (state === "purged") assert.equal(await admin.purge({ decidedBeforeMs: 0 }, why), 3);
+
+    const policy = { kind: "rebuild", of: "accounting", consumer: "view" } as const;
+    await replay({ policy, source: lines("log.ndjson", all) }).finished;
+    assert.deepEqual(await column("select message_id from done order by 1"), ["p-0", "p-1", "p-2"]);
+    assert.equal((await compareSuccessor(store, { consumer: "accounting", successor: "view" })).overruled, 0);
+  });
