@@ -1,46 +1,38 @@
 /** What is left of Drizzle's error. Its cause says why. */
 export const failedQuery = "Failed query";
 
-interface OrmError extends Error {
-  readonly severity?: unknown;
-  readonly code?: unknown;
-  readonly detail?: unknown;
-  readonly hint?: unknown;
-}
+/** Where the values begin in an error of TypeORM or MikroORM. */
+const entityValues =
+  / matching: |(?<=^\w{1,200} not found) \(|\nentity: |(?<=^Trying to set \S{1,200} of type '\w{1,50}') to /;
+/** Sequelize ends a plain `Error` with the object that it could not escape. */
+const invalidValue = /(?<=^Invalid value) (?:\S+ )?[{[][^]*[}\]]$/;
+/** The start of a statement as Knex builds it, also for MikroORM. */
+const builtStatement =
+  /(?:insert into|update|delete from|select(?: distinct)?) "[^"\n]{1,63}"(?:\.["*]| \("| set "| where | as "|, "| from ")/;
 
-/** By the name of an error: where its values begin. */
-const valuesFrom: Readonly<Record<string, RegExp>> = {
-  // TypeORM
-  EntityNotFoundError: / matching: /,
-  // MikroORM
-  NotFoundError: /(?<=^\w{1,200} not found) \(/,
-  ValidationError: /\nentity: |(?<=^Trying to set \S{1,200} of type '\w{1,50}') to /,
-  // Sequelize
-  Error: /(?<=^Invalid value) [{[] /,
-};
-
-/** An application's own errors can have the same names. These are members of TypeORM's and MikroORM's, and a frame of Sequelize. */
-const isOfOrm = (error: Error): boolean =>
-  "criteria" in error ||
-  "getEntity" in error ||
-  /\n +at (?:Object\.)?escape\d* |sql-string/.test(error.stack ?? "");
+/** Knex and MikroORM write "statement - reason". MikroORM fills in the values, and appends the row that failed. */
+const dash = " - ";
 
 /** Returns an error's message without the statement, the values and the source code that an ORM has put into it. */
-export function withoutOrmValues(error: OrmError): string {
+export function withoutOrmValues(error: Error): string {
   const { name, message } = error;
   if (name.startsWith("PrismaClient")) return prismaReason(message);
-  const isOfServer = typeof error.severity === "string" && /^[0-9A-Z]{5}$/.test(String(error.code));
-  if (isOfServer || "sqlState" in error) return withoutStatement(error);
-  const at = Object.hasOwn(valuesFrom, name) ? message.search(valuesFrom[name]!) : -1;
-  return at >= 0 && isOfOrm(error) ? message.slice(0, at) : message;
+  // By members, because an application's errors can have the same names, and a bundler changes those of classes.
+  if (("severity" in error && "length" in error) || "sqlState" in error) return driversReason(error);
+  return "criteria" in error || "getEntity" in error ? message.split(entityValues, 1).join("") : message;
 }
 
-/** Drizzle's and Prisma's texts can also be recognised where a handler has copied them into an error of its own. */
+/** Drops the values that the text alone reveals, also where a handler has copied it into an error or a reason of its own. */
 export function withoutCopiedValues(text: string): string {
   const query = text.indexOf(`${failedQuery}: `);
-  if (query >= 0 && text.includes("\nparams: ", query)) return text.slice(0, query) + failedQuery;
+  if (query >= 0 && text.includes("params: ", query)) return text.slice(0, query) + failedQuery;
   const call = text.search(/\nInvalid `[^\n]{1,500}` invocation/);
-  return call < 0 ? text : text.slice(0, call) + prismaReason(text.slice(call));
+  if (call >= 0) return text.slice(0, call) + prismaReason(text.slice(call));
+  const statement = text.search(builtStatement);
+  if (statement < 0 || !text.includes(dash, statement)) return text.replace(invalidValue, "");
+  return (
+    text.slice(0, statement) + afterLastDash(text.slice(statement).replace(/\n - (?:detail|hint): [^]*/, ""))
+  );
 }
 
 /** Prisma prints the call with its arguments, or numbered lines of source code, before the reason. */
@@ -51,23 +43,8 @@ const prismaReason = (message: string): string =>
     .join(" ")
     .trim();
 
-const statementStart = /^\s*(?:\(|--|\/\*|(?:select|insert|update|delete|merge|with|values|call|do)\s)/i;
-
-/** Knex and MikroORM write "statement - reason". MikroORM fills in the values, and appends the row that failed. */
-function withoutStatement(error: OrmError): string {
-  const { message, detail, hint } = error;
-  let text = message;
-  for (const [name, value] of Object.entries({ detail, hint }))
-    if (typeof value === "string") text = text.replace(`\n - ${name}: ${value}`, "");
-  const reason = serversText(error, text);
-  if (reason !== undefined) return reason;
-  if (error.name === "PostgresError" || !statementStart.test(text)) return text;
-  // The last one outside of quotes, because a statement may subtract.
-  let reasonAt = 0;
-  for (const { 0: token, index } of text.matchAll(/'[^']*'|"[^"]*"| - /g))
-    if (token === " - ") reasonAt = index + token.length;
-  return text.slice(reasonAt);
-}
+/** This is never a part of the statement, but it may be only the end of the reason. */
+const afterLastDash = (text: string): string => text.split(dash).at(-1) ?? "";
 
 /** The fields of an error of pg beside its message. */
 const otherFields = [
@@ -75,16 +52,20 @@ const otherFields = [
   ...["schema", "table", "column", "dataType", "constraint", "file", "line", "routine"],
 ];
 
-/** The end of `text` that the server wrote, which may contain " - " too. pg keeps the length of the server's answer, so that gives its size. */
-function serversText(error: OrmError, text: string): string | undefined {
+/** A reason may contain a dash too. pg keeps the length of the server's answer, which tells at which dash it begins. */
+function driversReason(error: Error): string {
   // A field has a letter before it and a NUL behind it. Around them are the length, a last NUL, and the field "VERROR".
   let size = Number(Reflect.get(error, "length")) - 4 - 1 - 7 - 2;
   for (const name of otherFields) {
     const value: unknown = Reflect.get(error, name);
     if (typeof value === "string") size -= Buffer.byteLength(value) + 2;
   }
-  const bytes = Buffer.from(text);
-  const at = bytes.length - size;
-  if (at === 0) return text;
-  return at > 3 && bytes.toString("utf8", at - 3, at) === " - " ? bytes.toString("utf8", at) : undefined;
+  let text = dash + error.message;
+  for (const name of ["detail", "hint"])
+    text = text.replaceAll(`\n - ${name}: ${String(Reflect.get(error, name))}`, "");
+  const end = Buffer.from(text)
+    .subarray(-size - dash.length)
+    .toString();
+  const fits = Buffer.byteLength(end) === size + dash.length && end.startsWith(dash);
+  return fits ? end.slice(dash.length) : afterLastDash(text);
 }

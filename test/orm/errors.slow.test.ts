@@ -7,7 +7,7 @@ import type { Knex } from "knex";
 import type { Kysely } from "kysely";
 import type { Sequelize, Transaction } from "sequelize";
 import type { EntityManager } from "typeorm";
-import { createAdmin } from "../../src/index.ts";
+import { createAdmin, quarantine } from "../../src/index.ts";
 import { message } from "../inbox/support.ts";
 import { keepLog } from "../support/log.ts";
 import { subjectNames } from "./subjects.ts";
@@ -107,6 +107,11 @@ for (const name of subjectNames)
       (await admin.groupQuarantine()).map(({ count }) => count),
       [2],
     );
+
+    const copying = (_message: unknown, { db }: { db: unknown }) =>
+      tooRich(db as never, "Rome").catch((error: Error) => quarantine(error.message));
+    assert.equal((await inbox.process(message("copied"), copying)).outcome, "rejected");
+    assert.doesNotMatch(JSON.stringify((await inbox.dryRun(message("tried"), copying)).answer), /SECRET/);
 
     for (const [reason, call] of refused) assert.match(await errorOf(call), reason);
     assert.match(logged.join(), /violates check constraint/);

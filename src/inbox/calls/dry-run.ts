@@ -1,6 +1,6 @@
 import { withKnownNames } from "../../options/known-options.ts";
 import { codeOf, InboxError } from "../../errors.ts";
-import { errorToStore } from "../../message/error-text.ts";
+import { errorToStore, withoutSecrets } from "../../message/error-text.ts";
 import { isRejected } from "../../message/message.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import { blameOf } from "../failure/blame.ts";
@@ -161,7 +161,7 @@ async function tryHandler(
 
 function answerOf(context: LaneContext, failure: unknown): DryRunAnswer {
   if (isRetryIn(failure)) return { kind: "retry-in", afterMs: failure.afterMs };
-  if (isQuarantine(failure)) return { kind: "quarantine", reason: failure.reason };
+  if (isQuarantine(failure)) return { kind: "quarantine", reason: withoutSecrets(String(failure.reason)) };
   return failed(context, failure);
 }
 
