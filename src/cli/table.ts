@@ -34,10 +34,14 @@ export function printRows<Row>(io: Io, rows: readonly Row[], { json, none, cells
 export const tableOfRows = <Row>(rows: readonly Row[], cells: RowsOutput<Row>["cells"]): string =>
   tableOf(...textsOf(rows, cells));
 
-/** A table that is narrow also in a file. The last cell of each row stands below it, over as many lines as it needs. */
-export function tableWithTexts<Row>(rows: readonly Row[], cells: RowsOutput<Row>["cells"]): string {
-  const columns = process.stdout.columns || 120;
+/** In a terminal, the last cell of each row stands below it, over as many lines as it needs. A pipe gets one line for each row. */
+export function tableWithTexts<Row>(
+  rows: readonly Row[],
+  cells: RowsOutput<Row>["cells"],
+  columns: number | undefined = process.stdout.columns,
+): string {
   const [head, texts] = textsOf(rows, cells);
+  if (!columns) return drawFramed(head, texts);
   const short = withoutLast(texts).map((row) => row.map(inMinutes));
   const table = draw(head.slice(0, -1), short);
   const below = (at: number): string[] => wrapped(texts[at]!.at(-1)!, columns - 2).map((line) => `  ${line}`);

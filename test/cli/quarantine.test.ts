@@ -34,7 +34,7 @@ test("list shows open entries, as a table or as JSON, page by page, and filters 
   assert.equal((await inbox("quarantine", "list", "--since", "yesterday")).code, 2);
 
   const counted = await inbox("quarantine", "list", "--groups");
-  assert.match(counted.stdout, / 3 +accounting +handler-rejected .*\n {2}.*no account <n>/);
+  assert.match(counted.stdout, /│ 3 +│ accounting +│ handler-rejected .*no account <n>/);
   const some = await inbox("quarantine", "list", "--groups", "--limit", "1");
   assert.match(some.stderr, /There may be more: the limit is 1\./);
   const groups = objects((await inbox("quarantine", "list", "--groups", "--json")).stdout);

@@ -65,7 +65,7 @@ test("characters that are two columns wide stay in their columns", () => {
 
 test("long texts stand below their rows, whole, and no line is wider than 120", () => {
   const texts = [`no account ${"x".repeat(170)}`, "many words ".repeat(17).trim(), "会計".repeat(90)];
-  const lines = tableWithTexts(texts, (error) => ({ at: new Date(0), error })).split("\n");
+  const lines = tableWithTexts(texts, (error) => ({ at: new Date(0), error }), 120).split("\n");
   assert.deepEqual(lines.slice(0, 3), ["at", "1970-01-01T00:00Z", "  no account"]);
   assert.deepEqual(
     lines.filter((line) => line.replaceAll(/[会計]/g, "xx").length > 120),
