@@ -1,5 +1,6 @@
 import { withKnownNames } from "../options/known-options.ts";
 import { setTimeout as sleep } from "node:timers/promises";
+import { ignore, invalidOption } from "../errors.ts";
 import { refuseOption } from "../message/refuse-option.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
 import { lastPosition, waits } from "../store/queue/waits.ts";
@@ -16,7 +17,7 @@ export interface RelayStartOptions {
 
 /** The start and the stop of a relay. */
 export interface RelayLife extends AsyncDisposable {
-  /** Rejects if the database is unavailable. You may then call it again, unless `untilDrained` has stopped the relay. */
+  /** Rejects if the database is unavailable. You may then call it again. Rejects with `invalid-option` once the relay has run and stopped. */
   start(options?: RelayStartOptions): Promise<void>;
   /** Takes nothing more, waits for running calls, records their results, and gives back the rest. May be called twice. */
   stop(): Promise<void>;
@@ -38,9 +39,10 @@ export function relayLife(parts: RelayLifeParts): RelayLife {
   let started: Promise<void> | undefined;
   let stopped: Promise<void> | undefined;
 
-  // A relay that is still starting comes up first, so that all of it is stopped.
-  const stop = (): Promise<void> =>
-    (stopped ??= started?.then(parts.stop, () => undefined) ?? Promise.resolve());
+  async function stop(): Promise<void> {
+    // A relay that is still starting comes up first, so that all of it is stopped.
+    if (started !== undefined) await (stopped ??= started.then(parts.stop, ignore));
+  }
 
   async function drained(store: Store): Promise<void> {
     // Others may go on requesting effects. These are not waited for.
@@ -53,8 +55,13 @@ export function relayLife(parts: RelayLifeParts): RelayLife {
     async start(options) {
       const untilDrained = withKnownNames("start: ", options, { untilDrained: true })?.untilDrained ?? false;
       if (typeof untilDrained !== "boolean") refuseOption("untilDrained must be true or false", untilDrained);
+      if (stopped !== undefined)
+        throw invalidOption(
+          "This relay was stopped, and cannot start again. Make a new one with createRelay.",
+        );
       await (started ??= parts.start().catch((error: unknown) => {
         started = undefined;
+        stopped = undefined;
         throw error;
       }));
       if (!untilDrained) return;

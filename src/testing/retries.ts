@@ -1,5 +1,6 @@
 import { ignore } from "../errors.ts";
 import type { Work, WorkOptions } from "../inbox/run/work.ts";
+import { showValue } from "../message/show-value.ts";
 import type { Relay } from "../relay/create-relay.ts";
 import { skipPauses } from "../relay/skip-pauses.ts";
 import { textArray } from "../store/array.ts";
@@ -21,7 +22,7 @@ export interface Unsettled {
 export interface DrainOptions {
   /** Starts a worker for messages that you stored yourself: `(options) => inbox.work(handler, options)`. */
   readonly work?: ((options: WorkOptions) => Work) | undefined;
-  /** A new relay. It is started when all messages are done, and stopped when their effects are. */
+  /** A new relay with all destinations. It is started when all messages are done, and stopped when their effects are. */
   readonly relay?: Relay | undefined;
 }
 
@@ -31,6 +32,11 @@ const hurryEveryMs = 5;
 const waitsSql = `
 select exists (select from inbox.waiting
                 where not starts_with(queue, '>') and state = any ($1::text::text[])) as waits`;
+
+const destinationsSql = `
+select substr(queue, 2) as name from inbox.waiting where starts_with(queue, '>') and state in ('ready', 'scheduled', 'behind')
+ union select substr(queue, 2) from inbox.effect_bundle
+ order by name`;
 
 const hurrySql = `
 update inbox.waiting set due_at = statement_timestamp()
@@ -86,6 +92,9 @@ export class Retries {
     }
     // A destination may have delivered to the kit.
     await this.#drainMessages(work);
+    const waitedFor = await query<{ name: string }>(this.#store, destinationsSql);
+    const unknown = waitedFor.map(({ name }) => name).filter((name) => !Object.hasOwn(relay.health(), name));
+    if (unknown.length > 0) throw noDestination(unknown);
   }
 
   async #drainMessages(work: DrainOptions["work"]): Promise<void> {
@@ -164,6 +173,11 @@ export class Retries {
 
 const noWorker =
   "Stored messages wait, but the kit knows no handler for them. Give kit.webhook the receiver itself, or call kit.drain({ work }).";
+
+const noDestination = (names: readonly string[]): Error =>
+  new Error(
+    `Effects wait for ${names.map((name) => showValue(name)).join(", ")}, but the relay has no such destination. Correct the name, or add it to the relay.`,
+  );
 
 const endless = (why: string): Error =>
   new Error(

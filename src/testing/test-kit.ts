@@ -56,7 +56,7 @@ export interface TestKit extends AsyncDisposable {
   ) => Promise<Response>;
   /**
    * Retries what has failed, without delays, until it is applied or in quarantine. Then `relay` sends the effects, without delays or
-   * pauses. Rejects after 100 tries of one message or effect.
+   * pauses. Rejects after 100 tries of one message or effect, and if an effect's destination is not one of `relay`.
    */
   readonly drain: (options?: DrainOptions) => Promise<void>;
   /** Returns the effects that were committed and have not been sent, oldest first. */

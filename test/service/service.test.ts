@@ -191,3 +191,14 @@ test("receivers of two inboxes with one consumer and source are refused, unless 
     await service.stop();
   }
 });
+
+test("a relay that has run is refused, but one that was only stopped starts, and stops again", async (t) => {
+  const { store } = await testInbox(t);
+  const { logger, logged } = keepLog();
+  const relay = createRelay({ store, destinations: { email: () => undefined }, logger });
+  await relay.stop();
+  const options = { signals: false, relays: [relay] };
+  await (await startService(options)).stop();
+  assert.match(logged.join(), /The relay has stopped/);
+  await assert.rejects(startService(options), { code: "invalid-option", message: /was stopped/ });
+});

@@ -246,18 +246,28 @@ test("drain starts the relay after the last retry, so the effect of a retried ha
 const hourOff = again("down", { fault: "destination", pauseMs: hourMs });
 const mail: MessageHandler = (_, { outbox }) => outbox.send({ destination: "email", json: {} });
 
-test("drain retries what a destination delivers to the kit, and keeps the delays of other destinations", async () => {
+test("drain retries what a destination delivers to the kit, and rejects for a destination that the relay lacks", async () => {
   const later: MessageHandler = (_, { outbox }) => {
     outbox.send({ destination: "email", json: {} });
     outbox.send({ destination: "reminder", json: {}, delayMs: hourMs });
   };
   await kit.deliver(inboxWith(), later, { id: "1", json: {} });
   const relay = relayTo(async () => void (await kit.deliver(inboxWith(), failing(1), { id: "2", json: {} })));
-  await kit.drain({ relay });
+  await assert.rejects(kit.drain({ relay }), /Effects wait for "reminder", but the relay has no such/);
   assert.deepEqual(await booked(), ["2"]);
   assert.deepEqual(await rows("select queue from inbox.waiting where due_at > now()"), [
     { queue: ">reminder" },
   ]);
+});
+
+test("drain rejects for a misspelt destination of a bundle, and for a relay that was stopped", async () => {
+  const many: MessageHandler = (_, { outbox }) => {
+    for (let n = 0; n < 20; n++) outbox.send({ destination: "emial", json: n });
+  };
+  await kit.deliver(inboxWith(), many, { id: "1", json: {} });
+  const relay = relayTo(() => sent());
+  await assert.rejects(kit.drain({ relay }), /Effects wait for "emial"/);
+  await assert.rejects(kit.drain({ relay }), { code: "invalid-option", message: /was stopped/ });
 });
 
 test("drain skips the pauses of a destination", async () => {
