@@ -5,7 +5,7 @@ import { generatePrismaClient } from "./orm/prisma-client.ts";
 import { compileErrors } from "./support/compile-examples.ts";
 
 const handlerFile = (orm: string, use: string): string => `
-import { byType, createInbox, type DbOf, type HandlerContext, type OrmHandler, type Source, type Store } from "transactional-inbox";
+import { byType, createInbox, type DbOf, type HandlerContext, type MessageHandler, type OrmHandler, type Source, type Store } from "transactional-inbox";
 import { httpReceiver } from "transactional-inbox/http";
 import { z } from "zod";
 declare const orm: ${orm}, store: Store, source: Source;
@@ -37,6 +37,10 @@ for (const handler of [plain, withContext, routed]) {
   void inbox.process({ producer: "shop", id: "1", json: { cents: 5 } }, handler);
   httpReceiver({ inbox, identity: "cloudevents", handler });
 }
+declare const untyped: MessageHandler, counting: OrmHandler<typeof orm, unknown, number>;
+httpReceiver({ inbox, identity: "cloudevents", handler: untyped });
+httpReceiver({ inbox, identity: "cloudevents", handler: counting });
+httpReceiver({ inbox, identity: "cloudevents", handler: (_, { request }) => new Response(request.url) });
 // @ts-expect-error
 createInbox({ store, consumer: "shop" }).run(source, plain);`;
 

@@ -18,18 +18,18 @@ export interface RequestContext<Db = unknown> extends HandlerContext<Db> {
 
 /**
  * Handles one message of a request. It may also return a `Response`, which is stored in the same transaction and sent again
- * for every duplicate.
+ * for every duplicate. Any other result is ignored.
  */
-export type RequestHandler<Data = unknown, Db = unknown> = (
+export type RequestHandler<Data = unknown, Db = unknown, Result = void> = (
   message: Message<Data>,
   context: RequestContext<Db>,
-) => HandlerReturn<Response | void> | Promise<HandlerReturn<Response | void>>;
+) => HandlerReturn<Response | Result> | Promise<HandlerReturn<Response | Result>>;
 
-export interface HttpReceiverOptions<Data = unknown, Db = unknown> {
+export interface HttpReceiverOptions<Data = unknown, Db = unknown, Result = void> {
   /** The inbox that stores the ids and runs the handler. */
   readonly inbox: Inbox<Data, Db>;
   /** Applies a new message, in the transaction that stores its id. */
-  readonly handler: RequestHandler<Data, Db>;
+  readonly handler: RequestHandler<Data, Db, Result>;
   /** How to find the id: a format (`"stripe"`, `"cloudevents"`, `as4()`, …), or `"idempotency-key"` for an API of your own. */
   readonly identity: FormatChoice | "idempotency-key";
   /** How to check that a request is genuine. Required for `stripe`, `github`, `shopify` and `standard-webhooks`. */

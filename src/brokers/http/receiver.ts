@@ -39,7 +39,7 @@ export interface HttpReceiver {
  * Receives messages by HTTP: webhooks, CloudEvents, AS4, or requests to your own API with an Idempotency-Key. The answer
  * tells the sender whether to send the message again. Throws `invalid-option`.
  */
-export function httpReceiver<Data, Db>(options: HttpReceiverOptions<Data, Db>): HttpReceiver {
+export function httpReceiver<Data, Db>(options: HttpReceiverOptions<Data, Db, unknown>): HttpReceiver {
   warnOfNames("httpReceiver: ", options, {
     inbox: true,
     handler: true,

@@ -1,4 +1,4 @@
-import { invalidOption, PermanentError } from "../../errors.ts";
+import { PermanentError } from "../../errors.ts";
 import type { MessageHandler } from "../../inbox/handler.ts";
 import type { Processed } from "../../inbox/outcome.ts";
 import type { Work, WorkOptions } from "../../inbox/run/work.ts";
@@ -7,23 +7,9 @@ import { isRejected, type Message, type Received } from "../../message/message.t
 import { showValue } from "../../message/show-value.ts";
 import { within } from "../../util/within.ts";
 import type { HttpReceiverOptions, ReceiverSettings } from "./http-options.ts";
+import { Namesakes, strictly, type ServiceWork } from "./namesakes.ts";
 import { isResponse, storedResponse } from "./stored-response.ts";
 import { isThenable } from "../../util/is-thenable.ts";
-
-/** The receivers of one inbox that have the same `source`. */
-interface Namesakes {
-  readonly handler: unknown;
-  differ: boolean;
-  readonly workers: Set<Work>;
-}
-
-const namesakesOf = new WeakMap<object, Map<string, Namesakes>>();
-
-/** An option of `work` by which a service compares the receivers of all its inboxes: their handlers, by consumer and source. */
-export const handlersOfService: unique symbol = Symbol("handlers of a service");
-
-/** What a service gives to `work`. */
-export type ServiceWork = WorkOptions & { readonly [handlersOfService]?: Map<string, unknown> };
 
 // GitHub waits 10 seconds for an answer.
 const catchUpMs = 3_000;
@@ -35,27 +21,16 @@ export class WaitingRequests<Data> {
   readonly #namesakes: Namesakes;
 
   constructor(options: HttpReceiverOptions<Data>, settings: ReceiverSettings) {
-    const { inbox, handler } = options;
     this.#options = options;
     this.#settings = settings;
-    const bySource = namesakesOf.get(inbox) ?? new Map<string, Namesakes>();
-    this.#namesakes = bySource.get(settings.source) ?? { handler, differ: false, workers: new Set() };
-    namesakesOf.set(inbox, bySource.set(settings.source, this.#namesakes));
-    if (this.#namesakes.handler === handler) return;
-    if (this.#hasWorker()) throw this.#sharedName();
-    this.#namesakes.differ = true;
+    this.#namesakes = Namesakes.join(options, settings.source);
   }
 
   /** See `HttpReceiver.work`. */
   work(options: ServiceWork = {}): Work {
-    const { inbox, handler } = this.#options;
-    const handlers = options[handlersOfService];
-    const name = `${inbox.consumer}\0${this.#settings.source}`;
-    if (this.#namesakes.differ || (handlers?.get(name) ?? handler) !== handler) throw this.#sharedName();
-    handlers?.set(name, handler);
-    this.#forgetEnded();
+    this.#namesakes.check(this.#options, options[strictly]);
     const work = this.#start(options, requestOf);
-    this.#namesakes.workers.add(work);
+    this.#namesakes.addWorker(work, this.#options);
     return work;
   }
 
@@ -63,8 +38,10 @@ export class WaitingRequests<Data> {
   async after(message: Received, processed: Processed, request: Request): Promise<Processed> {
     const { keepFailed, source } = this.#settings;
     const { inbox } = this.#options;
+    this.#namesakes.warn(this.#options);
     if (!keepFailed || isRejected(message)) return processed;
-    if (processed.outcome === "stored" && !this.#hasWorker()) await this.#catchUp(message, request);
+    if (processed.outcome === "stored" && !this.#namesakes.hasWorker(inbox))
+      await this.#catchUp(message, request);
     if (processed.settle === "ack") return processed;
     const kept = await inbox.accept(message, { source });
     if (kept.settle !== "ack") {
@@ -73,7 +50,7 @@ export class WaitingRequests<Data> {
       );
       return processed;
     }
-    if (this.#hasWorker()) return kept;
+    if (this.#namesakes.hasWorker(inbox)) return kept;
     // Nothing is known to retry it, so the sender still sees a failure.
     this.#askForWorker();
     return processed;
@@ -81,7 +58,7 @@ export class WaitingRequests<Data> {
 
   /** Without a worker, a copy that is sent by hand would otherwise be answered and never applied. */
   async #catchUp(copy: Message, request: Request): Promise<void> {
-    if (this.#namesakes.differ) throw this.#sharedName();
+    this.#namesakes.check(this.#options);
     const work = this.#start({ untilDrained: true, listen: false }, (message) =>
       message.id === copy.id && message.producer === copy.producer && message.tenant === copy.tenant
         ? request
@@ -104,28 +81,12 @@ export class WaitingRequests<Data> {
     return inbox.work(handle, { format, ...options, sources: [source].concat(options.sources ?? []) });
   }
 
-  #hasWorker(): boolean {
-    this.#forgetEnded();
-    return this.#namesakes.workers.size > 0;
-  }
-
-  #forgetEnded(): void {
-    const { workers } = this.#namesakes;
-    for (const work of workers) if (work.health().status === "ended") workers.delete(work);
-  }
-
   #askForWorker(): void {
     const { source } = this.#settings;
     this.#options.inbox.log.repeated(
       "warn",
       source,
       `A failed message of ${source} is stored. Call receiver.work() to retry it.`,
-    );
-  }
-
-  #sharedName(): Error {
-    return invalidOption(
-      `Receivers with different handlers have the source ${showValue(this.#settings.source)}, so one could retry the messages of another. Give each its own source.`,
     );
   }
 }

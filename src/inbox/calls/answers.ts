@@ -25,6 +25,8 @@ export interface RequestMark extends RequestLocks {
 
 /** The responses of one consumer, for receivers that answer a duplicate as they answered the first request. */
 export interface Answers {
+  /** Where the consumer's messages wait, so that receivers of different inboxes find each other. */
+  readonly place?: { readonly pool: object; readonly schema: string };
   /** Throws `invalid-option` if the inbox's protection does not fit a receiver. `answersAgain`: see `checkReceiver`. */
   check(answersAgain: boolean): void;
   /** Builds the statement that stores a response. Run it, or return it, in the handler that applies the message. */
@@ -45,6 +47,7 @@ export function createAnswers({ store, name, identify, settings }: LaneContext):
   const { consumer } = name;
   const digestOf = createIdentityDigest(consumer);
   return {
+    place: { pool: store.driver.pool ?? store.driver, schema: store.schema },
     check: (answersAgain) => checkReceiver(settings.protect, answersAgain),
     keep: (message, answer) => keepResponse(store, consumer, digestOf(message), answer),
     keepNow: (message, answer) => keepResponseNow(store, consumer, digestOf(message), answer),

@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import type { RequestHandler } from "../../../src/brokers/http/http-options.ts";
 import { httpReceiver } from "../../../src/brokers/http/receiver.ts";
-import { createAdmin, PermanentError } from "../../../src/index.ts";
+import { createAdmin, PermanentError, postgres } from "../../../src/index.ts";
 import { testInbox } from "../../inbox/support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
+import { keepLog } from "../../support/log.ts";
 import { until } from "../../support/wait.ts";
 import { httpCase, record } from "./support.ts";
 
@@ -89,4 +90,27 @@ test("two handlers under one name get no worker", async (t) => {
   const { inbox, receiver } = await httpCase(t, github);
   httpReceiver({ ...github, inbox, handler: failing(0) });
   assert.throws(() => receiver.work(), /Give each its own source/);
+});
+
+test("receivers of two inboxes warn while a worker runs with another handler for their source", async (t) => {
+  const { inboxWith, pool, store } = await testInbox(t);
+  const { logger, logged } = keepLog();
+  const make = (consumer = "shop") =>
+    httpReceiver({
+      inbox: inboxWith({ store: postgres(pool, { schema: store.schema }), consumer, logger }),
+      identity: "stripe",
+      verify: false,
+      handler: () => undefined,
+    });
+  const post = (): Request => new Request("http://localhost/", { method: "POST", body: '{"id":"evt_1"}' });
+  const hasWarned = (): boolean => logged.join().includes("Give each its own source");
+  await make().work().stop();
+  await using worker = make().work();
+  await make("archive")(post());
+  assert.equal(hasWarned(), false);
+  assert.equal((await make()(post())).status, 204);
+  assert.equal(hasWarned(), true);
+  // A second instance of the same code looks alike, so it is not refused.
+  await make().work().stop();
+  assert.notEqual(worker.health().status, "ended");
 });

@@ -1,0 +1,79 @@
+import { invalidOption } from "../../errors.ts";
+import type { Inbox } from "../../inbox/inbox.ts";
+import type { Work, WorkOptions } from "../../inbox/run/work.ts";
+import { showValue } from "../../message/show-value.ts";
+
+/** An option of `work`: throw where `Namesakes.check` would only warn. */
+export const strictly: unique symbol = Symbol("refuse namesakes");
+
+/** What a service gives to `work`. */
+export type ServiceWork = WorkOptions & { readonly [strictly]?: true };
+
+/** What tells one receiver from another. */
+export interface Namesake {
+  readonly inbox: Pick<Inbox, "consumer" | "answers" | "log">;
+  readonly handler: unknown;
+}
+
+const severalHandlers = Symbol("several handlers");
+const hasEnded = (work: Work): boolean => work.health().status === "ended";
+const byPool = new WeakMap<object, Map<string, Namesakes>>();
+
+/** The receivers with one store, consumer and source. Their messages wait together, so a worker cannot tell whose it takes. */
+export class Namesakes {
+  readonly #source: string;
+  readonly #handlerOfInbox = new WeakMap<object, unknown>();
+  readonly #workers = new Map<Work, Namesake>();
+
+  private constructor(source: string) {
+    this.#source = source;
+  }
+
+  /** Adds a receiver. Throws `invalid-option` if a worker of its inbox would take its messages to another handler. */
+  static join({ inbox, handler }: Namesake, source: string): Namesakes {
+    const { pool, schema } = inbox.answers.place ?? { pool: inbox, schema: "" };
+    const name = JSON.stringify([schema, inbox.consumer, source]);
+    const byName = byPool.get(pool) ?? new Map<string, Namesakes>();
+    const namesakes = byName.get(name) ?? new Namesakes(source);
+    byPool.set(pool, byName.set(name, namesakes));
+    const differs = (namesakes.#handlerOfInbox.get(inbox) ?? handler) !== handler;
+    if (differs && namesakes.hasWorker(inbox)) throw invalidOption(namesakes.#advice());
+    namesakes.#handlerOfInbox.set(inbox, differs ? severalHandlers : handler);
+    return namesakes;
+  }
+
+  /** Call it before a worker starts. Throws `invalid-option` if its inbox has a namesake with another handler. */
+  check(receiver: Namesake, isStrict = false): void {
+    const isShared = this.#handlerOfInbox.get(receiver.inbox) === severalHandlers;
+    if (isShared || (isStrict && this.#hasRival(receiver))) throw invalidOption(this.#advice());
+    this.warn(receiver);
+  }
+
+  /** Warns if a worker runs with another handler. With another inbox, that may be a second instance of the same code. */
+  warn(receiver: Namesake): void {
+    if (this.#hasRival(receiver)) receiver.inbox.log.repeated("warn", this.#advice(), this.#advice());
+  }
+
+  /** Notes a worker until it ends. */
+  addWorker(work: Work, receiver: Namesake): void {
+    for (const old of this.#workers.keys()) if (hasEnded(old)) this.#workers.delete(old);
+    this.#workers.set(work, receiver);
+  }
+
+  /** Whether a receiver of this inbox has a running worker. */
+  hasWorker(inbox: Namesake["inbox"]): boolean {
+    return this.#runs((other) => other.inbox === inbox);
+  }
+
+  #hasRival({ handler }: Namesake): boolean {
+    return this.#runs((other) => other.handler !== handler);
+  }
+
+  #runs(fits: (receiver: Namesake) => boolean): boolean {
+    return [...this.#workers].some(([work, receiver]) => fits(receiver) && !hasEnded(work));
+  }
+
+  #advice(): string {
+    return `Receivers with different handlers have the source ${showValue(this.#source)}, so one could retry the messages of another. Give each its own source.`;
+  }
+}
