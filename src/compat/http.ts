@@ -15,8 +15,8 @@ const rules = {
 };
 
 /** The options of `httpReceiver`. */
-export interface HttpReceiverOptions<Data = unknown, Db = unknown>
-  extends Omit<CurrentOptions<Data, Db>, "identity">, OptionsOf<typeof rules> {
+export interface HttpReceiverOptions<Data = unknown, Db = unknown, Result = void>
+  extends Omit<CurrentOptions<Data, Db, Result>, "identity">, OptionsOf<typeof rules> {
   /** How to find the id of a message: a format, or `"idempotency-key"` for requests to your own API. */
   readonly identity: FormatChoice | CurrentOptions["identity"];
 }
@@ -26,5 +26,5 @@ export interface HttpReceiverOptions<Data = unknown, Db = unknown>
  * tells the sender whether to send the message again. Throws `invalid-option`.
  */
 export const httpReceiver = <Data, Db = unknown>(
-  options: HttpReceiverOptions<Data, Db>,
+  options: HttpReceiverOptions<Data, Db, unknown>,
 ): current.HttpReceiver => current.httpReceiver(withFormat<CurrentOptions<Data, Db>>(adapt(options, rules)));
