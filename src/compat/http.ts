@@ -27,4 +27,5 @@ export interface HttpReceiverOptions<Data = unknown, Db = unknown, Result = void
  */
 export const httpReceiver = <Data, Db = unknown>(
   options: HttpReceiverOptions<Data, Db, unknown>,
-): current.HttpReceiver => current.httpReceiver(withFormat<CurrentOptions<Data, Db>>(adapt(options, rules)));
+): current.HttpReceiver =>
+  current.httpReceiver(withFormat<CurrentOptions<Data, Db, unknown>>(adapt(options, rules)));
