@@ -9,11 +9,11 @@ export interface DeliveryContext {
 
 /** How effects are sent to one destination. */
 export interface DeliveryOptions {
-  /** Calls at the same time, for each relay. Default 16, and 2 for destinations that take batches. */
+  /** Calls at the same time, for each relay. Default 16; 2 for destinations that take batches, 256 for RabbitMQ and NATS, and 64 for HTTP with a function as `url`. */
   readonly concurrency?: number | undefined;
   /** The most effects in one call of a destination that takes batches. Default 500. */
   readonly maxBatch?: number | undefined;
-  /** How long one call may take, in milliseconds. After that the result is unknown, and the effect is sent again. Default 30,000. */
+  /** How long one call may take, in milliseconds. After that the result is unknown, and the effect is sent again. Default 30,000, or 10,000 for HTTP with a function as `url`. */
   readonly timeoutMs?: number | undefined;
   /**
    * When a failed effect is sent again, and when it goes to quarantine: after 20 attempts by default. Attempts do not count while
