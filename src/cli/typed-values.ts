@@ -50,7 +50,7 @@ export function warnOfMinutes(io: Io, ms: number): void {
   io.say(`warning: m means minutes. For ${counted(minutes, "month", "months")}, give ${minutes * 31}d.`);
 }
 
-/** Nobody means months with these. */
+/** These never last months. */
 const shortByNature: readonly string[] = ["margin", "requestTolerance", "every", "skew"];
 
 /** `warnOfMinutes` for each duration among the options of a command. */

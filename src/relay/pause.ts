@@ -53,7 +53,7 @@ export class Pause {
     return Math.max(0, this.#asked.until - now, this.#until[fresh ? "fresh" : "failed"] - now);
   }
 
-  /** Lets a probe go at once, whoever began the pause. */
+  /** Lets a probe go at once, whatever began the pause. */
   skip(): void {
     this.#asked.until = 0;
     this.#until = { fresh: 0, failed: 0 };

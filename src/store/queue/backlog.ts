@@ -14,7 +14,7 @@ export interface Backlog {
 
 /**
  * One probe of each index while nothing waits, and otherwise one for each slot: `effect_bundle_pkey`, `waiting_ready`,
- * `waiting_spared`, `waiting_scheduled`, `parked_key_due`, `attempt_awaited` and `slot_pkey`. If the clock went back, nobody knows what
+ * `waiting_spared`, `waiting_scheduled`, `parked_key_due`, `attempt_awaited` and `slot_pkey`. If the clock went back, it is unknown what
  * is due. It calls no function, because each server process would compile it for each schema.
  */
 const backlogSql = `

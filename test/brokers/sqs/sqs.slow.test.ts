@@ -134,7 +134,7 @@ test("a retry waits in whole seconds at the queue, never less than asked; a rele
   await queue.empty();
 });
 
-test("a stop gives back at once what nobody has begun", async (t) => {
+test("a stop gives back at once what no handler has begun", async (t) => {
   const queue = await testQueue(t, { visibilitySeconds: 60 });
   if (queue === undefined) return;
   const { inbox } = await testInbox(t, { lanes: 1, maxBatch: 1 });
