@@ -1,6 +1,7 @@
 import { errorShape } from "../store/error-shape.ts";
 import { queueOf } from "../store/queue/queue-name.ts";
 import { mostStuck, type Failing } from "../store/stuck/failing.ts";
+import { groupBy } from "../util/group-by.ts";
 import { html, type Html } from "./html.ts";
 import { messagePath } from "./message.ts";
 import { bar } from "./page.ts";
@@ -12,12 +13,10 @@ const mostCauses = 50;
 
 /** What has failed and is not in quarantine, a line for each cause. `rows`: the oldest first. */
 export function failingTable(visit: Visit, rows: readonly Failing[]): Html | false {
-  const causes = new Map<string, Failing[]>();
-  for (const row of rows) {
-    const name = `${row.waitsFor} ${errorShape(row.code, row.error ?? "").group} ${queueOf(row)}`;
-    if (!causes.has(name)) causes.set(name, []);
-    causes.get(name)!.push(row);
-  }
+  const causes = groupBy(
+    rows,
+    (row) => `${row.waitsFor} ${errorShape(row.code, row.error ?? "").group} ${queueOf(row)}`,
+  );
   const largest = [...causes.values()].sort((a, b) => b.length - a.length).slice(0, mostCauses);
   return (
     rows.length > 0 &&

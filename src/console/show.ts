@@ -10,8 +10,8 @@ export const count = (value: number, most = Infinity): string =>
   value > most ? `${thousands.format(most)}+` : thousands.format(value);
 
 /** `1 message`, `4,000 messages`. */
-export const counted = (value: number, one: string, most = Infinity, many = `${one}s`): string =>
-  `${count(value, most)} ${value === 1 ? one : many}`;
+export const counted = (value: number, one: string, most = Infinity): string =>
+  `${count(value, most)} ${value === 1 ? one : `${one}s`}`;
 
 const units = [
   ["d", 86_400_000],

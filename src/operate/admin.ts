@@ -3,7 +3,7 @@ import { InboxError } from "../errors.ts";
 import { createIdentityDigest } from "../message/identity.ts";
 import type { Identity, Message } from "../message/message.ts";
 import type { Store } from "../store/store.ts";
-import { alreadyDecided, carryOut, decide, decideMany } from "../store/quarantine/decide.ts";
+import { alreadyDecided, carryOut, decide, decideMany, entryMissing } from "../store/quarantine/decide.ts";
 import { findDecision, listDecisions, type Decider, type Decision } from "../store/quarantine/decision.ts";
 import { findEntry, type QuarantineEntry } from "../store/quarantine/find-entry.ts";
 import {
@@ -45,7 +45,7 @@ import { explain, type Explanation, type ExplainRequest } from "./explain.ts";
 import { find, type Found } from "./find.ts";
 import { createRedaction, type RedactionOptions } from "./redact.ts";
 import { retentionStatus, type RetentionStatus } from "./retention/retention-status.ts";
-import { bodyOf, entryMissing, repairedMessage, repairOf, type RepairInput } from "./repair-message.ts";
+import { bodyOf, repairedMessage, repairOf, type RepairInput } from "./repair-message.ts";
 import { showEntry, showRepair, type RepairPreview, type ShownEntry } from "./show-entry.ts";
 import { consumerStates, type ConsumerState } from "../store/consumer-states.ts";
 import { pauseConsumer } from "./pause-consumer.ts";

@@ -39,9 +39,6 @@ export interface RepairInput {
   readonly headers?: Readonly<Record<string, string>> | undefined;
 }
 
-export const entryMissing = (id: string): InboxError =>
-  new InboxError("entry-missing", `There is no entry ${showValue(id)} in quarantine.`);
-
 /** The body that was quarantined. Throws `entry-missing` if it is gone. */
 export function bodyOf({ id, body }: QuarantineEntry): Body {
   if (body !== undefined) return body;

@@ -6,7 +6,7 @@ import { wholeNumber } from "../../cli/options.ts";
 import { onStopSignals } from "../../cli/stop-signals.ts";
 import { InboxError } from "../../errors.ts";
 import { printable } from "../../message/show-value.ts";
-import { entryMissing } from "../../operate/repair-message.ts";
+import { entryMissing } from "../../store/quarantine/decide.ts";
 import type { DecisionKind } from "../../store/quarantine/quarantine-filter.ts";
 import type { OutboxConsole } from "../operate/effect-types.ts";
 import { createOutboxConsole } from "../operate/outbox-console.ts";

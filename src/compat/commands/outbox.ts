@@ -8,7 +8,7 @@ import { duration } from "../../cli/options.ts";
 import { changesOf } from "../../cli/repair-options.ts";
 import { onStopSignals } from "../../cli/stop-signals.ts";
 import { ignore, InboxError } from "../../errors.ts";
-import { entryMissing } from "../../operate/repair-message.ts";
+import { entryMissing } from "../../store/quarantine/decide.ts";
 import type { ShownBody } from "../../operate/show-entry.ts";
 import { forgetEffects } from "../operate/forget-effects.ts";
 import { createOutboxConsole } from "../operate/outbox-console.ts";

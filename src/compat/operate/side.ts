@@ -2,9 +2,8 @@
 import { InboxError } from "../../errors.ts";
 import type { ManyDecider } from "../../operate/admin.ts";
 import { checkedDecider } from "../../operate/decider.ts";
-import { entryMissing } from "../../operate/repair-message.ts";
 import { onlyValue, query, transaction } from "../../store/connection.ts";
-import { carryOut } from "../../store/quarantine/decide.ts";
+import { carryOut, entryMissing } from "../../store/quarantine/decide.ts";
 import {
   findDecision,
   insertDecision,

@@ -1,4 +1,5 @@
 import { ignore } from "../../errors.ts";
+import { isThenable } from "../../util/is-thenable.ts";
 import type { MessageCandidate } from "../check-message.ts";
 import { guardDecoder, unreadable } from "./call-decoder.ts";
 import { fault, ignored, readAs, refused, type Format, type RawDelivery, type ReadItem } from "./format.ts";
@@ -31,7 +32,7 @@ export function custom(
       if (!isAsync) {
         try {
           const extracted = extract(delivery);
-          if (!isPromise(extracted)) return itemsOf(delivery, extracted);
+          if (!isThenable(extracted)) return itemsOf(delivery, extracted);
           const extracting = Promise.resolve(extracted);
           extracting.catch(ignore);
           begun.set(delivery, extracting);
@@ -44,9 +45,6 @@ export function custom(
     },
   };
 }
-
-const isPromise = (value: unknown): value is PromiseLike<Extracted> =>
-  typeof (value as PromiseLike<unknown> | null | undefined)?.then === "function";
 
 function itemsOf(delivery: RawDelivery, extracted: Extracted): readonly ReadItem[] {
   if (typeof extracted !== "object" || extracted === null) {

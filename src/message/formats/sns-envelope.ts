@@ -10,7 +10,6 @@ export interface SnsNotification {
   readonly topicArn: string;
   readonly message: string;
   readonly timestamp: string | undefined;
-  readonly subject: string | undefined;
   /** The member `MessageAttributes`, unchecked. */
   readonly attributes: unknown;
 }
@@ -27,7 +26,6 @@ export function snsNotification(document: JsonDocument): SnsNotification | undef
     topicArn,
     message,
     timestamp: document.text(["Timestamp"]),
-    subject: document.text(["Subject"]),
     attributes: property(document.value, "MessageAttributes"),
   };
 }

@@ -8,11 +8,7 @@ import { asResult, type PostgresJsHandle } from "./postgres-js-client.ts";
 import { describeGiven, shapeOf } from "./shapes.ts";
 
 /** A transaction that the user opened. The store never begins, commits or rolls it back. */
-export interface UserTransaction {
-  query<Row = Record<string, unknown>>(
-    text: string,
-    values?: readonly unknown[],
-  ): Promise<Pick<QueryResult<Row>, "rows" | "rowCount">>;
+export interface UserTransaction extends Tx {
   /** The state that the server reported last, if the driver tells. */
   status?(): TransactionStatus;
 }

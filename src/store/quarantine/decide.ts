@@ -52,13 +52,13 @@ export async function decide(
   id: string,
   decider: Decider,
 ): Promise<string> {
-  if (!isRowId(id)) throw missing(id);
+  if (!isRowId(id)) throw entryMissing(id);
   return transaction(store, async (connection) => {
     const decision = await insertDecision(connection, decider, { kind, subject: { id }, matched: 1 });
     const values = [decision, kind, numberArray([id])];
     const reached = await onlyValue<number>(connection.rows(decideSql, values));
     if (reached === 0)
-      throw (await obstacleTo(connection, kind, id, { schema: store.schema })) ?? missing(id);
+      throw (await obstacleTo(connection, kind, id, { schema: store.schema })) ?? entryMissing(id);
     return decision;
   });
 }
@@ -107,7 +107,7 @@ export async function obstacleTo(
   { digest, schema = "inbox" }: { readonly digest?: string; readonly schema?: string },
 ): Promise<InboxError | undefined> {
   const [row] = await connection.rows<Obstacle>(obstacleSql, [id, digest]);
-  if (row === undefined) return missing(id);
+  if (row === undefined) return entryMissing(id);
   if (row.status !== "open") return alreadyDecided({ ...row, id });
   if (kind === "discard") return undefined;
   if (kind === "retry" && row.code === "late") {
@@ -154,5 +154,6 @@ export const alreadyDecided = ({
     `Entry ${id} is ${status}. ${showValue(decidedBy, 256)} decided this at ${decidedAt?.toISOString()}.`,
   );
 
-const missing = (id: string): InboxError =>
+/** The error for an id that no entry has. */
+export const entryMissing = (id: string): InboxError =>
   new InboxError("entry-missing", `There is no entry ${showValue(id)} in quarantine.`);
