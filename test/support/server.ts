@@ -31,9 +31,9 @@ export interface TestServer {
 export async function startTestServer(
   own: ServerOptions["settings"] = {},
   auth: "password" | "trust" = "password",
+  major: string | undefined = process.env["TEST_POSTGRES"],
 ): Promise<TestServer> {
   const settings = { fsync: "off", ...own };
-  const major = process.env["TEST_POSTGRES"];
   const home = major ? postgresHome([join(cache, `postgres-${major}`)]) : postgresHome();
   const directory = mkdtempSync(join(tmpdir(), "inbox-postgres-"));
   await copyData(directory, home, major || "newest");
