@@ -2,8 +2,11 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
+import { runInThisContext } from "node:vm";
+import { transform } from "esbuild";
 import { createItemReader } from "../../../src/brokers/read-items.ts";
 import { sqsLambda } from "../../../src/brokers/sqs/lambda.ts";
+import { createAdmin } from "../../../src/index.ts";
 import { decodingSource } from "../../../src/inbox/run/decoding-source.ts";
 import type { Delivery, Settlement, Source } from "../../../src/inbox/source.ts";
 import { custom, decoded, firstOf, type Format } from "../../../src/message/formats/public.ts";
@@ -17,6 +20,7 @@ import { handlerPath, runCase } from "../../cli/run-case.ts";
 import { runInbox } from "../../cli/run-inbox.ts";
 import { recordEffect, testInbox } from "../../inbox/support.ts";
 import { testIntake } from "../../support/intake.ts";
+import { examplesOf } from "../../support/run-example.ts";
 import { until } from "../../support/wait.ts";
 import { httpCase } from "../http/support.ts";
 import { payments, testRegistry } from "./registry.ts";
@@ -148,6 +152,28 @@ test("the receiver and Lambda have a message sent again while the registry is aw
   assert.equal((await send({ body })).status, 204);
   assert.deepEqual(await lambda({ Records: [record] }), { batchItemFailures: [] });
   assert.deepEqual([await effects(), await quarantined()], [{ a: 1, b: 1 }, []]);
+});
+
+test("the repair of docs/decoding.md applies a message whose schema was unknown, and its copy is a duplicate", async (t) => {
+  const registry = await testRegistry(t);
+  const { send, inbox, store, effects } = await httpCase(t, { identity: registry.identity, verify: false });
+  const admin = createAdmin({ store });
+  const body = await registry.encode("a");
+  registry.state = 404;
+  await send({ body });
+  const [entry] = await admin.listQuarantine();
+  assert.equal(entry?.code, "malformed");
+
+  registry.state = "up";
+  const { code } = await transform(examplesOf("docs/decoding.md").at(-1)!, { loader: "ts" });
+  const repair = runInThisContext(`async (admin, registry, entry) => { ${code} }`) as (
+    ...given: unknown[]
+  ) => Promise<void>;
+  await repair(admin, registry, entry.id);
+  await inbox.work(recordEffect, { untilDrained: true }).finished;
+  assert.deepEqual(await effects(), { a: 1 });
+  assert.equal((await send({ body })).status, 204);
+  assert.deepEqual([await effects(), await admin.listQuarantine({ status: "open" })], [{ a: 1 }, []]);
 });
 
 test("the commands decode with --decoder", async (t) => {
