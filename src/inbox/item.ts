@@ -49,7 +49,7 @@ export interface Item extends Claim {
   /** The outcome, set once by `settle`. A message that stays in the waiting queue has none. */
   processed: Processed | undefined;
   /** Called once, with the outcome. */
-  readonly onSettled: (processed: Processed, item: Item) => void;
+  onSettled: (processed: Processed, item: Item) => void;
 }
 
 /** Messages that are tried in one transaction. All come the same way. */

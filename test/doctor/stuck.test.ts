@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { StuckWatch } from "../../src/doctor/stuck-watch.ts";
-import { createAdmin, createInbox, quarantine, retryIn } from "../../src/index.ts";
+import { createAdmin, createInbox, idempotent, ids, quarantine, retryIn } from "../../src/index.ts";
 import { createLog } from "../../src/observe/log.ts";
 import { reportProgress } from "../../src/store/sources/progress.ts";
 import { listFailing } from "../../src/store/stuck/failing.ts";
 import { addToTally } from "../../src/store/tally.ts";
 import { keepLog } from "../support/log.ts";
+import { memoryBroker } from "../inbox/many-schemas/support.ts";
 import { testStore } from "../operate/quarantine/support.ts";
 import { gate, until } from "../support/wait.ts";
 import { letTimePass } from "./time-passes.ts";
@@ -65,6 +66,37 @@ test("a stored message that keeps failing is stuck, and one that asked for a del
   await watch.look();
   assert.equal(watch.found[0]?.count, 1);
 });
+
+for (const protect of [ids(), idempotent()])
+  for (const [kind, error] of Object.entries({ counts: new Error("no rates"), "does not count": refused }))
+    test(`with ${protect.kind}, a message that blocks its lane with a failure that ${kind} is stuck until it succeeds`, async (t) => {
+      const { store, pool, logger, stuck, stuckLater } = await setUp(t);
+      const retry = { delayMs: 1, maxDelayMs: 1 };
+      const inbox = createInbox({
+        store,
+        consumer,
+        logger,
+        protect,
+        order: "block",
+        retry,
+        handlerTimeoutMs: 3_600_000,
+      });
+      const [broker, again, goOn] = [memoryBroker(), gate(), gate()];
+      let calls = 0;
+      broker.send([message("1", "key")]);
+      await using _run = inbox.run(broker.source, () =>
+        calls++ === 0 ? Promise.reject(error) : (again.open(), goOn.opened),
+      );
+      await again.opened;
+      const found = [await stuck(), await stuckLater()];
+      // As if its process had died long ago.
+      await pool.query("update attempt set held_until = held_until - interval '1 day'");
+      found.push(await stuck());
+      await pool.query("update attempt set held_until = held_until + interval '1 day'");
+      goOn.open();
+      assert.deepEqual(found, [[], ["1 attempt undefined"], []]);
+      await until(async () => (await stuck()).length === 0);
+    });
 
 test("a pause is no problem, and the age begins again at its end", async (t) => {
   const { inbox, admin, stuck, stuckLater } = await setUp(t);

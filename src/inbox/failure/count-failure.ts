@@ -1,6 +1,13 @@
+import { ignore } from "../../errors.ts";
 import { errorToLog, errorToStore } from "../../message/error-text.ts";
 import { isStoreAway } from "../../store/outage.ts";
-import { recordAttempt, recordAwaited, type AttemptCount } from "../../store/queue/attempts.ts";
+import {
+  forgetHeld,
+  recordAttempt,
+  recordAwaited,
+  recordHeld,
+  type AttemptCount,
+} from "../../store/queue/attempts.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Failure } from "./failure-policy.ts";
@@ -29,13 +36,36 @@ export async function noteUncounted(
   { code, error }: Failure,
 ): Promise<void> {
   if (!isAwaited(context) || code === "handler-deferred" || isStoreAway(error)) return;
-  try {
-    await recordAwaited(context.store, context.name, { ...item, code, error: errorToStore(error) });
-  } catch (cause) {
-    context.settings.log.repeated(
-      "warn",
-      "uncounted",
-      `A failure could not be recorded: ${errorToLog(cause)}`,
-    );
-  }
+  const attempt = { ...item, code, error: errorToStore(error) };
+  await recordAwaited(context.store, context.name, attempt).catch(warnIn(context));
 }
+
+const held = new WeakSet<Item>();
+
+/** Records that a failed message waits `delayMs` in its lane, so that people see it until it has an outcome. Never rejects. */
+export async function noteHeld(
+  context: LaneContext,
+  item: Item,
+  { code, error, delayMs }: Failure & { readonly delayMs: number },
+): Promise<void> {
+  if (code === "handler-deferred" || isStoreAway(error)) return;
+  const { store, name, settings } = context;
+  if (!held.has(item)) {
+    held.add(item);
+    const { onSettled } = item;
+    // Only `ids()` leaves a trace of the success. If this is not deleted, it ends by its time.
+    item.onSettled = (processed) => {
+      forgetHeld(store, name.consumer, item.digest).catch(ignore);
+      onSettled(processed, item);
+    };
+  }
+  const withinMs = delayMs + settings.handlerTimeoutMs;
+  await recordHeld(store, name, { ...item, code, error: errorToStore(error), withinMs }).catch(
+    warnIn(context),
+  );
+}
+
+const warnIn =
+  ({ settings }: LaneContext) =>
+  (cause: unknown): void =>
+    settings.log.repeated("warn", "uncounted", `A failure could not be recorded: ${errorToLog(cause)}`);

@@ -5,7 +5,7 @@ import { announce } from "../report/announce.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { leave } from "./blocked-keys.ts";
-import { countFailure } from "./count-failure.ts";
+import { countFailure, noteHeld } from "./count-failure.ts";
 import type { Failure } from "./failure-policy.ts";
 import type { Keeper } from "./keep-messages.ts";
 import { quarantineItem } from "./quarantine-item.ts";
@@ -25,6 +25,7 @@ export async function waitInLane(
   if (delayMs === undefined) return false;
   // The message has no outcome yet, but its lane stands still: log that.
   announce(context, item, { outcome: "failed", error: failure.error });
+  await noteHeld(context, item, { ...failure, delayMs });
   const key = item.order;
   const canStash = item.pending === undefined && key !== undefined;
   await context.aside(async () => {

@@ -37,7 +37,8 @@ export class SchemaUpkeep {
   /** `isBusy`: the schema has had a worker for a while. Rejects if the schema is away, or the consumer is retired. */
   async visit({ dueInMs, awaitsSender }: Backlog, isBusy: boolean): Promise<void> {
     const { stuck } = this.#context.upkeep;
-    const isNeeded = (isBusy || dueInMs !== undefined) && this.#shared.run.mode !== "store-only";
+    const isNeeded =
+      (isBusy || dueInMs !== undefined || awaitsSender) && this.#shared.run.mode !== "store-only";
     const now = performance.now();
     if (now >= this.#jobsAt || isBusy) await this.runJobs();
     if (!isNeeded) await this.#leave();

@@ -79,3 +79,37 @@ export async function recordAwaited(
   const values = [consumer, handlerVersion, undefined, tenant, producer, id, code, sealed, digest];
   await query(store, insertAttemptSql, values);
 }
+
+const insertHeldSql = `
+insert into inbox.attempt (queue, handler_version, outcome, tenant, producer, message_id, code, error, awaited, held_until)
+values ($1::text, $2::text, 'failed', $3::text, $4::text, $5::text, $6::text, $7::text, $8::text::uuid,
+        statement_timestamp() + $9::float8 * interval '1 millisecond')`;
+
+/** By `attempt_awaited`. */
+const forgetHeldSql = `
+delete from inbox.attempt where queue = $1::text and awaited = $2::text::uuid and held_until is not null`;
+
+/** Records that a failed message waits in its lane, and that its next attempt ends within `withinMs`. */
+export async function recordHeld(
+  store: StoreCore,
+  { consumer, handlerVersion }: ConsumerName,
+  { digest, tenant, producer, id, code, error, withinMs }: FailedAttempt & { readonly withinMs: number },
+): Promise<void> {
+  const sealed = await store.sealer.sealText(safeText(error, errorLimit));
+  await query(store, insertHeldSql, [
+    consumer,
+    handlerVersion,
+    tenant,
+    producer,
+    id,
+    code,
+    sealed,
+    digest,
+    withinMs,
+  ]);
+}
+
+/** Deletes those records of a message. */
+export async function forgetHeld(store: StoreCore, consumer: string, digest: string): Promise<void> {
+  await query(store, forgetHeldSql, [consumer, digest]);
+}

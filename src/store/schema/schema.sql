@@ -32,6 +32,8 @@ create table inbox.attempt (
   result text,
   -- The digest of a message whose sender was told to deliver it again. If the attempt does not count towards the limit, digest is null.
   awaited uuid,
+  -- Set if the awaited message waits in the lane of a process instead. Its next attempt has ended by this time.
+  held_until timestamp with time zone,
   constraint attempt_outcome CHECK (outcome = ANY (ARRAY['failed'::text, 'sent'::text, 'ambiguous'::text, 'rejected'::text, 'expired'::text]))
 );
 CREATE INDEX attempt_awaited ON inbox.attempt USING btree (queue, at) WHERE (awaited IS NOT NULL);

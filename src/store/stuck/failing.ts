@@ -1,5 +1,6 @@
 import { textArray } from "../array.ts";
 import { queryByIndex, type StoreCore } from "../connection.ts";
+import { afterHomePauses } from "../many-schemas/home-pauses.ts";
 import { openErrors } from "../quarantine/quarantine-row.ts";
 import { queueColumns, queueOf, type QueueFilter } from "../queue/queue-name.ts";
 import { decidedAt, queueNames, runningQueues } from "./queue-names.ts";
@@ -9,7 +10,7 @@ export const mostStuck = 1_000;
 
 /** A message or an effect whose last attempt failed, and that is not in quarantine. */
 export interface Failing extends QueueFilter {
-  /** `attempt`: it is stored, and tried again. `sender`: nothing is stored, so its sender must deliver it again. */
+  /** `attempt`: the inbox tries it again. `sender`: nothing is stored, so its sender must deliver it again. */
   readonly waitsFor: "attempt" | "sender";
   readonly tenant: string;
   readonly producer: string;
@@ -34,18 +35,22 @@ select w.queue, 'attempt' as waits_for, w.tenant, w.producer, w.message_id, w.la
 
 /**
  * By attempt_awaited, and the primary keys of the ledger. No sender says that it has given up, so a message counts for a day after
- * its last attempt.
+ * its last attempt. One that holds its lane counts until its next attempt is overdue, because its process may have died.
  */
 const awaited = `
-select l.queue, 'sender', l.tenant, l.producer, l.message_id, l.code, l.error, l.at,
-       least(l.first_at, (select min(a.at) from inbox.attempt a where a.digest = l.awaited))
+select l.queue, case when l.held_until is null then 'sender' else 'attempt' end, l.tenant, l.producer, l.message_id, l.code, l.error, l.at,
+       greatest(least(l.first_at, (select min(a.at) from inbox.attempt a where a.digest = l.awaited)), ${decidedAt("l.awaited")})
   from (select distinct on (a.awaited) a.*, min(a.at) over (partition by a.awaited) as first_at
-          from (select a.queue, a.awaited, a.at, a.tenant, a.producer, a.message_id, a.code, a.error from inbox.attempt a
+          from (select a.queue, a.awaited, a.held_until, a.at, a.tenant, a.producer, a.message_id, a.code, a.error
+                  from inbox.attempt a
                  where a.queue = n.queue and a.awaited is not null and a.at > statement_timestamp() - interval '1 day'
                  order by a.at desc limit ${10 * mostStuck}) a
          order by a.awaited, a.at desc) l
- where not exists (select from inbox.ledger m where m.digest = l.awaited offset 0)
-   and not exists (select from inbox.quarantine q where q.digest = l.awaited offset 0)
+ where coalesce(l.held_until > statement_timestamp(), true)
+   and not exists (select from inbox.ledger m
+                    where m.digest = l.awaited and (l.held_until is null or m.processed_at is not null) offset 0)
+   and not exists (select from inbox.quarantine q
+                    where q.digest = l.awaited and (l.held_until is null or q.status in ('open', 'discarded')) offset 0)
  order by l.first_at limit ${mostStuck + 1}`;
 
 /** What is failing in the queues `$1`. */
@@ -63,5 +68,6 @@ select ${queueColumns("f.queue")}, f.waits_for as "waitsFor", f.tenant, f.produc
 export async function listFailing(store: StoreCore, filter: QueueFilter = {}): Promise<readonly Failing[]> {
   const queue = queueOf(filter);
   const queues = (await queueNames(store)).filter((name) => name === (queue ?? name));
-  return openErrors(store, await queryByIndex<Failing>(store, listSql, [textArray(queues)]));
+  const rows = await queryByIndex<Failing>(store, listSql, [textArray(queues)]);
+  return openErrors(store, await afterHomePauses(store, rows));
 }

@@ -1,5 +1,6 @@
 import { textArray } from "../array.ts";
 import { queryByIndex, type StoreCore } from "../connection.ts";
+import { afterHomePauses } from "../many-schemas/home-pauses.ts";
 import { queueColumns, queueOf, type QueueFilter } from "../queue/queue-name.ts";
 import { queueStatus, type QueueStatus } from "../queue/queue-status.ts";
 import { listUnrouted, type Unrouted } from "../queue/unrouted.ts";
@@ -59,7 +60,8 @@ export async function findStuck(
 ): Promise<readonly Stuck[]> {
   const names = only ?? (await queueNames(store));
   if (names.length === 0) return [];
-  const rows = await queryByIndex<Row>(store, stuckSql, [textArray(names), afterMs]);
+  const all = await queryByIndex<Row>(store, stuckSql, [textArray(names), afterMs]);
+  const rows = await afterHomePauses(store, all, afterMs);
   if (rows.length === 0) return [];
   const [queues, unrouted] = [await queueStatus(store, mostStuck + 1), await listUnrouted(store)];
   const found = new Map<string, Stuck>();

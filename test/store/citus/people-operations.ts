@@ -20,6 +20,7 @@ import { loadBookmark } from "../../../src/store/sources/bookmark.ts";
 import { reportProgress, leaveSource } from "../../../src/store/sources/progress.ts";
 import { endSource } from "../../../src/store/sources/retire-source.ts";
 import { activityHistory, addToTally, recentActivity } from "../../../src/store/tally.ts";
+import { forgetHeld, recordHeld } from "../../../src/store/queue/attempts.ts";
 import { nextWaiting } from "../../../src/store/queue/next-waiting.ts";
 import { countBehind } from "../../../src/store/queue/count-behind.ts";
 import { cleanupOf, fastPace } from "../../operate/retention/cleanup-case.ts";
@@ -103,6 +104,26 @@ export const peopleOperations: Operations = {
     for (const page of pages)
       statuses.push([page, (await answer(new Request(`http://localhost/${page}`))).status]);
     return statuses;
+  },
+  "hold a lane": async ({ store, admin }) => {
+    const digest = randomWorker();
+    const message = {
+      ...shop,
+      id: "held",
+      digest,
+      fingerprint: { digest, mode: "b" },
+      sentAt: undefined,
+    } as const;
+    await recordHeld(
+      store,
+      { consumer: "held", handlerVersion: "" },
+      { ...message, code: "handler-failed", error: "no", withinMs: 3_600_000 },
+    );
+    const count = async (): Promise<number> =>
+      (await admin.stuck({ afterMs: 0 })).filter(({ consumer }) => consumer === "held").length;
+    const before = await count();
+    await forgetHeld(store, "held", digest);
+    return [before, await count()];
   },
   // placement.slow.test.ts has the findings about Citus.
   doctor: async ({ store }) =>

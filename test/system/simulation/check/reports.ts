@@ -20,11 +20,9 @@ export function unreported(view: View, { findings, stuck }: Reports): Missing {
   if (code !== undefined) return { detail: `the doctor does not find ${code}` };
 
   const isStuck = stuck.some((one) => one.consumer === consumer);
-  // A tenant's schema does not know of a pause in the schema `inbox`.
-  if (paused && isStuck && setup.tenants.length === 0) return { detail: "a paused consumer counts as stuck" };
-  // docs/doctor.md: only `ids()` remembers a failed message that is not stored.
-  const isSeen = (way: string): boolean =>
-    setup.protect === "ids" || (way !== "http" && setup.order !== "block");
+  if (paused && isStuck) return { detail: "a paused consumer counts as stuck" };
+  // docs/doctor.md: only `ids()` remembers a message that waits for its sender.
+  const isSeen = (way: string): boolean => setup.protect === "ids" || way !== "http";
   const failing = (broken && !paused ? openMessages(view) : []).find(
     ({ body, role, way }) => role === "original" && journal.failed.has(body.id) && isSeen(way),
   );
