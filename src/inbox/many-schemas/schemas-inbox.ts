@@ -1,7 +1,7 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { InboxError, invalidOption } from "../../errors.ts";
 import type { Identity, Received } from "../../message/message.ts";
-import { createLog, namedLogger } from "../../observe/log.ts";
+import { namedLogger } from "../../observe/log.ts";
 import { ormFrom } from "../../orm/orm.ts";
 import type { SchemaStores, SchemaSubject } from "../../store/many-schemas/schema-stores.ts";
 import type { Answers } from "../calls/answers.ts";
@@ -49,7 +49,7 @@ export function schemasInbox(
       // One schema that is busy leaves lanes to the others.
       lanes: Math.ceil(home.context.settings.lanes / 2),
       connectTimeoutMs: options.connectTimeoutMs ?? patientMs,
-      logger: namedLogger(createLog(logger), schema),
+      logger: namedLogger(home.context.settings.log, schema),
     });
     made.context.pause.follow(home.context.pause);
     inboxes.set(schema, made);

@@ -3,8 +3,6 @@ import { quoteSchema } from "../schema/schema-name.ts";
 
 /** Each leaves about 0.3 MB in a server process: see `npm run bench -- tenants`. */
 const mostStatements = 350;
-/** More than a pool has. A connection does not tell when the pool closes it. */
-const mostProcesses = 200;
 
 /**
  * A server process keeps the catalog entries and plans of every schema that it has touched, and never frees them. The returned function
@@ -14,6 +12,8 @@ const mostProcesses = 200;
 export function renewConnections(driver: Driver): (schema: string) => Driver {
   /** By process id. The one that was used longest ago comes first. */
   const sent = new Map<number, Set<string>>();
+  /** A connection does not tell when the pool closes it. */
+  const mostProcesses = 2 * (driver.maxConnections ?? 100);
 
   function sentTo(pid: number): Set<string> {
     const texts = sent.get(pid) ?? new Set();
