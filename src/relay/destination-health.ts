@@ -61,14 +61,15 @@ export function healthReport(
   };
 }
 
-const everyMs = 2_000;
+/** How often a relay writes its health to the database, in milliseconds. */
+export const reportEveryMs = 2_000;
 
 /** Reports every two seconds. Returns a function that reports a last time. */
 export function reportRegularly(report: (closed: boolean) => Promise<void>): () => Promise<void> {
   let reporting = report(false);
   const timer = setInterval(() => {
     reporting = reporting.then(() => report(false));
-  }, everyMs);
+  }, reportEveryMs);
   return async () => {
     clearInterval(timer);
     await reporting;

@@ -2,9 +2,9 @@ import { lockLookMs } from "../doctor/lock-watch.ts";
 import type { Backlog } from "../store/queue/backlog.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
 import { openSlots } from "../store/queue/slots.ts";
+import { reportEveryMs } from "./destination-health.ts";
 import type { RelayParts } from "./relay-parts.ts";
 
-const reportEveryMs = 2_000;
 /** A schema is watched for as long as it has been busy, up to this time. */
 const longestWatchMs = 20_000;
 /** After so long without an effect, it is no longer busy. */
