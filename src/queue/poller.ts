@@ -2,6 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { ignore } from "../errors.ts";
 import { inTime, longestAnswerMs } from "../store/many-schemas/in-time.ts";
 import type { SchemaStores } from "../store/many-schemas/schema-stores.ts";
+import { doesNotAnswer } from "../store/many-schemas/silent-schemas.ts";
 import { readBacklogs, type Backlog } from "../store/queue/backlog.ts";
 import { Wake } from "../util/wake.ts";
 import { within } from "../util/within.ts";
@@ -102,11 +103,12 @@ export class Poller {
 
   async #lookQuickly(schema: string): Promise<void> {
     this.#asked.schemas.delete(schema);
-    if (!this.#slow.schemas.has(schema))
+    if (!this.#skipsSilent(schema) && !this.#slow.schemas.has(schema))
       await this.#look(schema, quickAnswerMs).catch(() => this.#slow.add(schema));
   }
 
   async #lookPatiently(schema: string): Promise<void> {
+    if (this.#skipsSilent(schema)) return;
     try {
       if (await this.#parts.stores.has(schema)) await this.#look(schema, longestAnswerMs);
       this.#slow.schemas.delete(schema);
@@ -116,6 +118,14 @@ export class Poller {
       if (!this.#stopping.aborted) this.#parts.failed(schema, error);
       await this.#pause(failedPauseMs);
     }
+  }
+
+  /** A worker that hangs may have hundreds of schemas, which would fill the line of the slow ones. */
+  #skipsSilent(schema: string): boolean {
+    if (!this.#parts.stores.silent().includes(schema)) return false;
+    this.#slow.schemas.delete(schema);
+    this.#parts.failed(schema, doesNotAnswer(schema));
+    return true;
   }
 
   async #look(schema: string, answerMs: number): Promise<void> {

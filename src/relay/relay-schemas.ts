@@ -4,9 +4,11 @@ import { createLog, namedLogger } from "../observe/log.ts";
 import { Poller } from "../queue/poller.ts";
 import { cuttableStore, type CuttableStore } from "../store/cuttable-store.ts";
 import type { SchemaStores } from "../store/many-schemas/schema-stores.ts";
+import { doesNotAnswer } from "../store/many-schemas/silent-schemas.ts";
 import type { Backlog } from "../store/queue/backlog.ts";
 import { within } from "../util/within.ts";
 import type { Relay, RelayOptions } from "./create-relay.ts";
+import { withProblem } from "./destination-health.ts";
 import type { RelayLimits } from "./limits.ts";
 import { relayLife } from "./relay-life.ts";
 import { relayParts } from "./relay-parts.ts";
@@ -65,6 +67,17 @@ export function relaySchemas(limits: RelayLimits, options: RelayOptions, stores:
     known.relay.parts.context.watch.failed(new InboxError("store-unavailable", text, { cause: error }));
   }
 
+  function health(): ReturnType<Relay["health"]> {
+    const sums = sumHealths([
+      blank.health(),
+      ...[...relays.values()].map(({ relay }) => relay.parts.health()),
+    ]);
+    // It may have effects that no look has seen.
+    const [silent] = stores.silent();
+    const problem = silent && doesNotAnswer(silent).message;
+    return Object.fromEntries(Object.entries(sums).map(([name, sum]) => [name, withProblem(sum, problem)]));
+  }
+
   async function start(): Promise<void> {
     await stores.list();
     polling = poller.run();
@@ -91,7 +104,6 @@ export function relaySchemas(limits: RelayLimits, options: RelayOptions, stores:
     wake() {
       for (const [schema, { relay }] of relays) if (relay.isBusy) poller.lookIn(schema, 0);
     },
-    health: () =>
-      sumHealths([blank.health(), ...[...relays.values()].map(({ relay }) => relay.parts.health())]),
+    health,
   };
 }

@@ -8,9 +8,11 @@ import { raiseSequences } from "./raise-sequences.ts";
 import { createSealer, type PayloadKeys } from "./sealer.ts";
 import { checkSchema } from "./schema/install.ts";
 import { quoteSchema } from "./schema/schema-name.ts";
+import { findSilence } from "./many-schemas/find-silence.ts";
 import { beginInTime } from "./many-schemas/in-time.ts";
 import { renewConnections } from "./many-schemas/renew-connections.ts";
-import { schemaStores, type SchemaOf, type SchemaStores } from "./many-schemas/schema-stores.ts";
+import { homeName, schemaStores, type SchemaOf, type SchemaStores } from "./many-schemas/schema-stores.ts";
+import { SilentSchemas } from "./many-schemas/silent-schemas.ts";
 import type { Store } from "./store.ts";
 import { warnOfNames } from "../options/known-options.ts";
 
@@ -69,8 +71,13 @@ export function postgres(
   // Many schemas may wait for the connections of one pool.
   const patient = { ...options, connectTimeoutMs: options.connectTimeoutMs ?? 30_000 };
   const driverOf = renewConnections(driver);
-  const storeOf = (name: string): Store => storeIn(name, driverOf(name), patient, true);
-  return schemaStores({ driver, schemaOf: schema, pattern: schemas, storeOf });
+  const silent = new SilentSchemas((name, before) => findSilence(driver, name, before));
+  const storeOf = (name: string): Store => {
+    if (name === homeName) return storeIn(name, driverOf(name), patient, true);
+    const guard = (unguarded: Driver): Driver => silent.guard(unguarded, name);
+    return { ...storeIn(name, guard(driverOf(name)), patient, true), guard };
+  };
+  return schemaStores({ driver, schemaOf: schema, pattern: schemas, storeOf, silent });
 }
 
 /** `leads`: whether handlers find the tables of this schema first, when they do not name one. */

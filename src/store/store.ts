@@ -15,6 +15,8 @@ export type LanePool = Pick<Driver, "pool" | "maxConnections" | "demand">;
 export interface Store extends StoreCore {
   /** Set if `begin` takes its connections from the pool of an ORM. */
   readonly lanePool?: LanePool;
+  /** Set for one of many schemas. Puts the pool of an ORM under the same watch as the store's own. */
+  readonly guard?: (driver: Driver) => Driver;
   /** Begins a transaction of the inbox. A method, so that tests can put faults into transactions. */
   begin(name: ConsumerName, options: BeginOptions): Promise<LaneTransaction>;
 }

@@ -133,17 +133,17 @@ export class AllSchemas implements Worker {
   /** The consumer is only in trouble if most schemas are. Otherwise the whole process would be restarted for one of them. */
   trouble(): Trouble {
     const home = this.#home.trouble();
-    const all = [...this.#schemas].map(([schema, one]) => ({ schema, ...one.trouble() }));
+    const silent = new Set(this.#shared.stores.silent());
+    const all = [...this.#schemas].map(([schema, one]) => ({ schema, ...one.trouble(silent.has(schema)) }));
+    const ofSchemas = all.flatMap(({ schema, stuck = [] }) => stuck.map((row) => ({ ...row, schema })));
     if (home.status === "failing") all.push({ schema: this.#shared.stores.home.schema, ...home });
     const bad = all.filter(({ status }) => status !== "ok");
     const most = bad.length > all.length / 2 ? bad[0] : undefined;
     const { status, lastError } = home.status === "store-away" ? home : (most ?? { status: "ok" });
-    const missing = [...this.#missing].map((schema) => ({ schema, status: "store-away" }));
-    const named = [...bad, ...missing].slice(0, mostNamed).map((one) => [one.schema, one.status]);
+    const others = [...this.#missing, ...silent].filter((schema) => !this.#schemas.has(schema));
+    const away = others.map((schema) => ({ schema, status: "store-away" }));
+    const named = [...bad, ...away].slice(0, mostNamed).map((one) => [one.schema, one.status]);
     const transactions = all[0]?.transactions ?? home.transactions;
-    const ofSchemas = [...this.#schemas].flatMap(([schema, one]) =>
-      (one.trouble().stuck ?? []).map((row) => ({ ...row, schema })),
-    );
     // A schema does not know of a pause in `home`.
     const stuck = this.context.pause.isOn ? [] : [...(home.stuck ?? []), ...ofSchemas].slice(0, mostNamed);
     return {

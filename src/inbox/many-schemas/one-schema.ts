@@ -2,6 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { delayAfter, type Delays } from "../../util/back-off.ts";
 import { hasCode, ignore, type InboxError } from "../../errors.ts";
 import { errorToLog } from "../../message/error-text.ts";
+import { doesNotAnswer } from "../../store/many-schemas/silent-schemas.ts";
 import { isStoreAway } from "../../store/outage.ts";
 import type { Backlog } from "../../store/queue/backlog.ts";
 import { Wake } from "../../util/wake.ts";
@@ -76,7 +77,8 @@ export class OneSchema {
     return this.#worker?.pendingInHand ?? 0;
   }
 
-  trouble(): Trouble {
+  trouble(isSilent: boolean): Trouble {
+    if (isSilent) return { status: "store-away", lastError: doesNotAnswer(this.schema).message };
     if (this.#state === "away")
       return { status: isPausedAlone(this.#shared, this.schema) ? "ok" : "store-away" };
     if (this.lookError !== undefined) return { status: "store-away", lastError: this.lookError };

@@ -6,6 +6,7 @@ import type { Driver } from "../drivers/driver.ts";
 import { quoteSchema } from "../schema/schema-name.ts";
 import type { Store } from "../store.ts";
 import { findSchemas } from "./find-schemas.ts";
+import type { SilentSchemas } from "./silent-schemas.ts";
 
 /** What tells the schema of a message. It is the same in every copy, so that each copy finds the id of the first one. */
 export type SchemaSubject = Readonly<Pick<Message, "tenant" | "producer" | "id" | "key">>;
@@ -26,6 +27,8 @@ export interface SchemaStores {
   has(schema: string): Promise<boolean>;
   /** All schemas that hold an inbox and fit the pattern, without `home`. */
   list(): Promise<readonly string[]>;
+  /** Those of `list` that are locked or on a worker that hangs, and get no connection until they answer. */
+  silent(): readonly string[];
 }
 
 export interface SchemaStoresParts {
@@ -33,13 +36,20 @@ export interface SchemaStoresParts {
   readonly schemaOf: SchemaOf;
   readonly pattern: string;
   readonly storeOf: (schema: string) => Store;
+  readonly silent: SilentSchemas;
 }
 
 /** The name of the schema that `inbox migrate` creates. */
-const homeName = "inbox";
+export const homeName = "inbox";
 const freshMs = 1_000;
 
-export function schemaStores({ driver, schemaOf, pattern, storeOf }: SchemaStoresParts): SchemaStores {
+export function schemaStores({
+  driver,
+  schemaOf,
+  pattern,
+  storeOf,
+  silent,
+}: SchemaStoresParts): SchemaStores {
   if (typeof pattern !== "string" || !/^[a-z0-9_*,]{1,1000}$/i.test(pattern))
     throw invalidOption(
       `schemas must be names with * for any characters, such as tenant_*; got ${showValue(pattern)}.`,
@@ -68,6 +78,7 @@ export function schemaStores({ driver, schemaOf, pattern, storeOf }: SchemaStore
       return store;
     },
     list,
+    silent: () => silent.schemas().filter((schema) => known.has(schema)),
     async has(schema) {
       if (!known.has(schema) && performance.now() - askedAt > freshMs) await list();
       return known.has(schema);

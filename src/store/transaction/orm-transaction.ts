@@ -28,7 +28,8 @@ export function storeWith(store: Store, orm: Orm | undefined, warn: (text: strin
     return store;
   }
   driver.warnThrough?.(warn);
-  return onPool(store, leaveGoneServers(driver));
+  const watched = leaveGoneServers(driver);
+  return onPool(store, store.guard?.(watched) ?? watched);
 }
 
 const databaseSql =

@@ -154,7 +154,7 @@ test("messages for a schema that does not exist yet wait for it, and those witho
   );
 });
 
-test("a run ends in time although a schema hangs, and what it had in hand goes back to the broker", async (t) => {
+test("a run ends in time although a schema hangs, and loses nothing that it had in hand", async (t) => {
   const { pool } = await tenantDatabase(t, ["a", "b"]);
   const { logger } = keepLog();
   const broker = memoryBroker();
@@ -178,12 +178,12 @@ test("a run ends in time although a schema hangs, and what it had in hand goes b
     (sum) => sum === 2,
   );
   await inTime("the run ends", run.stop());
-  assert.equal(broker.left(), 2);
+  // They go back to the broker, unless the run had already found the schema away and stored them.
+  assert.equal(broker.left() + (await pool.query("select from inbox.waiting")).rows.length, 2);
   await unlock();
   begin();
   await until(
-    () => broker.left(),
-    (left) => left === 0,
+    async () => broker.left() === 0 && (await pool.query("select from inbox.waiting")).rowCount === 0,
   );
   assert.equal(await sumOf(pool, "b"), 3);
 });
