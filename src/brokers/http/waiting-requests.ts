@@ -71,7 +71,7 @@ export class WaitingRequests<Data> {
   #start(options: WorkOptions, requestFor: (message: Message) => Request): Work {
     const { inbox, handler } = this.#options;
     const { source, format, maxAnswerBytes } = this.#settings;
-    // Nobody gets a response, but a 5xx must still roll back.
+    // No response is sent, but a 5xx must still roll back.
     const checked = (value: unknown): unknown =>
       isResponse(value) ? storedResponse(value, "", maxAnswerBytes).then(() => undefined) : value;
     const handle: MessageHandler<Data> = (message, context) => {

@@ -33,7 +33,7 @@ export function skipReason(
   return appliedBy === undefined || appliedBy.includes(record.version) ? undefined : "other-version";
 }
 
-/** A correction takes what the original consumer has applied. The other policies take everything that nobody has decided against. */
+/** A correction takes what the original consumer has applied. The other policies take everything that no decision excludes. */
 export async function chooserFor(store: StoreCore, target: ReplayTarget): Promise<Chooser> {
   const { kind, of, appliedBy } = target;
   if (kind === "compensate" && of !== undefined) {
