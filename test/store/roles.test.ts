@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { drizzle } from "drizzle-orm/postgres-js";
 import type pg from "pg";
 import postgresJs from "postgres";
 import { createAdmin, createInbox, PermanentError, postgres } from "../../src/index.ts";
@@ -11,6 +12,7 @@ import { grantRights } from "../../src/store/schema/rights.ts";
 import { runHere } from "../cli/in-process.ts";
 import { consumer, entryId, put, testStore } from "../operate/quarantine/support.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
+import { keepLog } from "../support/log.ts";
 import { inTime } from "../support/wait.ts";
 import { testPool } from "../support/postgres.ts";
 
@@ -139,4 +141,16 @@ test("twenty workers start at once where the role's default is serializable", as
     createInbox({ store: own, consumer }).work(() => undefined, { untilDrained: true }),
   );
   await inTime("all of them end well", Promise.all(workers.map(({ finished }) => finished)));
+});
+
+test("if the role of Drizzle's own client lacks privileges, the error says so and no attempt is used up", async (t) => {
+  const { pool, schema, url, env } = await roleCase(t);
+  await pool.query(`revoke usage on schema ${schema} from ${schema}_app`);
+  const [owner, limited] = [postgresJs(url), postgresJs(env.DATABASE_URL)];
+  for (const sql of [owner, limited]) onTestEnd(t, () => sql.end({ timeout: 5 }));
+  const store = postgres(owner, { schema });
+  const inbox = createInbox({ store, consumer, orm: drizzle(limited), logger: keepLog().logger });
+  const processed = await inbox.process({ producer: "shop", id: "1", payload: "x" }, () => undefined);
+  assert.deepEqual([processed.settle, processed.attempts], ["retry", undefined]);
+  assert.equal(processed.error?.message, `permission denied for schema ${schema}`);
 });

@@ -43,14 +43,16 @@ export async function countAttempts(connection: Connection, digest: string): Pro
 }
 
 /** Records a failed attempt and counts it. Its error is stored as it is given. */
-export function insertAttempt(
+export async function insertAttempt(
   connection: Connection,
   { consumer, handlerVersion }: ConsumerName,
   { digest, tenant, producer, id, code, error, isAwaited }: Omit<FailedAttempt, "fingerprint">,
 ): Promise<AttemptCount> {
   const values = [consumer, handlerVersion, digest, tenant, producer, id, code, error];
-  void connection.rows(insertAttemptSql, [...values, isAwaited ? digest : undefined]);
-  return countAttempts(connection, digest);
+  // If the insert fails, the count only says that the transaction is aborted.
+  const inserted = connection.rows(insertAttemptSql, [...values, isAwaited ? digest : undefined]);
+  const [, count] = await Promise.all([inserted, countAttempts(connection, digest)]);
+  return count;
 }
 
 /**
