@@ -1,5 +1,6 @@
 import { ignore } from "../errors.ts";
 import type { Work, WorkOptions } from "../inbox/run/work.ts";
+import { errorToLog } from "../message/error-text.ts";
 import { showValue } from "../message/show-value.ts";
 import type { Relay } from "../relay/create-relay.ts";
 import { skipPauses } from "../relay/skip-pauses.ts";
@@ -145,7 +146,7 @@ export class Retries {
           this.hold(delivery);
           continue;
         }
-        const failure = await delivery.again();
+        const failure = await delivery.again().catch(errorToLog);
         if (failure === undefined) continue;
         this.hold(delivery);
         tries.set(delivery, (tries.get(delivery) ?? 0) + 1);

@@ -154,6 +154,17 @@ test("the library of Standard Webhooks accepts the kit's signature, and the requ
   assert.deepEqual(await response.json(), [{ a: 1 }, "http://localhost/hooks", "b"]);
 });
 
+test("drain repeats a webhook at which an app throws, and keeps the others", async () => {
+  const calls: (string | null)[] = [];
+  const app = (request: Request): Response => {
+    if (calls.push(request.headers.get("webhook-id")) === 3) throw new Error("crashed");
+    return new Response(null, { status: calls.length < 3 ? 500 : 204 });
+  };
+  for (const id of ["a", "b"]) await kit.webhook(app, { scheme: "standard-webhooks", secret, id, json: {} });
+  await kit.drain();
+  assert.deepEqual(calls, ["a", "b", "a", "b", "a"]);
+});
+
 test("a webhook that cannot be made says why", async () => {
   const right = { scheme: "github", secret, id: "1", json: {} };
   for (const [wrong, message] of [
