@@ -8,14 +8,14 @@ import { acceptInTransaction } from "./calls/accept-in-transaction.ts";
 import { createAcceptLanes } from "./worker/accept.ts";
 import { createAnswers } from "./calls/answers.ts";
 import { workLane } from "./attempt/work-lane.ts";
-import { KeyTurn } from "./attempt/key-turn.ts";
 import { keyHeld } from "./failure/not-at-fault.ts";
-import { deferOwnKeys } from "./calls/own-key.ts";
+import { NestedCall, watchNestedCalls } from "./calls/nested-call.ts";
+import { whenKeyIsDue } from "./calls/own-key.ts";
 import { dryRun } from "./calls/dry-run.ts";
 import { quarantineReceived } from "./failure/quarantine-received.ts";
 import { checkHandler, type Handler } from "./handler.ts";
 import type { DataOf, Given, Inbox } from "./inbox.ts";
-import type { Item } from "./item.ts";
+import { keyOf, type Item } from "./item.ts";
 import { createContext, withProtection } from "./lane-context.ts";
 import { createLanes } from "./worker/lanes.ts";
 import { limits as usualLimits, type Limits } from "./limits.ts";
@@ -66,7 +66,7 @@ export function createInboxWith<Schema extends StandardSchemaV1 | undefined = un
         makeInbox(ownLimits, own, { left, createWorker }),
       )
     : makeInbox(limits, options, { left }).inbox;
-  return deferOwnKeys(inbox) as Inbox<DataOf<Schema>, DbOf<Orm>>;
+  return watchNestedCalls(inbox) as Inbox<DataOf<Schema>, DbOf<Orm>>;
 }
 
 interface InboxParts {
@@ -106,19 +106,25 @@ function makeInbox(
         if (handler !== neverCalled) left.note(store, item, processed.outcome);
         resolve(processed);
       };
-      const item = newItem(context, message, { handler, source, onSettled, caller: KeyTurn.calling });
-      if (KeyTurn.isInside(context, item)) enterInside(item, handler === neverCalled ? begin : alone);
-      else context.inFlight.enter(item, begin);
+      const item = newItem(context, message, { handler, source, onSettled, caller: NestedCall.current });
+      if (item.caller === undefined) context.inFlight.enter(item, begin);
+      else if (handler === neverCalled) enterNested(item, begin);
+      else whenKeyIsDue(context, item, () => enterNested(item, begin));
     });
   }
 
   const alone = (item: Item): void => void workLane(context, [item]);
 
-  /** A handler that passes on a message with its own key must not wait for a lane or a copy that waits for the handler. */
-  function enterInside(item: Item, begin: (item: Item) => void): void {
+  /** A message with a key of a calling transaction must not wait for a lane or a copy that waits for that transaction. */
+  function enterNested(item: Item, begin: (item: Item) => void): void {
+    const { turn } = item.caller!;
+    const key = keyOf(item);
+    const isInside =
+      key !== undefined && turn.chain.some(({ batch }) => batch.some((one) => keyOf(one) === key));
+    if (!isInside) return context.inFlight.enter(item, begin);
     const copy = context.inFlight.copyOf(item);
-    if (copy === undefined || copy.caller === item.caller) context.inFlight.enter(item, begin);
-    else keyHeld(context, item);
+    if (copy !== undefined && copy.caller?.turn !== turn) keyHeld(context, item);
+    else context.inFlight.enter(item, item.handler === neverCalled ? begin : alone);
   }
 
   /** Checks the handler and the options of a call. */

@@ -2,7 +2,7 @@ import type { Message } from "../message/message.ts";
 import type { HeldSlot } from "../queue/slot-leases.ts";
 import type { Claim } from "../store/ledger/claim.ts";
 import type { RecordPosition } from "../store/logs/log-position.ts";
-import type { KeyTurn } from "./attempt/key-turn.ts";
+import type { NestedCall } from "./calls/nested-call.ts";
 import type { Handler } from "./handler.ts";
 import type { Processed } from "./outcome.ts";
 import type { Delivery } from "./source.ts";
@@ -39,7 +39,7 @@ export interface Item extends Claim {
    */
   readonly order: string | undefined;
   /** Set if a handler or its callback has passed the message to the inbox. */
-  readonly caller: KeyTurn | undefined;
+  readonly caller: NestedCall | undefined;
   /** Whether the message was handed over before. If that process died, the message may be the reason. */
   readonly redelivered: boolean;
   /** How often another transaction was in the way. */
@@ -60,7 +60,7 @@ export interface ItemOrigin extends Pick<Item, "handler" | "onSettled"> {
   readonly source?: string | undefined;
   readonly delivery?: Delivery;
   readonly pending?: FromPending;
-  readonly caller?: KeyTurn | undefined;
+  readonly caller?: NestedCall | undefined;
   /** Whether the worker that had the message before died. */
   readonly suspect?: boolean;
 }

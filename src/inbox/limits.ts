@@ -7,6 +7,8 @@ export interface Limits extends RetryLimits {
   readonly claimLockTimeoutMs: number;
   /** How many deadlocks, lock timeouts and serialization failures a message may meet before it goes back. */
   readonly maxConflicts: number;
+  /** How long a message with the key of a calling handler is held back, if that handler may be awaiting it unseen. */
+  readonly unseenAwaitMs: number;
   /** How often deliveries in hand are extended, if the source can do that, in milliseconds. */
   readonly extendEveryMs: number;
   /** How long a run that ends waits for its source to stop, to send acknowledgements, and to close, in milliseconds each. */
@@ -29,6 +31,7 @@ export interface Limits extends RetryLimits {
 export const limits: Limits = Object.freeze({
   claimLockTimeoutMs: 100,
   maxConflicts: 10,
+  unseenAwaitMs: 2_000,
   extendEveryMs: 10_000,
   // Longer than any built-in source waits for its broker.
   sourceEndMs: 30_000,

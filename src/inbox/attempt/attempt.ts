@@ -60,7 +60,7 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
       return turn.freeCallers() ? [batch] : keyHeld(context, batch[0]!);
   }
   // Handlers that share unasked cannot await a call, so their calls wait like any others.
-  const caller = way.plain === undefined ? (turn ?? batch[0]!.caller) : batch[0]!.caller;
+  const caller = way.plain === undefined ? turn : undefined;
   // A claim of several messages that may not share only finds the duplicates.
   const handles = way.shared || batch.length === 1;
   let tx: LaneTransaction | undefined;
@@ -97,8 +97,7 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
     });
     claiming.committed?.(context, work);
     noteCommit(context, batch, work);
-    if (work.callbacks.length > 0)
-      await KeyTurn.during(caller, () => runAfterCommit(context, work.callbacks));
+    if (work.callbacks.length > 0) await runAfterCommit(context, work.callbacks, turn);
     turn?.end();
     answer(context, work);
     for (const { item, error } of work.unreadable)

@@ -1,21 +1,23 @@
 import { InboxError } from "../../errors.ts";
 import type { Log } from "../../observe/log.ts";
 import { within } from "../../util/within.ts";
-import { callingTurn, inTurn, restScope } from "../../orm/handler-scope.ts";
+import { inTurn, restScope } from "../../orm/handler-scope.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 
 /** The keys that are taken, each with the turns that wait for it, in order. */
 type Seats = Map<string, Map<KeyTurn, () => void> | undefined>;
 
-/** The seats of each pool, and those of each turn for the calls that run inside it. */
+/** The seats of each pool, and those of each turn for the calls that borrow its key. */
 const seatsOf = new WeakMap<object, Seats>();
 
 /** The turns whose calls of the inbox must be recognized. */
 const followed = new Set<KeyTurn>();
 
+const none: readonly never[] = [];
+
 /** How long a message waits for a key while it keeps others waiting: in a worker's lane, or for a handler with another key. */
-const shortWaitMs = 1_000;
+export const shortWaitMs = 1_000;
 
 const callbackCycle =
   "Callbacks of afterCommit are waiting for each other's key. One of them gives its key up, so the next handler of that key may run " +
@@ -25,84 +27,94 @@ const callbackCycle =
  * The right of one transaction to run handlers of its keys. Within a process, a turn waits in memory for the one before it, which ends
  * after its `afterCommit` callbacks. Across processes, the transaction takes `locks`.
  *
- * A handler that awaits a call with its own key would wait for itself. So such a call runs inside the handler's turn.
+ * A turn that waits for a call of the inbox can be in that call's way. If it has the call's key, it lends it: see `whenKeyIsDue`. Otherwise a
+ * handler gives way and runs again. A callback cannot run again, so it gives its key up, but only in a deadlock.
  */
 export class KeyTurn {
   /** Stops waiting for its handlers. */
   interrupt: ((error: Error) => void) | undefined;
-  readonly #names: readonly string[];
-  readonly #batch: Batch;
+  /** Stops waiting for the callback that is running. Resolves after the remaining ones. */
+  skipCallback: (() => Promise<void>) | undefined;
+  /** Called when its code calls the inbox. */
+  onCall: (() => void) | undefined;
+  #names: readonly string[];
+  #batch: Batch;
   readonly #seats: Seats;
-  readonly #deadline: number;
+  #deadline = 0;
   /** The turns that led to this one by calling the inbox, the nearest first. */
-  #callers: readonly KeyTurn[];
+  #callers: readonly KeyTurn[] = none;
   /** The calling handlers that hold other keys. The holder of this one may be waiting for their keys or rows. */
-  #suspects: readonly KeyTurn[];
+  #suspects: readonly KeyTurn[] = none;
   /** The caller whose lock covers this transaction. */
   #lender: KeyTurn | undefined;
   /** `open`: its handlers run. `closing`: it commits, or its callbacks run. */
   #state: "new" | "open" | "closing" | "ended" = "new";
+  /** The messages that may borrow its key. */
+  #borrowers: Set<Item> | undefined;
   #mustGiveWay = false;
   #onEnd: (() => void)[] | undefined;
 
-  private constructor({ store, settings, failures }: LaneContext, names: readonly string[], batch: Batch) {
-    const name = names[0]!;
+  private constructor(names: readonly string[], batch: Batch, seats: Seats) {
     this.#names = names;
     this.#batch = batch;
-    this.#callers = KeyTurn.#chainOf(batch[0]!.caller);
-    const holder = this.#callers.find((turn) => turn.#names.includes(name));
-    // Inside a shared transaction, the call would miss what other messages have done to its key. That transaction gives way at once.
-    const isShared = holder !== undefined && holder.#state === "open" && holder.#batch.length > 1;
-    const host = isShared ? undefined : holder;
-    this.#suspects = host === undefined ? this.#callers.filter((turn) => turn.#state === "open") : [];
-    const owner = host ?? store.driver.pool ?? store.driver;
-    let seats = seatsOf.get(owner);
-    if (seats === undefined) seatsOf.set(owner, (seats = new Map() as Seats));
     this.#seats = seats;
-    // A cycle of keys has a call whose key sorts before that of its caller. That one gives way first.
-    const isFirst = this.#suspects.some((turn) => turn.#names.some((held) => held > name));
-    let waitMs = this.#suspects.length > 0 ? 2 * shortWaitMs : settings.handlerTimeoutMs;
-    if (isFirst || failures.keepsMessages) waitMs = shortWaitMs;
-    this.#deadline = performance.now() + (isShared ? 0 : waitMs);
   }
 
-  /** `undefined` if no message has a key. */
+  /** `undefined` if no message has a key, and no handler or callback has passed them on. */
   static of(context: LaneContext, batch: Batch): KeyTurn | undefined {
+    const { store, settings, failures } = context;
     const names: string[] = [];
     for (const item of batch) if (item.message.key !== undefined) names.push(nameOf(context, item));
-    if (names.length === 0) return undefined;
-    return new KeyTurn(context, names.length === 1 ? names : [...new Set(names)], batch);
-  }
-
-  /** The turn of the handler or callback that is calling the inbox now. */
-  static get calling(): KeyTurn | undefined {
-    return callingTurn() as KeyTurn | undefined;
+    const callers = batch[0]!.caller?.turn.chain ?? none;
+    if (names.length === 0 && callers.length === 0) return undefined;
+    const holder = batch.length === 1 ? KeyTurn.holderOf(context, batch[0]!) : undefined;
+    const borrows = holder !== undefined && holder.#borrowers?.has(batch[0]!) === true;
+    // Inside a shared transaction, the call would miss what other messages have done to its key. That transaction gives way at once.
+    const isShared = borrows && holder.#state === "open" && holder.#batch.length > 1;
+    const lends = borrows && !isShared;
+    const owner = lends ? holder : (store.driver.pool ?? store.driver);
+    let seats = seatsOf.get(owner);
+    if (seats === undefined) seatsOf.set(owner, (seats = new Map() as Seats));
+    const turn = new KeyTurn(names.length === 1 ? names : [...new Set(names)], batch, seats);
+    let waitMs = failures.keepsMessages ? shortWaitMs : settings.handlerTimeoutMs;
+    if (callers.length > 0) {
+      turn.#callers = callers;
+      if (lends) turn.#lender = callers.find((one) => one.#state === "open" && one.#names[0] === names[0]);
+      else turn.#suspects = callers.filter((one) => one.#state === "open");
+      // A cycle of keys has a call whose key sorts before that of its caller. That one gives way first.
+      const isFirst = turn.#suspects.some((one) => one.#names.some((held) => held > names[0]!));
+      if (turn.#suspects.length > 0) waitMs = isFirst ? shortWaitMs : 2 * shortWaitMs;
+    }
+    turn.#deadline = performance.now() + (isShared ? 0 : waitMs);
+    return turn;
   }
 
   /** Runs handlers or callbacks on behalf of a turn. */
-  static during<T>(given: KeyTurn | undefined, work: () => T): T {
-    const turn = given !== undefined && given.#state === "ended" ? KeyTurn.#chainOf(given)[0] : given;
+  static during<T>(turn: KeyTurn | undefined, work: () => T): T {
     if (turn !== undefined) followed.add(turn);
     return inTurn(turn, work);
   }
 
-  /** Whether the message comes from a handler or callback that has its key. */
-  static isInside(context: LaneContext, item: Item): boolean {
-    if (item.caller === undefined || item.message.key === undefined) return false;
+  /** The nearest handler or callback that has led to this message and has its key. */
+  static holderOf(context: LaneContext, item: Item): KeyTurn | undefined {
+    if (item.caller === undefined || item.message.key === undefined) return undefined;
     const name = nameOf(context, item);
-    return KeyTurn.#chainOf(item.caller).some((turn) => turn.#names.includes(name));
+    return item.caller.turn.chain.find((turn) => turn.#names.includes(name));
   }
 
-  /** The first of this turn and its callers to have a message with one of these keys. */
-  holderOf(keys: readonly unknown[]): KeyTurn | undefined {
-    return KeyTurn.#chainOf(this).findLast((turn) =>
-      turn.#batch.some(({ message: { key } }) => key !== undefined && keys.includes(key)),
-    );
+  /** This turn and its callers, without those that have ended. */
+  get chain(): readonly KeyTurn[] {
+    return [this, ...this.#callers].filter((turn) => turn.#state !== "ended");
+  }
+
+  /** The messages of its transaction, until it ends. */
+  get batch(): Batch {
+    return this.#batch;
   }
 
   /** The names of the locks that the transaction needs. */
   get locks(): readonly string[] {
-    return this.#lender === undefined ? this.#names : [];
+    return this.#lender === undefined ? this.#names : none;
   }
 
   /** How much longer it may wait, in whole milliseconds. */
@@ -114,29 +126,38 @@ export class KeyTurn {
   take(): boolean {
     for (const name of this.#names) if (this.#seats.has(name)) return false;
     for (const name of this.#names) this.#seats.set(name, undefined);
-    this.#open();
+    this.#state = "open";
     return true;
   }
 
   /** Waits for the key of a single message, after `take` has failed. Resolves with false if the time is over. */
   async wait(log: Log): Promise<boolean> {
-    const waiting = this.#seats.get(this.#names[0]!) ?? new Map<KeyTurn, () => void>();
-    this.#seats.set(this.#names[0]!, waiting);
+    const name = this.#names[0]!;
+    const waiting = this.#seats.get(name) ?? new Map<KeyTurn, () => void>();
+    this.#seats.set(name, waiting);
     const handedOver = new Promise<void>((resolve) => waiting.set(this, resolve));
-    if (this.#callbacks.length > 0 && !(await within(handedOver, Math.min(shortWaitMs, this.leftMs))))
-      for (const caller of this.#callbacks) {
-        if (!waiting.has(this) || !caller.#holdsUp(this.#names[0]!, new Set())) continue;
+    if (this.#callbacks.length > 0 && !(await within(handedOver, Math.min(shortWaitMs, this.leftMs)))) {
+      const inTheWay = this.#callbacks.findLast((caller) => caller.#holdsUp(name, new Set()));
+      if (inTheWay !== undefined) {
         log.warnOnce(callbackCycle);
-        caller.end();
+        const turns = this.#callbacks.filter((one) =>
+          one.#names.some((held) => inTheWay.#names.includes(held)),
+        );
+        // So that the other calls of the cycle do not find it too.
+        for (const turn of turns) turn.#mustGiveWay = true;
+        void Promise.all(turns.map((turn) => turn.lend(none))).then(() =>
+          turns.forEach((turn) => turn.end()),
+        );
       }
+    }
     await within(handedOver, this.leftMs);
     return !waiting.delete(this);
   }
 
   /** The callers that are running their callbacks. None if a handler is among the callers, because that one can give way. */
   get #callbacks(): readonly KeyTurn[] {
-    if (this.#callers.some((turn) => turn.#state === "open")) return [];
-    return this.#callers.filter((turn) => turn.#state === "closing");
+    if (this.#callers.some((turn) => turn.#state === "open")) return none;
+    return this.#callers.filter((turn) => turn.#state !== "ended" && !turn.#mustGiveWay);
   }
 
   /** Whether a callback that has this key waits for this turn, through calls of the inbox. */
@@ -149,6 +170,12 @@ export class KeyTurn {
       .some((turn) => turn.#names.includes(name) || turn.#holdsUp(name, seen));
   }
 
+  /** Resolves when these messages may borrow its key. The remaining callbacks run first, because the next handler relies on them. */
+  async lend(items: Batch): Promise<void> {
+    await this.skipCallback?.();
+    for (const item of items) (this.#borrowers ??= new Set()).add(item);
+  }
+
   /**
    * Called when the wait was in vain: the calling handlers must give way and run again. Returns true if the message should wait again,
    * because the one that made the call is committed or over, and so will not repeat it.
@@ -159,7 +186,7 @@ export class KeyTurn {
       turn.#mustGiveWay = true;
       turn.interrupt?.(turn.conflict!);
     }
-    return this.#suspects.length > 0 && this.#batch[0]!.caller!.#state !== "open";
+    return this.#suspects.length > 0 && this.#batch[0]!.caller!.turn.#state !== "open";
   }
 
   /** Why the transaction must begin again, whatever its handlers did. */
@@ -175,8 +202,27 @@ export class KeyTurn {
   close(): void {
     const { conflict } = this;
     if (conflict !== undefined) throw conflict;
-    this.#lender = undefined;
+    this.#lender = this.#borrowers = undefined;
     this.#state = "closing";
+  }
+
+  /** Ends after the commit, but leaves the keys of these messages to one turn each, for their callbacks. No two may have one key. */
+  divide(context: LaneContext, items: Batch): readonly KeyTurn[] {
+    const parts = items.map((item) => {
+      const part = new KeyTurn(
+        item.message.key === undefined ? none : [nameOf(context, item)],
+        this.#batch,
+        this.#seats,
+      );
+      part.#callers = this.#callers;
+      part.#state = "closing";
+      followed.add(part);
+      return part;
+    });
+    const kept = new Set(parts.map((part) => part.#names[0]));
+    this.#names = this.#names.filter((name) => !kept.has(name));
+    this.end();
+    return parts;
   }
 
   /** Calls `listener` after the keys are passed on. */
@@ -189,9 +235,9 @@ export class KeyTurn {
     if (this.#state === "new" || this.#state === "ended") return;
     this.#state = "ended";
     // Calls may start each other without end, so those that have ended are forgotten.
-    this.#callers = this.#callers.filter((turn) => turn.#state !== "ended");
-    this.#suspects = [];
-    this.#lender = undefined;
+    if (this.#callers.length > 0) this.#callers = this.chain;
+    this.#batch = this.#suspects = none;
+    this.#lender = this.#borrowers = undefined;
     for (const name of this.#names) {
       const waiting = this.#seats.get(name);
       const next = waiting?.entries().next().value;
@@ -199,24 +245,12 @@ export class KeyTurn {
       else {
         const [turn, handOver] = next;
         waiting!.delete(turn);
-        turn.#open();
+        turn.#state = "open";
         handOver();
       }
     }
     if (followed.delete(this) && followed.size === 0) restScope();
     this.#onEnd?.forEach((listener) => listener());
-  }
-
-  #open(): void {
-    this.#lender = this.#callers.find(
-      (turn) => turn.#state === "open" && turn.#batch.length === 1 && turn.#names.includes(this.#names[0]!),
-    );
-    this.#state = "open";
-  }
-
-  /** A turn and its callers, without those that have ended. */
-  static #chainOf(first: KeyTurn | undefined): readonly KeyTurn[] {
-    return first === undefined ? [] : [first, ...first.#callers].filter((turn) => turn.#state !== "ended");
   }
 }
 

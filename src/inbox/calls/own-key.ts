@@ -1,49 +1,81 @@
-import { KeyTurn } from "../attempt/key-turn.ts";
-import type { Given, Inbox } from "../inbox.ts";
-import { receive } from "./receive.ts";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { within } from "../../util/within.ts";
+import { KeyTurn, shortWaitMs } from "../attempt/key-turn.ts";
+import type { Item } from "../item.ts";
+import type { LaneContext } from "../lane-context.ts";
+import type { NestedCall } from "./nested-call.ts";
 
-/** A promise that tells when someone asks for its value. `await` calls the `then` of a subclass. */
-class Noticing<T> extends Promise<T> {
-  onAwait: (() => void) | undefined;
+const unseenWait =
+  "A handler or callback has passed on a message with its own key and has not ended since. The inbox cannot see it awaiting that call, " +
+  "but runs the message now, so the two may overlap. Await the call with a native await, or use accept or the outbox.";
 
-  override then<A = T, B = never>(
-    onValue?: ((value: T) => A | PromiseLike<A>) | null,
-    onError?: ((error: unknown) => B | PromiseLike<B>) | null,
-  ): Promise<A | B> {
-    const next = super.then(onValue, onError) as Noticing<A | B>;
-    // A `catch` alone does not wait, but someone may await its result.
-    if (typeof onValue === "function") this.onAwait?.();
-    else next.onAwait = this.onAwait;
-    return next;
+interface Held {
+  readonly context: LaneContext;
+  readonly item: Item;
+  readonly start: () => void;
+  readonly since: number;
+}
+
+/** The messages that each turn holds back, in order. */
+const heldBy = new WeakMap<KeyTurn, Set<Held>>();
+
+/** The turns that have lent their key without being seen to wait. They pay for that wait once. */
+const unseen = new WeakSet<KeyTurn>();
+
+/**
+ * Holds a message back while a handler or callback that led to it has its key. If that one awaits the message, it would wait for itself,
+ * so it lends its key.
+ */
+export function whenKeyIsDue(context: LaneContext, item: Item, start: () => void): void {
+  const holder = KeyTurn.holderOf(context, item);
+  if (holder === undefined) return start();
+  const one = { context, item, start, since: performance.now() };
+  if (heldBy.get(holder)?.add(one) === undefined) void hold(holder, new Set([one]));
+}
+
+async function hold(holder: KeyTurn, held: Set<Held>): Promise<void> {
+  heldBy.set(holder, held);
+  const ended = new Promise<void>((resolve) => holder.onEnd(resolve));
+  void ended.then(() => {
+    // A caller further up may have the key too.
+    for (const { context, item, start } of held) whenKeyIsDue(context, item, start);
+    held.clear();
+  });
+  for (let pauseMs = 1; held.size > 0; pauseMs = Math.min(2 * pauseMs, 16)) {
+    for (const { item } of held) for (const call of callsUpTo(holder, item)) call.look?.();
+    await nextTurn();
+    const borrowers: Held[] = [];
+    for (const one of held) {
+      const step = stepOf(holder, one);
+      if (step !== "hold") held.delete(one);
+      if (step === "queue") one.start();
+      if (step === "lend") borrowers.push(one);
+    }
+    if (borrowers.length > 0)
+      void holder
+        .lend(borrowers.map(({ item }) => item))
+        .then(() => borrowers.forEach(({ start }) => start()));
+    if (held.size > 0) await within(ended, pauseMs);
   }
+  heldBy.delete(holder);
 }
 
-/** Starts a call that has the key of the calling handler when it is awaited, or else after that handler. Other calls start at once. */
-function whenDue<Messages extends Given | readonly Given[], T>(
-  given: Messages,
-  call: (messages: Messages) => Promise<T>,
-): Promise<T> {
-  const caller = KeyTurn.calling;
-  const holder = caller?.holderOf([given].flat().map((one) => (one as { key?: unknown } | undefined)?.key));
-  if (holder === undefined) return call(given);
-  let start!: () => void;
-  const due = new Promise<void>((resolve) => (start = resolve));
-  const answer = new Noticing<T>((resolve) => {
-    // The caller may change its object before the call starts.
-    const read = (Array.isArray(given) ? given.map(receive) : receive(given as Given)) as Messages;
-    resolve(due.then(() => KeyTurn.during(caller, () => call(read))));
-  });
-  answer.onAwait = start;
-  holder.onEnd(start);
-  return answer;
+function stepOf(holder: KeyTurn, { context: { settings }, item, since }: Held): "hold" | "lend" | "queue" {
+  const calls = callsUpTo(holder, item);
+  if (calls.every((call) => call.isAwaited)) return "lend";
+  const heldMs = performance.now() - since;
+  // The holder is not waiting for it, but a handler between them may be, and that one must be able to give way.
+  if (calls.some((call) => call.isDropped))
+    return calls[0]!.isDropped || heldMs < shortWaitMs ? "hold" : "queue";
+  if (heldMs >= Math.min(settings.limits.unseenAwaitMs, settings.handlerTimeoutMs / 2)) {
+    settings.log.repeated("warn", "own key", unseenWait);
+    unseen.add(holder);
+  }
+  return unseen.has(holder) ? "lend" : "hold";
 }
 
-/** Keeps a call that a handler makes with its own key, and does not await, from running beside that handler. */
-export function deferOwnKeys(inbox: Inbox): Inbox {
-  const calls = { ...inbox };
-  return Object.assign<Inbox, Pick<Inbox, "process" | "processBatch">>(inbox, {
-    process: (message, handler, options) => whenDue(message, (read) => calls.process(read, handler, options)),
-    processBatch: (messages, handler, options) =>
-      whenDue(messages, (read) => calls.processBatch(read, handler, options)),
-  });
+/** The calls that lead from the holder to the message, the last one first. */
+function callsUpTo(holder: KeyTurn, { caller }: Item): readonly NestedCall[] {
+  const { chain } = caller!.turn;
+  return [caller!, ...chain.slice(0, chain.indexOf(holder)).flatMap(({ batch }) => batch[0]!.caller ?? [])];
 }

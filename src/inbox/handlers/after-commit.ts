@@ -2,7 +2,9 @@ import { InboxError } from "../../errors.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import { showValue } from "../../message/show-value.ts";
 import { outsideHandlers } from "../../orm/handler-scope.ts";
-import type { Item } from "../item.ts";
+import { markWaiter } from "../../util/awaited.ts";
+import { KeyTurn } from "../attempt/key-turn.ts";
+import { keyOf, type Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { waitForHandler } from "./wait-for-handler.ts";
 
@@ -26,22 +28,78 @@ export function commitCallback(
 }
 
 /**
- * Calls the callbacks of a transaction, one after another. Call it only after the server has confirmed the commit. Once they
- * have taken `handlerTimeoutMs` together, or the process must stop, the rest are started without waiting. Never rejects.
+ * Calls the callbacks of a transaction, one after another. Call it only after the server has confirmed the commit. Once
+ * they have taken `handlerTimeoutMs` together, or the process must stop, the rest are started without waiting. Never rejects.
  */
 export async function runAfterCommit(
   context: LaneContext,
   callbacks: readonly CommitCallback[],
+  turn: KeyTurn | undefined,
 ): Promise<void> {
   // A replay that stores no effects must not repeat those of callbacks either.
   if (context.settings.outbox.gate !== undefined) return;
-  const timedOut = await waitForHandler(context, async (over) => {
-    for (const callback of callbacks) await Promise.race([runOne(context, callback), over]);
-  });
+  const timedOut = await waitForHandler(context, (over) =>
+    turn !== undefined && turn.batch.length > 1 && callbacks[0]!.item !== undefined
+      ? runByKey(context, callbacks, { turn, over })
+      : runInOrder(context, callbacks, { turn, over }),
+  );
   if (!timedOut) return;
   const { settings, name } = context;
   const text = `The afterCommit callbacks of consumer ${showValue(name.consumer)} took longer than ${settings.handlerTimeoutMs} ms. The inbox no longer waits for them.`;
   settings.log.repeated("warn", "slow afterCommit", text);
+}
+
+/**
+ * Ends a shared turn key by key, as own transactions would end. A callback that calls the inbox may need a later key, so the callbacks of
+ * the other keys do not wait for it.
+ */
+async function runByKey(
+  context: LaneContext,
+  callbacks: readonly CommitCallback[],
+  { turn, over }: { readonly turn: KeyTurn; readonly over: Promise<void> },
+): Promise<void> {
+  const byKey = new Map<string | Item, CommitCallback[]>();
+  for (const callback of callbacks) {
+    const key = keyOf(callback.item!) ?? callback.item!;
+    if (byKey.get(key)?.push(callback) === undefined) byKey.set(key, [callback]);
+  }
+  const lists = [...byKey.values()];
+  const parts = turn.divide(
+    context,
+    lists.map((list) => list[0]!.item!),
+  );
+  const running: Promise<void>[] = [];
+  for (const [at, part] of parts.entries())
+    await new Promise<void>((goOn) => {
+      part.onCall = goOn;
+      running.push(runInOrder(context, lists[at]!, { turn: part, over }).then(() => (part.end(), goOn())));
+    });
+  await Promise.all(running);
+}
+
+/** Resolves when all callbacks have ended, also those that were skipped because they wait for a call that needs the turn's key. */
+async function runInOrder(
+  context: LaneContext,
+  callbacks: readonly CommitCallback[],
+  { turn, over }: { readonly turn: KeyTurn | undefined; readonly over: Promise<void> },
+): Promise<void> {
+  const skipped: Promise<void>[] = [];
+  const afterLast: (() => void)[] = [];
+  for (const callback of callbacks)
+    await new Promise<void>((goOn) => {
+      const running = KeyTurn.during(turn, () => runOne(context, callback));
+      void running.then(goOn);
+      void over.then(goOn);
+      if (turn === undefined) return;
+      turn.skipCallback = () => {
+        skipped.push(running);
+        goOn();
+        return new Promise((resolve) => afterLast.push(resolve));
+      };
+    });
+  if (turn !== undefined) turn.skipCallback = undefined;
+  for (const resolve of afterLast) resolve();
+  if (skipped.length > 0) await Promise.race([Promise.all(skipped), over]);
 }
 
 async function runOne({ settings, name }: LaneContext, { call, item }: CommitCallback): Promise<void> {
@@ -53,3 +111,4 @@ async function runOne({ settings, name }: LaneContext, { call, item }: CommitCal
     settings.log.repeated("error", "afterCommit", text);
   }
 }
+markWaiter(runOne);

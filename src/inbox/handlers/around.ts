@@ -1,6 +1,7 @@
 import { ignore, InboxError } from "../../errors.ts";
 import type { Message } from "../../message/message.ts";
 import { refuseOption } from "../../message/refuse-option.ts";
+import { markWaiter } from "../../util/awaited.ts";
 import { isQuarantine, isRetryIn, type HandlerContext } from "../handler.ts";
 
 /** What `around` gets: the handler's context, and its messages. */
@@ -34,12 +35,8 @@ export async function callAround(
   let handled: Promise<unknown> | undefined;
   let calls = 0;
   let ended = false;
-  const run = async (): Promise<unknown> => {
-    if (++calls > 1 || ended) throw notOnce();
-    return await handler();
-  };
   const next = (): Promise<unknown> => {
-    const result = run();
+    const result = ++calls > 1 || ended ? Promise.reject(notOnce()) : runHandler(handler);
     result.catch(ignore);
     handled ??= result;
     return result;
@@ -53,6 +50,9 @@ export async function callAround(
   if (calls !== 1) throw notOnce();
   return handled;
 }
+
+const runHandler = async (handler: () => unknown): Promise<unknown> => await handler();
+markWaiter(runHandler);
 
 const notOnce = (): InboxError =>
   new InboxError("invalid-handler", "around must call next() once before it ends, and return its promise.");

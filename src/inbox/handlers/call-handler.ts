@@ -7,6 +7,7 @@ import type { SealedOutbox } from "./handler-outbox.ts";
 import { isQuarantine, isRetryIn, statementsOf, type HandlerContext } from "../handler.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
+import { markWaiter } from "../../util/awaited.ts";
 import { controlIn, endsTransaction } from "../../util/sql-text/transaction-control.ts";
 import { commitCallback } from "./after-commit.ts";
 import { Blame } from "../failure/blame.ts";
@@ -121,6 +122,8 @@ export async function callHandler<Subject>(
   }
   return undefined;
 }
+
+markWaiter(callHandler);
 
 const nextTick = (resolve: (value: void) => void): void => process.nextTick(resolve);
 

@@ -328,6 +328,25 @@ describe("a handler that calls the inbox with its own key", () => {
     assert.deepEqual(seen, ["outer", "awaited", "awaited", "outer", "a", "a", "a too", "a too"]);
   });
 
+  const around: TestInboxOptions["around"] = async (_, next) => await next();
+  for (const options of [{}, { around }])
+    test(`is told apart from a helper that awaits the call${"around" in options ? ", inside around" : ""}`, async (t) => {
+      const limits = { unseenAwaitMs: 600_000 };
+      const { inbox } = await testInbox(t, { ...options, limits, handlerTimeoutMs: 600_000 });
+      const seen: string[] = [];
+      const helper = async (id: string): Promise<unknown> => await inbox.process(keyed(id), noting(seen));
+      const calls: Promise<unknown>[] = [];
+      const calling = async (): Promise<void> => {
+        calls.push(helper("helper"), inbox.process(keyed("then"), noting(seen)).then(nothing));
+        calls.push(inbox.process(keyed("between", "other"), () => helper("last")));
+        await helper("awaited");
+      };
+      await inbox.process(keyed("outer"), noting(seen, calling));
+      await Promise.all(calls);
+      assert.deepEqual(seen.slice(0, 4), ["outer", "awaited", "awaited", "outer"]);
+      assert.equal(seen.length, 10);
+    });
+
   test("may reuse the object of a call that it does not await", async (t) => {
     const { inbox } = await testInbox(t);
     const calls: Promise<Processed>[] = [];
@@ -338,8 +357,8 @@ describe("a handler that calls the inbox with its own key", () => {
     assert.deepEqual(outcomes(await Promise.all(calls)), ["applied", "applied", "applied"]);
   });
 
-  test("may end during a call that other code awaits, which then runs again with the key", async (t) => {
-    const { inbox, pool } = await testInbox(t);
+  test("may end during a call that it seemed to await, which then runs again with the key", async (t) => {
+    const { inbox, pool, logged } = await testInbox(t, { limits: { unseenAwaitMs: 10 } });
     await pool.query("insert into account (id) values (1)");
     const [read, committed] = [gate(), gate()];
     const add =
@@ -359,6 +378,7 @@ describe("a handler that calls the inbox with its own key", () => {
     committed.open();
     assert.equal(await inner, "applied");
     assert.deepEqual((await pool.query("select balance::int from account")).rows, [{ balance: 110 }]);
+    assert.equal(logged.filter((line) => line.includes("cannot see it awaiting")).length, 1);
   });
 
   test("gets busy for its own message", async (t) => {
@@ -370,6 +390,25 @@ describe("a handler that calls the inbox with its own key", () => {
     assert.equal(result, "busy");
   });
 });
+
+for (const transactions of ["own", "shared"] as const)
+  test(`in ${transactions} transactions, a callback's call runs after the other callbacks of its key`, async (t) => {
+    const { inbox } = await testInbox(t, { transactions, lanes: 1, limits: { slowStart: false } });
+    const cache = new Map<string | undefined, number>();
+    const add: MessageHandler = ({ id, key }, { afterCommit }) => {
+      const balance = (cache.get(key) ?? 0) + 1;
+      if (id === "to itself") afterCommit(() => inbox.process(keyed("bonus", key), add));
+      afterCommit(async () => {
+        if (/^[0-2]$/.test(id)) await inbox.process(keyed(`from ${id}`, String(Number(id) + 1)), add);
+        cache.set(key, balance);
+      });
+    };
+    await inbox.processBatch(
+      [keyed("0", "0"), keyed("1", "1"), keyed("2", "2"), keyed("to itself", "3")],
+      add,
+    );
+    assert.deepEqual(Object.fromEntries(cache), { 0: 1, 1: 2, 2: 2, 3: 3 });
+  });
 
 describe("two handlers that call the inbox with each other's key", { concurrency: true }, () => {
   for (const [where, from] of [

@@ -1,0 +1,77 @@
+import { callingTurn, inTurn } from "../../orm/handler-scope.ts";
+import { isAwaited } from "../../util/awaited.ts";
+import { KeyTurn } from "../attempt/key-turn.ts";
+import type { Given, Inbox } from "../inbox.ts";
+import type { CallOptions } from "../routing/known-handlers.ts";
+
+/** A promise that tells when someone asks for its value. `await` calls the `then` of a subclass. */
+class Noticing<T> extends Promise<T> {
+  call: NestedCall | undefined;
+
+  override then<A = T, B = never>(
+    onValue?: ((value: T) => A | PromiseLike<A>) | null,
+    onError?: ((error: unknown) => B | PromiseLike<B>) | null,
+  ): Promise<A | B> {
+    const next = super.then(onValue, onError) as Noticing<A | B>;
+    if (typeof onValue !== "function") next.call = this.call;
+    else if (this.call !== undefined) this.call.isDropped = false;
+    return next;
+  }
+}
+
+/** A call of the inbox that a handler or callback has made. */
+export class NestedCall {
+  /** The turn of that handler or callback. */
+  readonly turn: KeyTurn;
+  /** Nothing has asked for its answer, so nothing is waiting for it. */
+  isDropped = true;
+  /** The handler or callback was seen waiting for it. */
+  isAwaited = false;
+  /** Updates `isAwaited` before the next tick. */
+  look: (() => void) | undefined;
+
+  private constructor(turn: KeyTurn) {
+    this.turn = turn;
+  }
+
+  /** The call that the current code works for. */
+  static get current(): NestedCall | undefined {
+    const scope = callingTurn();
+    return scope instanceof NestedCall ? scope : undefined;
+  }
+
+  /** Makes a call, and watches it if it is nested. */
+  static around<T>(work: () => Promise<T>): Promise<T> {
+    const scope = callingTurn();
+    const turn = scope instanceof NestedCall ? scope.turn : scope;
+    if (!(turn instanceof KeyTurn) || turn.chain.length === 0) return inTurn(undefined, work);
+    turn.onCall?.();
+    const call = new NestedCall(turn);
+    const answer = new Noticing<T>((resolve) => resolve(call.#watch(inTurn(call, work))));
+    answer.call = call;
+    return answer;
+  }
+
+  async #watch<T>(answer: Promise<T>): Promise<T> {
+    let isOver = false;
+    const end = (): void => ((isOver = true), this.look?.());
+    answer.then(end, end);
+    for (;;) {
+      await new Promise<void>((resolve) => (this.look = resolve));
+      if (isOver) return answer;
+      this.isAwaited ||= isAwaited();
+    }
+  }
+}
+
+/** Lets the inbox know which calls come from its handlers and callbacks. */
+export function watchNestedCalls(inbox: Inbox): Inbox {
+  const calls = { ...inbox };
+  return Object.assign<Inbox, Pick<Inbox, "process" | "processBatch" | "accept">>(inbox, {
+    process: (message, handler, options) => NestedCall.around(() => calls.process(message, handler, options)),
+    processBatch: (messages, handler, options) =>
+      NestedCall.around(() => calls.processBatch(messages, handler, options)),
+    accept: ((given: Given, options: CallOptions) =>
+      NestedCall.around(() => calls.accept(given, options))) as Inbox["accept"],
+  });
+}
