@@ -1,7 +1,7 @@
 import type { QuarantineRow } from "transactional-inbox";
 import type { Random } from "../../../../examples/demo/random.ts";
 import { checkQuarantined } from "../check/decisions.ts";
-import { consumer, type EffectBody } from "../protocol.ts";
+import { consumer, type Body, type EffectBody } from "../protocol.ts";
 import { effectName, type Sent } from "./journal.ts";
 import type { World } from "./world.ts";
 
@@ -92,16 +92,18 @@ function choose({ row, message }: Entry, random: Random, lastWord: boolean): Cho
   return !lastWord && random.chance(0.2) ? "retry" : random.pick(["repair", "discard"] as const);
 }
 
+const repairedAmount = ({ amount }: Body): number => amount + 1_000;
+
+/** How the operator repairs a message. */
+export const repairOf = (body: Body): { readonly payload: string } => ({
+  payload: JSON.stringify({ ...body, nature: "sound", amount: repairedAmount(body) }),
+});
+
 async function carryOut(world: World, { schema, row, message, effect }: Entry, kind: Choice): Promise<void> {
   const admin = world.admin(schema);
   if (kind === "repair") {
-    const amount = message!.body.amount + 1_000;
-    await admin.repair(
-      row.id,
-      { payload: JSON.stringify({ ...message!.body, nature: "sound", amount }) },
-      decider,
-    );
-    message!.decision = { kind, amount };
+    await admin.repair(row.id, repairOf(message!.body), decider);
+    message!.decision = { kind, amount: repairedAmount(message!.body) };
     return;
   }
   await admin.decide(kind, row.id, decider);

@@ -1,12 +1,12 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { ReplayPolicy, ReplaySource } from "transactional-inbox/replay";
+import type { ReplayOptions, ReplayPolicy, ReplaySource } from "transactional-inbox/replay";
 import type { Random } from "../../../../examples/demo/random.ts";
 import { checkReplay } from "../check/decisions.ts";
 import { consumer } from "../protocol.ts";
 import { aroundOf, formatOf, handlerOf } from "../service/application.ts";
 import type { Sent } from "./journal.ts";
-import { decider } from "./operator.ts";
+import { decider, repairOf } from "./operator.ts";
 import type { World } from "./world.ts";
 
 /** Replays the history so far under one of the three policies, while the service goes on, and checks what the replay booked. */
@@ -34,14 +34,25 @@ export async function replayHistory(world: World, random: Random): Promise<strin
   );
   const log = (text: unknown): void => void journal.note(`the replay logs: ${String(text)}`, "log");
   const logger = { error: log, warn: log, info: () => undefined, debug: () => undefined };
-  const running = product.replay.replay({
+  const options = {
     store,
     source,
     policy: policies[kind],
-    handler: handler,
+    handler,
     inbox: { logger, ...aroundOf(setup) },
     ...decider,
-  });
+  };
+  const counts = [await replayOnce(world, options)];
+  while (await repairAgain(world, kind === "projection" ? `${title}@1` : title))
+    counts.push(await replayOnce(world, options));
+
+  checkReplay(journal, { by, kind, messages, before, after: await database.bookings() });
+  return `${by}, from ${fromArchive ? "the archive" : "a file"}: ${counts.join(", then ")}`;
+}
+
+/** Resolves with its counts. */
+async function replayOnce(world: World, options: ReplayOptions): Promise<string> {
+  const running = world.release.product.replay.replay(options);
   let ended: unknown;
   running.finished.then(
     (report) => (ended = report.ended),
@@ -54,10 +65,24 @@ export async function replayHistory(world: World, random: Random): Promise<strin
   } finally {
     if (ended === undefined) await running.stop();
   }
-  if (ended !== "done") journal.violate("a replay ends", `${title}: ${String(ended)}`);
+  if (ended !== "done") world.journal.violate("a replay ends", String(ended));
+  return JSON.stringify(running.counts());
+}
 
-  checkReplay(journal, { by, kind, messages, before, after: await database.bookings() });
-  return `${by}, from ${fromArchive ? "the archive" : "a file"}: ${JSON.stringify(running.counts())}`;
+/** docs/replay.md: a repaired message goes to the replay's quarantine, and its key waits. Resolves with whether there was one. */
+async function repairAgain(world: World, name: string): Promise<boolean> {
+  const { journal } = world;
+  const entries = await world.admin().listQuarantine({ consumer: name, status: "open", limit: 1_000 });
+  for (const { id, messageId, error } of entries) {
+    const { body, decision } = journal.originals().find(({ body }) => body.id === messageId)!;
+    if (decision?.kind !== "repair") {
+      journal.violate("only what was repaired goes to the quarantine of a replay", error, messageId);
+      return false;
+    }
+    journal.note(`operator: repair ${body.id} for ${name}`, body.id);
+    await world.admin().repair(id, repairOf(body), decider);
+  }
+  return entries.length > 0;
 }
 
 interface History {
