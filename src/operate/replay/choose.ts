@@ -3,7 +3,12 @@ import { identityDigest } from "../../message/identity.ts";
 import type { Message } from "../../message/message.ts";
 import { hasPayload } from "../../message/same-payload.ts";
 import type { StoreCore } from "../../store/connection.ts";
-import { findDecided, lineageOf, type Decided } from "../../store/replay/find-decisions.ts";
+import {
+  findDecided,
+  findRepairedWaiting,
+  lineageOf,
+  type Decided,
+} from "../../store/replay/find-decisions.ts";
 import { findRecordsOf, type LedgerRecord } from "../../store/replay/find-records.ts";
 import type { ReplayTarget } from "./policy.ts";
 
@@ -58,6 +63,15 @@ export async function chooserFor(store: StoreCore, target: ReplayTarget): Promis
     return messages.map((message) => choices.get(message) ?? "take");
   };
 }
+
+/** The digests of repaired messages that an earlier run has stored, such as behind another one of their key. They are not chosen again. */
+export const repairedBefore = async (
+  store: StoreCore,
+  { kind, of, consumer }: ReplayTarget,
+): Promise<readonly string[]> =>
+  kind === "compensate" || of === undefined
+    ? []
+    : findRepairedWaiting(store, consumer, await lineageOf(store, of));
 
 /** The choices for those messages that a consumer knows. */
 async function choicesBy(

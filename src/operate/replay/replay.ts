@@ -17,7 +17,7 @@ import { loadBookmark, saveBookmark } from "../../store/sources/bookmark.ts";
 import type { Store } from "../../store/store.ts";
 import { wholeNumber } from "../../options/whole-number.ts";
 import { checkedDecider } from "../decider.ts";
-import { chooserFor, type Choice, type SkipReason } from "./choose.ts";
+import { chooserFor, repairedBefore, type Choice, type SkipReason } from "./choose.ts";
 import { chosenSource } from "./chosen-source.ts";
 import {
   guardEffects,
@@ -157,6 +157,7 @@ export function replay(options: ReplayOptions): Replay {
 
   async function runToEnd(resumes: boolean, guard: EffectGuard | undefined): Promise<void> {
     const choose = await chooserFor(store, target);
+    for (const digest of await repairedBefore(store, target)) repaired.add(digest);
     const opened = await source.open({
       consumer: target.consumer,
       resumes,

@@ -1,5 +1,5 @@
 import type { Fingerprint } from "../../message/fingerprint.ts";
-import { hexArray } from "../array.ts";
+import { hexArray, textArray } from "../array.ts";
 import { query, type StoreCore } from "../connection.ts";
 
 /** What people have decided about a message of a consumer. */
@@ -49,4 +49,26 @@ export async function lineageOf(store: StoreCore, consumer: string): Promise<rea
   for (const one of lineage)
     for (const row of await query<{ consumer: string }>(store, originalSql, [one])) lineage.add(row.consumer);
   return [...lineage];
+}
+
+/** By the indexes of each state, and `quarantine_digest`. Payloads that cannot be compared count as the same. */
+const repairedWaitingSql = `
+select replace(w.digest::text, '-', '') as digest from inbox.waiting w
+ where w.queue = $1::text and (w.state = 'ready' or w.state = 'scheduled' or w.state = 'behind')
+   and exists (select from unnest($2::text::text[]) as o (consumer)
+                 join inbox.quarantine q on q.digest = inbox.digest_of(o.consumer, w.tenant, w.producer, w.message_id)
+                where q.status = 'repaired' and (q.fingerprint = w.fingerprint or q.fingerprint_mode <> w.fingerprint_mode))
+   and not exists (select from inbox.quarantine q where q.digest = w.digest or q.repaired_digest = w.digest)`;
+
+/** The digests of the waiting messages of `consumer` that were repaired for one of `originals`, and have no decision of their own. */
+export async function findRepairedWaiting(
+  store: StoreCore,
+  consumer: string,
+  originals: readonly string[],
+): Promise<readonly string[]> {
+  const rows = await query<{ readonly digest: string }>(store, repairedWaitingSql, [
+    consumer,
+    textArray(originals),
+  ]);
+  return rows.map(({ digest }) => digest);
 }

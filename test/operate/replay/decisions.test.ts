@@ -50,6 +50,28 @@ test("a projection leaves out what was discarded, and waits for a decision about
   assert.deepEqual(amounts, [5, 12, 5], "the decisions hold for the version after that, too");
 });
 
+test("a repaired message that waited behind another one is not applied as it arrived by the next run", async (t) => {
+  const { store, inbox, replay, lines } = await testReplay(t);
+  const admin = createAdmin({ store });
+  const typos = ["first", "second"].map((id) => ({ id, account: "a", amount: 120_000 }));
+  async function repairOpen(consumer: string): Promise<void> {
+    for (const { id, messageId } of await admin.listQuarantine({ consumer, status: "open" }))
+      await admin.repair(id, { payload: lineOf({ id: messageId!, account: "a", amount: 12 }) }, why);
+  }
+  await inbox.processBatch(typos.map(messageOf), () => quarantine("too much"));
+  await repairOpen("accounting");
+  await inbox.work(() => [], { untilDrained: true }).finished;
+
+  const amounts: number[] = [];
+  const handler: MessageHandler = (one) => void amounts.push((one.json() as Payment).amount);
+  const policy = { kind: "rebuild", of: "accounting", consumer: "view" } as const;
+  for (const expected of [[], [12], [12, 12]]) {
+    await replay({ policy, source: lines("log.ndjson", typos), handler }).finished;
+    assert.deepEqual(amounts, expected);
+    await repairOpen("view");
+  }
+});
+
 test("a rebuild leaves out a discarded message whose entry is purged", async (t) => {
   const { pool, replay, lines, handler, amounts } = await decided(t);
   await pool.query(
