@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { doctor, type Store } from "../../src/index.ts";
+import { startReplay } from "../../src/store/replay/runs.ts";
 import { message, recordEffect, testInbox } from "../inbox/support.ts";
 
 const renames = async (store: Store): Promise<readonly string[]> =>
@@ -24,6 +25,21 @@ test("two consumers of one topic, and two producers that both count from 0, are 
   const other = inboxWith({ consumer: "mail" });
   for (const one of some()) for (const reader of [inbox, other]) await reader.process(one, recordEffect);
   await inbox.processBatch(some({ producer: "refunds", payload: "{}" }), recordEffect);
+  assert.deepEqual(await renames(store), []);
+});
+
+test("a consumer that catches up with its own rebuild is not a rename", async (t) => {
+  const { inbox, inboxWith, store } = await testInbox(t);
+  for (const reader of [inboxWith({ consumer: "view" }), inbox]) await reader.processBatch(some(), () => []);
+  assert.deepEqual(await renames(store), ['consumer "view" to "accounting"']);
+  const names = { consumer: "view", of: "accounting", source: "a file", by: "ann", why: "a test" };
+  await startReplay(store, {
+    ...names,
+    policy: "rebuild",
+    effects: "drop",
+    handlerVersion: "1",
+    rate: undefined,
+  });
   assert.deepEqual(await renames(store), []);
 });
 

@@ -8,13 +8,17 @@ export interface LikelyRename {
   readonly producer: string;
 }
 
-/** The names `o` and `n` differ in one part. The old consumer does not run any more, and the new one is not from a replay. */
+/**
+ * The names `o` and `n` differ in one part. The old consumer does not run any more, and is not a replay of the new one. The new one is
+ * not from a replay.
+ */
 const related = `(o.consumer = n.consumer) <> (o.producer = n.producer)
    and n.first > statement_timestamp() - interval '3 days'
    and (o.consumer = n.consumer
         or not exists (select from inbox.worker w
                         where w.queue = o.consumer and w.closed_at is null and w.lease_until > statement_timestamp())
-       and not exists (select from inbox.replay r where r.consumer = n.consumer))`;
+       and not exists (select from inbox.replay r
+                        where r.consumer = n.consumer or r.consumer = o.consumer and r.of_consumer = n.consumer))`;
 
 const names = `o.consumer as "oldConsumer", o.producer as "oldProducer", n.consumer, n.producer`;
 

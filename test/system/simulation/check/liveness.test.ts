@@ -70,10 +70,9 @@ test("the product must report a quarantine, a pause, a failing message and a des
 });
 
 test("a healthy system must report nothing", () => {
-  const { journal } = madeUp();
-  assert.equal(falseAlarm(journal, silence), undefined);
-  assert.match(falseAlarm(journal, finding("consumer-stopped"))!.detail, /consumer-stopped/);
-  assert.match(falseAlarm(journal, stuck({ consumer }))!.detail, /books is stuck/);
+  assert.equal(falseAlarm(silence), undefined);
+  assert.match(falseAlarm(finding("consumer-stopped"))!.detail, /consumer-stopped/);
+  assert.match(falseAlarm(stuck({ consumer }))!.detail, /books is stuck/);
 });
 
 /** A world that is never opened, so it needs no server. */

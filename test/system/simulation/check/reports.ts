@@ -1,7 +1,6 @@
 // What the product must report while a fault lasts, and must not report otherwise.
 import type { Stuck } from "transactional-inbox";
 import { consumer } from "../protocol.ts";
-import type { Journal } from "../world/journal.ts";
 import type { Missing } from "../world/world.ts";
 import { heldLines, lineOf } from "./effects.ts";
 import { openMessages, type View } from "./view.ts";
@@ -43,10 +42,9 @@ export function unreported(view: View, { findings, stuck }: Reports): Missing {
 }
 
 /** Finds anything that the product reports although all is done. */
-export function falseAlarm({ deletedIds }: Journal, { findings, stuck }: Reports): Missing {
-  // The simulation's server does not wait for the disk. If a consumer's ids are deleted long before those of its replay, it looks new.
-  const expected = ["commits-lost", ...(deletedIds > 0 ? ["likely-rename"] : [])];
-  const finding = findings.find(({ code }) => !expected.includes(code));
+export function falseAlarm({ findings, stuck }: Reports): Missing {
+  // The simulation's server does not wait for the disk.
+  const finding = findings.find(({ code }) => code !== "commits-lost");
   if (finding !== undefined)
     return { detail: `the doctor finds ${finding.code}: ${finding.problem.replaceAll(/\d+/g, "N")}` };
   const [one] = stuck;

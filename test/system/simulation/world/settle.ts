@@ -35,7 +35,7 @@ export async function leftOver(world: World): Promise<Missing> {
         };
     }
   }
-  const alarm = falseAlarm(world.journal, await reportsOf(world, 1, true));
+  const alarm = falseAlarm(await reportsOf(world, 1, true));
   if (alarm !== undefined) return alarm;
   const answers = await Promise.all(world.fleet.members.map((member) => post(member, "/health")));
   return answers.every((answer) => answer === "") ? undefined : { detail: `health: ${answers.join("; ")}` };
