@@ -8,7 +8,6 @@ import { raiseSequences } from "./raise-sequences.ts";
 import { createSealer, type PayloadKeys } from "./sealer.ts";
 import { checkSchema } from "./schema/install.ts";
 import { quoteSchema } from "./schema/schema-name.ts";
-import { findSilence } from "./many-schemas/find-silence.ts";
 import { beginInTime } from "./many-schemas/in-time.ts";
 import { renewConnections } from "./many-schemas/renew-connections.ts";
 import { homeName, schemaStores, type SchemaOf, type SchemaStores } from "./many-schemas/schema-stores.ts";
@@ -71,7 +70,10 @@ export function postgres(
   // Many schemas may wait for the connections of one pool.
   const patient = { ...options, connectTimeoutMs: options.connectTimeoutMs ?? 30_000 };
   const driverOf = renewConnections(driver);
-  const silent = new SilentSchemas((name, before) => findSilence(driver, name, before));
+  const silent = new SilentSchemas(async (name, before) => {
+    const { findSilence } = await import("./many-schemas/find-silence.ts");
+    return findSilence(driver, name, before);
+  });
   const storeOf = (name: string): Store => {
     if (name === homeName) return storeIn(name, driverOf(name), patient, true);
     const guard = (unguarded: Driver): Driver => silent.guard(unguarded, name);
