@@ -121,10 +121,12 @@ function makeInbox(
     const key = keyOf(item);
     const isInside =
       key !== undefined && turn.chain.some(({ batch }) => batch.some((one) => keyOf(one) === key));
-    if (!isInside) return context.inFlight.enter(item, begin);
     const copy = context.inFlight.copyOf(item);
-    if (copy !== undefined && copy.caller?.turn !== turn) keyHeld(context, item);
-    else context.inFlight.enter(item, item.handler === neverCalled ? begin : alone);
+    const own = item.handler === neverCalled ? begin : alone;
+    if (isInside && copy !== undefined && copy.caller?.turn !== turn) keyHeld(context, item);
+    // The copy of a handler that gave way may be waiting for the key that this handler has again.
+    else if (copy?.caller?.turn.batch.length === 0 && copy.caller.turn !== turn && own === alone) alone(item);
+    else context.inFlight.enter(item, isInside ? own : begin);
   }
 
   /** Checks the handler and the options of a call. */

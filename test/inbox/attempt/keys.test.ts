@@ -338,7 +338,7 @@ describe("a handler that calls the inbox with its own key", () => {
       const calls: Promise<unknown>[] = [];
       const calling = async (): Promise<void> => {
         calls.push(helper("helper"), inbox.process(keyed("then"), noting(seen)).then(nothing));
-        calls.push(inbox.process(keyed("between", "other"), () => helper("last")));
+        calls.push(inbox.process(keyed("between", "other"), () => helper("last")).then(nothing));
         await helper("awaited");
       };
       await inbox.process(keyed("outer"), noting(seen, calling));

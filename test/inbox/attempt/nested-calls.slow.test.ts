@@ -50,6 +50,12 @@ function generate(seed: number): { readonly first: Payment[]; readonly all: Paym
   return { first: Array.from({ length: 8 }, () => payment(anyKey(), 0)), all };
 }
 
+/** A `processBatch` with other keys needs a lane, which the caller may have. Only `handlerTimeoutMs` ends that wait. */
+const withoutLanes = (call: Call, own: string | undefined): Call =>
+  call.method === "processBatch" && call.payments.some(({ key }) => key === undefined || key !== own)
+    ? { ...call, method: "process" }
+    : call;
+
 const messageOf = ({ id, key }: Payment) => ({ producer: "shop", id, key, payload: "{}" });
 const isTaken = (answers: readonly Processed[]): boolean => answers.every(({ settle }) => settle === "ack");
 
@@ -85,9 +91,13 @@ describe(
           while (!isTaken((await Promise.all(send(call))).flat())) await sleep(10, undefined, { signal });
         }
 
-        async function make(calls: readonly Call[], from: Call["from"], signal?: AbortSignal): Promise<void> {
+        async function make(
+          { key, calls }: Payment,
+          from: Call["from"],
+          signal?: AbortSignal,
+        ): Promise<void> {
           for (const call of calls.filter((one) => one.from === from))
-            if (call.how === "awaited") await deliver(call, signal);
+            if (call.how === "awaited") await deliver(withoutLanes(call, key), signal);
             else if (call.how === "in a helper") loose.push(deliver(call));
             else
               dropped.push({
@@ -112,11 +122,11 @@ describe(
         const source = { source: "shop" };
         const handler: MessageHandler = async ({ id }, context) => {
           const payment = all.find((one) => one.id === id)!;
-          await make(payment.calls, "handler", context.signal);
-          context.afterCommit(() => make(payment.calls, "first callback"));
+          await make(payment, "handler", context.signal);
+          context.afterCommit(() => make(payment, "first callback"));
           await book(payment, context);
           await context.tx.query("insert into applied (message_id) values ($1)", [id]);
-          context.afterCommit(() => make(payment.calls, "last callback"));
+          context.afterCommit(() => make(payment, "last callback"));
         };
 
         const worker = inbox.work(handler, { sources: ["shop"] });
