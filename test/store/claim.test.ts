@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { stored, testStore } from "./support.ts";
+import { claimedFrom, claimStatement } from "../../src/store/ledger/claim.ts";
+import { putOffMessage } from "../../src/store/queue/put-off.ts";
+import { failed, name, stored, testStore } from "./support.ts";
 
 test("a batch is claimed in the order of its digests, however it is given: two that overlap wait in no circle", async (t) => {
   const db = await testStore(t);
@@ -36,4 +38,27 @@ test("a single claim waits for another one only as long as it is told, and leave
     await tx.rollback();
   }
   await holder.rollback();
+});
+
+test("a duplicate is still found while a key is parked", async (t) => {
+  const db = await testStore(t);
+  const first = await db.begin();
+  await first.claim([stored("copy")]);
+  await first.commit();
+  await putOffMessage(db.store, name, failed(stored("waits", { key: "k" })));
+  const second = await db.begin();
+  const { notNew, keysParked } = await second.claim([stored("copy")]).finally(() => second.rollback());
+  assert.deepEqual([keysParked, notNew.map(({ seen }) => seen?.id)], [true, ["copy"]]);
+});
+
+test("a list of known messages that is cut off, incomplete or names one twice makes no message new", () => {
+  const [a, b] = [stored("a"), stored("b")];
+  const statement = claimStatement("inbox", name, { claimLockTimeoutMs: 100 }, [a, b]);
+  const read = (list: string) =>
+    claimedFrom(statement, [{ answer: `new ${String(statement.values?.[3])} except ${list}` }]);
+  const row = [a.digest, "", "shop", "a", "01", "b", true, false];
+  const whole = JSON.stringify([row]);
+  assert.equal(read(whole).notNew.length, 1);
+  for (const list of [whole.slice(0, -1), JSON.stringify([row.slice(0, 6)]), JSON.stringify([row, row])])
+    assert.throws(() => read(list), { code: "store-unavailable" }, list);
 });

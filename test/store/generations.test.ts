@@ -112,6 +112,15 @@ for (const isolation of ["repeatable read", "serializable"] as const) {
   });
 }
 
+test("a late message in a batch does not hide an id of the previous generation", async (t) => {
+  const db = await testStore(t);
+  const young = stored("young", { sentAt: now + 3_600_000 });
+  await claim(db, [young]);
+  await rotate(db);
+  await moveHorizon(db.store, name.consumer);
+  assert.deepEqual(verdictsOf(await claim(db, [young, sent("old")])).toSorted(), ["duplicate", "late"]);
+});
+
 test("a session goes on in the new generation with cached plans and prepared statements", async (t) => {
   const db = await testStore(t);
   const client = await db.session();

@@ -31,7 +31,7 @@ test("lets a handler recover from an error by a savepoint of its own", async (t)
 });
 
 test("a handler cannot roll back to the savepoint of an earlier message", async (t) => {
-  const { inbox, pool, effects } = await testInbox(t, { lanes: 1 });
+  const { inbox, pool, effects } = await testInbox(t, { lanes: 1, transactions: "shared" });
   await pool.query("alter table applied add constraint no_poison check (message_id not like 'bad%')");
   const insert = (id: string) => sql`insert into applied (message_id) values (${id})`;
   // The savepoint of each handler remains. The statement that "bad" returns fails while the next handler runs.

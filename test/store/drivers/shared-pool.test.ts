@@ -28,6 +28,7 @@ for (const pipeline of [false, true]) {
 test("a claim whose answer is missing or odd is an error, and no handler runs", async (t) => {
   const { inbox, pool } = await testInbox(t);
   const client = await pool.connect();
+  onTestEnd(t, () => client.release(true));
   const changes: ((answer: string) => object[])[] = [
     () => [],
     () => [{}],
@@ -52,7 +53,6 @@ test("a claim whose answer is missing or odd is an error, and no handler runs", 
     await assert.rejects(inbox.acceptInTransaction(tx, message("b")), { code: "store-unavailable" });
     await client.query("rollback");
   }
-  client.release();
 });
 
 test("a statement whose implicit commit fails is not reported as done", async (t) => {

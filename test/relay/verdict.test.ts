@@ -1,0 +1,23 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { again } from "../../src/relay/answer.ts";
+import { destinationSettings } from "../../src/relay/destination-settings.ts";
+import { givenUp, verdictOf } from "../../src/relay/verdict.ts";
+import type { TakenMessage } from "../../src/store/queue/take.ts";
+
+const taken = { position: "1", attempts: 2, deferrals: 0 } as TakenMessage;
+const deliver = async () => again("down");
+
+test("a failure that does not count never uses up the last attempt", () => {
+  const settings = destinationSettings("there", { deliver, retry: { maxAttempts: 3 } });
+  const actionIf = (counts: boolean): string =>
+    verdictOf(taken, { answer: again("down"), tookMs: 1, counts }, settings).action;
+  assert.deepEqual([actionIf(false), actionIf(true)], ["schedule", "quarantine"]);
+});
+
+test("an effect that is given up holds its key, unless the destination says to go on", () => {
+  const why = { code: "attempts-exhausted", error: "too long ago" };
+  const holdsKey = (afterRefusal: "wait" | "go-on"): boolean | undefined =>
+    givenUp(taken, why, destinationSettings("there", { deliver, afterRefusal })).holdsKey;
+  assert.deepEqual([holdsKey("wait"), holdsKey("go-on")], [true, false]);
+});
