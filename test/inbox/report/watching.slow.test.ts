@@ -165,9 +165,9 @@ test("a table that stays locked is logged, and health says stalled though the me
     },
     { stalledAfterMs: 1_000 },
   );
+  await until(() => run.stats().outcomes.busy > 0);
   await until(async () => (await run.health()).status === "stalled");
   const { busy } = run.stats().outcomes;
-  assert.ok(busy > 0, "it was tried");
   await until(async () => {
     assert.equal((await run.health()).status, "stalled", "also between two deliveries");
     return run.stats().outcomes.busy >= busy + 2;
