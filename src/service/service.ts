@@ -1,5 +1,5 @@
 import type { HttpReceiver } from "../brokers/http/receiver.ts";
-import { strictly, type ServiceWork } from "../brokers/http/namesakes.ts";
+import { ofService, type ServiceWork } from "../brokers/http/namesakes.ts";
 import { ignore, invalidOption } from "../errors.ts";
 import type { Run } from "../inbox/run/run.ts";
 import type { Work } from "../inbox/run/work.ts";
@@ -78,8 +78,8 @@ export async function startService(options: ServiceOptions): Promise<Service> {
   async function start(): Promise<void> {
     for (const relay of relays) await relay.start();
     if (stopping.signal.aborted) return;
-    const strict: ServiceWork = { [strictly]: true };
-    for (const [path, receiver] of Object.entries(receivers)) begin(path, () => receiver.work(strict));
+    const together: ServiceWork = { [ofService]: new Map() };
+    for (const [path, receiver] of Object.entries(receivers)) begin(path, () => receiver.work(together));
     for (const [name, run] of Object.entries(runs)) begin(name, run);
     if (options.port !== undefined) await entrance.listen(options.port, options.host);
   }

@@ -4,6 +4,7 @@ import { httpReceiver } from "../../src/brokers/http/http.ts";
 import {
   createAdmin,
   formats,
+  postgres,
   quarantine,
   type Intake,
   type MessageHandler,
@@ -14,6 +15,7 @@ import { startService, type ServiceOptions } from "../../src/service/service.ts"
 import { testInbox, type TestInbox } from "../inbox/support.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";
+import { testPool } from "../support/postgres.ts";
 import { gate, until } from "../support/wait.ts";
 
 const identity = formats.header({ idHeader: "id", producer: "shop" });
@@ -174,15 +176,16 @@ test("wrong options are refused with what to give", async (t) => {
     await assert.rejects(startService(options as ServiceOptions), { code: "invalid-option", message });
 });
 
-test("receivers of two inboxes with one consumer and source are refused, unless they have one handler", async (t) => {
-  const { inboxWith } = await testInbox(t);
+test("receivers of two pools with one consumer and source are refused, unless they have one handler", async (t) => {
+  const { inboxWith, store } = await testInbox(t);
+  const beside = postgres(await testPool(t), { schema: store.schema });
   const [one, other] = [(): void => undefined, (): void => undefined];
   const start = (handler: MessageHandler<unknown, void>, source?: string) =>
     startService({
       signals: false,
       receivers: {
         "/a": httpReceiver({ inbox: inboxWith({}), identity, handler: one }),
-        "/b": httpReceiver({ inbox: inboxWith({}), identity, handler, source }),
+        "/b": httpReceiver({ inbox: inboxWith({ store: beside }), identity, handler, source }),
       },
     });
   await assert.rejects(start(other), /Give each its own source/);

@@ -3,11 +3,11 @@ import type { Inbox } from "../../inbox/inbox.ts";
 import type { Work, WorkOptions } from "../../inbox/run/work.ts";
 import { showValue } from "../../message/show-value.ts";
 
-/** An option of `work`: throw where `Namesakes.check` would only warn. */
-export const strictly: unique symbol = Symbol("refuse namesakes");
+/** An option of `work`: the handlers of a service's receivers, by their names. Its pools may all lead to one database. */
+export const ofService: unique symbol = Symbol("handlers of a service");
 
 /** What a service gives to `work`. */
-export type ServiceWork = WorkOptions & { readonly [strictly]?: true };
+export type ServiceWork = WorkOptions & { readonly [ofService]?: Map<string, unknown> };
 
 /** What tells one receiver from another. */
 export interface Namesake {
@@ -21,11 +21,13 @@ const byPool = new WeakMap<object, Map<string, Namesakes>>();
 
 /** The receivers with one store, consumer and source. Their messages wait together, so a worker cannot tell whose it takes. */
 export class Namesakes {
+  readonly #name: string;
   readonly #source: string;
   readonly #handlerOfInbox = new WeakMap<object, unknown>();
   readonly #workers = new Map<Work, Namesake>();
 
-  private constructor(source: string) {
+  private constructor(name: string, source: string) {
+    this.#name = name;
     this.#source = source;
   }
 
@@ -34,7 +36,7 @@ export class Namesakes {
     const { pool, schema } = inbox.answers.place ?? { pool: inbox, schema: "" };
     const name = JSON.stringify([schema, inbox.consumer, source]);
     const byName = byPool.get(pool) ?? new Map<string, Namesakes>();
-    const namesakes = byName.get(name) ?? new Namesakes(source);
+    const namesakes = byName.get(name) ?? new Namesakes(name, source);
     byPool.set(pool, byName.set(name, namesakes));
     const differs = (namesakes.#handlerOfInbox.get(inbox) ?? handler) !== handler;
     if (differs && namesakes.hasWorker(inbox)) throw invalidOption(namesakes.#advice());
@@ -42,10 +44,12 @@ export class Namesakes {
     return namesakes;
   }
 
-  /** Call it before a worker starts. Throws `invalid-option` if its inbox has a namesake with another handler. */
-  check(receiver: Namesake, isStrict = false): void {
+  /** Call it before a worker starts. Throws `invalid-option` if its inbox or its service has a namesake with another handler. */
+  check(receiver: Namesake, service?: Map<string, unknown>): void {
+    const { handler } = receiver;
     const isShared = this.#handlerOfInbox.get(receiver.inbox) === severalHandlers;
-    if (isShared || (isStrict && this.#hasRival(receiver))) throw invalidOption(this.#advice());
+    if (isShared || (service?.get(this.#name) ?? handler) !== handler) throw invalidOption(this.#advice());
+    service?.set(this.#name, handler);
     this.warn(receiver);
   }
 

@@ -7,7 +7,7 @@ import { isRejected, type Message, type Received } from "../../message/message.t
 import { showValue } from "../../message/show-value.ts";
 import { within } from "../../util/within.ts";
 import type { HttpReceiverOptions, ReceiverSettings } from "./http-options.ts";
-import { Namesakes, strictly, type ServiceWork } from "./namesakes.ts";
+import { Namesakes, ofService, type ServiceWork } from "./namesakes.ts";
 import { isResponse, storedResponse } from "./stored-response.ts";
 import { isThenable } from "../../util/is-thenable.ts";
 
@@ -28,7 +28,7 @@ export class WaitingRequests<Data> {
 
   /** See `HttpReceiver.work`. */
   work(options: ServiceWork = {}): Work {
-    this.#namesakes.check(this.#options, options[strictly]);
+    this.#namesakes.check(this.#options, options[ofService]);
     const work = this.#start(options, requestOf);
     this.#namesakes.addWorker(work, this.#options);
     return work;
