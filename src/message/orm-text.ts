@@ -29,10 +29,10 @@ export function withoutCopiedValues(text: string): string {
   const call = text.search(/\nInvalid `[^\n]{1,500}` invocation/);
   if (call >= 0) return text.slice(0, call) + prismaReason(text.slice(call));
   const statement = text.search(builtStatement);
-  if (statement < 0 || !text.includes(dash, statement)) return text.replace(invalidValue, "");
-  return (
-    text.slice(0, statement) + afterLastDash(text.slice(statement).replace(/\n - (?:detail|hint): [^]*/, ""))
-  );
+  if (statement < 0 || !text.includes(dash, statement)) return text.replace(invalidValue, " …");
+  const reason = afterLastDash(text.slice(statement).replace(/\n - (?:detail|hint): [^]*/, ""));
+  // The words may be the application's own, so the cut must show.
+  return statement === 0 ? reason : `${text.slice(0, statement)}… ${reason}`;
 }
 
 /** Prisma prints the call with its arguments, or numbered lines of source code, before the reason. */

@@ -123,7 +123,7 @@ export class Retries {
     let probes = 0;
     do {
       if (relay !== undefined) skipPauses(relay);
-      for (const { position, attempts, failedAt, why } of await this.#hurry(
+      for (const { position, queue, attempts, failedAt, why } of await this.#hurry(
         Object.keys(relay?.health() ?? {}),
       )) {
         if (failedAt === null) continue;
@@ -132,7 +132,7 @@ export class Retries {
         probes = relay !== undefined && counted.get(position) === attempts ? probes + 1 : 0;
         counted.set(position, attempts);
         failures.set(position, times.add(failedAt));
-        if (times.size >= mostTries || probes >= mostTries) throw endless(why);
+        if (times.size >= mostTries || probes >= mostTries) throw endless(why, queue);
       }
     } while (!(await within(done, hurryEveryMs)));
   }
@@ -180,8 +180,10 @@ const noDestination = (names: readonly string[]): Error =>
     `Effects wait for ${names.map((name) => showValue(name)).join(", ")}, but the relay has no such destination. Correct the name, or add it to the relay.`,
   );
 
-const endless = (why: string): Error =>
+const endless = (why: string, queue = ""): Error =>
   new Error(
     `drain gave up: something is neither done nor in quarantine after ${mostTries} tries. ${why} ` +
-      "If all messages of a test fail, they use up no attempts, as after a bad deployment. Give that inbox retry: { maxOutageMs: 0 }.",
+      (queue.startsWith(destinationQueue(""))
+        ? "If all effects of a destination fail, they use up no attempts, as in an outage. Let one succeed, or throw a PermanentError."
+        : "If all messages of a test fail, they use up no attempts, as after a bad deployment. Give that inbox retry: { maxOutageMs: 0 }."),
   );

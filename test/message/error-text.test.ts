@@ -126,7 +126,8 @@ test("an application's own error keeps its text, although an ORM has errors of t
 test("the values of an ORM are dropped without its stack, the names of its classes, or the length of pg", () => {
   const bundled = (text: string, members: object = {}): string =>
     errorToLog(Object.assign(new Error(text), { name: "t", stack: "" }, members));
-  assert.equal(bundled("Invalid value Card { number: '4111' }"), "Invalid value");
+  assert.equal(bundled("Invalid value Card { number: '4111' }"), "Invalid value …");
+  assert.equal(bundled('Cannot update "invoice" set "paid" - ask finance'), "Cannot … ask finance");
   assert.equal(bundled("card not found ('4111')", { getEntity: true }), "card not found");
   assert.equal(bundled("set my.card = '41 - 11' - timeout", { sqlState: undefined }), "timeout");
   assert.equal(bundled("-- it's\nselect '41 - 11' - refused", { severity: "ERROR", length: 1 }), "refused");

@@ -59,7 +59,7 @@ const calls: Readonly<Record<string, Calls>> = {
       orm.model("account").create({ ...row }, { transaction }),
     refused: [
       [
-        /^Invalid value$/,
+        /^Invalid value …$/,
         (transaction: Transaction, orm: Sequelize) =>
           orm.model("account").findOne({ where: { id: { secret } }, transaction }),
       ],

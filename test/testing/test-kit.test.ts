@@ -291,7 +291,7 @@ test("drain skips the pauses of a destination", async () => {
 test("drain gives up on a destination that stays down, after 100 real calls for all its effects", async () => {
   for (let id = 0; id < 8; id++) await kit.deliver(inboxWith(), mail, { id: `${id}`, json: {} });
   const relay = relayTo(() => hourOff);
-  await assert.rejects(kit.drain({ relay }), /gave up.*100 tries.*down/);
+  await assert.rejects(kit.drain({ relay }), /gave up.*100 tries.*down.*all effects of a destination/);
   const { failed } = relay.health()["email"]!;
   assert.ok(failed >= 100 && failed < 400, String(failed));
 });
