@@ -34,6 +34,8 @@ const longTransactionMs = 2_000;
 /** Each takes connections. */
 const mostReturns = 2;
 const mostAsking = 3;
+/** New workers beyond one for each lane, so that no lane waits for a start. */
+const spareStarts = 16;
 const longReturnMs = 60_000;
 const drainPauseMs = 100;
 /** For something that is done in each schema. */
@@ -84,6 +86,7 @@ export class AllSchemas implements Worker {
       stopping: this.stopping,
       lanes: new Permits(run.context.settings.lanes, longTransactionMs),
       asking: new Permits(mostAsking, longTransactionMs),
+      starts: new Permits(run.context.settings.lanes + spareStarts, longTransactionMs),
       host: home.asHost,
       poller: this.#createPoller(inboxes),
       returns: new Permits(mostReturns, longReturnMs),

@@ -167,13 +167,7 @@ export class OneSchema {
         await this.#pause(firstPauseMs);
         continue;
       }
-      this.#attend();
-      const worker = (this.#worker = new SchemaWorker(this.#shared, this.schema, () => this.#moved.wake()));
-      const error = await this.#use(worker).then(ignore, (thrown: unknown) => thrown ?? true);
-      this.#state = "behind";
-      this.#next.unshift(...(await worker.close()));
-      this.#worker = undefined;
-      this.#servedAt = performance.now();
+      const error = await this.#work();
       if (error !== undefined) await this.#recover(error);
       else if (!stopping.aborted) {
         this.#state = "idle";
@@ -182,6 +176,24 @@ export class OneSchema {
     }
     for (const item of this.#next.splice(0)) answer(run.context, item, notBegun);
     if (this.#state === "behind") this.#state = "idle";
+  }
+
+  /** Gives the schema a worker, from its turn to its end. Resolves with the error that ended it, if any. */
+  async #work(): Promise<unknown> {
+    const letNextStart = await this.#shared.starts.take();
+    if (this.#shared.stopping.aborted) return letNextStart();
+    this.#attend();
+    const worker = (this.#worker = new SchemaWorker(this.#shared, this.schema, () => {
+      letNextStart();
+      this.#moved.wake();
+    }));
+    const error = await this.#use(worker).then(ignore, (thrown: unknown) => thrown ?? true);
+    letNextStart();
+    this.#state = "behind";
+    this.#next.unshift(...(await worker.close()));
+    this.#worker = undefined;
+    this.#servedAt = performance.now();
+    return error;
   }
 
   /** Lets a worker work until it has had nothing to do for a while. Rejects if the schema goes away. */

@@ -38,6 +38,8 @@ export interface SchemasRun extends SchemaInboxes {
   readonly lanes: Permits;
   /** For waiting in the line of the pool. */
   readonly asking: Permits;
+  /** For workers that have settled nothing yet. In a burst, the other schemas wait without one, which takes less memory. */
+  readonly starts: Permits;
   /** For schemas that get back what was kept for them. */
   readonly returns: Permits;
   /** Called when all messages of a schema that does not exist are kept in `home`. */
