@@ -28,6 +28,7 @@ import {
   type Work,
 } from "../handlers/run-handlers.ts";
 import { OutOfTurn } from "../handlers/turns.ts";
+import { waitForHandler } from "../handlers/wait-for-handler.ts";
 import { readPayloads } from "./read-payloads.ts";
 import { KeyTurn } from "./key-turn.ts";
 import { answerKnown } from "../claim/known.ts";
@@ -90,11 +91,13 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
     if (work.ran.length < open.length) await claiming.release(tx, work);
     // Callbacks may need the connection, and whatever else is left needs the lane.
     const isLast = work.callbacks.length === 0 && work.ran.length === batch.length;
-    turn?.close();
+    const borrowing = turn?.close();
+    if (borrowing !== undefined) await waitForBorrowers(context, borrowing);
     await commit(tx, work.statements, {
       finished: claiming.finish(tx, work),
       onSent: isLast ? lane?.passOn : undefined,
     });
+    turn?.committed();
     claiming.committed?.(context, work);
     noteCommit(context, batch, work);
     if (work.callbacks.length > 0) await runAfterCommit(context, work.callbacks, turn);
@@ -107,6 +110,8 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
     const error = turn?.conflict ?? thrown;
     const waitsAgain = thrown instanceof KeyHeld && batch.length === 1 && turn?.freeCallers() === true;
     lane?.resume();
+    const borrowing = turn?.abort();
+    if (borrowing !== undefined) await waitForBorrowers(context, borrowing);
     await tx?.rollback(thrown);
     turn?.end();
     if (waitsAgain) return [batch];
@@ -124,6 +129,10 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
     if (claimed !== undefined && claimed.known.length > 0) await leaveQueue(context, claimed.known);
   }
 }
+
+/** The wait has a limit, because a borrower may be waiting for a row of this transaction. */
+const waitForBorrowers = (context: LaneContext, commits: Promise<unknown>): Promise<unknown> =>
+  waitForHandler(context, (over) => Promise.race([commits, over]));
 
 function begin(
   { store, name, settings }: LaneContext,

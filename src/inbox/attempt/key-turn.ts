@@ -8,7 +8,7 @@ import type { LaneContext } from "../lane-context.ts";
 /** The keys that are taken, each with the turns that wait for it, in order. */
 type Seats = Map<string, Map<KeyTurn, () => void> | undefined>;
 
-/** The seats of each pool, and those of each turn for the calls that borrow its key. */
+/** The seats of each pool. */
 const seatsOf = new WeakMap<object, Seats>();
 
 /** The turns whose calls of the inbox must be recognized. */
@@ -45,8 +45,15 @@ export class KeyTurn {
   #callers: readonly KeyTurn[] = none;
   /** The calling handlers that hold other keys. The holder of this one may be waiting for their keys or rows. */
   #suspects: readonly KeyTurn[] = none;
+  /** The caller whose key it has borrowed. That key is not passed on before its borrowers have ended. */
+  #host: KeyTurn | undefined;
+  /** The seats of the calls that borrow its key. */
+  #lent: Seats | undefined;
   /** The caller whose lock covers this transaction. */
   #lender: KeyTurn | undefined;
+  /** The commits of other transactions that its lock covers. */
+  #covered: Promise<void>[] | undefined;
+  #uncover: (() => void) | undefined;
   /** `open`: its handlers run. `closing`: it commits, or its callbacks run. */
   #state: "new" | "open" | "closing" | "ended" = "new";
   /** The messages that may borrow its key. */
@@ -72,13 +79,14 @@ export class KeyTurn {
     // Inside a shared transaction, the call would miss what other messages have done to its key. That transaction gives way at once.
     const isShared = borrows && holder.#state === "open" && holder.#batch.length > 1;
     const lends = borrows && !isShared;
-    const owner = lends ? holder : (store.driver.pool ?? store.driver);
-    let seats = seatsOf.get(owner);
-    if (seats === undefined) seatsOf.set(owner, (seats = new Map() as Seats));
+    const pool = store.driver.pool ?? store.driver;
+    let seats = lends ? (holder.#lent ??= new Map() as Seats) : seatsOf.get(pool);
+    if (seats === undefined) seatsOf.set(pool, (seats = new Map() as Seats));
     const turn = new KeyTurn(names.length === 1 ? names : [...new Set(names)], batch, seats);
     let waitMs = failures.keepsMessages ? shortWaitMs : settings.handlerTimeoutMs;
     if (callers.length > 0) {
       turn.#callers = callers;
+      if (lends) turn.#host = holder;
       if (lends) turn.#lender = callers.find((one) => one.#state === "open" && one.#names[0] === names[0]);
       else turn.#suspects = callers.filter((one) => one.#state === "open");
       // A cycle of keys has a call whose key sorts before that of its caller. That one gives way first.
@@ -195,15 +203,31 @@ export class KeyTurn {
       return new InboxError("busy", "The handler called the inbox with a key that another handler holds.");
     if (this.#lender !== undefined && this.#lender.#state !== "open")
       return new InboxError("busy", "The handler that passed on this message has ended without awaiting it.");
-    return undefined;
+    return this.#lender?.conflict;
   }
 
-  /** Called before the commit. Throws the `conflict`. */
-  close(): void {
+  /** Called before the commit. Throws the `conflict`, and otherwise does the same as `abort`. */
+  close(): Promise<unknown> | undefined {
     const { conflict } = this;
     if (conflict !== undefined) throw conflict;
+    if (this.#lender !== undefined) {
+      const committed = new Promise<void>((resolve) => (this.#uncover = resolve));
+      for (let one: KeyTurn | undefined = this.#lender; one !== undefined; one = one.#lender)
+        (one.#covered ??= []).push(committed);
+    }
+    return this.abort();
+  }
+
+  /** Called before the rollback. Returns a promise if borrowers have begun to commit: its lock must last until they have. */
+  abort(): Promise<unknown> | undefined {
     this.#lender = this.#borrowers = undefined;
-    this.#state = "closing";
+    if (this.#state === "open") this.#state = "closing";
+    return this.#covered && Promise.all(this.#covered.splice(0));
+  }
+
+  /** Called after the commit. */
+  committed(): void {
+    this.#uncover?.();
   }
 
   /** Ends after the commit, but leaves the keys of these messages to one turn each, for their callbacks. No two may have one key. */
@@ -225,7 +249,7 @@ export class KeyTurn {
     return parts;
   }
 
-  /** Calls `listener` after the keys are passed on. */
+  /** Calls `listener` after its end. */
   onEnd(listener: () => void): void {
     (this.#onEnd ??= []).push(listener);
   }
@@ -238,6 +262,15 @@ export class KeyTurn {
     if (this.#callers.length > 0) this.#callers = this.chain;
     this.#batch = this.#suspects = none;
     this.#lender = this.#borrowers = undefined;
+    this.#uncover?.();
+    this.#passOn();
+    if (followed.delete(this) && followed.size === 0) restScope();
+    this.#onEnd?.forEach((listener) => listener());
+  }
+
+  /** Gives the keys to the turns that wait, once this one and its borrowers have ended. */
+  #passOn(): void {
+    if (this.#state !== "ended" || (this.#lent !== undefined && this.#lent.size > 0)) return;
     for (const name of this.#names) {
       const waiting = this.#seats.get(name);
       const next = waiting?.entries().next().value;
@@ -249,8 +282,9 @@ export class KeyTurn {
         handOver();
       }
     }
-    if (followed.delete(this) && followed.size === 0) restScope();
-    this.#onEnd?.forEach((listener) => listener());
+    const host = this.#host;
+    this.#host = undefined;
+    if (host !== undefined) host.#passOn();
   }
 }
 

@@ -103,7 +103,7 @@ const ways: Record<string, (t: TestContext, sending: Sending) => Promise<unknown
   HTTP(_, { inbox, handler, shares }) {
     const receiver = httpReceiver({
       inbox,
-      handler: handler as never,
+      handler,
       identity: "cloudevents",
       verify: () => true,
     });

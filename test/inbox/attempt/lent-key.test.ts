@@ -1,0 +1,71 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { postgres, sql, type MessageHandler } from "../../../src/index.ts";
+import { testPool } from "../../support/postgres.ts";
+import { until } from "../../support/wait.ts";
+import { gate, testInbox } from "../support.ts";
+
+const keyed = (id: string) => ({ producer: "shop", id, key: "k", payload: "{}" });
+const failsWhen = (opened: Promise<unknown>): Promise<never> =>
+  opened.then(() => Promise.reject(new Error("The other work fails.")));
+
+for (const caller of ["handler", "callback"])
+  test(`a ${caller} that stops waiting for a call with its key keeps the key until that call's callbacks have run`, async (t) => {
+    const { inbox } = await testInbox(t);
+    const [filling, mayFill] = [gate(), gate()];
+    const seen: string[] = [];
+    const fee: MessageHandler = (_, { afterCommit }) =>
+      afterCommit(async () => {
+        filling.open();
+        await mayFill.opened;
+        seen.push("cache");
+      });
+    let borrower: Promise<unknown> | undefined;
+    const passOn = async (): Promise<void> =>
+      void (await Promise.all([(borrower = inbox.process(keyed("fee"), fee)), failsWhen(filling.opened)]));
+    await inbox.process(keyed("order"), (_, { afterCommit }) =>
+      caller === "handler" ? passOn() : afterCommit(passOn),
+    );
+    const next = inbox.process(keyed("next"), () => void seen.push("next"));
+    // Time enough for a message to run, if its key were free.
+    for (const id of ["a", "b", "c"]) await inbox.process({ ...keyed(id), key: id }, () => undefined);
+    mayFill.open();
+    await Promise.all([borrower, next]);
+    assert.deepEqual(seen, ["cache", "next"]);
+  });
+
+test("a handler that fails keeps the lock of its key until the call that it awaited has committed", async (t) => {
+  const { inbox, inboxWith, pool, schema } = await testInbox(t);
+  const elsewhere = inboxWith({ store: postgres(await testPool(t, { schema }), { schema }) });
+  await pool.query("insert into account (id) values (1), (2)");
+  const blocker = await pool.connect();
+  await blocker.query("begin; select from account where id = 2 for update");
+  const waiting = (count: number): Promise<unknown> =>
+    until(async () => {
+      const { rowCount } = await pool.query(
+        "select distinct pid from pg_locks w join pg_locks l using (pid) join pg_class c on c.oid = l.relation where not w.granted and c.relnamespace = $1::regnamespace",
+        [schema],
+      );
+      return rowCount === count;
+    });
+  const fee = () => [
+    sql`update account set balance = -1 where id = 1`,
+    sql`delete from account where id = 2`,
+  ];
+  const blocked = gate();
+  let borrower: Promise<unknown> | undefined;
+  const order = inbox.process(keyed("order"), async () => {
+    await Promise.all([(borrower = inbox.process(keyed("fee"), fee)), failsWhen(blocked.opened)]);
+  });
+  await waiting(1);
+  blocked.open();
+  const next = elsewhere.process(keyed("next"), async (_, { tx }) => {
+    const { rows } = await tx.query<{ old: number }>("select balance::int as old from account where id = 1");
+    await tx.query("update account set balance = $1 where id = 1", [rows[0]!.old + 50]);
+  });
+  await waiting(2);
+  await blocker.query("rollback");
+  blocker.release();
+  await Promise.all([order, borrower, next]);
+  assert.deepEqual((await pool.query("select balance::int from account")).rows, [{ balance: 49 }]);
+});
