@@ -17,6 +17,9 @@ interface Follower {
 /**
  * The messages that this process is working on. A second copy of one of them follows the first: it gets its
  * outcome after the first one's commit, and takes no connection.
+ *
+ * A stored message must not enter where a copy can end in the same queue. That copy is "stored" because of it,
+ * and with this outcome the only body would be deleted.
  */
 export class InFlight {
   readonly #leaders = new Map<string, Item>();

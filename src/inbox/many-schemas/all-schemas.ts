@@ -238,9 +238,7 @@ export class AllSchemas implements Worker {
     const { handler } = this.#shared.run;
     const source = sourceOfTaken.get(message) ?? this.context.source;
     const { settle } = await new Promise<Processed>((onSettled) =>
-      this.context.inFlight.enter(newItem(this.context, message, { handler, source, onSettled }), (item) =>
-        this.#of(schema).submit(item),
-      ),
+      this.#of(schema).submit(newItem(this.context, message, { handler, source, onSettled })),
     );
     return settle === "ack";
   }

@@ -5,8 +5,9 @@ import { openSlots } from "../../store/queue/slots.ts";
 import { refuseRetired } from "../../store/replay/retire-consumer.ts";
 import { within } from "../../util/within.ts";
 import { notBegun } from "../run/acknowledgements.ts";
+import { InFlight } from "../in-flight.ts";
 import type { Item } from "../item.ts";
-import { withProtection } from "../lane-context.ts";
+import { withProtection, type LaneContext } from "../lane-context.ts";
 import { newItem } from "../new-item.ts";
 import type { Processed } from "../outcome.ts";
 import { answer, settle } from "../settle.ts";
@@ -27,6 +28,8 @@ export class SchemaWorker {
   readonly #schema: string;
   readonly #onMoved: () => void;
   readonly #worker: OneWorker;
+  /** For answering the copies that follow a message in the run. */
+  readonly #outside: LaneContext;
   readonly #cuttable: CuttableStore;
   /** In the order they came. The value is the outcome of a message that the worker did not take. */
   readonly #inHand = new Map<Item, Processed | undefined>();
@@ -55,7 +58,8 @@ export class SchemaWorker {
       context: {
         ...withProtection(context, settings.protect),
         store: shareLanes(this.#cuttable.store, shared, (by) => (this.#waiting += by)),
-        inFlight,
+        // Its own, so that a copy in here gets no outcome but the schema's.
+        inFlight: new InFlight(),
         async afterOutage() {
           const isBack = await afterOutage();
           await context.upkeep.lookForLost();
@@ -69,6 +73,7 @@ export class SchemaWorker {
         this.#moved(true);
       },
     });
+    this.#outside = { ...this.#worker.context, inFlight };
   }
 
   /** How many messages it takes now. */
@@ -139,7 +144,7 @@ export class SchemaWorker {
     if (this.isIdle) this.#movedAt = performance.now();
     this.#inHand.set(item, undefined);
     const onSettled = (processed: Processed): void => this.#settled(item, processed);
-    this.#worker.submit({ ...item, onSettled });
+    this.#worker.context.inFlight.enter({ ...item, onSettled }, (one) => this.#worker.submit(one));
   }
 
   /** Handles what has been kept for the schema. Resolves when all of it is done. */
@@ -168,7 +173,7 @@ export class SchemaWorker {
     await within(closed, lastAnswersMs);
     const left = [...this.#inHand.keys()];
     this.#inHand.clear();
-    for (const item of left) if (item.delivery === undefined) answer(context, item, notBegun);
+    for (const item of left) if (item.delivery === undefined) answer(this.#outside, item, notBegun);
     await within(this.#emptying.catch(ignore), lastAnswersMs);
     return left.filter(({ delivery }) => delivery !== undefined);
   }
@@ -176,13 +181,9 @@ export class SchemaWorker {
   async #takeAll(messages: readonly Message[]): Promise<boolean> {
     const { handler, onPendingSettled } = this.#shared.run;
     const { context } = this.#worker;
-    const submit = (item: Item): void => this.submit(item);
     const take = (message: Message): Promise<Processed> =>
       new Promise((onSettled) =>
-        context.inFlight.enter(
-          newItem(context, message, { handler, source: sourceOfTaken.get(message), onSettled }),
-          submit,
-        ),
+        this.submit(newItem(context, message, { handler, source: sourceOfTaken.get(message), onSettled })),
       );
     const all = await Promise.all(messages.map(take));
     if (all.some((one) => one.settle !== "ack")) return false;
@@ -200,7 +201,7 @@ export class SchemaWorker {
 
   #answer(item: Item, processed: Processed): void {
     this.#inHand.delete(item);
-    answer(this.#worker.context, item, processed);
+    answer(this.#outside, item, processed);
     this.#moved(processed.outcome === "stored");
   }
 

@@ -37,7 +37,7 @@ export function schemasInbox(
   options: AnyOptions & { readonly store: SchemaStores },
   make: Make,
 ): Inbox {
-  const { store: stores, consumer, retry, retention, logger } = options;
+  const { store: stores, consumer, fingerprint, retry, retention, logger } = options;
   const inboxes = new Map<string, SchemaInbox>();
 
   function inboxOf(schema: string): SchemaInbox {
@@ -60,7 +60,7 @@ export function schemasInbox(
     const own = { consumer: name, store: stores.home, protect: idempotent(), lanes: 1 };
     // Its handler waits for the handlers of the schema. With less time, it would give them one message after another.
     const patience = { handlerTimeoutMs: longestHandlerMs, maxTransactionMs: longHandOverMs };
-    return make(limits, { ...own, ...patience, retry, retention, logger }).inbox;
+    return make(limits, { ...own, ...patience, fingerprint, retry, retention, logger }).inbox;
   };
 
   // Each schema has the progress of the source, so it is told less often.

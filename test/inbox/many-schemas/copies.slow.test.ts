@@ -1,0 +1,83 @@
+import assert from "node:assert/strict";
+import { test, type TestContext } from "node:test";
+import { createInbox, postgres, sql } from "../../../src/index.ts";
+import type { MessageHandler } from "../../../src/inbox/handler.ts";
+import { sourceOfTaken } from "../../../src/inbox/routing/source-names.ts";
+import type { Message, MessageInput } from "../../../src/message/message.ts";
+import { keepLog } from "../../support/log.ts";
+import { until } from "../../support/wait.ts";
+import { addTenant, memoryBroker, payment, sumOf, tenantDatabase } from "./support.ts";
+
+const book: MessageHandler = () => sql`update account set balance = balance + 1 where id = 'a0'`.expecting(1);
+const first = payment("a", "p1");
+
+/** The tenant has no schema yet. */
+async function setUp(t: TestContext) {
+  const { pool } = await tenantDatabase(t, []);
+  const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}`, schemas: "tenant_*" });
+  const options = { store, consumer: "accounting", logger: keepLog().logger };
+  const count = async (table: string): Promise<number | null> =>
+    (await pool.query(`select from ${table}`)).rowCount;
+
+  /** Lets a run keep the messages in the schema inbox, one after another. */
+  async function keep(messages: readonly MessageInput[], by: "json" | "bytes" = "json"): Promise<void> {
+    const broker = memoryBroker();
+    await using _run = createInbox({ ...options, fingerprint: { by } }).run(broker.source, book);
+    for (const message of messages) {
+      broker.send([message]);
+      await until(() => broker.left() === 0);
+    }
+  }
+
+  /** Adds the schema, and delivers `copy` at the moment when the stored message is handed to it. */
+  async function bringBack(copy: MessageInput): Promise<void> {
+    await addTenant(pool, "a");
+    const broker = memoryBroker();
+    const copies = [copy];
+    const sourceOf = sourceOfTaken.get.bind(sourceOfTaken);
+    // The last step before the message is handed on.
+    t.mock.method(sourceOfTaken, "get", (message: Message) => {
+      broker.send(copies.splice(0));
+      return sourceOf(message);
+    });
+    await using _run = createInbox(options).run(broker.source, book);
+    await until(() => copies.length === 0 && broker.left() === 0);
+    await until(async () => (await count("inbox.waiting where state in ('ready', 'scheduled')")) === 0);
+  }
+
+  return { pool, options, count, keep, bringBack };
+}
+
+test("a kept message is applied once if a copy comes while it is brought back", async (t) => {
+  const { pool, keep, bringBack } = await setUp(t);
+  await keep([first]);
+  await bringBack(first);
+  assert.equal(await sumOf(pool, "a"), 1);
+});
+
+test("a copy with another payload goes to quarantine if it comes while the kept message is brought back", async (t) => {
+  const { pool, count, keep, bringBack } = await setUp(t);
+  await keep([first]);
+  await bringBack({ ...first, payload: "{}" });
+  assert.equal(await sumOf(pool, "a"), 1);
+  assert.equal(await count("(table inbox.quarantine union all table tenant_a.quarantine) as both_"), 1);
+});
+
+test("a message that a caller stored is applied once if a copy comes while it is handed over", async (t) => {
+  const { pool, options, bringBack } = await setUp(t);
+  await createInbox(options).accept(first, { source: "memory" });
+  await bringBack(first);
+  assert.equal(await sumOf(pool, "a"), 1);
+});
+
+test("kept messages are compared as the option fingerprint says", async (t) => {
+  const { count, keep } = await setUp(t);
+  await keep(
+    [
+      { ...first, payload: "{}" },
+      { ...first, payload: "{ }" },
+    ],
+    "bytes",
+  );
+  assert.equal(await count("inbox.quarantine"), 1);
+});
