@@ -32,6 +32,8 @@ export function relaySchemas(limits: RelayLimits, options: RelayOptions, stores:
   const blank = relayParts(limits, { ...options, destinations }, { store: stores.home });
   /** Those that had effects. */
   const relays = new Map<string, CuttableStore & { readonly relay: SchemaRelay }>();
+  /** Why the last look failed, for schemas that have no relay to report it. */
+  const unseen = new Map<string, string>();
   const stopping = new AbortController();
   const poller = new Poller({ stores, queues: blank.queues, scanMs, begin, visit, failed }, stopping.signal);
   let polling: Promise<void> = Promise.resolve();
@@ -40,9 +42,11 @@ export function relaySchemas(limits: RelayLimits, options: RelayOptions, stores:
   function begin(schemas: readonly string[]): void {
     const listed = new Set(schemas);
     for (const [schema, { relay }] of relays) if (!listed.has(schema)) relay.parts.context.watch.works();
+    for (const schema of unseen.keys()) if (!listed.has(schema)) unseen.delete(schema);
   }
 
   async function visit(schema: string, backlogs: readonly Backlog[]): Promise<void> {
+    unseen.delete(schema);
     if (!relays.has(schema)) {
       if (backlogs.every(({ dueInMs }) => dueInMs === undefined)) return;
       const cuttable = cuttableStore(stores.storeOf(schema));
@@ -61,7 +65,10 @@ export function relaySchemas(limits: RelayLimits, options: RelayOptions, stores:
   function failed(schema: string, error: unknown): void {
     const known = relays.get(schema);
     const text = `Could not look for effects in schema "${schema}": ${errorToLog(error)}`;
-    if (known === undefined) return log.repeated("warn", "look", text);
+    if (known === undefined) {
+      unseen.set(schema, text);
+      return log.repeated("warn", "look", text);
+    }
     // Its statements may hang, and other schemas need their connections.
     known.cut();
     known.relay.parts.context.watch.failed(new InboxError("store-unavailable", text, { cause: error }));
@@ -74,7 +81,8 @@ export function relaySchemas(limits: RelayLimits, options: RelayOptions, stores:
     ]);
     // It may have effects that no look has seen.
     const [silent] = stores.silent();
-    const problem = silent && doesNotAnswer(silent).message;
+    const [failure] = unseen.values();
+    const problem = silent === undefined ? failure : doesNotAnswer(silent).message;
     return Object.fromEntries(Object.entries(sums).map(([name, sum]) => [name, withProblem(sum, problem)]));
   }
 

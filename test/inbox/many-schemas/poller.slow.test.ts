@@ -226,3 +226,15 @@ test("a connection is replaced when it has sent very many different statements t
   assert.equal(await pidsOf(() => "select pg_backend_pid() as pid from inbox.migration"), 1);
   assert.equal(await pidsOf((i) => `select pg_backend_pid() as pid, ${i} from inbox.migration`), 2);
 });
+
+test("a relay that cannot look at a schema from its start is paused until it can", async (t) => {
+  const { pool, store, logger } = await setUp(t, ["a"]);
+  await pool.query("alter table tenant_a.slot rename to former_slot");
+  const relay = createRelay({ store, logger, destinations: { mail: () => undefined } });
+  await relay.start();
+  onTestEnd(t, () => relay.stop());
+  await until(() => relay.health()["mail"]!.state === "paused");
+  assert.match(relay.health()["mail"]!.lastError!, /Could not look for effects in schema "tenant_a"/);
+  await pool.query("alter table tenant_a.former_slot rename to slot");
+  await until(() => relay.health()["mail"]!.state === "open");
+});
