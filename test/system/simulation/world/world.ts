@@ -170,6 +170,8 @@ export class World {
     this.journal.note(`process ${process} starts with ${release.name}`);
     return {
       ...this.addresses(),
+      // Beside a careless neighbour, 4b8679f applies copies again, as docs/upgrading.md says.
+      setup: { ...this.setup, neighbour: this.setup.neighbour && release.name !== "4b8679f" },
       process,
       queues,
       retired,
