@@ -65,8 +65,8 @@ export const stuckChecks = {
     return ifAny(partsOf(rows), (list) => ({
       problem: `Attempts keep failing: ${list}.`,
       why: "They are tried again by themselves. Later ones with the same key wait behind them.",
-      fix: "Remove the cause. This shows the errors:",
-      commands: waitingCommands(rows, " --state scheduled"),
+      fix: "Remove the cause. The console's page Problems shows the errors. A message that blocks its lane is listed only there:",
+      commands: ["inbox console", ...waitingCommands(rows, " --state scheduled")],
     }));
   },
 

@@ -1,5 +1,5 @@
+import type { StoreCore } from "../connection.ts";
 import type { DriverConnection } from "../drivers/driver.ts";
-import type { Store } from "../store.ts";
 
 /** Much longer than a question takes. A schema that does not answer then is locked, or on a node that hangs. */
 export const longestAnswerMs = 2_000;
@@ -14,9 +14,9 @@ export function beginInTime(connection: DriverConnection, answerMs: number = lon
  * The same store for single questions. Without a limit, a schema that hangs would soon have all connections of the pool: one for each
  * question that someone asked.
  */
-export const inTime = (store: Store, answerMs?: number): Store => ({
+export const inTime = <Given extends StoreCore>(store: Given, answerMs?: number): Given => ({
   ...store,
-  async connect(timeoutMs) {
+  async connect(timeoutMs?: number) {
     const connection = await store.connect(timeoutMs);
     beginInTime(connection, answerMs);
     const release = (): void =>

@@ -39,3 +39,46 @@ test("a pause in the schema inbox keeps a tenant's messages from being stuck, bu
   await home.resume("accounting", decider);
   assert.deepEqual([await stuck(0), await stuck(3_600_000)], ["1,1,1", "0,0,1"]);
 });
+
+for (const pausedIn of ["inbox", "tenant_a"])
+  test(`what the schema inbox keeps for a tenant is not stuck during a pause in ${pausedIn}`, async (t) => {
+    const { pool } = await tenantDatabase(t, ["a"]);
+    const [home, decider] = [postgres(pool), { by: "ann", why: "a test" }];
+    const names = ["accounting@elsewhere", "accounting@tenant_a", "stock@tenant_a"];
+    for (const consumer of [...names, "accounting"])
+      await createInbox({
+        store: consumer === "accounting" ? postgres(pool, { schema: pausedIn }) : home,
+        consumer,
+      }).accept(payment("a", "kept"));
+    await pool.query(
+      "update inbox.waiting set stored_at = stored_at - interval '2 hours', due_at = due_at - interval '2 hours'",
+    );
+    const stuck = async (afterMs: number): Promise<unknown[]> =>
+      (await createAdmin({ store: home }).stuck({ afterMs }))
+        .map(({ consumer }) => consumer)
+        .filter((name) => name !== "accounting")
+        .sort();
+    assert.deepEqual(await stuck(3_600_000), names);
+
+    const admin = createAdmin({ store: postgres(pool, { schema: pausedIn }) });
+    const others = ["accounting@elsewhere", "stock@tenant_a"];
+    await admin.pause("accounting", decider);
+    assert.deepEqual(await stuck(0), others);
+    await admin.resume("accounting", decider);
+    assert.deepEqual([await stuck(0), await stuck(3_600_000)], [names, others]);
+  });
+
+test("what is kept for a locked schema is stuck, and the question does not wait for the lock", async (t) => {
+  const { pool } = await tenantDatabase(t, ["a"]);
+  const store = postgres(pool);
+  await createInbox({ store, consumer: "accounting@tenant_a" }).accept(payment("a", "kept"));
+  const locker = await pool.connect();
+  await locker.query("begin; lock tenant_a.decision");
+  const stuck = await createAdmin({ store })
+    .stuck({ afterMs: 0 })
+    .finally(() => locker.release(true));
+  assert.deepEqual(
+    stuck.map(({ consumer }) => consumer),
+    ["accounting@tenant_a"],
+  );
+});
