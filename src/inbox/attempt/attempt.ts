@@ -91,6 +91,8 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
     if (work.ran.length < open.length) await claiming.release(tx, work);
     // Callbacks may need the connection, and whatever else is left needs the lane.
     const isLast = work.callbacks.length === 0 && work.ran.length === batch.length;
+    // Its lender waits from `close` to the commit, so no statement may still need the lender's rows then.
+    if (turn?.isCovered === true) await succeeded(work.statements);
     const borrowing = turn?.close();
     if (borrowing !== undefined) await waitForBorrowers(context, borrowing);
     await commit(tx, work.statements, {
@@ -130,7 +132,7 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
   }
 }
 
-/** The wait has a limit, because a borrower may be waiting for a row of this transaction. */
+/** The wait has a limit, because a borrower's deferred trigger may be waiting for a row of this transaction. */
 const waitForBorrowers = (context: LaneContext, commits: Promise<unknown>): Promise<unknown> =>
   waitForHandler(context, (over) => Promise.race([commits, over]));
 
@@ -193,11 +195,16 @@ async function checkShared(
 ): Promise<void> {
   const holds = plain === undefined || ran.length < 2 ? undefined : tx.stillPlain(plain);
   holds?.catch(ignore);
-  const blame = await firstFailed(statements);
-  if (blame !== undefined) throw blame;
+  await succeeded(statements);
   if ((await holds) !== false) return;
   sharing.profileOf(ran[0]!.handler).outdated(plain);
   throw new OutOfTurn();
+}
+
+/** Waits for statements, and throws the `Blame` of the first that has failed. */
+async function succeeded(statements: readonly SentStatement[]): Promise<void> {
+  const blame = await firstFailed(statements);
+  if (blame !== undefined) throw blame;
 }
 
 interface Committing {
@@ -221,10 +228,7 @@ async function commit(
   const returned = statements.some(({ ofHandler }) => ofHandler);
   const waits =
     (returned && !tx.sendsAll()) || statements.some(({ statement }) => statement.expectRows !== undefined);
-  if (waits) {
-    const blame = await firstFailed(statements);
-    if (blame !== undefined) throw blame;
-  }
+  if (waits) await succeeded(statements);
   try {
     const committed = tx.commit();
     if (waits || !returned) onSent?.();

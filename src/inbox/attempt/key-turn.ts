@@ -120,6 +120,11 @@ export class KeyTurn {
     return this.#batch;
   }
 
+  /** Whether it relies on the lock of a handler that has lent it the key. */
+  get isCovered(): boolean {
+    return this.#lender !== undefined;
+  }
+
   /** The names of the locks that the transaction needs. */
   get locks(): readonly string[] {
     return this.#lender === undefined ? this.#names : none;

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import test from "node:test";
+import test, { type TestContext } from "node:test";
 import { postgres, sql, type MessageHandler } from "../../../src/index.ts";
 import { testPool } from "../../support/postgres.ts";
 import { until } from "../../support/wait.ts";
@@ -34,23 +34,27 @@ for (const caller of ["handler", "callback"])
     assert.deepEqual(seen, ["cache", "next"]);
   });
 
-test("a handler that fails keeps the lock of its key until the call that it awaited has committed", async (t) => {
+/** A handler passes on a fee with its own key, and fails while that waits for a row. Then another process handles the key. */
+async function failBesideFee(t: TestContext, waitsIn: "statement" | "commit") {
   const { inbox, inboxWith, pool, schema } = await testInbox(t);
   const elsewhere = inboxWith({ store: postgres(await testPool(t, { schema }), { schema }) });
-  await pool.query("insert into account (id) values (1), (2)");
+  await pool.query(`
+    insert into account (id) values (1), (2);
+    create table fee (account int references account ${waitsIn === "commit" ? "deferrable initially deferred" : ""})`);
   const blocker = await pool.connect();
   await blocker.query("begin; select from account where id = 2 for update");
   const waiting = (count: number): Promise<unknown> =>
     until(async () => {
       const { rowCount } = await pool.query(
-        "select distinct pid from pg_locks w join pg_locks l using (pid) join pg_class c on c.oid = l.relation where not w.granted and c.relnamespace = $1::regnamespace",
+        `select distinct pid from pg_locks w join pg_locks l using (pid) join pg_class c on c.oid = l.relation
+          where not w.granted and c.relnamespace = $1::regnamespace`,
         [schema],
       );
       return rowCount === count;
     });
   const fee = () => [
-    sql`update account set balance = -1 where id = 1`,
-    sql`delete from account where id = 2`,
+    sql`update account set balance = balance - 1 where id = 1`,
+    sql`insert into fee values (2)`,
   ];
   const blocked = gate();
   let borrower: Promise<unknown> | undefined;
@@ -59,6 +63,8 @@ test("a handler that fails keeps the lock of its key until the call that it awai
   });
   await waiting(1);
   blocked.open();
+  // A statement may be waiting for a row of the handler, so the handler does not wait for it.
+  if (waitsIn === "statement") await order;
   const next = elsewhere.process(keyed("next"), async (_, { tx }) => {
     const { rows } = await tx.query<{ old: number }>("select balance::int as old from account where id = 1");
     await tx.query("update account set balance = $1 where id = 1", [rows[0]!.old + 50]);
@@ -67,5 +73,13 @@ test("a handler that fails keeps the lock of its key until the call that it awai
   await blocker.query("rollback");
   blocker.release();
   await Promise.all([order, borrower, next]);
-  assert.deepEqual((await pool.query("select balance::int from account")).rows, [{ balance: 49 }]);
+  return (await pool.query("select balance::int from account where id = 1")).rows;
+}
+
+test("a handler that fails keeps the lock of its key while the call that it awaited commits", async (t) => {
+  assert.deepEqual(await failBesideFee(t, "commit"), [{ balance: 49 }]);
+});
+
+test("a call runs again if the handler that awaited it fails before its statements have run", async (t) => {
+  assert.deepEqual(await failBesideFee(t, "statement"), [{ balance: 49 }]);
 });
