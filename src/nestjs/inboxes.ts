@@ -70,7 +70,9 @@ export class Inboxes implements OnApplicationBootstrap, OnModuleDestroy {
       ([, { status, lastError }]) =>
         status === "store-away" || (status === "ended" && lastError !== undefined),
     );
-    const degraded = found.some(([, { status }]) => status === "failing" || status === "stalled");
+    const degraded = found.some(
+      ([, { status, stuck }]) => status === "failing" || status === "stalled" || stuck !== undefined,
+    );
     const status: string = down ? "down" : degraded ? "degraded" : "up";
     return {
       [key]: {

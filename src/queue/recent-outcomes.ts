@@ -12,6 +12,8 @@ interface Tried {
 const maxMessages = 100;
 const maxAgeMs = 600_000;
 const hinderedMs = 10_000;
+// An outage is probed each second. If another process has applied the messages, the breaker of this one stays open without failures.
+const outageMs = 10_000;
 // One message that fails once says nothing about the consumer.
 const minFailures = 3;
 
@@ -23,6 +25,7 @@ export class RecentOutcomes {
   readonly #now: () => number;
   #recent: Tried[] = [];
   #lastError: Error | undefined;
+  #failedAt = -Infinity;
   #begun = false;
   #hinderedAt = -Infinity;
 
@@ -45,15 +48,17 @@ export class RecentOutcomes {
    */
   failed(message: Identity | undefined, error: Error): boolean {
     this.#lastError = error;
+    this.#failedAt = this.#now();
     this.#add(message, 1);
     if (this.#begun || !this.#isFailing(0.1)) return false;
     this.#begun = true;
     return true;
   }
 
-  /** The last error, while the consumer is failing. */
-  failing(): Error | undefined {
-    return this.#isFailing(0.1) ? this.#lastError : undefined;
+  /** The last error, while the consumer is failing. With an open breaker it is, whatever was applied before. */
+  failing(isBreakerOpen = false): Error | undefined {
+    const isOutage = isBreakerOpen && this.#now() - this.#failedAt < outageMs;
+    return this.#isFailing(0.1) || isOutage ? this.#lastError : undefined;
   }
 
   /** Called when a message met the locks of others again and again, and is tried again a little later. */

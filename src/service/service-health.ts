@@ -5,7 +5,7 @@ import type { DestinationHealth } from "../relay/destination-health.ts";
 
 /** How all parts of a service are doing. */
 export interface ServiceHealth {
-  /** `ok`: all parts work. `degraded`: one does not, and a restart would not help. `stopping`: the service stops, or has stopped. */
+  /** `ok`: all parts work. `degraded`: one does not, or has something stuck, and a restart would not help. `stopping`: the service stops, or has stopped. */
   readonly status: "ok" | "degraded" | "stopping";
   /** Runs and workers by their name, and the workers of receivers by their path. */
   readonly runs: Readonly<Record<string, RunHealth | WorkHealth>>;
@@ -24,8 +24,10 @@ export async function serviceHealth(
   );
   const relays = ownRelays.map((relay) => relay.health());
   const isWell =
-    runs.every(([, { status }]) => status === "ok") &&
-    relays.flatMap((relay) => Object.values(relay)).every(({ state }) => state === "open");
+    runs.every(([, { status, stuck }]) => status === "ok" && stuck === undefined) &&
+    relays
+      .flatMap((relay) => Object.values(relay))
+      .every(({ state, stuck }) => state === "open" && stuck === undefined);
   const status = stopping.aborted ? "stopping" : isWell ? "ok" : "degraded";
   return { status, runs: Object.fromEntries(runs), relays };
 }

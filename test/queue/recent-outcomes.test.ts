@@ -68,3 +68,14 @@ test("rejected messages without an id count one by one", () => {
   for (let i = 0; i < 3; i++) recent.failed(undefined, error);
   assert.equal(recent.failing(), error);
 });
+
+test("an open breaker means failing only while failures go on", () => {
+  let time = 0;
+  const outcomes = new RecentOutcomes(() => time);
+  const broken = new Error("broken");
+  outcomes.applied(undefined);
+  outcomes.failed(undefined, broken);
+  assert.deepEqual([outcomes.failing(), outcomes.failing(true)], [undefined, broken]);
+  time = 10_000;
+  assert.equal(outcomes.failing(true), undefined);
+});

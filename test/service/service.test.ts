@@ -9,10 +9,13 @@ import {
   type Intake,
   type MessageHandler,
   type Source,
+  type Stuck,
 } from "../../src/index.ts";
 import { createRelay } from "../../src/relay.ts";
+import { serviceHealth } from "../../src/service/service-health.ts";
 import { startService, type ServiceOptions } from "../../src/service/service.ts";
-import { testInbox, type TestInbox } from "../inbox/support.ts";
+import { runOf } from "../inbox/memory-run.ts";
+import { message, testInbox, type TestInbox } from "../inbox/support.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";
 import { testPool } from "../support/postgres.ts";
@@ -157,6 +160,47 @@ test("a part in trouble makes the service degraded, and /health still answers 20
   );
   const response = await service.fetch(new Request("http://localhost/health"));
   assert.deepEqual([response.status, await response.json()], [200, { status: "degraded" }]);
+});
+
+test("something stuck in a run or a relay makes the service degraded", async (t) => {
+  const { inbox, store } = await testInbox(t);
+  const work = inbox.work(() => undefined);
+  onTestEnd(t, async () => void (await work.stop()));
+  const relay = createRelay({ store, destinations: { email: () => undefined } });
+  const stuck: Stuck[] = [
+    {
+      consumer: "accounting",
+      destination: undefined,
+      waitsFor: "attempt",
+      count: 1,
+      forMs: 60_000,
+      cause: undefined,
+    },
+  ];
+  async function statusWith(ofRun: object, ofRelay: object): Promise<string> {
+    const run = { ...work, health: () => ({ ...work.health(), ...ofRun }) };
+    const health = () => ({ email: { ...relay.health()["email"]!, ...ofRelay } });
+    return (await serviceHealth(new Map([["queue", run]]), [{ ...relay, health }], t.signal)).status;
+  }
+  assert.deepEqual(
+    [await statusWith({}, {}), await statusWith({ stuck }, {}), await statusWith({}, { stuck })],
+    ["ok", "degraded", "degraded"],
+  );
+});
+
+test("a run is failing as soon as its handler fails for all, however many were applied before", async (t) => {
+  const { inbox } = await testInbox(t, { retry: { delayMs: 3_600_000, maxDelayMs: 3_600_000 } });
+  const run = runOf(t, inbox, ({ id }) =>
+    id.startsWith("bad") ? Promise.reject(new Error("broken")) : undefined,
+  );
+  const some = (name: string) => Array.from({ length: 10 }, (_, i) => message(`${name}-${i}`));
+  await run.deliver(some("good"));
+  await run.deliver(some("bad"));
+  const { lastError } = await until(run.health, ({ status }) => status === "failing");
+  assert.match(lastError!, /broken/);
+  await run.deliver(some("mended"));
+  await until(run.health, ({ status }) => status === "ok");
+  await run.stop();
 });
 
 test("wrong options are refused with what to give", async (t) => {

@@ -92,7 +92,11 @@ export class HandlerBreakers {
   /** Returns true if this failure must not use up an attempt. Sources share their tables, so a quiet one believes a busy one about those. */
   failed(source: string, failure: SeenFailure): boolean {
     if (this.of(source).failed(failure)) return true;
-    return isMisfit(failure.error) && [...this.#bySource.values()].some(({ isOpen }) => isOpen);
+    return isMisfit(failure.error) && this.isAnyOpen;
+  }
+
+  get isAnyOpen(): boolean {
+    return [...this.#bySource.values()].some(({ isOpen }) => isOpen);
   }
 
   of(source: string): HandlerBreaker {

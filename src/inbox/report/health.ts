@@ -9,8 +9,8 @@ import type { TransactionsHealth } from "../sharing/sharing.ts";
 /** What `run` and `work` tell a health check. */
 export interface Health {
   /**
-   * `ok`: messages are processed, or there are none. `failing`: at most one in ten of the consumer's last 100
-   * messages was applied; the others failed or went to quarantine. `stalled`: messages wait, and none was
+   * `ok`: messages are processed, or there are none. `failing`: a handler fails for one message after another, or
+   * at most one in ten of the consumer's last 100 messages was applied. `stalled`: messages wait, and none was
    * settled for `stalledAfterMs`. `store-away`: the database does not answer, or a table stays locked. `ended`: the run is over.
    */
   readonly status: "ok" | "failing" | "stalled" | "store-away" | "ended";
@@ -59,7 +59,7 @@ export function troubleIn(context: LaneContext, isStoreAway: boolean): Trouble {
   if (isStoreAway) return { status: "store-away" };
   const locked = context.upkeep.locked();
   if (locked !== undefined) return { status: "store-away", lastError: locked };
-  const error = context.recent.failing();
+  const error = context.recent.failing(context.breakers.isAnyOpen);
   const found = { stuck: context.upkeep.stuck.found, placement: context.upkeep.placement.problem };
   return error === undefined
     ? { status: "ok", ...found }
@@ -80,7 +80,7 @@ export function healthOf(context: LaneContext, facts: Facts): Health {
   const health = (status: Health["status"], lastError?: string): Health => ({
     status,
     paused: context.pause.isOn,
-    ...(trouble.stuck?.length ? { stuck: trouble.stuck } : {}),
+    ...(trouble.stuck?.length && !context.pause.isOn ? { stuck: trouble.stuck } : {}),
     ...(trouble.placement === undefined ? {} : { placement: trouble.placement }),
     lastError,
     schemas: trouble.schemas,
