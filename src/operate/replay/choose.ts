@@ -8,6 +8,7 @@ import {
   findRepairedWaiting,
   lineageOf,
   type Decided,
+  type RepairedMessage,
 } from "../../store/replay/find-decisions.ts";
 import { findRecordsOf, type LedgerRecord } from "../../store/replay/find-records.ts";
 import type { ReplayTarget } from "./policy.ts";
@@ -64,11 +65,11 @@ export async function chooserFor(store: StoreCore, target: ReplayTarget): Promis
   };
 }
 
-/** The digests of repaired messages that an earlier run has stored, such as behind another one of their key. They are not chosen again. */
+/** The repaired messages that an earlier run has stored, such as behind another one of their key. They are not chosen again. */
 export const repairedBefore = async (
   store: StoreCore,
   { kind, of, consumer }: ReplayTarget,
-): Promise<readonly string[]> =>
+): Promise<readonly RepairedMessage[]> =>
   kind === "compensate" || of === undefined
     ? []
     : findRepairedWaiting(store, consumer, await lineageOf(store, of));

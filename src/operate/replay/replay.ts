@@ -6,8 +6,10 @@ import type { InboxOptions } from "../../inbox/options.ts";
 import type { Run, RunStats } from "../../inbox/run/run.ts";
 import { quarantine } from "../../inbox/handler.ts";
 import { aroundFrom, type Around } from "../../inbox/handlers/around.ts";
+import { fingerprintMode, type Fingerprint } from "../../message/fingerprint.ts";
 import { identityDigest } from "../../message/identity.ts";
 import type { Message } from "../../message/message.ts";
+import { fingerprintOf, hasPayload } from "../../message/same-payload.ts";
 import { tuning } from "../../util/tuning.ts";
 import { errorToStore } from "../../message/error-text.ts";
 import { showValue } from "../../message/show-value.ts";
@@ -142,9 +144,13 @@ export function replay(options: ReplayOptions): Replay {
   });
   const stopRun = (): void => void run?.stop().catch(() => undefined);
   const handler = handlerUnder(target, options.handler);
-  const repaired = new Set<string>();
+  const repaired = new Map<string, readonly Fingerprint[]>();
+  const noteRepaired = (digest: string, payload: Fingerprint): void =>
+    void repaired.set(digest, [...(repaired.get(digest) ?? []), payload]);
+  const mode = fingerprintMode(options.inbox?.fingerprint);
   const onChoice = (choice: Choice, message: Message): void => {
-    if (choice === "repaired") repaired.add(identityDigest(target.consumer, message));
+    if (choice === "repaired")
+      noteRepaired(identityDigest(target.consumer, message), fingerprintOf(message, mode));
     else if (choice !== "take") skipped[choice]++;
   };
   const watch: EffectsWatch = {
@@ -157,7 +163,7 @@ export function replay(options: ReplayOptions): Replay {
 
   async function runToEnd(resumes: boolean, guard: EffectGuard | undefined): Promise<void> {
     const choose = await chooserFor(store, target);
-    for (const digest of await repairedBefore(store, target)) repaired.add(digest);
+    for (const { digest, payload } of await repairedBefore(store, target)) noteRepaired(digest, payload);
     const opened = await source.open({
       consumer: target.consumer,
       resumes,
@@ -216,8 +222,8 @@ export function replay(options: ReplayOptions): Replay {
 interface InboxParts {
   readonly handlerVersion: string;
   readonly guard: EffectGuard | undefined;
-  /** The digests of messages that were repaired for the original consumer. */
-  readonly repaired: Set<string>;
+  /** The payloads that were repaired for the original consumer, by the digest of their id. */
+  readonly repaired: ReadonlyMap<string, readonly Fingerprint[]>;
 }
 
 const repairedText =
@@ -229,9 +235,10 @@ function inboxFor(
   { handlerVersion, guard, repaired }: InboxParts,
 ): Inbox {
   const inner = guard?.around ?? inbox?.around;
+  const wasRepaired = (message: Message): boolean =>
+    (repaired.get(identityDigest(consumer, message)) ?? []).some((payload) => hasPayload(message, payload));
   const around: Around = (context, next) => {
-    const digests = repaired.size === 0 ? [] : context.messages.map((one) => identityDigest(consumer, one));
-    if (digests.some((digest) => repaired.has(digest))) return quarantine(repairedText);
+    if (repaired.size > 0 && context.messages.some(wasRepaired)) return quarantine(repairedText);
     return inner === undefined ? next() : inner(context, next);
   };
   const constants = { ...(inbox as { readonly [tuning]?: object } | undefined)?.[tuning], gate: guard?.gate };

@@ -53,22 +53,28 @@ export async function lineageOf(store: StoreCore, consumer: string): Promise<rea
 
 /** By the indexes of each state, and `quarantine_digest`. Payloads that cannot be compared count as the same. */
 const repairedWaitingSql = `
-select replace(w.digest::text, '-', '') as digest from inbox.waiting w
+select replace(w.digest::text, '-', '') as digest,
+       json_build_object('digest', encode(w.fingerprint, 'hex'), 'mode', w.fingerprint_mode) as payload
+  from inbox.waiting w
  where w.queue = $1::text and (w.state = 'ready' or w.state = 'scheduled' or w.state = 'behind')
    and exists (select from unnest($2::text::text[]) as o (consumer)
                  join inbox.quarantine q on q.digest = inbox.digest_of(o.consumer, w.tenant, w.producer, w.message_id)
                 where q.status = 'repaired' and (q.fingerprint = w.fingerprint or q.fingerprint_mode <> w.fingerprint_mode))
-   and not exists (select from inbox.quarantine q where q.digest = w.digest or q.repaired_digest = w.digest)`;
+   and not exists (select from inbox.quarantine q
+                    where q.digest = w.digest and (q.code <> 'payload-conflict' or q.fingerprint = w.fingerprint)
+                       or q.repaired_digest = w.digest)`;
 
-/** The digests of the waiting messages of `consumer` that were repaired for one of `originals`, and have no decision of their own. */
-export async function findRepairedWaiting(
+/** One payload of an id. Another payload of the same id may never have been repaired. */
+export interface RepairedMessage {
+  readonly digest: string;
+  readonly payload: Fingerprint;
+}
+
+/** The waiting messages of `consumer` that were repaired for one of `originals`, and have no decision of their own. */
+export function findRepairedWaiting(
   store: StoreCore,
   consumer: string,
   originals: readonly string[],
-): Promise<readonly string[]> {
-  const rows = await query<{ readonly digest: string }>(store, repairedWaitingSql, [
-    consumer,
-    textArray(originals),
-  ]);
-  return rows.map(({ digest }) => digest);
+): Promise<readonly RepairedMessage[]> {
+  return query<RepairedMessage>(store, repairedWaitingSql, [consumer, textArray(originals)]);
 }

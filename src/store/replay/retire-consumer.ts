@@ -28,7 +28,10 @@ select count(m.processed_at)::float8 as applied,
                           and (m.processed_at is not null or o.state in ('ready', 'scheduled', 'behind')))::float8 as stored,
        count(*) filter (where s.processed_at is not null
                           and (m.processed_at is null and coalesce(o.state, 'discarded') = 'discarded' and not ${hasLateCopy("m.digest")}
-                               or exists (select from inbox.quarantine q where q.digest = m.digest and q.status = 'repaired'))
+                               or exists (select from inbox.quarantine q
+                                           where q.digest = m.digest and q.status = 'repaired'
+                                             and (q.code <> 'payload-conflict' or q.repaired_digest = m.digest
+                                                  or q.fingerprint = s.fingerprint or q.fingerprint_mode <> s.fingerprint_mode)))
                           and not exists (select from inbox.quarantine q where q.digest = s.digest))::float8 as overruled,
        (select count(*) from inbox.waiting w
          where w.queue = $1::text and w.state in ('ready', 'scheduled', 'behind'))::float8 as waiting,

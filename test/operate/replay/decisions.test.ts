@@ -124,3 +124,41 @@ for (const state of ["open", "discarded", "purged"] as const)
     assert.deepEqual(await column("select message_id from done order by 1"), ["p-0", "p-1", "p-2"]);
     assert.equal((await compareSuccessor(store, { consumer: "accounting", successor: "view" })).overruled, 0);
   });
+
+/** The original has applied `first` and `next`, and the conflict of `first` under a new id. */
+async function repairedConflict(t: TestContext) {
+  const made = await testReplay(t);
+  const admin = createAdmin({ store: made.store });
+  const first = { id: "p1", account: "a", amount: 1 };
+  const next = { id: "p2", account: "a", amount: 10 };
+  const conflict = { ...first, amount: 100 };
+  for (const one of [first, next, conflict]) await made.inbox.process(messageOf(one), () => []);
+  await admin.repair((await admin.listQuarantine())[0]!.id, { id: "p1b" }, why);
+  await made.inbox.work(() => [], { untilDrained: true }).finished;
+  const amounts: number[] = [];
+  const handler: MessageHandler = (one) => void amounts.push((one.json() as Payment).amount);
+  return { ...made, admin, first, next, conflict, amounts, handler };
+}
+
+test("a rebuild applies the first payload of an id whose conflict was repaired under a new id", async (t) => {
+  const { admin, replay, lines, first, next, conflict, amounts, handler } = await repairedConflict(t);
+  const policy = { kind: "rebuild", of: "accounting", consumer: "view" } as const;
+  await replay({ policy, source: lines("log.ndjson", [first, next, conflict]), handler }).finished;
+  assert.deepEqual(amounts, [1, 10]);
+  const entries = await admin.listQuarantine({ consumer: "view" });
+  assert.deepEqual(
+    entries.map(({ code }) => code),
+    ["payload-conflict"],
+  );
+});
+
+test("a successor only overrules the repair of a conflict if it has applied that payload", async (t) => {
+  const { store, inboxWith, first, conflict } = await repairedConflict(t);
+  for (const [successor, one, overruled] of [
+    ["right", first, 0],
+    ["wrong", conflict, 1],
+  ] as const) {
+    await inboxWith({ consumer: successor }).process(messageOf(one), () => []);
+    assert.equal((await compareSuccessor(store, { consumer: "accounting", successor })).overruled, overruled);
+  }
+});
