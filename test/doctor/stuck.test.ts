@@ -1,7 +1,17 @@
 import assert from "node:assert/strict";
+import { Readable } from "node:stream";
 import { test, type TestContext } from "node:test";
 import { StuckWatch } from "../../src/doctor/stuck-watch.ts";
-import { createAdmin, createInbox, idempotent, ids, quarantine, retryIn } from "../../src/index.ts";
+import {
+  createAdmin,
+  createInbox,
+  formats,
+  idempotent,
+  ids,
+  ndjson,
+  quarantine,
+  retryIn,
+} from "../../src/index.ts";
 import { createLog } from "../../src/observe/log.ts";
 import { reportProgress } from "../../src/store/sources/progress.ts";
 import { listFailing } from "../../src/store/stuck/failing.ts";
@@ -155,4 +165,17 @@ test("an archive is not stuck, but a consumer whose worker has gone is", async (
   await inbox.work(() => undefined, { untilDrained: true }).finished;
   await inbox.accept(message("2"), { source: reader.source });
   assert.deepEqual(await stuckLater(), ["1 turn no-process"]);
+});
+
+test("an archive of a source that has ended is not stuck, but what a call has stored is", async (t) => {
+  const { inbox, admin, stuckLater } = await setUp(t);
+  const from = Readable.from([Buffer.from('{"id":"1"}\n')]);
+  await inbox.acceptFrom(ndjson({ from, identity: formats.json({ idPath: "/id", producer: "shop" }) }))
+    .finished;
+  assert.deepEqual([await admin.countWaiting(), await stuckLater()], [1, []]);
+  await inbox.accept(message("2"), { source: "http:shop" });
+  assert.deepEqual(
+    (await stuckLater()).map((line) => line.replace(/^\d+ /, "")),
+    ["turn no-process"],
+  );
 });

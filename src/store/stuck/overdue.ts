@@ -26,10 +26,14 @@ const hasSettled = `(
               where r.queue = h.queue and r.closed_at is null and r.lease_until > statement_timestamp()
                 and (r.report ->> 'lastSentMs')::float8 < $2::float8))`;
 
-/** An archive stores the messages of a source, and has never had a worker. Release 0.1.0 stored only their origin. */
+/**
+ * An archive stores the messages of a source, and has never had a worker. Of a source that has ended, only the route is left.
+ * Release 0.1.0 stored only their origin.
+ */
 const isArchived = `(
   not exists (select from inbox.slot s where s.queue = h.queue)
   and (exists (select from inbox.source o where o.consumer = h.queue and o.source = h.source and o.source <> '')
+       or exists (select from inbox.route r where r.consumer = h.queue and r.source = h.source and not r.bound)
        or h.source = '' and exists (select from inbox.message m where m.digest = h.digest and m.origin is not null)))`;
 
 /**
