@@ -26,11 +26,19 @@ export function planLines(plan: ReplayPlan): readonly string[] {
     ["would run", plan.wouldRun],
     ["applied before", byVersion(plan.applied)],
     ["original applied", byVersion(original?.applied ?? {})],
-    ["left out", countsOf(plan.skipped)],
+    ["left out", leftOutBy(plan.policy, plan.skipped)],
     ...counts.filter(([, count]) => count !== 0),
     ["horizon", original?.horizon],
   ] satisfies readonly (readonly [string, Value])[]);
 }
+
+/** A rebuild and a projection only leave out what someone has discarded. */
+const leftOutBy = (policy: ReplayPlan["policy"], skipped: ReplayPlan["skipped"]): string =>
+  countsOf(
+    policy === "compensate"
+      ? skipped
+      : { discarded: Object.values(skipped).reduce((sum, count) => sum + count) },
+  );
 
 const byVersion = (counts: ReplayPlan["applied"]): string =>
   countsOf(
@@ -38,9 +46,9 @@ const byVersion = (counts: ReplayPlan["applied"]): string =>
   );
 
 /** One line for people, without the zeros. */
-export function countsLine(counts: ReplayCounts): string {
+export function countsLine(policy: ReplayPlan["policy"], counts: ReplayCounts): string {
   const { deliveries, applied, duplicates, superseded, stored, conflicts, rejected, late, skipped } = counts;
-  const leftOut = countsOf(skipped);
+  const leftOut = leftOutBy(policy, skipped);
   const parts = [
     counted(deliveries, "message", "messages"),
     `${applied.toLocaleString("en-US")} applied`,

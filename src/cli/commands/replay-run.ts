@@ -77,7 +77,7 @@ export const replayRunCommand = (io: Io): Command =>
             fromStart: !options.resume,
             inbox: { logger: loggerFor(io), ...inbox, lanes, handlerVersion },
           });
-          await finish(io, running, options);
+          await finish(io, running, plan, options);
         } finally {
           await close();
         }
@@ -101,11 +101,16 @@ async function confirm(io: Io, plan: ReplayPlan, atMost: number | undefined): Pr
     throw new UsageError(`${fit}, more than --at-most ${atMost}. Nothing was run.`);
 }
 
-async function finish(io: Io, running: Replay, { json, schema }: Options): Promise<void> {
-  const { result } = await watchRun(io, running, () => countsLine(running.counts()));
+async function finish(io: Io, running: Replay, plan: ReplayPlan, { json, schema }: Options): Promise<void> {
+  const { result } = await watchRun(io, running, () => countsLine(plan.policy, running.counts()));
   const { counts, ended, consumer } = result;
   if (json) io.print(JSON.stringify(result));
-  io.say(`${ended === "done" ? "Done" : "Stopped"}: ${countsLine(counts)}.`);
+  io.say(`${ended === "done" ? "Done" : "Stopped"}: ${countsLine(plan.policy, counts)}.`);
+  const missing = plan.original?.withoutBody ?? 0;
+  if (missing > 0)
+    io.say(
+      `Not in the source: ${counted(missing, "message", "messages")} that ${cell(plan.of)} has applied.`,
+    );
   if (ended === "stopped") io.say("Run the same command again to continue.");
   if (counts.rejected + counts.conflicts + counts.late + counts.stored === 0) return;
   io.say(

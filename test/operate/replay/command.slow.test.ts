@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test, { type TestContext } from "node:test";
+import { createAdmin, quarantine } from "../../../src/index.ts";
 import { projection } from "../../../src/operate/replay/policy.ts";
 import { runHere } from "../../cli/in-process.ts";
 import type { RunResult } from "../../cli/run-inbox.ts";
@@ -140,6 +141,20 @@ test("a dry run says what a run does, and the list says who did it", async (t) =
     [(row as { by: string }).by, (row as { why: string }).why],
     ["ann", "the sums were wrong"],
   );
+});
+
+test("a rebuild names what was discarded, and what its source lacks", async (t) => {
+  const { store, inbox, inboxCommand, handler: module, file } = await testCase(t);
+  await inbox.processBatch(payments(3).map(messageOf), ({ id }) =>
+    id === "p-0" ? quarantine("a test") : [],
+  );
+  const admin = createAdmin({ store });
+  await admin.decide("discard", (await admin.listQuarantine())[0]!.id, { by: "ann", why: "a test" });
+  const source = ["--source", file("two.ndjson", linesOf(2)), ...named];
+  const rebuild = ["--of", "accounting", "--rebuild-as", "view", "--at-most", "1"];
+  const { stderr } = await inboxCommand("run", module, ...rebuild, ...source, ...why);
+  assert.match(stderr, /Done: 1 message, 1 applied, left out: 1 discarded\./);
+  assert.match(stderr, /Not in the source: 1 message that accounting has applied\./);
 });
 
 test("a projection is replayed from stored bodies and retires the version before", async (t) => {
