@@ -63,7 +63,7 @@ export function createInboxWith<Schema extends StandardSchemaV1 | undefined = un
   const left = new LeftByCalls(options.consumer);
   const inbox = isSchemaStores(store)
     ? schemasInbox(limits, { ...options, store }, (ownLimits, own, createWorker) =>
-        makeInbox(ownLimits, own, { left, createWorker }),
+        makeInbox(ownLimits, own, { left, createWorker, isStandIn: own.store === store.home }),
       )
     : makeInbox(limits, options, { left }).inbox;
   return watchNestedCalls(inbox) as Inbox<DataOf<Schema>, DbOf<Orm>>;
@@ -73,15 +73,16 @@ interface InboxParts {
   readonly left: LeftByCalls;
   /** Makes what handles the messages of its runs. */
   readonly createWorker?: CreateWorker | undefined;
+  readonly isStandIn?: boolean;
 }
 
 /** Makes the inbox of one schema. */
 function makeInbox(
   limits: Limits,
   options: InboxOptions<StandardSchemaV1 | undefined>,
-  { left, createWorker = createOrdinaryWorker }: InboxParts,
+  { left, createWorker = createOrdinaryWorker, isStandIn }: InboxParts,
 ): SchemaInbox {
-  const context = createContext(options, limits);
+  const context = { ...createContext(options, limits), isStandIn };
   const { store, settings, sharing, upkeep, pause } = context;
   const { consumer } = options;
   const handlers = new KnownHandlers(left);

@@ -78,6 +78,8 @@ export interface LaneContext {
   readonly witness: Witness | undefined;
   /** Deliveries with many copies in conflict. Each is kept once for all of its copies. */
   readonly wholes: WeakMap<RejectedMessage, Promise<Processed<never>>>;
+  /** Whether it only holds messages for other schemas. Those alone know which payload of an id came first. */
+  readonly isStandIn?: boolean | undefined;
 }
 
 /** The same context with another protection, for one `run` or `work`. Throws `invalid-option`. */

@@ -20,6 +20,12 @@ const doubts = {
     code: "payload-conflict",
     text: "A message with this id and another payload came first. The first one stays applied. This one did not run.",
   },
+  unjudged: {
+    code: "payload-conflict",
+    text:
+      'A message with this id and another payload came first to the schema "inbox". This one did not run. Its own ' +
+      "schema may have applied either payload: look there before you repair it.",
+  },
   late: {
     code: "late",
     text:
@@ -32,7 +38,7 @@ const doubts = {
 export async function quarantineDoubtful(context: LaneContext, { item, doubt }: Doubtful): Promise<void> {
   if (typeof doubt === "object")
     return quarantineItem(context, item, { code: doubt.code, error: doubt, attempts: 0 });
-  const { code, text } = doubts[doubt];
+  const { code, text } = doubts[doubt === "conflict" && context.isStandIn === true ? "unjudged" : doubt];
   const whole = doubt === "conflict" ? wholeDeliveryOf(item.message) : undefined;
   // Messages from the waiting queue and records of a log need an entry of their own: it removes them, or
   // moves the offset.

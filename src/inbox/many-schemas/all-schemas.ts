@@ -143,7 +143,9 @@ export class AllSchemas implements Worker {
     const bad = all.filter(({ status }) => status !== "ok");
     const most = bad.length > all.length / 2 ? bad[0] : undefined;
     const { status, lastError } = home.status === "store-away" ? home : (most ?? { status: "ok" });
-    const others = [...this.#missing, ...silent].filter((schema) => !this.#schemas.has(schema));
+    // A missing schema is in `#schemas` whenever a message for it is being kept.
+    const missing = [...this.#missing].filter((schema) => this.#schemas.get(schema)?.isFound !== true);
+    const others = [...missing, ...[...silent].filter((schema) => !this.#schemas.has(schema))];
     const away = others.map((schema) => ({ schema, status: "store-away" }));
     const named = [...bad, ...away].slice(0, mostNamed).map((one) => [one.schema, one.status]);
     const transactions = all[0]?.transactions ?? home.transactions;

@@ -72,6 +72,11 @@ export class OneSchema {
     return this.#state;
   }
 
+  /** Whether the schema was found to exist. */
+  get isFound(): boolean {
+    return this.#attended !== undefined;
+  }
+
   /** Messages from the waiting queue of the schema that are in hand. */
   get pendingInHand(): number {
     return this.#worker?.pendingInHand ?? 0;

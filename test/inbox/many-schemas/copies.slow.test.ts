@@ -79,5 +79,69 @@ test("kept messages are compared as the option fingerprint says", async (t) => {
     ],
     "bytes",
   );
-  assert.equal(await count("inbox.quarantine"), 1);
+  assert.equal(await count("inbox.waiting where state = 'ready'"), 2);
+});
+
+for (const way of ["run", "accept"] as const)
+  test(`only the tenant's schema judges the copies that ${way} has kept`, async (t) => {
+    const { pool, options, count, keep } = await setUp(t);
+    await addTenant(pool, "a");
+    // Another store, because a store remembers which schemas exist.
+    const store = postgres(pool, { schema: () => "tenant_a", schemas: "tenant_*" });
+    assert.equal((await createInbox({ ...options, store }).process(first, book)).outcome, "applied");
+    await pool.query("alter schema tenant_a rename to away");
+    const other = { ...first, payload: "{}" };
+    const copies = [other, first, first, other];
+    if (way === "run") await keep(copies);
+    else await createInbox(options).accept(copies, { source: "memory" });
+    assert.equal(await count("inbox.quarantine"), 0);
+    assert.equal(await count("inbox.waiting"), 2);
+
+    await pool.query("alter schema away rename to tenant_a");
+    await using _run = createInbox(options).run(memoryBroker().source, book);
+    await until(async () => (await count("inbox.waiting")) === 0);
+    const { rows } = await pool.query(
+      "select last_code, encode(payload, 'escape') as payload from tenant_a.waiting",
+    );
+    assert.deepEqual(rows, [{ last_code: "payload-conflict", payload: "{}" }]);
+    assert.equal(await sumOf(pool, "a"), 1);
+  });
+
+test("kept copies without a key share a slot, which keeps them in order", async (t) => {
+  const { count, keep } = await setUp(t);
+  await keep(["1", "2", "3", "4"].map((payload) => ({ ...first, key: undefined, payload })));
+  assert.equal(await count("inbox.waiting group by slot having count(*) = 4"), 1);
+});
+
+test("a conflict that process meets in the schema inbox does not say which payload was applied", async (t) => {
+  const { options, count } = await setUp(t);
+  const inbox = createInbox(options);
+  await inbox.accept(first);
+  assert.equal((await inbox.process({ ...first, payload: "{}" }, book)).outcome, "conflict");
+  assert.equal(await count("inbox.waiting where last_error like '%may have applied either payload%'"), 1);
+});
+
+test("a missing schema stays in the health while another message is being kept", async (t) => {
+  const { pool, options, count } = await setUp(t);
+  const broker = memoryBroker();
+  await using run = createInbox(options).run(broker.source, book);
+  broker.send([first]);
+  const status = async (): Promise<string | undefined> => (await run.health()).schemas?.["tenant_a"];
+  await until(async () => broker.left() === 0 && (await status()) === "store-away");
+  const lock = await pool.connect();
+  try {
+    await lock.query("begin; select pg_advisory_xact_lock(1)");
+    await pool.query(`
+      create function inbox.wait() returns trigger language plpgsql
+        as 'begin perform pg_advisory_xact_lock(1); return new; end';
+      create trigger wait before insert on inbox.waiting for each row execute function inbox.wait()`);
+    broker.send([payment("a", "p2")]);
+    const here = "database = (select oid from pg_database where datname = current_database())";
+    await until(
+      async () => (await count(`pg_locks where locktype = 'advisory' and not granted and ${here}`)) !== 0,
+    );
+    assert.equal(await status(), "store-away");
+  } finally {
+    await lock.query("rollback").finally(() => lock.release());
+  }
 });
