@@ -35,7 +35,7 @@ select exists (select from inbox.waiting
                 where not starts_with(queue, '>') and state = any ($1::text::text[])) as waits`;
 
 const destinationsSql = `
-select substr(queue, 2) as name from inbox.waiting where starts_with(queue, '>') and state in ('ready', 'scheduled', 'behind')
+select substr(queue, 2) as name from inbox.waiting where starts_with(queue, '>') and state in ('ready', 'scheduled')
  union select substr(queue, 2) from inbox.effect_bundle
  order by name`;
 
@@ -96,6 +96,7 @@ export class Retries {
     const waitedFor = await query<{ name: string }>(this.#store, destinationsSql);
     const unknown = waitedFor.map(({ name }) => name).filter((name) => !Object.hasOwn(relay.health(), name));
     if (unknown.length > 0) throw noDestination(unknown);
+    if (waitedFor.length > 0) throw new Error(laterEffects);
   }
 
   async #drainMessages(work: DrainOptions["work"]): Promise<void> {
@@ -174,6 +175,9 @@ export class Retries {
 
 const noWorker =
   "Stored messages wait, but the kit knows no handler for them. Give kit.webhook the receiver itself, or call kit.drain({ work }).";
+
+const laterEffects =
+  "Effects were requested while the relay ran, and are not sent yet. Call kit.drain again, with a new relay.";
 
 const noDestination = (names: readonly string[]): Error =>
   new Error(

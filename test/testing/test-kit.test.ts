@@ -271,6 +271,21 @@ test("drain retries what a destination delivers to the kit, and rejects for a de
   ]);
 });
 
+test("drain rejects if a message that a destination has delivered leaves an effect unsent", async () => {
+  await kit.deliver(inboxWith(), mail, { id: "1", json: {} });
+  let isFirst = true;
+  const mailsLater: MessageHandler = (message, context) => {
+    if (!isFirst) return mail(message, context);
+    isFirst = false;
+    throw new Error("Not yet.");
+  };
+  const relay = relayTo(async () => void (await kit.deliver(inboxWith(), mailsLater, { id: "2", json: {} })));
+  await assert.rejects(kit.drain({ relay }), /requested while the relay ran/);
+  let mails = 0;
+  await kit.drain({ relay: relayTo(() => void mails++) });
+  assert.equal(mails, 1);
+});
+
 test("drain rejects for a misspelt destination of a bundle, and for a relay that was stopped", async () => {
   const many: MessageHandler = (_, { outbox }) => {
     for (let n = 0; n < 20; n++) outbox.send({ destination: "emial", json: n });
