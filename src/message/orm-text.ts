@@ -31,8 +31,8 @@ export function withoutCopiedValues(text: string): string {
   const statement = text.search(builtStatement);
   if (statement < 0 || !text.includes(dash, statement)) return text.replace(invalidValue, " …");
   const reason = afterLastDash(text.slice(statement).replace(/\n - (?:detail|hint): [^]*/, ""));
-  // The words may be the application's own, so the cut must show.
-  return statement === 0 ? reason : `${text.slice(0, statement)}… ${reason}`;
+  // The words may be the application's own, or a part of the reason, so the cut must show.
+  return `${text.slice(0, statement)}… ${reason}`;
 }
 
 /** Prisma prints the call with its arguments, or numbered lines of source code, before the reason. */
