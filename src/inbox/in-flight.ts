@@ -44,8 +44,7 @@ export class InFlight {
 
   /** Call it before an item takes another digest. Its copies go on following it. */
   keepPlace(item: Item): void {
-    this.#enteredAs ??= new WeakMap();
-    if (!this.#enteredAs.has(item)) this.#enteredAs.set(item, item.digest);
+    (this.#enteredAs ??= new WeakMap()).set(item, item.digest);
   }
 
   /** Answers the copies that followed this item, or begins work on them. */

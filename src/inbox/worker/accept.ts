@@ -11,7 +11,6 @@ import { hasFormerIdentity, takeFormerIdentities } from "../claim/former-identit
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { createLanes, type Lanes } from "./lanes.ts";
-import { isBeside, putBeside } from "../many-schemas/beside.ts";
 import { settle } from "../settle.ts";
 import { keepMessages } from "../failure/keep-messages.ts";
 import { createStash } from "../failure/stash.ts";
@@ -37,7 +36,7 @@ async function acceptBatch(context: LaneContext, batch: Batch): Promise<void> {
     const ready = context.failures.ready(withoutWithdrawn(context, part));
     if (ready.length === 0) continue;
     try {
-      if (ready[0]?.position === undefined) next.unshift(...(await acceptById(context, ready)));
+      if (ready[0]?.position === undefined) await acceptById(context, ready);
       else next.unshift(await acceptByOffset(context, ready));
     } catch (error) {
       next.unshift(...(await notStored(context, ready, error)));
@@ -45,22 +44,18 @@ async function acceptBatch(context: LaneContext, batch: Batch): Promise<void> {
   }
 }
 
-/** Returns what is still to be stored. */
-async function acceptById(context: LaneContext, batch: Batch): Promise<readonly Batch[]> {
+async function acceptById(context: LaneContext, batch: Batch): Promise<void> {
   const { store, name, settings } = context;
   const { claimLockTimeoutMs } = settings.transaction;
-  const mayBeFormer = batch.some((item) => hasFormerIdentity(item) && !isBeside(item));
-  if (mayBeFormer && (await takeFormerIdentities(context, batch)).merged) return batch.map((item) => [item]);
+  if (batch.some(hasFormerIdentity) && (await takeFormerIdentities(context, batch)).merged) {
+    for (const item of batch) await acceptById(context, [item]);
+    return;
+  }
   const notNew = await accept(store, name, claimLockTimeoutMs, batch.map(storedMessage));
   const { fresh, known, doubtful } = judge(batch, notNew);
   for (const item of fresh) settleStored(context, item);
   answerKnown(context, known);
-  const again: Batch[] = [];
-  for (const one of doubtful) {
-    if (one.doubt === "conflict" && context.isStandIn === true) again.push([putBeside(context, one.item)]);
-    else await quarantineDoubtful(context, one);
-  }
-  return again;
+  for (const one of doubtful) await quarantineDoubtful(context, one);
 }
 
 /**

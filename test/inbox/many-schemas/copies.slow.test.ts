@@ -79,11 +79,11 @@ test("kept messages are compared as the option fingerprint says", async (t) => {
     ],
     "bytes",
   );
-  assert.equal(await count("inbox.waiting where state = 'ready'"), 2);
+  assert.equal(await count("inbox.quarantine"), 1);
 });
 
 for (const way of ["run", "accept"] as const)
-  test(`only the tenant's schema judges the copies that ${way} has kept`, async (t) => {
+  test(`of the copies that ${way} has kept, the first goes to its schema, and another payload to quarantine with a warning`, async (t) => {
     const { pool, options, count, keep } = await setUp(t);
     await addTenant(pool, "a");
     // Another store, because a store remembers which schemas exist.
@@ -91,27 +91,20 @@ for (const way of ["run", "accept"] as const)
     assert.equal((await createInbox({ ...options, store }).process(first, book)).outcome, "applied");
     await pool.query("alter schema tenant_a rename to away");
     const other = { ...first, payload: "{}" };
-    const copies = [other, first, first, other];
+    const copies = [other, first];
     if (way === "run") await keep(copies);
     else await createInbox(options).accept(copies, { source: "memory" });
-    assert.equal(await count("inbox.quarantine"), 0);
-    assert.equal(await count("inbox.waiting"), 2);
+    assert.equal(await count("inbox.waiting where last_error like '%may have applied either payload%'"), 1);
 
     await pool.query("alter schema away rename to tenant_a");
     await using _run = createInbox(options).run(memoryBroker().source, book);
-    await until(async () => (await count("inbox.waiting")) === 0);
+    await until(async () => (await count("inbox.waiting where state <> 'quarantined'")) === 0);
     const { rows } = await pool.query(
       "select last_code, encode(payload, 'escape') as payload from tenant_a.waiting",
     );
     assert.deepEqual(rows, [{ last_code: "payload-conflict", payload: "{}" }]);
     assert.equal(await sumOf(pool, "a"), 1);
   });
-
-test("kept copies without a key share a slot, which keeps them in order", async (t) => {
-  const { count, keep } = await setUp(t);
-  await keep(["1", "2", "3", "4"].map((payload) => ({ ...first, key: undefined, payload })));
-  assert.equal(await count("inbox.waiting group by slot having count(*) = 4"), 1);
-});
 
 test("a conflict that process meets in the schema inbox does not say which payload was applied", async (t) => {
   const { options, count } = await setUp(t);
