@@ -16,7 +16,7 @@ import { quarantineReceived } from "./failure/quarantine-received.ts";
 import { checkHandler, type Handler } from "./handler.ts";
 import type { DataOf, Given, Inbox } from "./inbox.ts";
 import { keyOf, type Item } from "./item.ts";
-import { createContext, withProtection } from "./lane-context.ts";
+import { createContext, storingOnly, withProtection } from "./lane-context.ts";
 import { createLanes } from "./worker/lanes.ts";
 import { limits as usualLimits, type Limits } from "./limits.ts";
 import { newItem } from "./new-item.ts";
@@ -233,7 +233,8 @@ function makeInbox(
     }) as Inbox["acceptInTransaction"],
     acceptFrom(source, runOptions = {}) {
       checkNames("", runOptions, runNames);
-      return new SourceRun({ ...checked(neverCalled, runOptions, source), source, mode: "store-only" });
+      const parts = checked(neverCalled, runOptions, source);
+      return new SourceRun({ ...parts, context: storingOnly(parts.context), source, mode: "store-only" });
     },
     work(handler, workOptions = {}) {
       checkNames("", workOptions, workNames);

@@ -80,7 +80,16 @@ export interface LaneContext {
   readonly wholes: WeakMap<RejectedMessage, Promise<Processed<never>>>;
   /** Whether it only holds messages for other schemas. Those alone know which payload of an id came first. */
   readonly isStandIn?: boolean | undefined;
+  /** Whether storing is the whole job, so that a stored message is a success. */
+  readonly onlyStores?: boolean | undefined;
 }
+
+/** The same context for `acceptFrom`. Its health is its own, or what it stores would hide a broken handler of the same inbox. */
+export const storingOnly = (context: LaneContext): LaneContext => ({
+  ...context,
+  onlyStores: true,
+  recent: new RecentOutcomes(),
+});
 
 /** The same context with another protection, for one `run` or `work`. Throws `invalid-option`. */
 export function withProtection(context: LaneContext, protect: Protection | undefined): LaneContext {

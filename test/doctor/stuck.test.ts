@@ -156,6 +156,26 @@ test("an archive stops failing when it stores again, but a consumer with a worke
   await until(async () => (await state()) === "failing").finally(() => work.stop());
 });
 
+test("what an archive stores counts for its health, but not for that of a handler", async (t) => {
+  const { inbox } = await setUp(t);
+  const broker = memoryBroker();
+  await using archive = inbox.acceptFrom(broker.source);
+  const statusAfter = async (...messages: Parameters<typeof broker.send>[0]): Promise<string> => {
+    broker.send(messages);
+    await until(() => broker.left() === 0);
+    return (await archive.health()).status;
+  };
+  assert.equal(await statusAfter(message("1")), "ok");
+  const conflicts = Array.from({ length: 9 }, (_, n) => ({ ...message("1"), payload: `{"n":${n}}` }));
+  assert.equal(await statusAfter(...conflicts.slice(0, 3)), "ok");
+  assert.equal(await statusAfter(...conflicts.slice(3)), "failing");
+  assert.equal(await statusAfter(message("2"), message("3"), message("4")), "ok");
+  await using work = inbox.work(() => Promise.reject(new Error("broken")));
+  await until(async () => (await work.health()).status === "failing");
+  assert.equal(await statusAfter(message("5")), "ok");
+  assert.equal((await work.health()).status, "failing");
+});
+
 test("an archive is not stuck, but a consumer whose worker has gone is", async (t) => {
   const { store, inbox, stuckLater } = await setUp(t);
   const reader = { consumer, source: "kafka:payments", workerId: crypto.randomUUID() };

@@ -10,7 +10,7 @@ import { within } from "../../util/within.ts";
 import { notBegun } from "../run/acknowledgements.ts";
 import { troubleIn, type Trouble } from "../report/health.ts";
 import type { Item } from "../item.ts";
-import type { LaneContext } from "../lane-context.ts";
+import { storingOnly, type LaneContext } from "../lane-context.ts";
 import { answer } from "../settle.ts";
 import { Detour } from "./detour.ts";
 import { answers, isAway, isPausedAlone, type SchemasRun } from "./schemas-run.ts";
@@ -148,7 +148,8 @@ export class OneSchema {
   /** Call it only for a schema that exists, because messages can name any. */
   #attend(): Attended {
     if (this.#attended !== undefined) return this.#attended;
-    const { context, wakers } = this.#shared.inboxOf(this.schema);
+    const { context: own, wakers } = this.#shared.inboxOf(this.schema);
+    const context = this.#shared.run.mode === "store-only" ? storingOnly(own) : own;
     const upkeep = new SchemaUpkeep(this.#shared, context);
     return (this.#attended = { context, upkeep, forget: wakers.add(() => this.wake()) });
   }
@@ -187,8 +188,8 @@ export class OneSchema {
   async #work(): Promise<unknown> {
     const letNextStart = await this.#shared.starts.take();
     if (this.#shared.stopping.aborted) return letNextStart();
-    this.#attend();
-    const worker = (this.#worker = new SchemaWorker(this.#shared, this.schema, () => {
+    const { context } = this.#attend();
+    const worker = (this.#worker = new SchemaWorker(this.#shared, this.schema, context, () => {
       letNextStart();
       this.#moved.wake();
     }));

@@ -45,10 +45,10 @@ export class SchemaWorker {
   #isAway = false;
 
   /** `onMoved`: called when a message was settled, or when the schema goes away. */
-  constructor(shared: SchemasRun, schema: string, onMoved: () => void) {
+  constructor(shared: SchemasRun, schema: string, context: LaneContext, onMoved: () => void) {
     const { run, inboxOf, host } = shared;
     const { settings, inFlight, afterOutage } = run.context;
-    const { context, wakers } = inboxOf(schema);
+    const { wakers } = inboxOf(schema);
     this.#shared = shared;
     this.#schema = schema;
     this.#onMoved = onMoved;

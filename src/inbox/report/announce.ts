@@ -12,7 +12,7 @@ import type { LaneContext } from "../lane-context.ts";
 import type { Processed } from "../outcome.ts";
 import { printedCommand } from "../../message/printed-command.ts";
 
-type Announced = Pick<Processed, "outcome" | "error">;
+type Announced = Pick<Processed, "outcome" | "error" | "waitsFor">;
 
 // These are part of normal work: the handler asked to wait, the process is stopping, or another process has
 // the message.
@@ -45,12 +45,19 @@ export function announce(context: LaneContext, item: Item | undefined, announced
   if (outcome === "applied") {
     if (message !== undefined && notesOf(message)?.ignored === true) return;
     if (item !== undefined) context.breakers.of(item.source).applied(item.digest);
-    if (context.recent.applied(message))
-      context.settings.log.warn(
-        `Consumer ${showValue(consumer)} is no longer failing: messages are applied again.`,
-      );
+    succeeded(context, message, outcome);
   } else if (outcome === "duplicate" || outcome === "superseded") logSkipped(context, message, outcome);
   else if (hasFailed) logFailure(context, message, outcome, error);
+  // A copy of a message that waits or is in quarantine says nothing.
+  else if (context.onlyStores === true && announced.waitsFor === "worker")
+    succeeded(context, message, "stored");
+}
+
+function succeeded(context: LaneContext, message: Message | undefined, how: "applied" | "stored"): void {
+  if (context.recent.applied(message))
+    context.settings.log.warn(
+      `Consumer ${showValue(context.name.consumer)} is no longer failing: messages are ${how} again.`,
+    );
 }
 
 function logSkipped(

@@ -187,3 +187,18 @@ test("a run ends in time although a schema hangs, and loses nothing that it had 
   );
   assert.equal(await sumOf(pool, "b"), 3);
 });
+
+test("what an archive stores in a schema counts for its health", async (t) => {
+  const { pool } = await tenantDatabase(t, ["a"]);
+  const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}` });
+  const broker = memoryBroker();
+  const inbox = createInbox({ store, consumer: "archive", logger: keepLog().logger });
+  await using archive = inbox.acceptFrom(broker.source);
+  // The last three are conflicts.
+  for (const account of ["a0", "a1", "a2", "a3"]) {
+    broker.send([payment("a", "m", account)]);
+    await until(() => broker.left() === 0);
+  }
+  assert.equal(archive.stats().outcomes.conflict, 3);
+  assert.equal((await archive.health()).status, "ok");
+});
