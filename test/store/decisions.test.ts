@@ -116,6 +116,27 @@ test("a repair may change the key: the old key goes on without the message, and 
   ]);
 });
 
+test("a conflict that comes again after its repair is not sent on to yet another id", async (t) => {
+  const { store, begin, pool } = await testStore(t);
+  const tx = await begin();
+  await tx.claim([stored("p1")]);
+  await tx.commit();
+  const deliver = async (): Promise<QuarantineRow> => {
+    const conflict = { code: "payload-conflict", fingerprint: print(2), blocking: false };
+    await quarantineMessage(store, name, entryOf(stored("p1"), conflict));
+    return openEntry(store);
+  };
+  const renamed = repairOf(stored("p1"), 2, "p1b");
+  await repair(store, await deliver(), renamed, decider);
+  const again = await deliver();
+  const message = /with the new id .* may be the same message, repaired before.* If so, discard the entry/;
+  await assert.rejects(repair(store, again, renamed, decider), { code: "already-waiting", message });
+  await pool.query("update message set processed_at = now() where message_id = 'p1b'");
+  await assert.rejects(repair(store, again, renamed, decider), { code: "already-applied", message });
+  await decide(store, "discard", again.id, decider);
+  assert.notEqual((await deliver()).id, again.id);
+});
+
 test("an entry without a message id can only be repaired, with an id that no other message has", async (t) => {
   const at = await testStore(t);
   const { store, take, begin } = at;

@@ -29,7 +29,8 @@ const carryOutSql = "select inbox.carry_out($1::text::bigint, 500) as finished";
 /** By primary keys. */
 const obstacleSql = `
 select q.status, q.code, q.digest is not null as named, d.decided_by as "decidedBy", q.decided_at as "decidedAt",
-       m.processed_at as "processedAt", w.position is not null as waiting
+       m.processed_at as "processedAt", w.position is not null as waiting,
+       m.digest is distinct from q.digest as renamed
   from inbox.quarantine q
   left join inbox.decision d on d.id = q.decision_id
   left join inbox.ledger m on m.digest = coalesce($2::text::uuid, q.digest)
@@ -40,6 +41,8 @@ interface Obstacle extends Pick<QuarantineRow, "status" | "code" | "decidedBy" |
   readonly named: boolean;
   readonly processedAt: Date | undefined;
   readonly waiting: boolean;
+  /** Whether the known message has another id than the entry. */
+  readonly renamed: boolean;
 }
 
 /**
@@ -126,11 +129,23 @@ export async function obstacleTo(
       `Entry ${id} has no message id, so it cannot be retried. Repair it by giving it one, or discard it.`,
     );
   }
+  if (row.processedAt !== undefined && row.renamed) {
+    return new InboxError(
+      "already-applied",
+      `A message with the new id was applied at ${row.processedAt.toISOString()}. ${repairedBefore(id)}`,
+    );
+  }
   if (row.processedAt !== undefined) {
     return new InboxError(
       "already-applied",
       `The message of entry ${id} was applied at ${row.processedAt.toISOString()}. Discard the entry, or repair it with ` +
         "another message id.",
+    );
+  }
+  if (row.waiting && row.renamed) {
+    return new InboxError(
+      "already-waiting",
+      `A message with the new id is waiting to be handled. ${repairedBefore(id)}`,
     );
   }
   if (row.waiting) {
@@ -141,6 +156,11 @@ export async function obstacleTo(
   }
   return undefined;
 }
+
+/** The advice when the id that a repair gives is taken. A conflict that is delivered again gets a new entry. */
+export const repairedBefore = (id: string): string =>
+  `Entry ${id} may be the same message, repaired before and delivered again. If so, discard the entry: ` +
+  "another id would apply it twice. Only if it is a different message, repair it with another message id.";
 
 /** Says who was first. */
 export const alreadyDecided = ({
