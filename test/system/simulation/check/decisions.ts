@@ -5,6 +5,15 @@ import { consumer } from "../protocol.ts";
 import type { Booking } from "../world/database.ts";
 import type { Journal, Sent } from "../world/journal.ts";
 
+/** Call it before the entries are checked: a conflict is listed before the late entry that explains it. */
+export function noteLate(
+  journal: Journal,
+  rows: readonly Pick<QuarantineRow, "code" | "consumer" | "messageId">[],
+): void {
+  for (const row of rows)
+    if (row.code === "late" && row.consumer === consumer) journal.late.add(row.messageId!);
+}
+
 /** Checks that a message had a reason to go to quarantine. */
 export function checkQuarantined(
   journal: Journal,
@@ -24,7 +33,6 @@ export function checkQuarantined(
   if (!reasons[code])
     journal.violate("only what cannot be processed goes to quarantine", `${code}: ${error}`, id);
   if (role === "original") journal.quarantined.add(id);
-  if (code === "late") journal.late.add(id);
   if (code === "attempts-exhausted" && nature === "sound") journal.exhausted.add(id);
 }
 

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { consumer } from "../protocol.ts";
 import type { Journal } from "../world/journal.ts";
-import { checkQuarantined, checkReplay } from "./decisions.ts";
+import { checkQuarantined, checkReplay, noteLate } from "./decisions.ts";
 import { callOf, effectOf, entryOf, madeUp } from "./made-up.ts";
 import { checkSafety, doubledPromise, lostPromise } from "./safety.ts";
 
@@ -160,6 +161,20 @@ test("the checker refuses an entry in quarantine that has no reason", () => {
   const { journal, m1 } = madeUp();
   checkQuarantined(journal, { ...m1, role: "conflict" }, { code: "payload-conflict", error: "" });
   assert.deepEqual(promisesIn(journal), []);
+});
+
+test("an original may be a conflict only if a late entry has its id", () => {
+  function brokenWithLate(messageId: string): string[] {
+    const { journal, m1 } = madeUp();
+    noteLate(journal, [
+      { code: "payload-conflict", consumer, messageId: "m1" },
+      { code: "late", consumer, messageId },
+    ]);
+    checkQuarantined(journal, m1, { code: "payload-conflict", error: "" });
+    return promisesIn(journal);
+  }
+  assert.deepEqual(brokenWithLate("m1"), []);
+  assert.deepEqual(brokenWithLate("m2"), ["only what cannot be processed goes to quarantine"]);
 });
 
 test("the checker refuses a replay that leaves a message out, or that ignores a decision", () => {

@@ -1,6 +1,6 @@
 import type { QuarantineRow } from "transactional-inbox";
 import type { Random } from "../../../../examples/demo/random.ts";
-import { checkQuarantined } from "../check/decisions.ts";
+import { checkQuarantined, noteLate } from "../check/decisions.ts";
 import { consumer, type Body, type EffectBody } from "../protocol.ts";
 import { effectName, type Sent } from "./journal.ts";
 import type { World } from "./world.ts";
@@ -25,7 +25,9 @@ export async function openEntries(world: World): Promise<Entry[]> {
   const entries = known.get(world)!;
   const found: Entry[] = [];
   for (const schema of world.database.schemas) {
-    for (const row of await world.admin(schema).listQuarantine({ status: "open", limit: 1_000 })) {
+    const rows = await world.admin(schema).listQuarantine({ status: "open", limit: 1_000 });
+    noteLate(world.journal, rows);
+    for (const row of rows) {
       if (row.consumer !== undefined && row.consumer !== consumer) continue;
       const name = `${schema} ${row.id}`;
       if (!entries.has(name)) entries.set(name, await examine(world, schema, row));
