@@ -18,7 +18,7 @@ export interface Doubtful {
 const doubts = {
   conflict: {
     code: "payload-conflict",
-    text: "A message with this id and another payload came first. The first one stays applied. This one did not run.",
+    text: "A message with this id and another payload came first. That one keeps the id. This one did not run.",
   },
   unjudged: {
     code: "payload-conflict",

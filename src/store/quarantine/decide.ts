@@ -5,7 +5,7 @@ import { onlyValue, queryCommitted, transaction, type Connection, type StoreCore
 import { queueOf } from "../queue/queue-name.ts";
 import { isRowId } from "../safe-text.ts";
 import { findDecision, insertDecision, type Decider, type Decision } from "./decision.ts";
-import { canBeDecided, filterValues, type DecisionKind } from "./quarantine-filter.ts";
+import { canBeDecided, conflictsWithLate, filterValues, type DecisionKind } from "./quarantine-filter.ts";
 import type { QuarantineRow } from "./quarantine-row.ts";
 import { countedColumns, hasId, idsValue, type Counted, type Selection } from "./selection.ts";
 import { printedCommand } from "../../message/printed-command.ts";
@@ -30,7 +30,7 @@ const carryOutSql = "select inbox.carry_out($1::text::bigint, 500) as finished";
 const obstacleSql = `
 select q.status, q.code, q.digest is not null as named, d.decided_by as "decidedBy", q.decided_at as "decidedAt",
        m.processed_at as "processedAt", w.position is not null as waiting,
-       m.digest is distinct from q.digest as renamed
+       m.digest is distinct from q.digest as renamed, ${conflictsWithLate} as "conflictsWithLate"
   from inbox.quarantine q
   left join inbox.decision d on d.id = q.decision_id
   left join inbox.ledger m on m.digest = coalesce($2::text::uuid, q.digest)
@@ -41,6 +41,7 @@ interface Obstacle extends Pick<QuarantineRow, "status" | "code" | "decidedBy" |
   readonly named: boolean;
   readonly processedAt: Date | undefined;
   readonly waiting: boolean;
+  readonly conflictsWithLate: boolean;
   /** Whether the known message has another id than the entry. */
   readonly renamed: boolean;
 }
@@ -57,6 +58,10 @@ export async function decide(
 ): Promise<string> {
   if (!isRowId(id)) throw entryMissing(id);
   return transaction(store, async (connection) => {
+    // The function decide does not know `conflictsWithLate`.
+    const obstacle =
+      kind === "retry" ? await obstacleTo(connection, kind, id, { schema: store.schema }) : undefined;
+    if (obstacle?.code === "decision-needs") throw obstacle;
     const decision = await insertDecision(connection, decider, { kind, subject: { id }, matched: 1 });
     const values = [decision, kind, numberArray([id])];
     const reached = await onlyValue<number>(connection.rows(decideSql, values));
@@ -152,6 +157,13 @@ export async function obstacleTo(
     return new InboxError(
       "already-waiting",
       `Another payload of the message of entry ${id} is waiting to be handled. Wait for its outcome first.`,
+    );
+  }
+  if (kind === "retry" && row.conflictsWithLate) {
+    return new InboxError(
+      "decision-needs",
+      `Entry ${id} has the id of a late message: it may have been applied before its id was deleted. Find out whether it was. ` +
+        "If so, discard the entry. If not, repair it with another message id.",
     );
   }
   return undefined;

@@ -51,6 +51,10 @@ export const matchesFilter = `
    and ($11::text is null or strpos(lower(q.error), lower($11::text)) > 0)
    and ($12::text is null or q.status = $12::text)`;
 
+/** Whether the row is another payload of a late message, so that it may have been applied, too. By quarantine_digest. */
+export const conflictsWithLate = `(q.code = 'payload-conflict' and exists (
+  select from inbox.quarantine l where l.digest = q.digest and l.code = 'late' and l.status in ('open', 'discarded')))`;
+
 /**
  * The filter, and whether the decision in parameter 13 can reach the row, as the function decide sees it. Null: any row. A row
  * that another decision about many covers already is out of reach. By primary keys.
@@ -58,7 +62,7 @@ export const matchesFilter = `
 export const canBeDecided = `${matchesFilter}
    and ($13::text is null or q.decision_id is null)
    and (coalesce($13::text, 'discard') = 'discard'
-        or (q.digest is not null and (q.code = 'late') = ($13::text = 'apply')
+        or (q.digest is not null and (q.code = 'late') = ($13::text = 'apply') and not ${conflictsWithLate}
             and (starts_with(q.queue, '>')
                  or exists (select from inbox.message m
                              where m.digest = q.digest and m.processed_at is null

@@ -189,6 +189,29 @@ test("a retry of many leaves out what is late, and an apply of many all else", a
   }
 });
 
+test("another payload of a late message is not retried, also after the late one is discarded", async (t) => {
+  const { inbox, store } = await withHorizon(t);
+  assert.equal((await inbox.process(old("m", { payload: "1" }), recordEffect)).outcome, "late");
+  assert.equal((await inbox.process(old("m", { payload: "2" }), recordEffect)).outcome, "conflict");
+  const admin = createAdmin({ store });
+  const [late] = await admin.listQuarantine({ code: "late" });
+  const [conflict] = await admin.listQuarantine({ code: "payload-conflict" });
+  async function isRefused(): Promise<void> {
+    await assert.rejects(admin.decide("retry", conflict!.id, decider), {
+      code: "decision-needs",
+      message: /may have been applied before its id was deleted/,
+    });
+    await assert.rejects(admin.decideMany("retry", {}, { ...decider, expected: 1 }), {
+      code: "count-changed",
+    });
+  }
+  await isRefused();
+  await admin.decide("discard", late!.id, decider);
+  await isRefused();
+  await admin.repair(conflict!.id, { id: "m-2" }, decider);
+  assert.equal(await admin.countWaiting(), 1);
+});
+
 test("an entry that is not late is not applied but retried", async (t) => {
   const { inbox, store } = await withHorizon(t);
   await inbox.process(message("m"), () => ({ outcome: "quarantine" }) as never);
