@@ -60,7 +60,7 @@ select r.consumer, r.applied, r.duplicates, r.stored, r.failed, r.quarantined,
          as "perSecond"
   from (select t.consumer, min(t.minute) as since, ${sumOf("applied")} as applied,
                ${sumOf("duplicate", "superseded")} as duplicates, ${sumOf("stored")} as stored,
-               ${sumOf("failed")} as failed, ${sumOf("conflict", "rejected", "late")} as quarantined
+               ${sumOf("failed")} as failed, ${sumOf("conflict", "rejected", "late", "stray")} as quarantined
           from inbox.tally t
          where t.minute > statement_timestamp() - interval '5 minutes'
          group by t.consumer) r
@@ -88,7 +88,7 @@ export interface ActivityStep {
 const historySql = `
 select t.consumer, floor(extract(epoch from date_trunc('minute', statement_timestamp()) - t.minute) / 60 / $2::int)::int as "stepsAgo",
        ${sumOf("applied")} as applied, ${sumOf("duplicate", "superseded")} as duplicates,
-       ${sumOf("failed", "conflict", "rejected", "late")} as failed
+       ${sumOf("failed", "conflict", "rejected", "late", "stray")} as failed
   from inbox.tally t
  where t.minute > statement_timestamp() - make_interval(mins => $1::int * $2::int)
  group by 1, 2`;

@@ -23,6 +23,7 @@ const ordinary: ReadonlySet<string> = new Set([
   "log-lost",
   "transaction-conflict",
 ]);
+const quarantined: ReadonlySet<string> = new Set(["conflict", "rejected", "late"]);
 const withoutId: ReadonlySet<string> = new Set(["no-identity", "invalid-identity", "identity-too-long"]);
 
 /**
@@ -35,7 +36,10 @@ export function announce(context: LaneContext, item: Item | undefined, announced
   const { consumer } = context.name;
   const hasFailed = error !== undefined && !ordinary.has(codeOf(error));
   // A message that failed is stored for its next attempt. The tally is for people, who look for failures.
-  context.tally.add(message?.producer ?? "unknown", outcome === "stored" && hasFailed ? "failed" : outcome);
+  const counted = outcome === "stored" && hasFailed ? "failed" : outcome;
+  // What succeeds is counted in other schemas, so a stand-in's quarantine must not look like an outage.
+  const isStray = context.isStandIn === true && quarantined.has(outcome);
+  context.tally.add(message?.producer ?? "unknown", isStray ? "stray" : counted);
   // Those from the queue were seen when they came. Only `ids()` depends on ids.
   if (item?.pending === undefined && context.settings.protect.kind === "ids") {
     if (item !== undefined) context.ids.saw(item, outcome);

@@ -13,8 +13,8 @@ export interface TallyParts {
   readonly log: Log;
 }
 
-/** What is counted in the tally: outcomes, and what is wrong with ids. */
-type Counted = Outcome | IdFault;
+/** What is counted in the tally: outcomes, and what is wrong with ids. `stray`: went to quarantine outside its schema. */
+type Counted = Outcome | IdFault | "stray";
 type Counts = Map<Counted, number>;
 
 const maxProducers = 20;
