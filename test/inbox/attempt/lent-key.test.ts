@@ -73,7 +73,7 @@ async function failBesideFee(t: TestContext, waitsIn: "statement" | "commit") {
   await blocker.query("rollback");
   blocker.release();
   await Promise.all([order, borrower, next]);
-  return (await pool.query("select balance::int from account where id = 1")).rows;
+  return (await pool.query<object>("select balance::int from account where id = 1")).rows;
 }
 
 test("a handler that fails keeps the lock of its key while the call that it awaited commits", async (t) => {

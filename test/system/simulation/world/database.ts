@@ -27,6 +27,7 @@ export class Database {
   readonly schemas: readonly string[];
   readonly #business: readonly string[];
   readonly #created: string[] = [];
+  #distributed: readonly string[] = [];
 
   constructor(url: string, name: string, { tenants }: Setup) {
     this.pool = new pg.Pool({ connectionString: url, max: 4, idleTimeoutMillis: 0 });
@@ -49,6 +50,7 @@ export class Database {
         n bigserial, by text, id text, key text, version int, amount int, way text, process int, seen int, cached text, stamp timestamptz)`);
       if (citus.rowCount === 1) await this.pool.query("select citus_schema_distribute($1)", [schema]);
     }
+    if (citus.rowCount === 1) this.#distributed = this.#business;
     // The tenants' tables are on workers, which must know those of `inbox`.
     if (citus.rowCount === 1 && this.schemas.includes("inbox"))
       await this.pool.query(`select citus_add_local_table_to_metadata(oid) from pg_class
@@ -57,6 +59,11 @@ export class Database {
 
   async migrate({ core }: Product): Promise<void> {
     for (const schema of this.schemas) await core.migrate(this.pool, { schema });
+    // docs/scaling.md: Citus has copied these tables, and the migration cannot tell that from a restore.
+    for (const schema of this.#distributed)
+      await this.pool.query(`update ${schema}.source set copy_name = $1 where copy_name = ''`, [
+        (await this.pool.query<{ name: string }>(`select ${schema}.copy_name() as name`)).rows[0]!.name,
+      ]);
   }
 
   /** The rows of each key are in the order in which they were written. */
