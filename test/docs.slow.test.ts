@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { test } from "node:test";
-import { checks } from "../src/doctor/doctor.ts";
+import { checks } from "../src/doctor/all-checks.ts";
 import { metrics } from "../src/observe/metrics.ts";
 import { prometheusName } from "../src/telemetry/prometheus.ts";
 import { compileErrors } from "./support/compile-examples.ts";

@@ -5,17 +5,10 @@ import { checkStore } from "../store/check-store.ts";
 import { quoteSchema } from "../store/schema/schema-name.ts";
 import type { Store } from "../store/store.ts";
 import { stuckAfterMs } from "../store/stuck/stuck.ts";
+import type { checks as allChecks } from "./all-checks.ts";
 import type { Check, Problem } from "./check.ts";
-import { databaseChecks } from "./database-checks.ts";
-import { idChecks } from "./id-checks.ts";
-import { nameChecks } from "./name-checks.ts";
-import { upkeepChecks } from "./upkeep-checks.ts";
-import { workChecks } from "./work-checks.ts";
 
-/** All checks by the codes of their findings, the most urgent first. */
-export const checks = { ...databaseChecks, ...workChecks, ...idChecks, ...nameChecks, ...upkeepChecks };
-
-export type FindingCode = keyof typeof checks;
+export type FindingCode = keyof typeof allChecks;
 
 /** Something that is wrong, and what to do about it. */
 export interface Finding extends Required<Problem> {
@@ -41,7 +34,7 @@ export async function doctor(store: Store, options: DoctorOptions = {}): Promise
   withKnownNames("doctor: ", options, { stuckAfterMs: true, now: true, oldMs: true });
   const { now = Date.now, oldMs = 3_600_000 } = options;
   const afterMs = wholeNumber("stuckAfterMs", options.stuckAfterMs, stuckAfterMs, 0, 1e12);
-  const { readFacts } = await import("./facts.ts");
+  const [{ readFacts }, { checks }] = await Promise.all([import("./facts.ts"), import("./all-checks.ts")]);
   const facts = await readFacts(store, now, { oldMs, stuckAfterMs: afterMs });
   return (Object.entries(checks) as [FindingCode, Check][]).flatMap(([code, check]) => {
     const found = check(facts);

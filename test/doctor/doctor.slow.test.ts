@@ -10,7 +10,7 @@ import {
   type Finding,
   type FindingCode,
 } from "../../src/index.ts";
-import { checks } from "../../src/doctor/doctor.ts";
+import { checks } from "../../src/doctor/all-checks.ts";
 import { reportUse } from "../../src/store/retention/report-use.ts";
 import { leaveSource, reportProgress } from "../../src/store/sources/progress.ts";
 import { reportDestinations } from "../../src/store/workers/report.ts";

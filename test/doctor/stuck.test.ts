@@ -171,9 +171,9 @@ test("what an archive stores counts for its health, but not for that of a handle
   assert.equal(await statusAfter(...conflicts.slice(3)), "failing");
   assert.equal(await statusAfter(message("2"), message("3"), message("4")), "ok");
   await using work = inbox.work(() => Promise.reject(new Error("broken")));
-  await until(async () => (await work.health()).status === "failing");
+  await until(() => work.health().status === "failing");
   assert.equal(await statusAfter(message("5")), "ok");
-  assert.equal((await work.health()).status, "failing");
+  assert.equal(work.health().status, "failing");
 });
 
 test("an archive is not stuck, but a consumer whose worker has gone is", async (t) => {
