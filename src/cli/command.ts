@@ -12,6 +12,7 @@ import { isSeveral } from "./each-schema.ts";
 import { UsageError } from "./exit-codes.ts";
 import type { HttpAddress, HttpServer } from "./health-server.ts";
 import type { Io } from "./io.ts";
+import { refuseIfLocked } from "./lock-notice.ts";
 import { serveMetrics } from "./metrics-server.ts";
 import { schemaOption } from "./options.ts";
 import { warnOfUnknownConsumers, warnOfUnknownDestination } from "./typed-values.ts";
@@ -84,12 +85,13 @@ export async function withStore<Result>(
   options: Omit<StoreOptions, "json"> & Partial<OpenOptions> & NamedQueues,
   use: (opened: Opened) => Promise<Result>,
 ): Promise<Result> {
-  const { schema, local = "existing", maxConnections = 1, metrics } = options;
+  const { schema, local = "existing", maxConnections = 1, answerMs, metrics } = options;
   const config = await loadConfig(io, options.config);
   const forMetrics = metrics === undefined ? 0 : 1;
   const { pool, description, close } = await openDatabase(io, {
     local,
     maxConnections: maxConnections + forMetrics,
+    answerMs,
   });
   let server: HttpServer | undefined;
   try {
@@ -115,6 +117,20 @@ export async function withStore<Result>(
     await server?.close();
     await close();
   }
+}
+
+/** `withStore` for a command that only looks. Among several schemas, it gives up on one that does not answer, so that the others get their turn. */
+export function withStoreInTime<Result>(
+  io: Io,
+  options: StoreOptions,
+  use: (opened: Opened) => Promise<Result>,
+): Promise<Result> {
+  if (!io.manySchemas) return withStore(io, options, use);
+  return withStore(io, { ...options, answerMs: 30_000 }, async (opened) => {
+    // A statement that is given up here would stay blocked in the server, and keep its connection.
+    await refuseIfLocked(opened.store);
+    return use(opened);
+  });
 }
 
 /** Asks for the reason on a terminal. Throws a usage error if it is missing. */

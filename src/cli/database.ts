@@ -19,6 +19,8 @@ export interface OpenOptions {
   /** What to do without DATABASE_URL and PG variables: start a local server, or use one that was started before. */
   readonly local: "start" | "existing";
   readonly maxConnections: number;
+  /** How long a statement may take, measured here. Default: no limit. */
+  readonly answerMs?: number | undefined;
 }
 
 /** A server that takes connections and does not answer counts as away after this time. */
@@ -45,6 +47,7 @@ export async function openDatabase(io: Io, options: OpenOptions): Promise<Databa
     max: options.maxConnections,
     pipeline: true,
     application_name: "inbox",
+    query_timeout: options.answerMs,
     Client,
   };
   const open = (config: Pg.PoolConfig, afterwards: () => Promise<void>, where?: string): Database => {

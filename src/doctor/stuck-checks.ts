@@ -22,15 +22,21 @@ export const stuckChecks = {
         .flatMap(({ unrouted }) => unrouted),
     ),
 
-  "consumer-stopped": ({ stuck }) =>
-    ifAny(
-      partsOf(stuck.filter((one) => one.cause === "no-process" && one.consumer !== undefined)),
-      (list) => ({
-        problem: `No process is running for ${list}.`,
-        why: "These messages are stored, and wait until a process handles them.",
-        fix: "Start the consumer. Its log says why it ended. An HTTP receiver needs receiver.work(); process and sqsLambda need inbox.work(handler).",
-      }),
-    ),
+  "consumer-stopped": ({ stuck }) => {
+    const rows = stuck.filter((one) => one.cause === "no-process" && one.consumer !== undefined);
+    const why = "These messages are stored, and wait until a process handles them.";
+    const fix =
+      "Start the consumer. Its log says why it ended. An HTTP receiver needs receiver.work(); process and sqsLambda need inbox.work(handler).";
+    return ifAny(partsOf(rows), (list) =>
+      rows.some(({ consumer }) => consumer?.includes("@"))
+        ? {
+            problem: `No process takes the messages of ${list}.`,
+            why: `${why} With many schemas, "consumer@schema" keeps them while that schema is away or missing.`,
+            fix: `Unlock or migrate that schema. If it is fine, the consumer is stopped. ${fix}`,
+          }
+        : { problem: `No process is running for ${list}.`, why, fix },
+    );
+  },
 
   "relay-stopped": ({ stuck }) =>
     ifAny(

@@ -4,7 +4,7 @@ import { doctor, type Finding } from "../../doctor/doctor.ts";
 import { createLog } from "../../observe/log.ts";
 import { reasonOf } from "../../observe/reason.ts";
 import { alertOption, alertTo, type Alert, type AlertOptions } from "../alert.ts";
-import { storeCommand, withStore, type StoreOptions } from "../command.ts";
+import { storeCommand, withStoreInTime, type StoreOptions } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
 import { loggerFor, type Io } from "../io.ts";
 import { withLockNotice } from "../lock-notice.ts";
@@ -27,7 +27,7 @@ export const doctorCommand = (io: Io): Command =>
     .addOption(alertOption())
     .action(async (options: StoreOptions & AlertOptions) => {
       const onProblem = alertTo(io, options);
-      const looked = withStore(io, options, async ({ store, description }) => {
+      const looked = withStoreInTime(io, options, async ({ store, description }) => {
         const findings = await withLockNotice(io, store, () => doctor(store));
         if (onProblem) await new Alarm({ store, onProblem, log: createLog(loggerFor(io)) }).look(0, findings);
         if (options.json) io.print(JSON.stringify(findings));
@@ -37,17 +37,18 @@ export const doctorCommand = (io: Io): Command =>
         io.end(exitCodes.foundSomething);
       });
       await looked.catch(async (error: unknown) => {
-        if (!(error instanceof UsageError)) await onProblem?.(couldNotLook(error)).catch(sayWhy(io));
+        const command = io.manySchemas ? `inbox doctor --schema ${options.schema}` : "inbox doctor";
+        if (!(error instanceof UsageError)) await onProblem?.(couldNotLook(command, error)).catch(sayWhy(io));
         throw error;
       });
     });
 
 /** Told by each run: without the database, none can know what others have told. */
-const couldNotLook = (error: unknown): Alert => ({
-  problem: `"inbox doctor" could not look for problems: ${reasonOf(error)}.`,
+const couldNotLook = (command: string, error: unknown): Alert => ({
+  problem: `"${command}" could not look for problems: ${reasonOf(error)}.`,
   why: "If the database is away, no message is processed either.",
   fix: "Run it by hand to see the whole error:",
-  commands: ["inbox doctor"],
+  commands: [command],
 });
 
 const sayWhy = (io: Io) => (error: Error) => io.say(`The alert was not delivered: ${error.message}`);

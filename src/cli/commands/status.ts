@@ -4,7 +4,7 @@ import { needsAttention as retentionNeedsAttention } from "../../operate/retenti
 import { ledgerGrowth } from "../../store/doctor/ledger-growth.ts";
 import { storageSize } from "../../store/storage-size.ts";
 import { recentActivity } from "../../store/tally.ts";
-import { storeCommand, withStore, type Opened, type StoreOptions } from "../command.ts";
+import { storeCommand, withStoreInTime, type Opened, type StoreOptions } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { showLive } from "../live-page.ts";
@@ -30,7 +30,7 @@ export const statusCommand = (io: Io): Command =>
   storeCommand("status", "show what waits, what was done, and what is running", notes)
     .option("--watch", "show it again every two seconds, until Ctrl-C")
     .action((options: Options) =>
-      withStore(io, options, async (opened) => {
+      withStoreInTime(io, options, async (opened) => {
         if (options.watch && options.json) throw new UsageError("Use either --watch or --json.");
         if (options.watch && io.manySchemas)
           throw new UsageError(
