@@ -9,12 +9,12 @@ import { loggerFor, type Io } from "./io.ts";
 const lookEveryMs = 1_500;
 const mostWaits = 3;
 
-/** Waits a few seconds for locks on the schema's tables to end. Then throws `store-unavailable`. */
+/** Waits a few seconds until the schema's tables can be read. Then throws `store-unavailable`. */
 export async function refuseIfLocked(store: StoreCore): Promise<void> {
   // Straight from the driver: the store reads tables before its first statement.
   const catalog: StoreCore = { ...store, connect: () => store.driver.connect(5_000) };
   for (let waits = 0; ; waits++) {
-    const [lock] = await tableLocks(catalog);
+    const lock = (await tableLocks(catalog)).find(({ mode }) => mode === "AccessExclusiveLock");
     if (lock === undefined) return;
     if (waits === mostWaits) {
       const holder = lock.pid === undefined ? "a prepared transaction" : `server process ${lock.pid}`;

@@ -6,11 +6,13 @@ export interface TableLock {
   /** The server process that holds it, or waits for it and so holds up everyone behind. `undefined`: a prepared transaction. */
   readonly pid: number | undefined;
   readonly transaction: string;
+  /** As in `pg_locks`. */
+  readonly mode: string;
 }
 
 /** Reads the catalog only, so it never waits for the locks that it looks for. */
 const tableLocksSql = `
-select c.relname::text as "table", l.pid, l.virtualtransaction as transaction
+select c.relname::text as "table", l.pid, l.virtualtransaction as transaction, l.mode
   from pg_catalog.pg_locks l
   join pg_catalog.pg_database d on d.oid = l.database and d.datname = current_database()
   join pg_catalog.pg_class c on c.oid = l.relation

@@ -10,6 +10,7 @@ import { stuckChecks } from "../../../src/doctor/stuck-checks.ts";
 import { detourName } from "../../../src/inbox/many-schemas/schemas-run.ts";
 import { createInbox, postgres, quarantine } from "../../../src/index.ts";
 import { runHere } from "../../cli/in-process.ts";
+import { onTestEnd } from "../../support/cleanup.ts";
 import { keepLog } from "../../support/log.ts";
 import { testUrl } from "../../support/postgres.ts";
 import { lockTenant, payment, tenantDatabase } from "./support.ts";
@@ -33,6 +34,10 @@ test("doctor and status report a locked schema, and go on with the others", asyn
     INBOX_ALERT: `http://127.0.0.1:${(webhook.address() as AddressInfo).port}`,
   };
   const unlock = await lockTenant(t, pool, "a");
+  // Building an index does not keep anything from reading.
+  const indexing = await pool.connect();
+  await indexing.query("begin; lock table tenant_b.account in share mode");
+  onTestEnd(t, () => indexing.query("rollback").then(() => indexing.release()));
 
   const results = await Promise.all(
     ["doctor", "status"].map((command) => runHere([command, "--schema", "tenant_*"], { env })),
