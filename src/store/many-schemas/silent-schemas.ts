@@ -24,7 +24,7 @@ export const doesNotAnswer = (schema: string): InboxError =>
   new InboxError("store-unavailable", `Schema "${schema}" does not answer.`);
 
 /**
- * Keeps schemas that hang from filling the pool. Every statement for a schema passes through here, whoever sends it.
+ * Keeps schemas that hang from filling the pool. Every statement for a schema passes through here.
  *
  * Time alone cannot tell a hang from a long statement or a busy server. So a statement that waits from one look to the next only causes a probe.
  * If neither gets an answer, the schema is silent, and on Citus so are all schemas of a worker that hangs. Their waiting connections are
