@@ -1,4 +1,5 @@
 import { shellWord } from "../message/show-value.ts";
+import { detourIn } from "../store/many-schemas/detour-name.ts";
 import { queueOf } from "../store/queue/queue-name.ts";
 import type { ConsumerState } from "../store/consumer-states.ts";
 import { countStuck, type Stuck } from "../store/stuck/stuck.ts";
@@ -28,7 +29,7 @@ export const stuckChecks = {
     const fix =
       "Start the consumer. Its log says why it ended. An HTTP receiver needs receiver.work(); process and sqsLambda need inbox.work(handler).";
     return ifAny(partsOf(rows), (list) =>
-      rows.some(({ consumer }) => consumer?.includes("@"))
+      rows.some(({ consumer }) => detourIn(consumer!) !== undefined)
         ? {
             problem: `No process takes the messages of ${list}.`,
             why: `${why} With many schemas, "consumer@schema" keeps them while that schema is away or missing.`,

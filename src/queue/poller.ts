@@ -122,7 +122,7 @@ export class Poller {
 
   /** A worker that hangs may have hundreds of schemas, which would fill the line of the slow ones. */
   #skipsSilent(schema: string): boolean {
-    if (!this.#parts.stores.silent().includes(schema)) return false;
+    if (!this.#parts.stores.isSilent(schema)) return false;
     this.#slow.schemas.delete(schema);
     this.#parts.failed(schema, doesNotAnswer(schema));
     return true;

@@ -6,7 +6,8 @@ import type { Store } from "../../store/store.ts";
 import { batch } from "../handler.ts";
 import type { Inbox } from "../inbox.ts";
 import type { Processed } from "../outcome.ts";
-import { detourName, soon, type SchemasRun } from "./schemas-run.ts";
+import { detourName } from "../../store/many-schemas/detour-name.ts";
+import { soon, type SchemasRun } from "./schemas-run.ts";
 import type { Sources } from "../../store/queue/routes.ts";
 import type { Item } from "../item.ts";
 

@@ -69,9 +69,6 @@ export async function isAway({ stores }: SchemaInboxes, schema: string): Promise
 export const isPausedAlone = ({ run, inboxOf }: SchemasRun, schema: string): boolean =>
   run.mode === "inline" && inboxOf(schema).context.pause.isOn && !run.context.pause.isOn;
 
-/** The consumer under which the messages of a schema wait in `home` while the schema is away. */
-export const detourName = (consumer: string, schema: string): string => `${consumer}@${schema}`;
-
 /** Whether a schema has taken messages by now. Whoever waits for that has a connection in hand, which the schema may need. */
 export const soon = async (taken: Promise<boolean>): Promise<boolean> =>
   (await within(taken, handOverMs, { ref: false })) && taken;

@@ -1,5 +1,5 @@
-import type { HandlerFormat } from "../statement.ts";
 import type { Driver, DriverConnection } from "./driver.ts";
+import { hold, noteWaits, type Held } from "./held-connections.ts";
 import { askActivity, endSessions, type Activity, type Session } from "./server-activity.ts";
 
 /** In milliseconds. Tests shorten them. */
@@ -31,21 +31,12 @@ interface Wait {
   transferSince?: number | undefined;
 }
 
-interface Held {
-  readonly connection: DriverConnection;
-  /** The answer to the last statement. */
-  last: Promise<unknown> | undefined;
-  /** Whether a handler has sent a statement on it. */
-  hasHandler: boolean;
-  wait: Wait | undefined;
-}
-
 /**
  * Closes connections that have gone silent, because a host lost its power or a gateway forgot them. The system would wait for a quarter of an
  * hour or forever. Their statements reject with `connection-lost`.
  *
  * Time alone cannot tell silence from a long statement, so this asks the server on another connection whether it is still working. One timer
- * serves all connections, and a statement costs one assignment.
+ * serves all connections.
  */
 export function leaveGoneServers(driver: Driver, limits: SilenceLimits = usualLimits): Driver {
   const watch = new SilenceWatch(driver, limits);
@@ -55,7 +46,7 @@ export function leaveGoneServers(driver: Driver, limits: SilenceLimits = usualLi
 class SilenceWatch {
   readonly #driver: Driver;
   readonly #limits: SilenceLimits;
-  readonly #held = new Set<Held>();
+  readonly #held = new Set<Held<Wait>>();
   #timer: NodeJS.Timeout | undefined;
   /** How many idle connections of the pool may be silent, too. */
   #doubtful = 0;
@@ -72,24 +63,8 @@ class SilenceWatch {
       (await this.#driver.connect(timeoutMs)).discard();
     }
     const connection = await this.#driver.connect(timeoutMs);
-    const held: Held = { connection, last: undefined, hasHandler: false, wait: undefined };
-    this.#held.add(held);
     this.#lookLater();
-    return {
-      ...connection,
-      query<Row>(text: string, values?: readonly unknown[], format?: HandlerFormat) {
-        if (format !== undefined) held.hasHandler = true;
-        return (held.last = connection.query<Row>(text, values, format));
-      },
-      release: () => {
-        this.#held.delete(held);
-        connection.release();
-      },
-      discard: (reason) => {
-        this.#held.delete(held);
-        connection.discard(reason);
-      },
-    };
+    return hold(this.#held, { connection, last: undefined, hasHandler: false, wait: undefined });
   }
 
   #lookLater(): void {
@@ -101,18 +76,13 @@ class SilenceWatch {
     const overdue = [...this.#held].filter(
       ({ wait }) => wait !== undefined && now - wait.since >= this.#limits.patienceMs,
     );
-    for (const held of this.#held) {
-      if (held.wait !== undefined || held.last === undefined) continue;
-      held.wait = { since: now };
-      const answered = (): void => (held.wait = undefined);
-      held.last.then(answered, answered);
-    }
+    noteWaits(this.#held, () => ({ since: now }));
     if (overdue.length > 0) await this.#closeSilent(overdue);
     this.#timer = undefined;
     if (this.#held.size > 0) this.#lookLater();
   }
 
-  async #closeSilent(overdue: readonly Held[]): Promise<void> {
+  async #closeSilent(overdue: readonly Held<Wait>[]): Promise<void> {
     const activity = await askActivity(this.#driver, this.#limits.answerMs);
     const orphans: Session[] = [];
     for (const held of overdue) {
@@ -132,7 +102,7 @@ class SilenceWatch {
     if (orphans.length > 0) await endSessions(this.#driver, this.#limits.answerMs, orphans);
   }
 
-  #isSilent({ connection, hasHandler }: Held, wait: Wait, activity: Activity): boolean {
+  #isSilent({ connection, hasHandler }: Held<Wait>, wait: Wait, activity: Activity): boolean {
     const { before } = wait;
     const now = performance.now();
     const isDirect = connection.pid?.() !== undefined;

@@ -60,13 +60,14 @@ export async function findSilence(
   before?: Silence,
 ): Promise<Silence | undefined> {
   const { driver: own, close } = driver.beside?.() ?? { driver, close: ignore };
-  const connection = await own.connect(connectMs).catch(() => driver.connect(connectMs));
+  let connection: DriverConnection | undefined;
   try {
+    connection = await own.connect(connectMs).catch(() => driver.connect(connectMs));
     const found = search(connection, schema, before);
     if (!(await within(found, longestSearchMs))) connection.discard();
     return await found;
   } finally {
-    connection.release();
+    connection?.release();
     close();
   }
 }

@@ -1,5 +1,6 @@
 import { textArray } from "../array.ts";
 import { query, type StoreCore } from "../connection.ts";
+import { detourIn } from "./detour-name.ts";
 import { findSchemas } from "./find-schemas.ts";
 import { inTime } from "./in-time.ts";
 
@@ -56,15 +57,14 @@ async function ofHome(store: StoreCore): Promise<readonly Resumed[]> {
 
 /** What `inbox` keeps as `accounting@tenant_7` waits while `accounting` is paused in either schema. */
 async function ofDetours(home: StoreCore, names: readonly string[]): Promise<readonly Resumed[]> {
-  const detours = names.filter((name) => name.includes("@"));
+  const detours = names.filter((name) => detourIn(name) !== undefined);
   if (detours.length === 0) return [];
   const schemas = new Set(await findSchemas(home.driver));
   const atHome = await query<Resumed>(home, resumedSql);
   const found: Resumed[] = [];
   let isAnswering = true;
   for (const name of detours) {
-    const at = name.lastIndexOf("@");
-    const [consumer, schema] = [name.slice(0, at), name.slice(at + 1)];
+    const { consumer, schema } = detourIn(name)!;
     if (!schemas.has(schema)) continue;
     // Many of these schemas may be locked, so only one is waited for. In doubt, the rows count.
     const own: readonly Resumed[] | undefined = isAnswering

@@ -29,6 +29,8 @@ export interface SchemaStores {
   list(): Promise<readonly string[]>;
   /** Those of `list` that are locked or on a worker that hangs, and get no connection until they answer. */
   silent(): readonly string[];
+  /** Whether a schema is one of them. */
+  isSilent(schema: string): boolean;
 }
 
 export interface SchemaStoresParts {
@@ -79,6 +81,7 @@ export function schemaStores({
     },
     list,
     silent: () => silent.schemas().filter((schema) => known.has(schema)),
+    isSilent: (schema) => known.has(schema) && silent.has(schema),
     async has(schema) {
       if (!known.has(schema) && performance.now() - askedAt > freshMs) await list();
       return known.has(schema);

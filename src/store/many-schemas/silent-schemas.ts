@@ -1,18 +1,13 @@
 import { ignore, InboxError } from "../../errors.ts";
-import type { Driver, DriverConnection } from "../drivers/driver.ts";
-import type { HandlerFormat } from "../statement.ts";
+import type { Driver } from "../drivers/driver.ts";
+import { hold, noteWaits, type Held } from "../drivers/held-connections.ts";
 import type { Silence } from "./find-silence.ts";
 
 /** `findSilence` for one database. */
 export type FindSilence = (schema: string, before?: Silence) => Promise<Silence | undefined>;
 
-interface Held {
+interface HeldForSchema extends Held<{ probeAt: number }> {
   readonly schema: string;
-  readonly connection: DriverConnection;
-  /** The answer to the last statement. */
-  last: Promise<unknown> | undefined;
-  /** Set from a look until the statement that was then the last has its answer. */
-  wait: { probeAt: number } | undefined;
 }
 
 const lookEveryMs = 1_000;
@@ -32,7 +27,7 @@ export const doesNotAnswer = (schema: string): InboxError =>
  */
 export class SilentSchemas {
   readonly #find: FindSilence;
-  readonly #held = new Set<Held>();
+  readonly #held = new Set<HeldForSchema>();
   /** By the schema that is probed. The one that was probed longest ago comes first. */
   readonly #silences = new Map<string, Silence>();
   #timer: NodeJS.Timeout | undefined;
@@ -49,7 +44,7 @@ export class SilentSchemas {
     return [...this.#silences.values()].flatMap(({ schemas }) => [...schemas]);
   }
 
-  #has(schema: string): boolean {
+  has(schema: string): boolean {
     for (const { schemas } of this.#silences.values()) if (schemas.has(schema)) return true;
     return false;
   }
@@ -57,32 +52,16 @@ export class SilentSchemas {
   /** The same driver for the statements of one schema. It rejects with `store-unavailable` while the schema is silent. */
   guard(driver: Driver, schema: string): Driver {
     const connect: Driver["connect"] = async (timeoutMs) => {
-      if (this.#has(schema)) throw doesNotAnswer(schema);
+      if (this.has(schema)) throw doesNotAnswer(schema);
       const connection = await driver.connect(timeoutMs);
-      if (!this.#has(schema)) return this.#hold({ schema, connection, last: undefined, wait: undefined });
-      connection.release();
-      throw doesNotAnswer(schema);
+      if (this.has(schema)) {
+        connection.release();
+        throw doesNotAnswer(schema);
+      }
+      this.#lookLater();
+      return hold(this.#held, { schema, connection, last: undefined, hasHandler: false, wait: undefined });
     };
     return { ...driver, connect };
-  }
-
-  #hold(held: Held): DriverConnection {
-    const { connection } = held;
-    this.#held.add(held);
-    this.#lookLater();
-    return {
-      ...connection,
-      query: <Row>(text: string, values?: readonly unknown[], format?: HandlerFormat) =>
-        (held.last = connection.query<Row>(text, values, format)),
-      release: () => {
-        this.#held.delete(held);
-        connection.release();
-      },
-      discard: (reason) => {
-        this.#held.delete(held);
-        connection.discard(reason);
-      },
-    };
   }
 
   #lookLater(): void {
@@ -94,19 +73,14 @@ export class SilentSchemas {
     this.#closeSilent();
     this.#suspecting ??= this.#probeSuspect().finally(() => (this.#suspecting = undefined));
     this.#rechecking ??= this.#recheck().finally(() => (this.#rechecking = undefined));
-    for (const held of this.#held) {
-      if (held.wait !== undefined || held.last === undefined) continue;
-      held.wait = { probeAt: this.#looks };
-      const answered = (): void => (held.wait = undefined);
-      held.last.then(answered, answered);
-    }
+    noteWaits(this.#held, () => ({ probeAt: this.#looks }));
     this.#timer = undefined;
     if (this.#held.size > 0 || this.#silences.size > 0) this.#lookLater();
   }
 
   #closeSilent(): void {
     for (const held of this.#held) {
-      if (held.wait === undefined || !this.#has(held.schema)) continue;
+      if (held.wait === undefined || !this.has(held.schema)) continue;
       this.#held.delete(held);
       held.connection.discard(doesNotAnswer(held.schema));
     }

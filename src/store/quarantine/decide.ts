@@ -137,7 +137,7 @@ export async function obstacleTo(
   if (row.processedAt !== undefined && row.renamed) {
     return new InboxError(
       "already-applied",
-      `A message with the new id was applied at ${row.processedAt.toISOString()}. ${repairedBefore(id)}`,
+      `A message with the new id was applied at ${row.processedAt.toISOString()}. ${takenIdAdvice(id)}`,
     );
   }
   if (row.processedAt !== undefined) {
@@ -150,7 +150,7 @@ export async function obstacleTo(
   if (row.waiting && row.renamed) {
     return new InboxError(
       "already-waiting",
-      `A message with the new id is waiting to be handled. ${repairedBefore(id)}`,
+      `A message with the new id is waiting to be handled. ${takenIdAdvice(id)}`,
     );
   }
   if (row.waiting) {
@@ -170,7 +170,7 @@ export async function obstacleTo(
 }
 
 /** The advice when the id that a repair gives is taken. A conflict that is delivered again gets a new entry. */
-export const repairedBefore = (id: string): string =>
+export const takenIdAdvice = (id: string): string =>
   `Entry ${id} may be the same message, repaired before and delivered again. If so, discard the entry: ` +
   "another id would apply it twice. Only if it is a different message, repair it with another message id.";
 

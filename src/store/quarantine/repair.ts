@@ -6,7 +6,7 @@ import { convertedEffectMode } from "../converted-effect.ts";
 import { reserve } from "../ledger/reserve.ts";
 import { lookAgain } from "../queue/parked.ts";
 import { queueOf } from "../queue/queue-name.ts";
-import { obstacleTo, repairedBefore } from "./decide.ts";
+import { obstacleTo, takenIdAdvice } from "./decide.ts";
 import { insertDecision, type Decider } from "./decision.ts";
 import type { QuarantineRow } from "./quarantine-row.ts";
 
@@ -132,6 +132,6 @@ async function takeIdentity(
   if (refused !== undefined || outcome === "new" || digest === own) return refused;
   return new InboxError(
     "already-waiting",
-    `Another message with this id is in quarantine. ${repairedBefore(id)}`,
+    `Another message with this id is in quarantine. ${takenIdAdvice(id)}`,
   );
 }

@@ -7,7 +7,7 @@ import { test } from "node:test";
 import { openDatabase } from "../../../src/cli/database.ts";
 import { processIo } from "../../../src/cli/io.ts";
 import { stuckChecks } from "../../../src/doctor/stuck-checks.ts";
-import { detourName } from "../../../src/inbox/many-schemas/schemas-run.ts";
+import { detourName } from "../../../src/store/many-schemas/detour-name.ts";
 import { createInbox, postgres, quarantine } from "../../../src/index.ts";
 import { runHere } from "../../cli/in-process.ts";
 import { onTestEnd } from "../../support/cleanup.ts";

@@ -1,0 +1,44 @@
+import type { HandlerFormat } from "../statement.ts";
+import type { DriverConnection } from "./driver.ts";
+
+/** A connection that is in use. */
+export interface Held<Wait> {
+  readonly connection: DriverConnection;
+  /** The answer to the last statement. */
+  last: Promise<unknown> | undefined;
+  /** Whether a handler has sent a statement on it. */
+  hasHandler: boolean;
+  /** Set by `noteWaits`, until the statement that was then the last has its answer. */
+  wait: Wait | undefined;
+}
+
+/** Returns the same connection. `held` is in `all` until it is given back. A statement costs one assignment. */
+export function hold<One extends Held<unknown>>(all: Set<One>, held: One): DriverConnection {
+  const { connection } = held;
+  all.add(held);
+  return {
+    ...connection,
+    query<Row>(text: string, values?: readonly unknown[], format?: HandlerFormat) {
+      if (format !== undefined) held.hasHandler = true;
+      return (held.last = connection.query<Row>(text, values, format));
+    },
+    release() {
+      all.delete(held);
+      connection.release();
+    },
+    discard(reason) {
+      all.delete(held);
+      connection.discard(reason);
+    },
+  };
+}
+
+/** Gives a new `wait` to each connection that has none. It is gone at once if the last statement is answered. */
+export function noteWaits<Wait>(all: Iterable<Held<Wait>>, newWait: () => Wait): void {
+  for (const held of all) {
+    if (held.wait !== undefined || held.last === undefined) continue;
+    held.wait = newWait();
+    const answered = (): void => (held.wait = undefined);
+    held.last.then(answered, answered);
+  }
+}
