@@ -22,7 +22,6 @@ import { asLog, memorySource, type MemorySource } from "./memory-source.ts";
 
 interface Setup {
   readonly handler: Handler;
-  readonly lanes: number;
   readonly keyed?: boolean;
   /** Whether the handler adds to balances, so that the effects can be counted. */
   readonly adds?: boolean;
@@ -67,10 +66,10 @@ const withoutClaim = (store: Store): Store => ({
 
 /** What asking for effects costs a handler that returns its statements. */
 export const askingContenders: readonly Contender[] = [
-  { name: "statements", run: (options) => measure({ handler: credit, lanes: 4 }, options) },
+  { name: "statements", run: (options) => measure({ handler: credit }, options) },
   {
     name: "statements and effects",
-    run: (options) => measure({ handler: creditAndTell, lanes: 4 }, options),
+    run: (options) => measure({ handler: creditAndTell }, options),
   },
 ];
 
@@ -80,21 +79,21 @@ const contender = (name: string, setup: Setup): Contender => ({
 });
 
 export const inboxContenders: readonly Contender[] = [
-  contender("tx", { handler: creditByTx, lanes: 8 }),
-  contender("statements", { handler: credit, lanes: 4 }),
-  contender("statements without claim", { handler: credit, lanes: 4, store: withoutClaim }),
-  contender("set", { handler: creditAll, lanes: 4 }),
-  contender("unkeyed", { handler: creditByTx, lanes: 8, keyed: false }),
-  contender("claim only", { handler: () => [], lanes: 4, adds: false }),
-  contender("duplicates", { handler: () => [], lanes: 4, adds: false, again: true }),
+  contender("tx", { handler: creditByTx }),
+  contender("statements", { handler: credit }),
+  contender("statements without claim", { handler: credit, store: withoutClaim }),
+  contender("set", { handler: creditAll }),
+  contender("unkeyed", { handler: creditByTx, keyed: false }),
+  contender("claim only", { handler: () => [], adds: false }),
+  contender("duplicates", { handler: () => [], adds: false, again: true }),
 ];
 
 /** The same work with each protection. */
 export const protectionContenders: readonly Contender[] = [
-  contender("ids", { handler: credit, lanes: 4 }),
-  contender("versions", { handler: credit, lanes: 4, protect: countedVersions }),
-  contender("offsets", { handler: credit, lanes: 4, protect: () => offsets(), source: asLog }),
-  contender("idempotent", { handler: credit, lanes: 4, protect: idempotent }),
+  contender("ids", { handler: credit }),
+  contender("versions", { handler: credit, protect: countedVersions }),
+  contender("offsets", { handler: credit, protect: () => offsets(), source: asLog }),
+  contender("idempotent", { handler: credit, protect: idempotent }),
 ];
 
 function countedVersions(): Protection {
@@ -112,7 +111,6 @@ async function measure(setup: Setup, options: RunOptions): Promise<Measured> {
   const inbox = createInbox({
     store,
     consumer: "accounting",
-    lanes: setup.lanes,
     maxBatch,
     protect: setup.protect?.(),
   });

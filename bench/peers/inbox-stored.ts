@@ -9,7 +9,7 @@ const inboxStored = (name: string, handler: Handler) =>
     atOnce: 500,
     async open({ schema, pool }) {
       await migrate(pool, { schema });
-      const inbox = createInbox({ store: postgres(pool, { schema }), consumer: "accounting", lanes: 8 });
+      const inbox = createInbox({ store: postgres(pool, { schema }), consumer: "accounting" });
       let work: ReturnType<typeof inbox.work> | undefined;
       return {
         store: (payments) =>

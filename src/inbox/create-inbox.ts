@@ -89,7 +89,7 @@ function makeInbox(
   const wakers = createWakers(() => hint(store, consumer));
   const share = new PoolShare(store.lanePool ?? store.driver, settings);
   const lanes = createLanes(
-    (first) => sharing.planFor(first, share.lanes()),
+    (first) => sharing.planFor(first, share),
     (batch, lane) => workLane(context, batch, lane).finally(share.reserve()),
     share,
   );

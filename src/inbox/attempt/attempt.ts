@@ -30,7 +30,7 @@ import {
 import { OutOfTurn } from "../handlers/turns.ts";
 import { waitForHandler } from "../handlers/wait-for-handler.ts";
 import { readPayloads } from "./read-payloads.ts";
-import { KeyTurn } from "./key-turn.ts";
+import { KeyTurn, shortWaitMs } from "./key-turn.ts";
 import { answerKnown } from "../claim/known.ts";
 
 /** How and where a batch is tried. `lane`: `undefined` if nothing follows on the same connection. */
@@ -66,6 +66,7 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
   const handles = way.shared || batch.length === 1;
   let tx: LaneTransaction | undefined;
   let claimed: Claimed | undefined;
+  let missedWriteLock: Promise<unknown> | undefined;
   try {
     if (batch.some(hasFormerIdentity) && (await takeFormerIdentities(context, batch)).merged)
       return batch.map((item) => [item]);
@@ -86,6 +87,8 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
       return [open];
     }
     if (fresh > 0 && !tx.hasKeys()) await tx.waitForKeys();
+    if (way.plain !== undefined && lane?.writeLock !== undefined)
+      missedWriteLock = tx.queueBehind(lane.writeLock, context.settings.maxTransactionMs + shortWaitMs);
     const work = await KeyTurn.during(caller, handle.bind(undefined, context, { tx, way, turn }, claimed));
     if (way.shared) await checkShared(context, { tx, way }, work);
     if (work.ran.length < open.length) await claiming.release(tx, work);
@@ -121,7 +124,7 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
     if (tx === undefined) return await storeAway(context, batch, error);
     if (claimed === undefined) return await afterFailedClaim(context, batch, error);
     return await afterRollback(context, claimed.open, {
-      error,
+      error: (await missedWriteLock) ?? error,
       conflictsBefore: conflicts,
     });
   } finally {

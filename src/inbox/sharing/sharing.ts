@@ -8,6 +8,7 @@ import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { InboxSettings } from "../options.ts";
 import type { Pace } from "../worker/pace.ts";
+import type { PoolShare } from "../worker/pool-share.ts";
 import type { LanePlan } from "../worker/take-batch.ts";
 import { HandlerProfile } from "./handler-profile.ts";
 
@@ -58,19 +59,21 @@ export class Sharing {
     return profile;
   }
 
-  /** How lanes take messages like this one. `lanes`: how many the pool has room for. */
-  planFor({ handler, delivery, pending }: Item, lanes: number): LanePlan {
+  /** How lanes take messages like this one. */
+  planFor({ handler, delivery, pending }: Item, share: PoolShare): LanePlan {
     if (delivery === undefined && pending === undefined) this.#recognize(handler);
-    const { shared } = this.#wayOf(handler);
-    if (shared)
-      return {
-        lanes,
-        batches: this.#pace.batches,
-        size: this.#pace.size,
-        distinctKeys: typeof handler === "function" && this.profileOf(handler).hasCallbacks,
-      };
+    const lanes = share.lanes();
+    const locks = share.locks(lanes);
+    const { shared, plain } = this.#wayOf(handler);
+    if (shared) {
+      const { batches, size } = this.#pace;
+      // Any other handler could be waiting for the batch behind it.
+      const inTurns = batches === 1 && plain !== undefined;
+      const distinctKeys = typeof handler === "function" && this.profileOf(handler).hasCallbacks;
+      return { lanes, batches: inTurns ? 2 : batches, size, distinctKeys, locks, inTurns };
+    }
     const size = this.#duplicates < manyDuplicates ? 1 : Math.min(this.#duplicates, this.#settings.maxBatch);
-    return { lanes, batches: this.#settings.lanes, size, distinctKeys: false };
+    return { lanes, batches: this.#settings.lanes, size, distinctKeys: false, locks, inTurns: false };
   }
 
   /** How to try a batch. `undefined`: its messages must not be tried together. */

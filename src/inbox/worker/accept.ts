@@ -18,7 +18,15 @@ import { createStash } from "../failure/stash.ts";
 /** Lanes that store messages in the waiting queue instead of handling them. `onStored` is called after each batch. */
 export const createAcceptLanes = (context: LaneContext, onStored: () => void): Lanes => {
   const { lanes, maxBatch } = context.settings;
-  const plan = { lanes, batches: lanes, size: maxBatch, distinctKeys: false };
+  // Storing takes no advisory lock for a key.
+  const plan = {
+    lanes,
+    batches: lanes,
+    size: maxBatch,
+    distinctKeys: false,
+    locks: Infinity,
+    inTurns: false,
+  };
   return createLanes(
     () => plan,
     (batch) => acceptBatch(context, batch).then(onStored),

@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import { Chain } from "../../store/transaction/chain.ts";
 import type { Batch, Item } from "../item.ts";
 import { KeyLines } from "./key-lines.ts";
@@ -22,6 +23,8 @@ export interface Lanes {
 export interface Lane {
   /** Gives its transactions their connections. */
   chain: Chain;
+  /** Names the lock that a shared transaction needs before it writes. `undefined` if they write at the same time. */
+  readonly writeLock: string | undefined;
   /** Called when the batch only waits for its COMMIT. Lets the next one begin on the same connection, if there is one. */
   passOn(): void;
   /** Called when there is more to do after all. */
@@ -44,6 +47,8 @@ export function createLanes(
 ): Lanes {
   const lines = new KeyLines();
   const waiting: (() => void)[] = [];
+  // Other processes do not share it, so that one which freezes cannot hold them up.
+  const writeLock = randomUUID();
   let busy = 0;
   let batches = 0;
   let scheduled = false;
@@ -83,6 +88,7 @@ export function createLanes(
     let passedOn = false;
     const lane: Lane = {
       chain,
+      writeLock: plan.inTurns ? writeLock : undefined,
       passOn() {
         // A single lane keeps the order of all messages, also if this COMMIT fails.
         if (several || passedOn || plan.lanes === 1 || !lane.chain.open) return;

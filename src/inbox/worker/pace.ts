@@ -19,7 +19,7 @@ const longestCalmMs = 30_000;
 
 /**
  * Decides how large shared transactions are, and how many run at a time. They take as many messages as fit into `maxTransactionMs`, judged
- * by recent ones. A key does not say which rows a handler locks. So after a conflict only one runs at a time, which cannot conflict with
+ * by recent ones. A key does not say which rows a handler locks. So after a conflict only one writes at a time, which cannot conflict with
  * other lanes. If that one meets locks too, it gets smaller, and at last messages stop sharing. After a calm time, more is tried again.
  */
 export class Pace {
@@ -53,7 +53,7 @@ export class Pace {
     return Math.min(this.fitting, this.#bound);
   }
 
-  /** How many shared transactions may run at a time. */
+  /** How many shared transactions may write at a time. */
   get batches(): number {
     return this.#batches;
   }

@@ -1,10 +1,14 @@
 import type { LanePool } from "../../store/store.ts";
+import { locksPerConnection } from "../../store/transaction/key-locks.ts";
 
 /** Those who work on each pool now. */
 const sharesOfPools = new WeakMap<object, Set<PoolShare>>();
 
 /** How long a connection stays free after someone else has needed it, in milliseconds. */
 const rememberMs = 50;
+
+/** Larger pools together often allow more connections than the server has, so their locks cannot be counted on. */
+const mostConnections = 10;
 
 /**
  * Decides how many lanes a run may use: `lanes`, and up to `mostLanes` while the pool has connections that neither the application nor
@@ -42,6 +46,13 @@ export class PoolShare {
       if (reserved && --this.#users === 0) this.#shares.delete(this);
       reserved = false;
     };
+  }
+
+  /** How many locks of PostgreSQL's table the run may use: those of its part of the pool, or of its `lanes` and the free connection. */
+  locks(lanes: number): number {
+    const runs = this.#shares.size + (this.#shares.has(this) ? 0 : 1);
+    const part = Math.floor(Math.min(this.#driver.maxConnections ?? 0, mostConnections) / runs);
+    return locksPerConnection * Math.max(part, lanes + 1);
   }
 
   lanes(): number {

@@ -1,4 +1,3 @@
-import { locksPerConnection } from "../../store/transaction/key-locks.ts";
 import { keyOf, type Item } from "../item.ts";
 import type { KeyLines, Line, Queued } from "./key-lines.ts";
 
@@ -12,17 +11,20 @@ export interface LanePlan {
   readonly size: number;
   /** Whether a key may appear only once in a batch. */
   readonly distinctKeys: boolean;
+  /** How many keys all batches together may lock. */
+  readonly locks: number;
+  /** Whether batches write one after another. The next one claims its messages meanwhile. */
+  readonly inTurns: boolean;
 }
 
 /** Takes the oldest free message, and others that may go with it, in the order they arrived. Their lines stay taken. */
 export function takeBatch(
   lines: KeyLines,
-  { lanes, batches, size, distinctKeys }: LanePlan,
+  { lanes, batches, size, distinctKeys, locks }: LanePlan,
 ): readonly Queued[] {
   const first = lines.next!.item;
   if (size === 1) return [lines.take().queue.shift()!];
-  // Each key needs a lock. The batches divide the locks of the lanes' connections, and of the one that stays free.
-  const mostKeys = Math.floor((locksPerConnection * (lanes + 1)) / Math.min(lanes, batches));
+  const mostKeys = Math.floor(locks / Math.min(lanes, batches));
   // The other lanes need keys, too.
   const mostLines = Math.min(
     first.order === undefined ? size : Math.min(size, mostKeys),
@@ -51,7 +53,9 @@ export function takeBatch(
   const batch = candidates
     .sort((a, b) => a.place - b.place)
     .filter(({ place }, i) => i === 0 || (i < size && (lanes > 1 || place <= firstLeft)));
-  if (batch.length > mostKeys) batch.length = countWithin(batch, mostKeys);
+  // Only the line of a log has more than one key.
+  if (batch.length > mostKeys && (taken.length > mostKeys || first.position !== undefined))
+    batch.length = countWithin(batch, mostKeys);
   const unused = new Set(taken);
   for (const { line } of batch) {
     line.queue.shift();

@@ -72,6 +72,11 @@ export interface LaneTransaction {
   hasKeys(): boolean;
   /** Waits for these locks. Rejects with `KeyHeld` after `keyWaitMs`, and with `busy` if the transaction must begin again. */
   waitForKeys(): Promise<void>;
+  /**
+   * Makes the statements that follow wait on the server until this transaction has the named lock. Resolves with the error if that
+   * fails, as after `waitMs`. They then fail too.
+   */
+  queueBehind(lock: string, waitMs: number): Promise<unknown>;
   /** Finds out whether statements of a handler may share a transaction. */
   review(texts: ReadonlySet<string>): Promise<Review>;
   /** Whether that still holds. */
@@ -300,6 +305,12 @@ export function laneTransaction(
     begun: () => asked,
     hasKeys: () => locked,
     waitForKeys,
+    queueBehind(lock, waitMs) {
+      void connection.query(changeLockTimeoutSql, [String(waitMs)]);
+      const locking = connection.query(lockKeysSql, [textArray([lock])]);
+      void connection.query(restoreLockTimeoutSql);
+      return locking.then(ignore, (error: unknown) => error);
+    },
     review: (texts) => reviewStatements(own, texts),
     stillPlain: (plain) => stillPlain(connection, plain),
     async unclaim(claims) {

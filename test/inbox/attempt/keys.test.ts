@@ -482,7 +482,7 @@ for (const other of ["a", "z"])
       const holder = inbox.process(keyed("slow", other), async () => {
         held.open();
         await called.opened;
-        await sleep(1_200);
+        await sleep(700);
       });
       await held.opened;
       const first = inbox.process(keyed("first"), (_, { afterCommit }) =>
@@ -517,18 +517,23 @@ for (const other of ["a", "z"])
     });
   });
 
-test("shared transactions take no more locks than their connections may count on", async (t) => {
-  const { inbox } = await testInbox(t, { lanes: 1, limits: { slowStart: false } });
-  const locks: number[] = [];
-  const handler = batch(async (messages, { tx }) => {
-    const { rowCount } = await tx.query(
-      "select from pg_locks where locktype = 'advisory' and pid = pg_backend_pid()",
-    );
-    assert.equal(rowCount, messages.length);
-    locks.push(messages.length);
-    return sql`select`;
+for (const [max, mostKeys] of [
+  [2, 128],
+  [5, 320],
+  [90, 640],
+] as const)
+  test(`with a pool of ${max}, a shared transaction takes no more locks than its connections may count on`, async (t) => {
+    const { inbox } = await testInbox(t, { lanes: 1, maxBatch: 700, limits: { slowStart: false } }, { max });
+    const locks: number[] = [];
+    const handler = batch(async (messages, { tx }) => {
+      const { rowCount } = await tx.query(
+        "select from pg_locks where locktype = 'advisory' and pid = pg_backend_pid()",
+      );
+      assert.equal(rowCount, messages.length);
+      locks.push(messages.length);
+      return sql`select`;
+    });
+    const messages = Array.from({ length: 700 }, (_, i) => keyed(`m${i}`, `k${i}`));
+    assert.deepEqual(new Set(outcomes(await inbox.processBatch(messages, handler))), new Set(["applied"]));
+    assert.equal(Math.max(...locks), mostKeys);
   });
-  const messages = Array.from({ length: 500 }, (_, i) => keyed(`m${i}`, `k${i}`));
-  assert.deepEqual(new Set(outcomes(await inbox.processBatch(messages, handler))), new Set(["applied"]));
-  assert.equal(Math.max(...locks), 128);
-});

@@ -13,7 +13,14 @@ function fill(lines: KeyLines, kind: "new" | "stored", count: number): void {
 }
 
 function take(lines: KeyLines, size = 1, lanes = 2): Item[] {
-  const batch = takeBatch(lines, { lanes, batches: 1, size, distinctKeys: false });
+  const batch = takeBatch(lines, {
+    lanes,
+    batches: 1,
+    size,
+    distinctKeys: false,
+    locks: 640,
+    inTurns: false,
+  });
   for (const { line } of batch) if (line.state === "taken") lines.free(line);
   return batch.map(({ item }) => item);
 }
