@@ -9,8 +9,10 @@ import {
   type Delivery,
   type HandlerTx,
   type Source,
+  type Statement,
   type Tx,
 } from "../../src/index.ts";
+import { claimStatement } from "../../src/store/ledger/claim.ts";
 import type { Body, Workload } from "./workloads.ts";
 
 /** A backlog without end. */
@@ -102,4 +104,34 @@ export const withInbox: Consumer = async (pool, workload, backlog) => {
   const run = inbox.run(source, (message, { tx, db }) => handle(message.json() as Body, tx, db as never));
   await over;
   await run.stop();
+};
+
+/** Sends what the inbox sends for a message in its own transaction, and does none of its other work. No lane can be faster. */
+export const bareStatements: Consumer = async (pool, workload, backlog) => {
+  const handle = handlerOf(workload, backlog);
+  const { driver } = postgres(pool);
+  const name = { consumer: "books", handlerVersion: "1" };
+  const same = { tenant: "", producer: "shop", fingerprint: { mode: "j", digest: "0".repeat(16) } } as const;
+  async function loop(): Promise<void> {
+    const connection = await driver.connect(5_000);
+    const tx: Tx = {
+      query: (given: string | Statement, values?: readonly unknown[]) =>
+        typeof given === "string"
+          ? connection.query(given, values, {})
+          : connection.query(given.text, given.values, { name: given.name }),
+    };
+    let committed: Promise<unknown> | undefined;
+    while (!backlog.over.aborted) {
+      const id = randomUUID();
+      const claims = [{ ...same, id, digest: id.replaceAll("-", "") }];
+      const { text, values } = claimStatement("inbox", name, { claimLockTimeoutMs: 100, keys: [id] }, claims);
+      void connection.query("begin");
+      await connection.query(text, values);
+      await handle(backlog.next(), tx, undefined as never);
+      committed = connection.query("commit").then(() => backlog.done++);
+    }
+    await committed;
+    connection.release();
+  }
+  await Promise.all(Array.from({ length: pool.options.max - 1 }, loop));
 };

@@ -16,8 +16,8 @@ interface Pair {
 const compilingMs = 12_000;
 
 /**
- * `npm run bench -- workloads [--only WORD] [--delay MS] [--statements plain|named] [--rounds N] [--quick] [--json]`: the inbox against
- * transactions by hand. Both sides send plain statements, or both name them.
+ * `npm run bench -- workloads [--only WORD] [--delay MS] [--statements plain|named] [--rounds N] [--bare] [--quick] [--json]`: the inbox
+ * against transactions by hand. Both sides send plain statements, or both name them. `--bare`: only the inbox's statements, in its place.
  */
 export async function benchWorkloads(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({
@@ -27,6 +27,7 @@ export async function benchWorkloads(args: readonly string[]): Promise<void> {
       delay: { type: "string", multiple: true, default: ["0", "1"] },
       statements: { type: "string", multiple: true, default: ["plain", "named"] },
       rounds: { type: "string" },
+      bare: { type: "boolean", default: false },
       quick: { type: "boolean", default: false },
       json: { type: "boolean", default: false },
     },
@@ -37,7 +38,11 @@ export async function benchWorkloads(args: readonly string[]): Promise<void> {
     throw new Error("--statements takes plain or named.");
   const cases = names
     .flatMap((workload) => values.statements.map((statements) => ({ workload, statements })))
-    .filter(({ workload, statements }) => statements === "plain" || workloads[workload]!.named !== false);
+    .filter(({ workload, statements }) => statements === "plain" || workloads[workload]!.named !== false)
+    .filter(
+      ({ workload }) =>
+        !values.bare || (workloads[workload]!.returned ?? workloads[workload]!.orm) === undefined,
+    );
   const rounds = Number(values.rounds ?? (values.quick ? 1 : 3));
   const times = values.quick ? { warmUpMs: 0, ms: 500 } : { warmUpMs: 1_000, ms: 3_000 };
   const children = new Map<string, ChildProcess>();
@@ -77,7 +82,7 @@ export async function benchWorkloads(args: readonly string[]): Promise<void> {
           const job = { workload, named: statements === "named", delayMs, seed, ...times };
           pairs.push({
             hand: await run({ ...job, consumer: "by hand" }),
-            inbox: await run({ ...job, consumer: "inbox" }),
+            inbox: await run({ ...job, consumer: values.bare ? "bare" : "inbox" }),
           });
         }
         console.log(

@@ -4,15 +4,17 @@ import { setTimeout as sleep } from "node:timers/promises";
 import pg from "pg";
 import { migrate } from "../../src/index.ts";
 import { quantile, seeded } from "../setup.ts";
-import { byHand, seenTable, withInbox, type Backlog } from "./consumers.ts";
+import { bareStatements, byHand, seenTable, withInbox, type Backlog } from "./consumers.ts";
 import { workloads, type Workload } from "./workloads.ts";
+
+const consumers = { "by hand": byHand, inbox: withInbox, bare: bareStatements };
 
 /** One run of one consumer. */
 export interface Job {
   /** An empty database. */
   readonly url: string;
   readonly workload: string;
-  readonly consumer: "by hand" | "inbox";
+  readonly consumer: keyof typeof consumers;
   readonly named: boolean;
   /** Added to each round trip. */
   readonly delayMs: number;
@@ -46,7 +48,7 @@ export async function measure(job: Job): Promise<Figures> {
   };
   const end = new AbortController();
   const backlog: Backlog = { next: () => workload.body(draw), over: end.signal, named: job.named, done: 0 };
-  const consuming = (job.consumer === "inbox" ? withInbox : byHand)(pool, workload, backlog);
+  const consuming = consumers[job.consumer](pool, workload, backlog);
   while (backlog.done === 0) await sleep(10);
   await sleep(job.warmUpMs);
   const beside = application(direct, workload, backlog);

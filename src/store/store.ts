@@ -9,7 +9,7 @@ export interface ConsumerName {
 }
 
 /** What lanes know of the pool that gives them their connections. */
-export type LanePool = Pick<Driver, "pool" | "maxConnections" | "demand">;
+export type LanePool = Pick<Driver, "pool" | "maxConnections" | "demand" | "locksEach">;
 
 /** What `postgres(pool)` returns. Operations are functions that take it first, for example `take` in `queue/take.ts`. */
 export interface Store extends StoreCore {

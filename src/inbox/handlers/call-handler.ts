@@ -56,9 +56,10 @@ export async function callHandler<Subject>(
   };
   const run = (db: unknown): unknown => {
     // For many handlers, one signal is cheaper than a getter each.
-    const given = way.shared
-      ? ({ tx: sealed, db, outbox, afterCommit, signal: interrupt.signal() } as HandlerContext)
-      : withSignal({ tx: sealed, db, outbox, afterCommit }, interrupt);
+    const given =
+      way.shared && item !== undefined
+        ? ({ tx: sealed, db, outbox, afterCommit, signal: interrupt.signal() } as HandlerContext)
+        : withSignal({ tx: sealed, db, outbox, afterCommit }, interrupt);
     if (around === undefined) return handler(subject, given);
     const messages = (Array.isArray(subject) ? subject : [subject]) as readonly Message[];
     return callAround(around, { ...given, messages }, () => handler(subject, given));

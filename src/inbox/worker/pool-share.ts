@@ -1,5 +1,4 @@
 import type { LanePool } from "../../store/store.ts";
-import { locksPerConnection } from "../../store/transaction/key-locks.ts";
 
 /** Those who work on each pool now. */
 const sharesOfPools = new WeakMap<object, Set<PoolShare>>();
@@ -9,6 +8,9 @@ const rememberMs = 50;
 
 /** Larger pools together often allow more connections than the server has, so their locks cannot be counted on. */
 const mostConnections = 10;
+
+/** The default of `max_locks_per_transaction`, until the server has told its own. */
+const usualLocksEach = 64;
 
 /**
  * Decides how many lanes a run may use: `lanes`, and up to `mostLanes` while the pool has connections that neither the application nor
@@ -48,11 +50,14 @@ export class PoolShare {
     };
   }
 
-  /** How many locks of PostgreSQL's table the run may use: those of its part of the pool, or of its `lanes` and the free connection. */
+  /**
+   * How many keys the run may lock at a time. PostgreSQL has one table for the locks of all connections, so the run may use the shares of its
+   * part of the pool, or of its `lanes` and the free connection.
+   */
   locks(lanes: number): number {
     const runs = this.#shares.size + (this.#shares.has(this) ? 0 : 1);
     const part = Math.floor(Math.min(this.#driver.maxConnections ?? 0, mostConnections) / runs);
-    return locksPerConnection * Math.max(part, lanes + 1);
+    return (this.#driver.locksEach?.() || usualLocksEach) * Math.max(part, lanes + 1);
   }
 
   lanes(): number {

@@ -14,6 +14,8 @@ export interface Driver {
   readonly pool?: object;
   /** How many connections of the pool are in use or asked for. Missing if the driver does not tell. */
   demand?(): number;
+  /** The server's `max_locks_per_transaction`, once a connection has told it. */
+  readonly locksEach?: (() => number | undefined) | undefined;
   /** Says where the driver's warnings go. It may repeat them. */
   warnThrough?(warn: (text: string) => void): void;
   /**

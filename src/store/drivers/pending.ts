@@ -92,4 +92,5 @@ export function storeUnavailable(reason: string, cause?: unknown): InboxError {
 
 /** Asked first on each connection. `server`: each start of a server has its own time. */
 export const greeting =
-  "current_setting('DateStyle') as style, extract(epoch from pg_postmaster_start_time())::text as server";
+  "current_setting('DateStyle') as style, extract(epoch from pg_postmaster_start_time())::text as server, " +
+  "current_setting('max_locks_per_transaction') as locks";

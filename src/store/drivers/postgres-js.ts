@@ -49,11 +49,12 @@ export function postgresJsDriver(sql: PostgresJsLike): Driver {
   const open = openConnections();
   let carefulUntil = 0;
   let warn: ((text: string) => void) | undefined;
-  const seen = { dateStyle: "", backends: new WeakMap<object, Backend>() };
+  const seen: CaptureOptions["seen"] = { dateStyle: "", backends: new WeakMap() };
   return {
     name: "postgres",
     maxConnections: sql.options.max,
     pool: sql,
+    locksEach: () => seen.locksEach,
     warnThrough: (given) => void (warn = given),
     ...(sql.listen && {
       // After a reconnect it listens again, without telling us.
@@ -154,7 +155,7 @@ interface Held {
 interface CaptureOptions {
   readonly open: OpenConnections;
   /** What the last connection said about itself. */
-  readonly seen: { dateStyle: string; readonly backends: WeakMap<object, Backend> };
+  readonly seen: { dateStyle: string; locksEach?: number; readonly backends: WeakMap<object, Backend> };
   /** Whether each statement waits for the answer to the one before it. */
   readonly oneByOne: boolean;
   /** Called when `postgres` could not convert a value. */
@@ -197,13 +198,14 @@ function capture(handle: PostgresJsReserved, options: CaptureOptions): Held {
   const usable = Promise.resolve(probe).then(
     (answer) => {
       pid = answer.state?.pid ?? null;
-      const said = answer[0] as { server?: string; pid?: string } | undefined;
+      const said = answer[0] as { server?: string; pid?: string; locks?: string } | undefined;
       backend = {
         key: keyOf(probe),
         server: said?.server ?? "",
         pid: Number(said?.pid) === pid ? pid : undefined,
       };
       if (raw !== null) seen.backends.set(raw, backend);
+      seen.locksEach = Number(said?.locks);
       seen.dateStyle = (answer[0] as { style?: string } | undefined)?.style ?? "ISO";
       if (raw !== null && pid !== null) return;
       handle.release();

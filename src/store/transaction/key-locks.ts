@@ -1,11 +1,5 @@
 import { hasCode, InboxError } from "../../errors.ts";
 
-/**
- * How many locks a connection may count on: the default of `max_locks_per_transaction`. PostgreSQL has one table for the locks of all
- * connections, so a transaction may use the share of others that stay idle.
- */
-export const locksPerConnection = 64;
-
 /** A column that takes the lock of one key if it is free. It is null without a key. */
 export const keyColumn = (parameter: string): string =>
   `pg_try_advisory_xact_lock(hashtextextended(${parameter}::text, 0))::text as locked`;

@@ -78,6 +78,7 @@ function openedBy(store: Store, orm: Orm): Store {
         return orm.poolUse()?.max;
       },
       demand: () => orm.poolUse()?.demand ?? 0,
+      locksEach: store.driver.locksEach,
     },
     async begin(name, options) {
       const { connectTimeoutMs, shared = false } = options;

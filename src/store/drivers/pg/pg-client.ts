@@ -163,6 +163,8 @@ export interface Session {
   readonly parts: PgFlightParts | null;
   /** See `DriverConnection.server`. */
   readonly server: string | undefined;
+  /** The setting `max_locks_per_transaction`. */
+  readonly locksEach: number;
   /** The letter of the last ReadyForQuery. Before 8.21, pg does not keep it. */
   status: string | null;
   dateStyle: string;
@@ -172,6 +174,7 @@ interface GreetingRow {
   readonly pid: string;
   readonly server: string;
   readonly style: string;
+  readonly locks: string;
 }
 
 const sessions = new WeakMap<PgClientLike, Session>();
@@ -205,7 +208,7 @@ export async function greet(client: PgClientLike): Promise<Session> {
   if (known !== undefined) return known;
   // A pooler reports a process id that it made up.
   const server = Number(row.pid) === client.processID ? row.server : undefined;
-  const session = Object.assign(heard, { parts, server, dateStyle: row.style });
+  const session = Object.assign(heard, { parts, server, dateStyle: row.style, locksEach: Number(row.locks) });
   sessions.set(client, session);
   return session;
 }

@@ -34,6 +34,7 @@ interface Holding {
 export function pgDriver(pool: PgPoolLike, options: PgDriverOptions = {}): Driver {
   survive(pool);
   let warn: ((text: string) => void) | undefined;
+  let locksEach: number | undefined;
   const hasHooks = hooksOf(pool);
   const demand = (): number => (pool.totalCount ?? 0) - (pool.idleCount ?? 0) + (pool.waitingCount ?? 0);
   const wanted = (): boolean => demand() > (pool.options?.max ?? 0) || pool.ending === true || hasHooks();
@@ -44,6 +45,7 @@ export function pgDriver(pool: PgPoolLike, options: PgDriverOptions = {}): Drive
     maxConnections: pool.options?.max,
     pool,
     demand,
+    locksEach: () => locksEach,
     warnThrough: (given) => void (warn = given),
     ...(typeof pool.Client === "function" && {
       listen: (channel, onNotification, onLost) => pgListen(pool, channel, onNotification, onLost),
@@ -65,6 +67,7 @@ export function pgDriver(pool: PgPoolLike, options: PgDriverOptions = {}): Drive
           // Our statements would become part of that transaction.
           if (["T", "E"].includes(client.getTransactionStatus?.() ?? session.status ?? ""))
             throw new Error("The connection was given back inside an open transaction.");
+          ({ locksEach } = session);
           if (session.parts === null) warn?.(slowFallback);
           const mayName = session.server !== undefined && options.prepare !== false;
           return hold(client, session, { mayName, wanted });
