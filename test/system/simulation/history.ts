@@ -18,6 +18,7 @@ const weights = {
   replay: 3,
   rename: 1,
   cleanup: 1,
+  lock: 3,
 } as const;
 
 export type StepKind = keyof typeof weights | "send" | "forget" | "settle" | "migrate" | "deploy";

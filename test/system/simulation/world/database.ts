@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import pg from "pg";
 import { schemaOf } from "../protocol.ts";
 import type { Product } from "../release.ts";
@@ -76,6 +77,21 @@ export class Database {
       );
     }
     return found;
+  }
+
+  /** Keeps handlers from writing. The returned function waits `ms`, and ends that. */
+  async lockBookings(ms: number): Promise<() => Promise<void>> {
+    const client = await this.pool.connect();
+    try {
+      await client.query(`begin; lock table ${this.#business[0]}.booking in share mode`);
+    } catch (error) {
+      client.release(true);
+      throw error;
+    }
+    return async () => {
+      await sleep(ms);
+      await client.query("commit").finally(() => client.release());
+    };
   }
 
   async close(): Promise<void> {

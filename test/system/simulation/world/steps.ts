@@ -34,6 +34,13 @@ export const actions: Readonly<Record<StepKind, Action>> = {
   handler: (world) => setBroken(world, !world.broken),
   decide: async (world, random) => `${await decide(world, random, false)} entries`,
 
+  async lock(world, random) {
+    await world.ready();
+    const unlocked = await world.database.lockBookings(random.whole(50, 400));
+    const [sent] = await Promise.all([sendBurst(world, random), unlocked()]);
+    return `the application locks its table; ${sent}`;
+  },
+
   async settle(world) {
     if (!world.upgraded) return undefined;
     await settle(world);
