@@ -123,7 +123,7 @@ function booking(
   // With tenants, the inbox must find the table of the message's schema.
   const table = tenant === "" ? `${name}.booking` : "booking";
   return product.core.statement(
-    `insert into ${table} (by, id, key, version, amount, way, process, seen, cached, stamp)
+    `insert into ${table} (by, id, key, version, amount, way, process, earlier, cached, stamp)
      values ($1, $2, $3, $4, $5, $6, $7, $8, $9, ${setup.stamps ? "now()" : "null"})`,
     [by, message.id, key, version, amount, way, process, seen, cached],
   );

@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import pg from "pg";
 import { schemaOf } from "../protocol.ts";
 import type { Product } from "../release.ts";
@@ -46,9 +45,9 @@ export class Database {
     await this.migrate(product);
     const citus = await this.pool.query("select from pg_extension where extname = 'citus'");
     for (const schema of this.#business) {
-      // No unique key, so that a second commit can be seen.
+      // No unique key, so that a second commit can be seen. A column named like a view of the inbox would keep messages from sharing.
       await this.pool.query(`create table ${schema}.booking (
-        n bigserial, by text, id text, key text, version int, amount int, way text, process int, seen int, cached text, stamp timestamptz)`);
+        n bigserial, by text, id text, key text, version int, amount int, way text, process int, earlier int, cached text, stamp timestamptz)`);
       if (citus.rowCount === 1) await this.pool.query("select citus_schema_distribute($1)", [schema]);
     }
     if (citus.rowCount === 1) this.#distributed = this.#business;
@@ -71,7 +70,7 @@ export class Database {
   async bookings(): Promise<Booking[]> {
     const found: Booking[] = [];
     for (const schema of this.#business) {
-      const columns = "by, id, key, version, amount, way, process, seen, cached, stamp::text";
+      const columns = "by, id, key, version, amount, way, process, earlier as seen, cached, stamp::text";
       found.push(
         ...(await this.pool.query<Booking>(`select ${columns} from ${schema}.booking order by n`)).rows,
       );
@@ -79,19 +78,12 @@ export class Database {
     return found;
   }
 
-  /** Keeps handlers from writing. The returned function waits `ms`, and ends that. */
-  async lockBookings(ms: number): Promise<() => Promise<void>> {
-    const client = await this.pool.connect();
-    try {
-      await client.query(`begin; lock table ${this.#business[0]}.booking in share mode`);
-    } catch (error) {
-      client.release(true);
-      throw error;
-    }
-    return async () => {
-      await sleep(ms);
-      await client.query("commit").finally(() => client.release());
-    };
+  /** Keeps handlers from writing, for 50 ms at a time. Messages gather meanwhile, so their shared transaction meets the next lock. */
+  async lockBookings(times: number): Promise<void> {
+    for (let i = 0; i < times; i++)
+      await this.pool.query(
+        `begin; lock table ${this.#business[0]}.booking in share mode; select pg_sleep(0.05); commit`,
+      );
   }
 
   async close(): Promise<void> {

@@ -16,15 +16,19 @@ interface Burst {
 }
 
 /** Sends a burst of new messages, among them copies, conflicts and poison. Resolves with its description. */
-export async function sendBurst(world: World, random: Random): Promise<string> {
+export async function sendBurst(
+  world: World,
+  random: Random,
+  given?: Pick<Burst, "keys"> & { readonly count: number },
+): Promise<string> {
   const burst: Burst = {
     way: random.pick(world.setup.ways),
-    keys: weighted(random, { few: 3, many: 2 }),
+    keys: given?.keys ?? weighted(random, { few: 3, many: 2 }),
     faults: random.chance(0.5),
     odd: random.pick([0, 0.1, 0.5]),
     viewed: world.setup.byType ? random.pick([0, 0.3, 0.5]) : 0,
   };
-  const count = random.chance(0.15) ? random.whole(30, 70) : random.whole(2, 12);
+  const count = given?.count ?? (random.chance(0.15) ? random.whole(30, 70) : random.whole(2, 12));
   const messages: Sent[] = [];
   for (let i = 0; i < count; i++) {
     const message = record(world, burst.way, "original", newBody(world, random, burst));

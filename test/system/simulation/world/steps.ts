@@ -36,8 +36,8 @@ export const actions: Readonly<Record<StepKind, Action>> = {
 
   async lock(world, random) {
     await world.ready();
-    const unlocked = await world.database.lockBookings(random.whole(50, 400));
-    const [sent] = await Promise.all([sendBurst(world, random), unlocked()]);
+    const locked = world.database.lockBookings(random.whole(4, 10));
+    const [sent] = await Promise.all([sendBurst(world, random, { count: 40, keys: "many" }), locked]);
     return `the application locks its table; ${sent}`;
   },
 
