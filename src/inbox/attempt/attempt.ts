@@ -126,6 +126,7 @@ export async function attempt(context: LaneContext, batch: Batch, trial: Trial):
     return await afterRollback(context, claimed.open, {
       error: (await missedWriteLock) ?? error,
       conflictsBefore: conflicts,
+      inTurns: missedWriteLock !== undefined,
     });
   } finally {
     turn?.end();

@@ -8,6 +8,7 @@ import { OutOfTurn } from "../handlers/turns.ts";
 import { classifyError, isStoreAway } from "./classify-error.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
+import type { Begun } from "../worker/pace.ts";
 import { failedAlone } from "./failed-alone.ts";
 import { connectionLost } from "../crash/lost-connection.ts";
 import { busy, failUncounted, hindered, keyHeld } from "./not-at-fault.ts";
@@ -23,12 +24,12 @@ const conflictDelays: Delays = { delayMs: 2, factor: 2, maxDelayMs: 128, jitter:
 /**
  * Decides what to try after handlers or the commit failed and the transaction was rolled back. The batches
  * are tried in order, so the messages of a key keep theirs. Splitting finds the message at fault without
- * savepoints, which would slow down every batch. `conflictsBefore`: see `Pace.conflicted`.
+ * savepoints, which would slow down every batch.
  */
 export async function afterRollback(
   context: LaneContext,
   batch: Batch,
-  { error, conflictsBefore }: { readonly error: unknown; readonly conflictsBefore: number },
+  { error, ...begun }: Begun & { readonly error: unknown },
 ): Promise<readonly Batch[]> {
   const { settings, suspects } = context;
   const blame = blameOf(error);
@@ -44,7 +45,7 @@ export async function afterRollback(
   }
   const kind = classifyError(failure, settings.classifyError);
   if (kind === "conflict" && batch.length > 1 && !isOutOfDate(failure)) {
-    context.pace.conflicted(batch.length, conflictsBefore);
+    context.pace.conflicted(batch.length, begun);
     if (blame.item !== undefined) blame.item.conflicts++;
     return split(context, batch, blame);
   }

@@ -6,6 +6,14 @@ export interface PacedWork {
   readonly workMs: number;
 }
 
+/** How a transaction began. */
+export interface Begun {
+  /** `Pace.conflicts` at that time. */
+  readonly conflictsBefore: number;
+  /** Whether it asked for the write lock. */
+  readonly inTurns: boolean;
+}
+
 export interface PaceOptions {
   readonly lanes: number;
   readonly maxBatch: number;
@@ -16,11 +24,14 @@ export interface PaceOptions {
 const leastUseful = 8;
 const firstCalmMs = 500;
 const longestCalmMs = 30_000;
+/** When sharing begins again, the lanes still hold the rows of single messages. Conflicts say nothing until those have ended. */
+const changeOverMs = 100;
 
 /**
  * Decides how large shared transactions are, and how many run at a time. They take as many messages as fit into `maxTransactionMs`, judged
  * by recent ones. A key does not say which rows a handler locks. So after a conflict only one writes at a time, which cannot conflict with
- * other lanes. If that one meets locks too, it gets smaller, and at last messages stop sharing. After a calm time, more is tried again.
+ * other lanes. If that one meets locks too, the next stops queueing behind it. Then they get smaller, and at last messages stop sharing.
+ * After a calm time, more is tried again.
  */
 export class Pace {
   readonly #options: PaceOptions;
@@ -32,9 +43,11 @@ export class Pace {
   #bound: number;
   #streak = 0;
   #batches: number;
+  #mayQueue = true;
   #conflicts = 0;
   #calmMs = firstCalmMs;
   #changedAt = -Infinity;
+  #resumedAt = -Infinity;
 
   constructor(options: PaceOptions, slowStart = true) {
     if (!slowStart) this.#timed = options.maxBatch;
@@ -58,6 +71,11 @@ export class Pace {
     return this.#batches;
   }
 
+  /** Whether a transaction may wait on the server for the one that writes. That leaves the application no gap to finish its own. */
+  get inTurns(): boolean {
+    return this.#batches === 1 && this.#mayQueue;
+  }
+
   /** How many conflicts it has acted on. */
   get conflicts(): number {
     return this.#conflicts;
@@ -75,28 +93,29 @@ export class Pace {
     if (ran > 0) this.#messageMs = Math.max(workMs / ran, this.#messageMs * 0.8 + (workMs / ran) * 0.2);
     const fits = this.#messageMs > 0 ? maxTransactionMs / this.#messageMs : maxBatch;
     this.#timed = Math.max(1, Math.min(fits, Math.max(this.#timed + 1, size * 4), maxBatch));
-    if (this.#bound === maxBatch && this.#batches === lanes) return;
+    if (this.#bound === maxBatch && this.#mayQueue && this.#batches === lanes) return;
     if (size > 1 && size >= this.#bound && ++this.#streak % 4 === 0)
       this.#bound = Math.min(maxBatch, Math.ceil(this.#bound * 1.25));
     if (performance.now() - this.#changedAt < this.#calmMs) return;
     this.#changedAt = performance.now();
+    if (this.contended) this.#resumedAt = this.#changedAt;
     if (this.#bound < maxBatch) this.#bound = Math.min(maxBatch, 2 * Math.max(this.#bound, leastUseful));
+    else if (!this.#mayQueue) this.#mayQueue = true;
     else this.#batches = Math.min(lanes, this.#batches * 2);
   }
 
-  /**
-   * Called when a shared transaction met another one's locks. `conflictsBefore`: `conflicts` when it began. Several lanes may report the
-   * same conflict, so only the first counts.
-   */
-  conflicted(size: number, conflictsBefore: number): void {
+  /** Called when a shared transaction met another one's locks. Several lanes may report the same conflict, so only the first counts. */
+  conflicted(size: number, { conflictsBefore, inTurns }: Begun): void {
     if (conflictsBefore !== this.#conflicts) return;
     const now = performance.now();
     this.#conflicts++;
+    if (now - this.#resumedAt < changeOverMs) return;
     this.#streak = 0;
     this.#calmMs =
       now - this.#changedAt > this.#calmMs ? firstCalmMs : Math.min(longestCalmMs, this.#calmMs * 2);
     this.#changedAt = now;
     if (this.#batches > 1) this.#batches = 1;
+    else if (inTurns) this.#mayQueue = false;
     else this.#bound = size >> 1 < leastUseful ? 1 : size >> 1;
   }
 }

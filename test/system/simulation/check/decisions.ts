@@ -58,6 +58,8 @@ export function checkReplay(journal: Journal, { by, kind, messages, before, afte
     if (row === undefined && decision === undefined && wasApplied)
       journal.violate("a replay applies what the consumer has applied", `${by} left it out`, body.id);
     if (row === undefined || decision === undefined || hasForgotten) continue;
+    // docs/replay.md: purging an entry forgets its repair. A correction still compares the payloads.
+    if (decision.kind === "repair" && decision.isPurged && kind !== "compensate") continue;
     if (decision.kind === "discard" || row.amount !== decision.amount)
       journal.violate(
         "decisions hold in a replay",

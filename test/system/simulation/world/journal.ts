@@ -13,7 +13,8 @@ export interface Sent {
   /** When the delivery arrived that was acknowledged first. */
   takenAt?: number;
   /** What an operator decided last, if that changed what is to be applied. */
-  decision?: { readonly kind: "discard" } | { readonly kind: "repair"; readonly amount: number };
+  decision?:
+    { readonly kind: "discard" } | { readonly kind: "repair"; readonly amount: number; isPurged?: true };
 }
 
 /** One call of a destination, as the destination saw it. */

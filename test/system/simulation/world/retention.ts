@@ -19,6 +19,8 @@ export async function cleanUp(world: World, random: Random): Promise<string | un
     return { ended: "refused" };
   });
   const purged = await core.createAdmin({ store }).purge({ decidedBeforeMs: 0 }, decider);
+  for (const { decision } of purged > 0 ? world.journal.sent.values() : [])
+    if (decision?.kind === "repair") decision.isPurged = true;
   return `${identities} ids deleted, rotation: ${ended}, ${purged} entries purged`;
 }
 
