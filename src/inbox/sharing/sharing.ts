@@ -68,7 +68,7 @@ export class Sharing {
     if (shared) {
       const { batches, size } = this.#pace;
       // Any other handler could be waiting for the batch behind it.
-      const inTurns = this.#pace.inTurns && plain !== undefined;
+      const inTurns = lanes > 1 && this.#pace.inTurns && plain !== undefined;
       const distinctKeys = typeof handler === "function" && this.profileOf(handler).hasCallbacks;
       return { lanes, batches: inTurns ? 2 : batches, size, distinctKeys, locks, inTurns };
     }

@@ -522,7 +522,7 @@ for (const [max, mostKeys] of [
   [5, 320],
   [90, 640],
 ] as const)
-  test(`with a pool of ${max}, a shared transaction takes no more locks than its connections may count on`, async (t) => {
+  test(`shared transactions take no more locks than their connections may count on: a pool of ${max}`, async (t) => {
     const { inbox } = await testInbox(t, { lanes: 1, maxBatch: 700, limits: { slowStart: false } }, { max });
     const locks: number[] = [];
     const handler = batch(async (messages, { tx }) => {

@@ -112,3 +112,16 @@ test("statements wait for the holder of the write lock, and then keep their shor
   assert.equal(await second.missed, undefined);
   await second.tx.commit();
 });
+
+test("a single lane has nobody to wait for, and takes all messages at once", async (t) => {
+  const { inbox, pool } = await testInbox(t, {
+    lanes: 1,
+    maxTransactionMs: 60_000,
+    limits: { slowStart: false },
+  });
+  await pool.query("insert into account select generate_series(0, 99)");
+  await inbox.processBatch(payments("first", 20), credit);
+  await inbox.processBatch(payments("m", 100), credit);
+  const { rows } = await pool.query("select count(*)::int from account group by xmin::text");
+  assert.deepEqual(rows, [{ count: 100 }]);
+});
