@@ -32,7 +32,8 @@ import {
   type Claimed,
 } from "../ledger/claim.ts";
 import { lockEntities, moveEntities, type Entity } from "../ledger/entities.ts";
-import { gaveUp, KeyHeld, keyColumn, keysColumn, lockedIn, lockKeysSql } from "./key-locks.ts";
+import { gaveUp, KeyHeld, keyColumn, keysColumn, lockedIn } from "./key-locks.ts";
+import { changeLockTimeoutSql, lockWithin, restoreLockTimeoutSql } from "./lock-waits.ts";
 import { InboxStatement, returnRoleSql, roleColumn, roleIn, takeRoleSql } from "./own-role.ts";
 import { findResults, keepResults, type KeptResult } from "../ledger/results.ts";
 
@@ -155,12 +156,6 @@ export type ClaimTransaction = Pick<
   | "moveEntities"
 >;
 
-/** The session's own value is kept aside, because `set local lock_timeout = default` would ignore a SET of the application. */
-const changeLockTimeoutSql =
-  "select set_config('transactional_inbox.lock_timeout', current_setting('lock_timeout'), true), set_config('lock_timeout', $1::text, true)";
-const restoreLockTimeoutSql =
-  "select set_config('lock_timeout', current_setting('transactional_inbox.lock_timeout'), true)";
-
 /** Begins a transaction on a connection of the pool. */
 export function beginTransaction(
   store: StoreFacts,
@@ -213,9 +208,7 @@ export function laneTransaction(
   }
 
   async function waitForKeys(): Promise<void> {
-    void connection.query(changeLockTimeoutSql, [String(options.keyWaitMs ?? options.claimLockTimeoutMs)]);
-    const locking = connection.query<{ isolation: string }>(lockKeysSql, [textArray(keys.toSorted())]);
-    void connection.query(restoreLockTimeoutSql);
+    const locking = lockWithin(connection, keys, options.keyWaitMs ?? options.claimLockTimeoutMs);
     const { rows } = await locking.catch((error: unknown) => {
       throw gaveUp(error) ? new KeyHeld(error) : error;
     });
@@ -305,12 +298,8 @@ export function laneTransaction(
     begun: () => asked,
     hasKeys: () => locked,
     waitForKeys,
-    queueBehind(lock, waitMs) {
-      void connection.query(changeLockTimeoutSql, [String(waitMs)]);
-      const locking = connection.query(lockKeysSql, [textArray([lock])]);
-      void connection.query(restoreLockTimeoutSql);
-      return locking.then(ignore, (error: unknown) => error);
-    },
+    queueBehind: (lock, waitMs) =>
+      lockWithin(connection, [lock], waitMs).then(ignore, (error: unknown) => error),
     review: (texts) => reviewStatements(own, texts),
     stillPlain: (plain) => stillPlain(connection, plain),
     async unclaim(claims) {
