@@ -4,7 +4,7 @@ import type { QuarantineRow } from "../store/quarantine/quarantine-row.ts";
 
 /** What became of an entry after the decision, in words. */
 export interface FateText {
-  /** Two or three words. */
+  /** A few words. */
   readonly state: string;
   /** What that means, or what happens next. */
   readonly detail: string;
@@ -52,8 +52,9 @@ export function describeFate(
       };
     case "moved":
       return {
-        state: "Passed on",
-        detail: "Look in its tenant's schema to see whether it was applied. It may be in quarantine there.",
+        state: "Applied or passed on",
+        detail:
+          "Look in its tenant's schema, where it may be in quarantine. If the consumer had only one schema at that time, it was applied here.",
       };
     case "gone":
       return {

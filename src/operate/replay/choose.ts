@@ -16,6 +16,7 @@ import { detourName } from "../../store/many-schemas/detour-name.ts";
 import { readBodies } from "../../store/queue/read-bodies.ts";
 import { otherNames } from "../../store/former-names.ts";
 import { findReplayed } from "../../store/replay/replayed.ts";
+import { inGroups } from "../../util/in-groups.ts";
 import { deliveryDecisions, hasAccepted, hasMade, type DeliveryDecisions } from "./decided-deliveries.ts";
 import type { ReplayTarget } from "./policy.ts";
 
@@ -174,11 +175,9 @@ export async function* repairedBefore(
 ): AsyncGenerator<Message> {
   const originals = target.kind === "compensate" ? [] : await originalsOf(store, target, home);
   if (originals.length === 0) return;
-  for (let after: string | undefined; ;) {
-    const { messages, last } = await readBodies(store, target.consumer, false, after, isUndecided);
-    if (last === undefined) return;
-    after = last;
-    const readable = messages.flatMap((one) => (isRejected(one) ? [] : [one]));
+  const stored = readBodies(store, { consumer: target.consumer, condition: isUndecided });
+  for await (const some of inGroups(stored, 32)) {
+    const readable = some.flatMap(({ received }) => (isRejected(received) ? [] : [received]));
     for (const [message, choice] of await choicesByAll(store, originals, readable))
       if (choice === "repaired") yield message;
   }

@@ -34,7 +34,7 @@ export async function withoutOtherTenants(
       const name = message.tenant || message.producer;
       if (own.has(name)) continue;
       others ??= await tenantsOf(store, home.others);
-      const schema = schemaOf(name, others);
+      const [schema] = schemasOf(name, others);
       if (schema !== undefined) throw otherTenant(message, schema, store.schema);
       own.add(name);
     }
@@ -42,8 +42,8 @@ export async function withoutOtherTenants(
   };
 }
 
-/** A schema that does not answer must not hold up the replay of another. */
-async function tenantsOf(
+/** Some tenants of each schema. A schema that does not answer must not hold up the replay of another. */
+export async function tenantsOf(
   store: Store,
   schemas: readonly string[],
 ): Promise<ReadonlyMap<string, readonly string[]>> {
@@ -53,11 +53,13 @@ async function tenantsOf(
   return tenants;
 }
 
-/** If all ids of a schema are deleted, only its name tells its tenant. */
-const schemaOf = (name: string, others: ReadonlyMap<string, readonly string[]>): string | undefined =>
-  [...others].find(([schema, tenants]) =>
-    tenants.length > 0 ? tenants.includes(name) : schema === name || schema.endsWith(`_${name}`),
-  )?.[0];
+/** The schemas that have ids of a tenant. If all ids of a schema are deleted, only its name tells its tenant. */
+export function schemasOf(name: string, tenants: ReadonlyMap<string, readonly string[]>): readonly string[] {
+  const all = [...tenants];
+  const byIds = all.filter(([, names]) => names.includes(name));
+  const byName = all.filter(([schema, names]) => names.length === 0 && `_${schema}`.endsWith(`_${name}`));
+  return (byIds.length > 0 ? byIds : byName).map(([schema]) => schema);
+}
 
 const otherTenant = ({ id, tenant, producer }: Message, theirs: string, own: string): InboxError =>
   new InboxError(

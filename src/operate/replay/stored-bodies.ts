@@ -1,9 +1,11 @@
 import { HandedOver } from "../../brokers/handed-over.ts";
 import type { Intake, Source } from "../../inbox/source.ts";
 import { ping } from "../../store/ping.ts";
-import { readBodies } from "../../store/queue/read-bodies.ts";
+import { readBodies, type StoredMessage } from "../../store/queue/read-bodies.ts";
 import type { Store } from "../../store/store.ts";
+import { inGroups } from "../../util/in-groups.ts";
 import { tuned } from "../../util/tuning.ts";
+import { storedAtHome } from "./stored-at-home.ts";
 
 export interface StoredBodiesOptions {
   /** The inbox that stores the messages: this one, or another one's. */
@@ -18,14 +20,19 @@ export interface StoredBodiesOptions {
  * A source of the messages that an inbox has stored for a consumer and not applied, oldest first. They stay where they are. A
  * message that is applied while this reads is left out, so read a consumer whose messages are only stored, as an archive.
  */
-export function storedBodies(options: StoredBodiesOptions): Source {
+export async function storedBodies(options: StoredBodiesOptions): Promise<Source> {
+  const { store, consumer, quarantined } = options;
+  const range = { consumer, quarantined, ...tuned(options, { condition: "true" }) };
+  const atHome = await storedAtHome(store, range);
   let handedOver: HandedOver | undefined;
   return {
-    name: `stored:${options.consumer}`,
+    name: `stored:${consumer}`,
     async start(intake) {
       handedOver = new HandedOver(intake);
-      await ping(options.store);
-      void handedOver.endAfter(readAll(options, intake, handedOver));
+      await ping(store);
+      if (atHome?.warning !== undefined) intake.warn(atHome.warning);
+      const own = readBodies(store, range);
+      void handedOver.endAfter(deliverAll(atHome ? byTime(own, atHome.messages) : own, intake, handedOver));
     },
     settle: async (settlements) => handedOver?.settle(settlements),
     stop: async () => handedOver?.stop(),
@@ -33,17 +40,31 @@ export function storedBodies(options: StoredBodiesOptions): Source {
   };
 }
 
-async function readAll(options: StoredBodiesOptions, intake: Intake, handedOver: HandedOver): Promise<void> {
-  const { store, consumer, quarantined = false } = options;
-  const { condition } = tuned(options, { condition: "true" });
+/** Merges the messages of two schemas into the order that they would have in one schema. */
+async function* byTime(
+  own: AsyncIterable<StoredMessage>,
+  others: AsyncIterator<StoredMessage>,
+): AsyncGenerator<StoredMessage> {
+  let other = await others.next();
+  for await (const one of own) {
+    for (; !other.done && other.value.storedAt <= one.storedAt; other = await others.next())
+      yield other.value;
+    yield one;
+  }
+  for (; !other.done; other = await others.next()) yield other.value;
+}
+
+async function deliverAll(
+  messages: AsyncIterable<StoredMessage>,
+  intake: Intake,
+  handedOver: HandedOver,
+): Promise<void> {
   let place = 0;
-  for (let after: string | undefined; !handedOver.stopped;) {
-    const { messages, last } = await readBodies(store, consumer, quarantined, after, condition);
-    if (last === undefined) break;
-    after = last;
+  for await (const some of inGroups(messages, 32)) {
+    if (handedOver.stopped) return;
     await intake.deliver(
-      messages.flatMap((message) =>
-        handedOver.add({ start: place++, bytes: message.bytes?.byteLength ?? 0 }, [message], false),
+      some.flatMap(({ received }) =>
+        handedOver.add({ start: place++, bytes: received.bytes?.byteLength ?? 0 }, [received], false),
       ),
     );
   }

@@ -1,4 +1,5 @@
 import { query, type StoreCore } from "../connection.ts";
+import { detourIn } from "../many-schemas/detour-name.ts";
 import { isHomeOf } from "../many-schemas/home.ts";
 import { earlierRepairs, isLikeRepaired } from "./quarantine-filter.ts";
 
@@ -7,8 +8,8 @@ export interface Fate {
   /**
    * `copy`: it is open, and the same payload was repaired before. `alike`: the same without an id, so it may be another message.
    * `unread`: a malformed delivery waits to be read again. `empty`: the format found no message in it. `failed`: it has a newer entry.
-   * `done`: it was applied or sent. `moved`: it has gone on to its tenant's schema, and only that knows more. `gone`: it no longer waits,
-   * and nothing says that it is done.
+   * `done`: it was applied or sent. `moved`: the schema `inbox` is done with it, and its consumer has many schemas. It went on to its
+   * tenant's schema, unless the consumer had only one schema then. `gone`: it no longer waits, and nothing says that it is done.
    */
   readonly is:
     | "undecided"
@@ -74,7 +75,14 @@ export async function fateOf(store: StoreCore, id: string): Promise<Fate | undef
   if (row === undefined) return undefined;
   const { queue, ...fate } = row;
   // The schema `inbox` is done with a message as soon as the tenant's schema has it, even in quarantine.
-  return fate.is === "done" && (await isHomeOf(store, queue))
+  return fate.is === "done" && (await mayPassOn(store, queue))
     ? { ...fate, is: "moved", doneAt: undefined }
     : fate;
+}
+
+/** `loans@tenant_a` holds messages of a schema that was away, but `loans@2` is a version of a projection. */
+async function mayPassOn(store: StoreCore, queue: string): Promise<boolean> {
+  if (await isHomeOf(store, queue)) return true;
+  const detour = detourIn(queue);
+  return detour !== undefined && !/^\d+$/.test(detour.schema) && isHomeOf(store, detour.consumer);
 }

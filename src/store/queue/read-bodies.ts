@@ -8,7 +8,8 @@ import { storedBody, type BodyRow } from "../sealer.ts";
 const readSql = (condition: string): string => `
 select w.position::text as "position", replace(w.digest::text, '-', '') as digest, w.tenant, w.producer, w.message_id as id,
        w.message_key as key, w.message_type as type, w.message_time as time, w.headers,
-       encode(w.payload, 'hex') as "payloadHex", w.payload_key_id as "keyId"
+       encode(w.payload, 'hex') as "payloadHex", w.payload_key_id as "keyId",
+       (extract(epoch from w.stored_at) * 1000)::float8 as "storedAt"
   from inbox.waiting w
  where w.queue = $1::text and w.digest is not null
    and (w.state in ('ready', 'scheduled', 'behind')
@@ -27,28 +28,44 @@ interface MessageRow extends BodyRow {
   readonly key: string | undefined;
   readonly type: string | undefined;
   readonly time: string | undefined;
+  readonly storedAt: number;
 }
 
-/** The next stored messages of a consumer after a position, at most 32, and the position of the last one. */
-export async function readBodies(
+/** Which stored messages to read. */
+export interface StoredRange {
+  readonly consumer: string;
+  /** Whether to include those in quarantine. */
+  readonly quarantined?: boolean | undefined;
+  /** SQL about a row `w` of the table `waiting`. */
+  readonly condition?: string | undefined;
+}
+
+/** A message, and when it was stored, in milliseconds since 1970. */
+export interface StoredMessage {
+  readonly received: Received;
+  readonly storedAt: number;
+}
+
+/** Reads the stored messages of a consumer, oldest first. */
+export async function* readBodies(
   store: StoreCore,
-  consumer: string,
-  quarantined: boolean,
-  after: string | undefined,
-  condition = "true",
-): Promise<{ readonly messages: readonly Received[]; readonly last: string | undefined }> {
-  const rows = await query<MessageRow>(store, readSql(condition), [consumer, quarantined, after]);
-  const messages = await Promise.all(
-    rows.map(async ({ digest, payloadHex, keyId, time, headers, ...row }) => {
-      const stored = storedBody({ payloadHex, keyId, headers });
-      const { origin = "", ...body } = await store.sealer.open({ consumer, digest }, stored);
-      const received = receiveMessage({
-        ...row,
-        ...body,
-        time: time === undefined ? undefined : new Date(time),
-      });
-      return withOrigin(received, readOrigin(origin));
-    }),
-  );
-  return { messages, last: rows.at(-1)?.position };
+  { consumer, quarantined = false, condition = "true" }: StoredRange,
+): AsyncGenerator<StoredMessage> {
+  for (let after: string | undefined; ;) {
+    const rows = await query<MessageRow>(store, readSql(condition), [consumer, quarantined, after]);
+    if (rows.length === 0) return;
+    after = rows.at(-1)!.position;
+    yield* await Promise.all(
+      rows.map(async ({ digest, payloadHex, keyId, time, headers, storedAt, ...row }) => {
+        const stored = storedBody({ payloadHex, keyId, headers });
+        const { origin = "", ...body } = await store.sealer.open({ consumer, digest }, stored);
+        const received = receiveMessage({
+          ...row,
+          ...body,
+          time: time === undefined ? undefined : new Date(time),
+        });
+        return { received: withOrigin(received, readOrigin(origin)), storedAt };
+      }),
+    );
+  }
 }
