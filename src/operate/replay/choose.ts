@@ -1,23 +1,15 @@
-import { formerIdentityOf } from "../../message/former-identity.ts";
-import { createIdentityDigest, identityDigest } from "../../message/identity.ts";
+import { createIdentityDigest } from "../../message/identity.ts";
 import { isRejected, type Message } from "../../message/message.ts";
 import { hasPayload } from "../../message/same-payload.ts";
 import type { StoreCore } from "../../store/connection.ts";
-import {
-  findDecided,
-  findDecidedDeliveries,
-  isUndecided,
-  lineageOf,
-  type Decided,
-  type DecidedDelivery,
-} from "../../store/replay/find-decisions.ts";
+import { findDecidedDeliveries, isUndecided, type Decided } from "../../store/replay/find-decisions.ts";
 import { findRecordsOf, type LedgerRecord } from "../../store/replay/find-records.ts";
-import { detourName } from "../../store/many-schemas/detour-name.ts";
 import { readBodies } from "../../store/queue/read-bodies.ts";
 import { otherNames } from "../../store/former-names.ts";
 import { findReplayed } from "../../store/replay/replayed.ts";
 import { inGroups } from "../../util/in-groups.ts";
-import { deliveryDecisions, hasAccepted, hasMade, type DeliveryDecisions } from "./decided-deliveries.ts";
+import { deliveryDecisions, hasMade, type DeliveryDecisions } from "./decided-deliveries.ts";
+import { decidedIn, recordsOf, type Original } from "./originals.ts";
 import type { ReplayTarget } from "./policy.ts";
 
 /**
@@ -50,15 +42,18 @@ export function skipReason(
   return appliedBy === undefined || appliedBy.includes(record.version) ? undefined : "other-version";
 }
 
-/**
- * A correction takes what the original consumer has applied. The other policies take everything that no decision excludes. `home`: the
- * schema `inbox`, if `store` is one of many.
- */
-export async function chooserFor(store: StoreCore, target: ReplayTarget, home?: StoreCore): Promise<Chooser> {
+interface Lineage {
+  readonly originals: readonly Original[];
+  /** The schema `inbox`, if the replay's schema is one of many. */
+  readonly home: StoreCore | undefined;
+}
+
+/** A correction takes what the original consumer has applied. The other policies take everything that no decision excludes. */
+export async function chooserFor(store: StoreCore, target: ReplayTarget, lineage: Lineage): Promise<Chooser> {
   const byPolicy =
     target.kind === "compensate"
-      ? await correctionChooser(store, target, home)
-      : await rebuildChooser(store, target, home);
+      ? await correctionChooser(store, target, lineage)
+      : rebuildChooser(store, lineage.originals);
   // Someone may have repaired what an earlier run could not read, and given it another id than the format finds now.
   const decided = await findDecidedDeliveries(store, [target.consumer]);
   const ownRepairs = deliveryDecisions(
@@ -78,12 +73,7 @@ export async function chooserFor(store: StoreCore, target: ReplayTarget, home?: 
   };
 }
 
-async function rebuildChooser(
-  store: StoreCore,
-  target: ReplayTarget,
-  home: StoreCore | undefined,
-): Promise<Chooser> {
-  const originals = await originalsOf(store, target, home);
+function rebuildChooser(store: StoreCore, originals: readonly Original[]): Chooser {
   return async (messages) => {
     const choices = await choicesByAll(store, originals, messages);
     return messages.map((message) => choices.get(message) ?? "take");
@@ -94,9 +84,9 @@ async function rebuildChooser(
 async function correctionChooser(
   store: StoreCore,
   { consumer, of, appliedBy }: ReplayTarget,
-  home: StoreCore | undefined,
+  { originals, home }: Lineage,
 ): Promise<Chooser> {
-  const names = (await lineageOf(store, of!, home))[0]!;
+  const { names } = originals[0]!;
   const migration = consumer.slice(of!.length);
   const others = new Set([...(await otherNames(store, of!)), ...(home ? await otherNames(home, of!) : [])]);
   const twins = [...others].map((name) => name + migration);
@@ -112,69 +102,13 @@ async function correctionChooser(
   };
 }
 
-/** A schema that may hold decisions of a consumer, and the consumer's names there. */
-interface Place {
-  readonly store: StoreCore;
-  readonly names: readonly string[];
-}
-
-/** A consumer whose decisions hold in a replay. */
-interface Original {
-  /** Its name, and its former names. */
-  readonly names: readonly string[];
-  readonly places: readonly Place[];
-  readonly deliveries: DeliveryDecisions;
-}
-
-/** What one version has left out, only the version before it knows. */
-async function originalsOf(
-  store: StoreCore,
-  { of }: ReplayTarget,
-  home: StoreCore | undefined,
-): Promise<readonly Original[]> {
-  const originals: Original[] = [];
-  for (const names of of === undefined ? [] : await lineageOf(store, of, home)) {
-    const places = placesOf(store, names, home);
-    const deliveries = await Promise.all(
-      places.map((place) => findDecidedDeliveries(place.store, place.names)),
-    );
-    const all = deliveries.flat();
-    const overruled = await overruledIn(places, all);
-    originals.push({ names, places, deliveries: deliveryDecisions(all, hasAccepted(overruled)) });
-  }
-  return originals;
-}
-
-/** A delivery is repaired in the schema `inbox`, but the message that the repair makes moves to its tenant's schema. */
-async function overruledIn(
-  places: readonly Place[],
-  deliveries: readonly DecidedDelivery[],
-): Promise<ReadonlySet<string>> {
-  const digests = deliveries.flatMap(({ repairedDigest }) => repairedDigest ?? []);
-  if (digests.length === 0) return new Set();
-  const decided = await Promise.all(places.map(({ store }) => findDecided(store, digests)));
-  const isDecided = ({ repaired, discarded }: Decided): boolean => repaired.length + discarded.length > 0;
-  return new Set(digests.filter((_, i) => decided.some((ofPlace) => isDecided(ofPlace[i]!))));
-}
-
-/** `home` has decided about unreadable deliveries, and about messages that came while their schema was missing or away. */
-export const placesOf = (
-  store: StoreCore,
-  names: readonly string[],
-  home: StoreCore | undefined,
-): readonly Place[] => [
-  { store, names },
-  ...(home ? [{ store: home, names: names.flatMap((name) => [name, detourName(name, store.schema)]) }] : []),
-];
-
 /** The messages that an earlier run has stored, such as behind another one of their key, and that need a decision. They are not chosen again. */
 export async function* repairedBefore(
   store: StoreCore,
   target: ReplayTarget,
-  home: StoreCore | undefined,
+  originals: readonly Original[],
 ): AsyncGenerator<Message> {
-  const originals = target.kind === "compensate" ? [] : await originalsOf(store, target, home);
-  if (originals.length === 0) return;
+  if (target.kind === "compensate" || originals.length === 0) return;
   const stored = readBodies(store, { consumer: target.consumer, condition: isUndecided });
   for await (const some of inGroups(stored, 32)) {
     const readable = some.flatMap(({ received }) => (isRejected(received) ? [] : [received]));
@@ -196,25 +130,6 @@ async function choicesByAll(
     for (const [message, choice] of await choicesBy(store, original, open)) choices.set(message, choice);
   }
   return choices;
-}
-
-/**
- * What a consumer has of each message. The handler of a renamed consumer skips a message that its former name has stored, so that record
- * counts.
- */
-async function recordsOf(
-  store: StoreCore,
-  [consumer, ...formers]: readonly string[],
-  messages: readonly Message[],
-): Promise<readonly (LedgerRecord | undefined)[]> {
-  let records = await findRecordsOf(store, { consumer: consumer! }, messages);
-  for (const former of formers) {
-    const older = await findRecordsOf(store, { consumer: former }, messages);
-    records = records.map((own, i) =>
-      older[i] !== undefined && (!older[i].applied || older[i].payloads.length > 1) ? older[i] : own,
-    );
-  }
-  return records;
 }
 
 /** The choices for those messages that a consumer knows. */
@@ -247,21 +162,6 @@ function needsDecision(
   // People also discard an unreadable delivery because a copy of it was applied. Only the ledger can tell.
   if (skipReason(message, record, undefined) === undefined) return false;
   return byId === undefined || byId === "take" || decisions.some(({ status }) => status === "repaired");
-}
-
-/** For each message, what was decided under each of its identities. */
-async function decidedIn(
-  { store, names }: Place,
-  messages: readonly Message[],
-): Promise<readonly (readonly Decided[])[]> {
-  const digests = messages.flatMap((message) =>
-    [message, formerIdentityOf(message) ?? message].flatMap((identity) =>
-      names.map((name) => identityDigest(name, identity)),
-    ),
-  );
-  const decided = await findDecided(store, digests);
-  const each = 2 * names.length;
-  return messages.map((_, i) => decided.slice(each * i, each * (i + 1)));
 }
 
 function choiceOf(

@@ -17,8 +17,9 @@ export function deliveryDecisions(
   all: readonly DecidedDelivery[],
   isHarmless: IsHarmless,
 ): DeliveryDecisions {
-  if (all.length === 0) return () => [];
-  const byFingerprint = groupBy(all, ({ fingerprint }) => fingerprint);
+  const decided = all.filter(({ status, fingerprint }) => status !== "open" && fingerprint !== "");
+  if (decided.length === 0) return () => [];
+  const byFingerprint = groupBy(decided, ({ fingerprint }) => fingerprint);
   // The messages of a delivery follow each other, so each body is hashed once.
   let last = new Map<Uint8Array | string | null, string>();
   return (message) => {

@@ -6,16 +6,18 @@ import { hasPayload } from "../../message/same-payload.ts";
 import { showValue } from "../../message/show-value.ts";
 import { isHomeOf, type Home } from "../../store/many-schemas/home.ts";
 import type { Store } from "../../store/store.ts";
-import { lastForgetfulPurge, lineageOf } from "../../store/replay/find-decisions.ts";
+import { lastForgetfulPurge } from "../../store/replay/find-decisions.ts";
 import { findRecordsOf } from "../../store/replay/find-records.ts";
 import { findReplayed, replayMemory } from "../../store/replay/replayed.ts";
-import { chooserFor, placesOf, type Choice, type Chooser } from "./choose.ts";
+import { chooserFor, type Choice } from "./choose.ts";
+import { originalsOf, type Original } from "./originals.ts";
 import { withoutOtherTenants } from "./other-tenants.ts";
 import type { ReplayTarget } from "./policy.ts";
+import { watchUnmatched, type Watched } from "./unmatched-deliveries.ts";
 
 /** How a replay chooses, and what its user must know before it starts. */
-export interface Recalled {
-  readonly choose: Chooser;
+export interface Recalled extends Watched {
+  readonly originals: readonly Original[];
   readonly warnings: readonly string[];
 }
 
@@ -26,9 +28,13 @@ export async function recall(
   { home, idTime }: { readonly home: Home | undefined; readonly idTime?: IdTime | undefined },
 ): Promise<Recalled> {
   const { consumer, of } = target;
-  const ofAll = await chooserFor(store, target, home?.store);
+  const originals = await originalsOf(store, target, home?.store);
+  const ofAll = await chooserFor(store, target, { originals, home: home?.store });
   // A correction only takes what this schema has applied.
-  const byPolicy = target.kind === "compensate" ? ofAll : await withoutOtherTenants(store, home, ofAll);
+  const { choose: byPolicy, doubt } =
+    target.kind === "compensate"
+      ? { choose: ofAll, doubt: () => undefined }
+      : watchUnmatched(store, originals, await withoutOtherTenants(store, home, ofAll));
   const { isUsed, forgottenTo } = await replayMemory(store, consumer);
   const digestOf = createIdentityDigest(consumer);
   const timeIn = idTime === undefined ? undefined : idTimeReader(idTime);
@@ -39,7 +45,7 @@ export async function recall(
     const replayed = await findReplayed(store, identities.map(digestOf));
     if (forgottenTo === undefined && replayed.every((one) => one === undefined)) return choices;
     const own = await findRecordsOf(store, target, messages);
-    const originals =
+    const theirs =
       forgottenTo === undefined || of === undefined
         ? []
         : await findRecordsOf(store, { consumer: of, before: forgottenTo }, messages);
@@ -52,13 +58,12 @@ export async function recall(
       if (payload !== undefined) return hasPayload(message, payload) ? "replayed" : late;
       // The claim judges a message that has a time.
       const hasTime = message.time !== undefined || timeIn?.(message.id) !== undefined;
-      const isRecent = originals[i]?.applied === true && !originals[i].appliedBefore;
+      const isRecent = theirs[i]?.applied === true && !theirs[i].appliedBefore;
       return forgottenTo === undefined || hasTime || isRecent ? choice : late;
     });
   }
 
-  const places =
-    of === undefined ? [] : placesOf(store, (await lineageOf(store, of, home?.store)).flat(), home?.store);
+  const places = originals.flatMap((original) => original.places);
   const purges = await Promise.all(places.map((place) => lastForgetfulPurge(place.store, place.names)));
   const purgedAt = purges
     .filter((at) => at !== undefined)
@@ -77,5 +82,10 @@ export async function recall(
       `Ids that ${showValue(consumer)} applied before ${forgottenTo.toISOString()} may be deleted. Messages that may be so old, and that no ` +
         "replay remembers, go to quarantine as late.",
   ];
-  return { choose: isUsed ? choose : byPolicy, warnings: warnings.filter((text) => text !== undefined) };
+  return {
+    choose: isUsed ? choose : byPolicy,
+    doubt,
+    originals,
+    warnings: warnings.filter((text) => text !== undefined),
+  };
 }

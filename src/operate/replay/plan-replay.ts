@@ -91,7 +91,7 @@ export interface ReplayPlanOptions {
 export async function planReplay(options: ReplayPlanOptions): Promise<ReplayPlan> {
   const { store, source, onWarning } = options;
   const target = replayTarget(options.policy);
-  const { choose, warnings } = await recall(store, target, { home: await homeOf(store, target.of) });
+  const { choose, warnings, doubt } = await recall(store, target, { home: await homeOf(store, target.of) });
   for (const warning of warnings) onWarning?.(warning);
   const comparison = await startComparison(store, target, choose);
   const opened = await source.open({
@@ -113,6 +113,8 @@ export async function planReplay(options: ReplayPlanOptions): Promise<ReplayPlan
     unreadable: (more) => void (unreadable += more),
     warn: (text) => onWarning?.(text),
   });
+  const inDoubt = doubt();
+  if (inDoubt !== undefined) onWarning?.(inDoubt);
   const { kind: policy, consumer, of, effects } = target;
   const { own, skipped, original } = comparison;
   const found = { ...own, skipped, unreadable, copies, original: of === undefined ? undefined : original };

@@ -14,7 +14,7 @@ import { fingerprintOf, hasPayload } from "../../message/same-payload.ts";
 import { tuning } from "../../util/tuning.ts";
 import { errorToStore } from "../../message/error-text.ts";
 import { showValue } from "../../message/show-value.ts";
-import { homeOf, withTenantPath } from "../../store/many-schemas/home.ts";
+import { homeOf, tenantPathOf } from "../../store/many-schemas/home.ts";
 import type { Decider } from "../../store/quarantine/decision.ts";
 import { rememberReplayed } from "../../store/replay/replayed.ts";
 import { isNameUsed, noteReplay, startReplay } from "../../store/replay/runs.ts";
@@ -168,15 +168,18 @@ export function replay(options: ReplayOptions): Replay {
   };
 
   async function runToEnd(resumes: boolean, guard: EffectGuard | undefined): Promise<void> {
-    const inbox = inboxFor({ ...options, store: await withTenantPath(store, target.of) }, target, {
+    const home = await homeOf(store, target.of);
+    const inbox = inboxFor({ ...options, store: home ? await tenantPathOf(store) : store }, target, {
       handlerVersion,
       guard,
       repaired,
     });
-    const home = await homeOf(store, target.of);
-    const { choose, warnings } = await recall(store, target, { home, idTime: options.inbox?.idTime });
+    const { choose, warnings, doubt, originals } = await recall(store, target, {
+      home,
+      idTime: options.inbox?.idTime,
+    });
     for (const warning of warnings) inbox.log.warn(warning);
-    for await (const message of repairedBefore(store, target, home?.store)) onChoice("repaired", message);
+    for await (const message of repairedBefore(store, target, originals)) onChoice("repaired", message);
     const opened = await source.open({
       consumer: target.consumer,
       resumes,
@@ -193,7 +196,10 @@ export function replay(options: ReplayOptions): Replay {
       run = inbox.run(paced(chosen, messagesPerSecond), handler, { maxInHand });
     }
     if (stopped) stopRun();
-    await run.finished;
+    await run.finished.finally(() => {
+      const inDoubt = doubt();
+      if (inDoubt !== undefined) inbox.log.warn(inDoubt);
+    });
     if (refused !== undefined) throw refused;
   }
 

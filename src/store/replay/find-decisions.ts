@@ -41,8 +41,10 @@ export const findDecided = (store: StoreCore, digests: readonly string[]): Promi
 
 /** What was decided about a delivery of a consumer whose id could not be read. */
 export interface DecidedDelivery {
-  readonly status: "repaired" | "discarded";
-  /** Of the entry's bytes, or of its whole delivery. */
+  /** The first entry with these bytes and this decision, such as `entry 7 in the schema "inbox"`. */
+  readonly entry: string;
+  readonly status: "repaired" | "discarded" | "open";
+  /** Of the entry's bytes, or of its whole delivery. Empty if no bytes were kept. */
   readonly fingerprint: string;
   readonly consumer: string;
   /** The digest of the id that a repair gave it, and the repaired payload. */
@@ -52,21 +54,26 @@ export interface DecidedDelivery {
 
 /** By a scan of quarantine, and `decided_entry_digest`. */
 const deliveriesSql = `
-select q.status, encode(f.fingerprint, 'hex') as fingerprint, q.queue as consumer,
+select q.id::text as entry, q.status, encode(f.fingerprint, 'hex') as fingerprint, q.queue as consumer,
        replace(q.repaired_digest::text, '-', '') as "repairedDigest",
        case when q.status = 'repaired'
             then json_build_object('digest', encode(q.repaired_fingerprint, 'hex'), 'mode', q.repaired_mode) end as "repairedPayload"
-  from (select distinct status, queue, fingerprint, delivery_fingerprint, repaired_digest, repaired_fingerprint, repaired_mode
+  from (select min(id) as id, status, queue, fingerprint, delivery_fingerprint, repaired_digest, repaired_fingerprint, repaired_mode
           from inbox.any_entry
-         where digest is null and queue = any ($1::text::text[]) and status in ('discarded', 'repaired')) q
+         where digest is null and queue = any ($1::text::text[]) and status in ('discarded', 'repaired', 'open')
+         group by status, queue, fingerprint, delivery_fingerprint, repaired_digest, repaired_fingerprint, repaired_mode) q
  cross join lateral unnest(array[q.fingerprint, nullif(q.delivery_fingerprint, q.fingerprint)]) as f (fingerprint)
- where f.fingerprint <> ''`;
+ where f.fingerprint is not null
+ order by q.id`;
 
-/** The deliveries without an id that were discarded or repaired. A mended format finds messages in them. */
-export const findDecidedDeliveries = (
+/** The deliveries without an id that were discarded or repaired, or wait for a decision. A mended format finds messages in them. */
+export async function findDecidedDeliveries(
   store: StoreCore,
   consumers: readonly string[],
-): Promise<readonly DecidedDelivery[]> => query(store, deliveriesSql, [textArray(consumers)]);
+): Promise<readonly DecidedDelivery[]> {
+  const rows = await query<DecidedDelivery>(store, deliveriesSql, [textArray(consumers)]);
+  return rows.map((row) => ({ ...row, entry: `entry ${row.entry} in the schema "${store.schema}"` }));
+}
 
 /** By a scan of the decisions. */
 const forgetfulPurgeSql = `

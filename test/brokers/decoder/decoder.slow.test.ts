@@ -12,8 +12,8 @@ import type { Delivery, Settlement, Source } from "../../../src/inbox/source.ts"
 import { custom, decoded, firstOf, type Format } from "../../../src/message/formats/public.ts";
 import { decodeAll } from "../../../src/message/formats/undecoded.ts";
 import { isRejected } from "../../../src/message/message.ts";
-import { chooserFor } from "../../../src/operate/replay/choose.ts";
 import { chosenSource } from "../../../src/operate/replay/chosen-source.ts";
+import { recall } from "../../../src/operate/replay/memory.ts";
 import { replayTarget } from "../../../src/operate/replay/policy.ts";
 import { runHere } from "../../cli/in-process.ts";
 import { handlerPath, runCase } from "../../cli/run-case.ts";
@@ -117,11 +117,9 @@ test("a delivery is settled once, and comes again if any message decoded from it
 test("a correction decodes first, and leaves out what the consumer never applied", async (t) => {
   const { inbox, inboxWith, store, effects } = await testInbox(t);
   await inbox.run(batches([["a"]]), () => undefined).finished;
+  const target = replayTarget({ kind: "compensate", of: inbox.consumer, migration: "fix" });
   const options = {
-    choose: await chooserFor(
-      store,
-      replayTarget({ kind: "compensate", of: inbox.consumer, migration: "fix" }),
-    ),
+    choose: (await recall(store, target, { home: undefined })).choose,
     onChoice() {},
   };
   await inboxWith({ consumer: "fix" }).run(chosenSource(batches([["a", "b"]]), options), recordEffect)

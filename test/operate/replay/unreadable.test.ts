@@ -5,8 +5,9 @@ import { createItemReader } from "../../../src/brokers/read-items.ts";
 import { createAdmin, formats, quarantine, type MessageHandler } from "../../../src/index.ts";
 import type { Format } from "../../../src/message/formats/format.ts";
 import { decodeAll } from "../../../src/message/formats/undecoded.ts";
-import { replayFile, type ReplayPolicy } from "../../../src/replay.ts";
-import { lineOf, testReplay, why, type Payment } from "./support.ts";
+import { planReplay, replayFile, type ReplayPolicy } from "../../../src/replay.ts";
+import { keepLog } from "../../support/log.ts";
+import { lineOf, messageOf, testReplay, why, type Payment } from "./support.ts";
 
 const json = formats.json({ idPath: "/id", producer: "shop", keyPath: "/account" });
 const broken = formats.custom(() => {
@@ -151,4 +152,30 @@ test("the live consumer asks for a decision about what a replay has left behind 
     await live.work(handler, { untilDrained: true }).finished;
     assert.deepEqual(amounts, expected);
   }
+});
+
+test("a replay warns if a message that is new to the original may come from an unreadable delivery", async (t) => {
+  const { store, inbox, lines, replay, handler, deliver, discard } = await shop(t);
+  const known = { id: "known", account: "a", amount: 1 };
+  const fraud = { id: "fraud", account: "a", amount: 9_000 };
+  async function warningsOf(...payments: readonly Payment[]): Promise<string> {
+    const warnings: string[] = [];
+    const source = lines("log.ndjson", payments);
+    await planReplay({ store, policy: rebuild, source, onWarning: (text) => warnings.push(text) });
+    return warnings.join();
+  }
+  await inbox.process(messageOf(known), () => []);
+  await deliver(broken, lineOf(fraud));
+  assert.match(await warningsOf(known, fraud), /entry 1 .* No one has decided .* such as "fraud"/);
+  await discard("balances@1");
+  assert.equal(await warningsOf(known, { ...known, id: "new" }, fraud), "");
+  assert.equal(await warningsOf(known), "");
+
+  const inOtherForm = { ...fraud, account: "decoded" };
+  assert.match(await warningsOf(known, inOtherForm), /It was discarded.* such as "fraud"/);
+  const logged: string[] = [];
+  const logger = { ...keepLog().logger, warn: (text: string) => void logged.push(text) };
+  const source = lines("log.ndjson", [known, inOtherForm]);
+  await replay({ policy: rebuild, source, handler, inbox: { logger } }).finished;
+  assert.match(logged.join(), /It was discarded.* such as "fraud"/);
 });

@@ -1,0 +1,111 @@
+// Where a replay looks up what the original consumers have applied and decided.
+import { formerIdentityOf } from "../../message/former-identity.ts";
+import { identityDigest } from "../../message/identity.ts";
+import type { Message } from "../../message/message.ts";
+import type { StoreCore } from "../../store/connection.ts";
+import { detourName } from "../../store/many-schemas/detour-name.ts";
+import {
+  findDecided,
+  findDecidedDeliveries,
+  lineageOf,
+  type Decided,
+  type DecidedDelivery,
+} from "../../store/replay/find-decisions.ts";
+import { findRecordsOf, type LedgerRecord } from "../../store/replay/find-records.ts";
+import { deliveryDecisions, hasAccepted, type DeliveryDecisions } from "./decided-deliveries.ts";
+import type { ReplayTarget } from "./policy.ts";
+
+/** A schema that may hold decisions of a consumer, and the consumer's names there. */
+interface Place {
+  readonly store: StoreCore;
+  readonly names: readonly string[];
+}
+
+/** A consumer whose decisions hold in a replay. */
+export interface Original {
+  /** Its name, and its former names. */
+  readonly names: readonly string[];
+  readonly places: readonly Place[];
+  readonly unreadable: readonly DecidedDelivery[];
+  readonly deliveries: DeliveryDecisions;
+}
+
+/** The original consumer, the one that it was replayed from, and so on. Only the earlier version knows what a later one has left out. */
+export async function originalsOf(
+  store: StoreCore,
+  { of }: ReplayTarget,
+  home: StoreCore | undefined,
+): Promise<readonly Original[]> {
+  const originals: Original[] = [];
+  for (const names of of === undefined ? [] : await lineageOf(store, of, home)) {
+    const places = placesOf(store, names, home);
+    const deliveries = await Promise.all(
+      places.map((place) => findDecidedDeliveries(place.store, place.names)),
+    );
+    const all = deliveries.flat();
+    const overruled = await overruledIn(places, all);
+    originals.push({
+      names,
+      places,
+      unreadable: all,
+      deliveries: deliveryDecisions(all, hasAccepted(overruled)),
+    });
+  }
+  return originals;
+}
+
+/** A delivery is repaired in the schema `inbox`, but the message that the repair makes moves to its tenant's schema. */
+async function overruledIn(
+  places: readonly Place[],
+  deliveries: readonly DecidedDelivery[],
+): Promise<ReadonlySet<string>> {
+  const digests = deliveries.flatMap(({ repairedDigest }) => repairedDigest ?? []);
+  if (digests.length === 0) return new Set();
+  const decided = await Promise.all(places.map(({ store }) => findDecided(store, digests)));
+  const isDecided = ({ repaired, discarded }: Decided): boolean => repaired.length + discarded.length > 0;
+  return new Set(digests.filter((_, i) => decided.some((ofPlace) => isDecided(ofPlace[i]!))));
+}
+
+/** `home` has decided about unreadable deliveries, and about messages that came while their schema was missing or away. */
+const placesOf = (
+  store: StoreCore,
+  names: readonly string[],
+  home: StoreCore | undefined,
+): readonly Place[] => [
+  { store, names },
+  ...(home ? [{ store: home, names: names.flatMap((name) => [name, detourName(name, store.schema)]) }] : []),
+];
+
+/**
+ * What a consumer has of each message. The handler of a renamed consumer skips a message that its former name has stored, so that record
+ * counts.
+ */
+export async function recordsOf(
+  store: StoreCore,
+  [consumer, ...formers]: readonly string[],
+  messages: readonly Message[],
+): Promise<readonly (LedgerRecord | undefined)[]> {
+  let records = await findRecordsOf(store, { consumer: consumer! }, messages);
+  for (const former of formers) {
+    const older = await findRecordsOf(store, { consumer: former }, messages);
+    records = records.map((own, i) =>
+      older[i] !== undefined && (!older[i].applied || older[i].payloads.length > 1) ? older[i] : own,
+    );
+  }
+  return records;
+}
+
+/** For each message, what was decided under each of its identities. */
+export async function decidedIn(
+  { store, names }: Place,
+  messages: readonly Message[],
+): Promise<readonly (readonly Decided[])[]> {
+  const digests = messages.flatMap((message) =>
+    [message, formerIdentityOf(message) ?? message].flatMap((identity) =>
+      names.map((name) => identityDigest(name, identity)),
+    ),
+  );
+  const decided = await findDecided(store, digests);
+  const each = 2 * names.length;
+  return messages.map((_, i) => decided.slice(each * i, each * (i + 1)));
+}
