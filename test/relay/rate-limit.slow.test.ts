@@ -238,3 +238,21 @@ test("with many schemas, the destination has one limit, and each schema its own 
     [3, ["a", "a", "b", "b"]],
   );
 });
+
+test("the status does not show a rate limit once nothing waits for it", async (t) => {
+  const place = await testOutbox(t);
+  const { store, outbox, commit } = place;
+  await commit((tx) => outbox.sendAll(tx, many(2)));
+  await startRelay(t, place, {
+    there: { deliver: recorder().deliver, rateLimit: { max: 1, perMs: hourMs } },
+  });
+  const admin = createAdmin({ store });
+  const isLimited = async () => (await admin.status()).some(({ rateLimited }) => rateLimited !== undefined);
+  await until(async () => (await isLimited()) && (await admin.countWaiting()) === 1);
+  await until(
+    async () => (await place.pool.query("select from slot where leased_until is not null")).rowCount === 0,
+  );
+  const [last] = await admin.listWaiting();
+  await commit((tx) => outbox.cancel(tx, { destination: "there", id: last!.messageId }));
+  assert.equal(await isLimited(), false);
+});

@@ -1,6 +1,9 @@
 import type { Command } from "commander";
 import { planReplay, type ReplayPlan } from "../../operate/replay/plan-replay.ts";
 import { replay, type Replay } from "../../operate/replay/replay.ts";
+import { countQuarantine } from "../../store/quarantine/list-quarantine.ts";
+import { countWaiting } from "../../store/queue/list-waiting.ts";
+import type { Store } from "../../store/store.ts";
 import { confirmCount, deciderOf, decisionCommand, withStore, type DecisionOptions } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
 import { loggerFor, type Io } from "../io.ts";
@@ -85,7 +88,7 @@ export const replayRunCommand = (io: Io): Command =>
             fromStart: !options.resume || (isForSeveral && options.kafka !== undefined),
             inbox: { logger: loggerFor(io), ...inbox, lanes, handlerVersion },
           });
-          await finish(io, running, plan, options);
+          await finish(io, running, { ...options, plan, store });
         } finally {
           await close();
         }
@@ -109,7 +112,11 @@ async function confirm(io: Io, plan: ReplayPlan, atMost: number | undefined): Pr
     throw new UsageError(`${fit}, more than --at-most ${atMost}. Nothing was run.`);
 }
 
-async function finish(io: Io, running: Replay, plan: ReplayPlan, { json, schema }: Options): Promise<void> {
+async function finish(
+  io: Io,
+  running: Replay,
+  { plan, store, json, schema }: Options & { readonly plan: ReplayPlan; readonly store: Store },
+): Promise<void> {
   const { result } = await watchRun(io, running, () => countsLine(plan.policy, running.counts()));
   const { counts, ended, consumer } = result;
   if (json) io.print(JSON.stringify(result));
@@ -120,9 +127,15 @@ async function finish(io: Io, running: Replay, plan: ReplayPlan, { json, schema 
       `Not in the source: ${counted(missing, "message", "messages")} that ${cell(plan.of)} has applied.`,
     );
   if (ended === "stopped") io.say("Run the same command again to continue.");
-  if (counts.rejected + counts.conflicts + counts.late + counts.stored === 0) return;
+  const isQuarantined = counts.rejected + counts.conflicts + counts.late > 0;
+  if (!isQuarantined && (counts.stored === 0 || !(await hasUnsettled(store, consumer)))) return;
   io.say(
     `See: ${printedCommand(schema, "quarantine list", { consumer })}, and ${printedCommand(schema, "waiting")}`,
   );
   io.end(exitCodes.foundSomething);
 }
+
+/** A message that counts as stored may have been applied later in the run, or may be a copy of a discarded message. */
+const hasUnsettled = async (store: Store, consumer: string): Promise<boolean> =>
+  (await countWaiting(store, { consumer })) > 0 ||
+  (await countQuarantine(store, { consumer, status: "open" }, undefined)) > 0;

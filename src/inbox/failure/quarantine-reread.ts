@@ -25,8 +25,8 @@ import { storedMessage } from "./put-off.ts";
 import { doubts } from "./quarantine-doubtful.ts";
 import { receivedInsert } from "./quarantine-received.ts";
 
-/** A message that went back to quarantine. */
-type Refused = readonly [Item | undefined, Pick<Processed, "outcome" | "error">];
+/** A message that no handler will get now. */
+type Settled = readonly [Item | undefined, Pick<Processed, "outcome" | "error" | "waitsFor">];
 
 /**
  * Reads a malformed delivery with today's format. Its messages are stored for a worker, as if they had just arrived. What cannot be read yet
@@ -47,29 +47,32 @@ export async function reread(context: LaneContext, format: Format, { id, source 
   if (items.some(hasFormerIdentity)) await takeFormerIdentities(context, items);
   const previous = { id, failedAt: entry.firstFailedAt.toISOString() };
 
-  async function store(connection: Connection): Promise<readonly Refused[]> {
+  async function store(connection: Connection): Promise<readonly Settled[]> {
     const { name, settings } = context;
-    const refused: Refused[] = [];
+    const settled: Settled[] = [];
     const keep = async (insert: QuarantineInsert): Promise<unknown> =>
       (await quarantining(connection, name, { ...insert, previous }))(connection);
     // One at a time, because two of them may have the same id.
     for (const item of items) {
       const message = storedMessage(item);
       const [met] = await acceptIn(connection, name, settings.transaction.claimLockTimeoutMs, [message]);
+      // Storing is an archive's only success, so it ends the archive's state "failing".
+      if (met === undefined && context.onlyStores === true)
+        settled.push([item, { outcome: "stored", waitsFor: "worker" }]);
       const judgement = met && judgeSeen(item, met);
       if (judgement === "gone")
         throw new InboxError("busy", "The claim of this message was just taken back.");
       if (judgement !== "conflict" && judgement !== "late") continue;
       const { code, text } = doubts[judgement];
       await keep({ ...message, identity: item, rawIdentity: undefined, code, error: text, attempts: 0 });
-      refused.push([item, { outcome: judgement, error: new InboxError(code, text) }]);
+      settled.push([item, { outcome: judgement, error: new InboxError(code, text) }]);
     }
     for (const received of all.filter(isRejected)) {
       await keep(receivedInsert(received, source));
       const { code, text } = received.rejected;
-      refused.push([undefined, { outcome: "rejected", error: new InboxError(code, text) }]);
+      settled.push([undefined, { outcome: "rejected", error: new InboxError(code, text) }]);
     }
-    return refused;
+    return settled;
   }
 
   const found = { id, digests: items.map(({ digest }) => digest), isEmpty: all.length === 0 };

@@ -96,7 +96,8 @@ select ${queueColumns("n.queue")},
        (extract(epoch from clock_timestamp() - least(f.stored_at, b.oldest, s.oldest, l.stored_at)) * 1000)::float8 as "oldestMs",
        (extract(epoch from clock_timestamp() - e.first_failed_at) * 1000)::float8 as "oldestQuarantinedMs",
        coalesce(w.n, 0)::int as workers, coalesce(w.paused, 0)::int as paused, w.paused_for::float8 as "pausedForMs",
-       w.last_sent::float8 as "lastSentMs", w.error, w.rate_limited as "rateLimited", c.every_ms as "calledEveryMs"
+       w.last_sent::float8 as "lastSentMs", w.error, c.every_ms as "calledEveryMs",
+       case when r.n + b.n + s.n > 0 then w.rate_limited end as "rateLimited"
   from names n
  cross join lateral ${sumsOf(lists.ready, "t.position", "count(*) as n, min(t.position) as first")} r
  cross join lateral ${sumsOf(lists.bundled, "t.size, t.requested_at", "coalesce(sum(t.size), 0) as n, min(t.requested_at) as oldest")} b

@@ -17,6 +17,7 @@ import { fateOf } from "../../../src/store/quarantine/fate.ts";
 import type { PostgresOptions } from "../../../src/store/postgres.ts";
 import { tenantDatabase } from "../../inbox/many-schemas/support.ts";
 import { listSource } from "../../inbox/waiting/support.ts";
+import { onTestEnd } from "../../support/cleanup.ts";
 import { moveHorizon } from "../../support/horizon.ts";
 import { keepLog } from "../../support/log.ts";
 import { testPool } from "../../support/postgres.ts";
@@ -273,4 +274,24 @@ test("erase reaches the entry of a delivery that was read again", async (t) => {
   await admin.erase(consumer, { tenant: "", producer: "shop", id: "p-1" }, ann);
   const [entry] = await admin.listQuarantine({ status: "all" });
   assert.deepEqual([entry!.key, entry!.error], [undefined, "erased"]);
+});
+
+test("an archive is no longer failing once it has read its deliveries again", async (t) => {
+  const { inbox, admin, retryAll } = await shop(t);
+  const reader = createItemReader(broken);
+  const unreadable = Array.from({ length: 30 }, (_, n) => reader.read({ body: `{"id":"p-${n}"}` })).flat();
+  const archive = inbox.acceptFrom({
+    ...listSource([]),
+    format: byField,
+    start: async (intake) =>
+      void intake.deliver(unreadable.map((received) => ({ received, redelivered: false }))),
+    settle: async () => undefined,
+  });
+  onTestEnd(t, async () => void (await archive.stop()));
+  const state = async () => (await admin.consumers())[0]?.state;
+  await until(async () => (await admin.countQuarantine()) === 30 && (await state()) === "failing");
+  assert.deepEqual(await retryAll(), [30, 0]);
+  await until(async () => (await admin.countWaiting()) === 30);
+  await archive.stop();
+  assert.notEqual(await state(), "failing");
 });

@@ -219,3 +219,18 @@ test("every command of replay has its help", async () => {
     assert.match(stdout, /--schema <name>/);
   }
 });
+
+test("a replay that runs again exits with 0 once its quarantine is decided", async (t) => {
+  const { store, inboxWith, inboxCommand, handler: module, file } = await testCase(t);
+  const admin = createAdmin({ store });
+  const decider = { by: "ann", why: "a typo" };
+  await inboxWith({ consumer: "accounting" }).process(messageOf(payments(1)[0]!), () => quarantine("a typo"));
+  await admin.repair("1", { payload: "{}" }, decider);
+  const source = ["--source", file("all.ndjson", linesOf(2)), ...named, "--at-most", "2"];
+  const run = () =>
+    inboxCommand("run", module, "--of", "accounting", "--rebuild-as", "view", ...source, ...why);
+  assert.deepEqual([(await run()).code, (await run()).code], [3, 3]);
+  await admin.repair("2", { payload: "{}" }, decider);
+  const { code, stderr } = await run();
+  assert.equal(code, 0, stderr);
+});
