@@ -20,6 +20,8 @@ export interface Store extends StoreCore {
   readonly guard?: (driver: Driver) => Driver;
   /** Set for one of many schemas. Whether a message belongs to this schema. */
   readonly holds?: (message: Message) => Promise<boolean>;
+  /** Set for one of many schemas. The schema that the function `schema` names for a message, or `undefined` if it names none. */
+  readonly schemaFor?: (message: Message) => string | undefined;
   /** Set for a store of one schema. Makes a store whose handlers find the tables of that schema first. */
   readonly leading?: () => Store;
   /** Begins a transaction of the inbox. A method, so that tests can put faults into transactions. */

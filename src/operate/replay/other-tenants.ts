@@ -57,9 +57,12 @@ export async function tenantsOf(
 export function schemasOf(name: string, tenants: ReadonlyMap<string, readonly string[]>): readonly string[] {
   const all = [...tenants];
   const byIds = all.filter(([, names]) => names.includes(name));
-  const byName = all.filter(([schema, names]) => names.length === 0 && `_${schema}`.endsWith(`_${name}`));
+  const byName = all.filter(([schema, names]) => names.length === 0 && isNamedAfter(schema, name));
   return (byIds.length > 0 ? byIds : byName).map(([schema]) => schema);
 }
+
+/** Whether a schema has the name of a tenant, as `tenant_7` has for the tenant 7. */
+export const isNamedAfter = (schema: string, name: string): boolean => `_${schema}`.endsWith(`_${name}`);
 
 const otherTenant = ({ id, tenant, producer }: Message, theirs: string, own: string): InboxError =>
   new InboxError(

@@ -6,9 +6,13 @@ import { showValue } from "../../message/show-value.ts";
 import { detourName } from "../../store/many-schemas/detour-name.ts";
 import { findTenants } from "../../store/many-schemas/find-tenants.ts";
 import { homeOf, type Home } from "../../store/many-schemas/home.ts";
+import { inTime } from "../../store/many-schemas/in-time.ts";
 import { readBodies, type StoredMessage, type StoredRange } from "../../store/queue/read-bodies.ts";
 import type { Store } from "../../store/store.ts";
-import { schemasOf, tenantsOf } from "./other-tenants.ts";
+import { isNamedAfter, schemasOf, tenantsOf } from "./other-tenants.ts";
+
+/** How long reading all ids of another schema may take. */
+const scanMs = 30_000;
 
 /** What the schema `inbox` stores for a tenant's schema. */
 export interface StoredAtHome {
@@ -53,18 +57,36 @@ export async function storedAtHome(store: Store, range: StoredRange): Promise<St
 /** Only a store of `storeOf` knows the function `schema`. With any other store, the ledgers tell which schema has a tenant. */
 function ownerFinder(store: Store, home: Home): (message: Message) => Promise<"own" | "other" | "none"> {
   let tenants: ReadonlyMap<string, readonly string[]> | undefined;
+  const confirmed = new Set<string>();
   return async (message) => {
-    if (store.holds !== undefined && message.tenant !== "")
-      return (await store.holds(message)) ? "own" : "other";
+    if (store.schemaFor !== undefined) {
+      const schema = store.schemaFor(message);
+      if (schema === store.schema) return "own";
+      return schema !== undefined && home.others.includes(schema) ? "other" : "none";
+    }
+    const name = message.tenant || message.producer;
+    if (confirmed.has(name)) return "own";
     tenants ??= new Map([[store.schema, await findTenants(store)], ...(await tenantsOf(store, home.others))]);
-    const schemas = schemasOf(message.tenant || message.producer, tenants);
+    const schemas = schemasOf(name, tenants);
     if (!schemas.includes(store.schema)) return schemas.length === 0 ? "none" : "other";
-    if (store.holds !== undefined) return (await store.holds(message)) ? "own" : "other";
-    if (schemas.length === 1) return "own";
-    throw new InboxError(
-      "replay-refused",
-      `The message ${showValue(message.id)} is stored in the schema "inbox", and may belong to "${schemas[0]}" or "${schemas[1]}". ` +
-        `Call replay() in code, and give replayStored the store store.storeOf("${store.schema}"), which knows each message's schema.`,
-    );
+    const rival =
+      schemas[1] ?? (isNamedAfter(store.schema, name) ? undefined : await findRival(store, home, name));
+    if (rival !== undefined)
+      throw new InboxError(
+        "replay-refused",
+        `The message ${showValue(message.id)} is stored in the schema "inbox", and may belong to "${store.schema}" or "${rival}". ` +
+          `Call replay() in code, and give replayStored the store store.storeOf("${store.schema}"), which knows each message's schema.`,
+      );
+    confirmed.add(name);
+    return "own";
   };
+}
+
+/** Another schema that has ids of a tenant, or does not answer. It reads all ids, because a sample misses a producer that joined late. */
+async function findRival(store: Store, home: Home, name: string): Promise<string | undefined> {
+  for (const schema of home.others) {
+    const names = await findTenants(inTime({ ...store, schema }, scanMs)).catch(() => undefined);
+    if (names === undefined || names.includes(name)) return schema;
+  }
+  return undefined;
 }

@@ -73,14 +73,18 @@ export function schemaStores({
   };
   const list = (): Promise<readonly string[]> => (asking ??= ask().finally(() => (asking = undefined)));
 
+  function schemaIfAny(message: SchemaSubject): string | undefined {
+    try {
+      return all.schemaOf(message);
+    } catch {
+      return undefined;
+    }
+  }
+
   /** A replay's format may give no tenant. Such a message only belongs elsewhere if its schema exists. */
   async function holds(schema: string, message: SchemaSubject): Promise<boolean> {
-    let named: string;
-    try {
-      named = all.schemaOf(message);
-    } catch {
-      return message.tenant === "";
-    }
+    const named = schemaIfAny(message);
+    if (named === undefined) return message.tenant === "";
     return named === schema || (message.tenant === "" && !(await all.has(named)));
   }
 
@@ -89,7 +93,11 @@ export function schemaStores({
     home,
     pattern,
     storeOf(schema) {
-      const store = stores.get(schema) ?? { ...storeOf(schema), holds: (message) => holds(schema, message) };
+      const store = stores.get(schema) ?? {
+        ...storeOf(schema),
+        holds: (message) => holds(schema, message),
+        schemaFor: schemaIfAny,
+      };
       if (known.has(schema)) stores.set(schema, store);
       return store;
     },

@@ -74,6 +74,30 @@ test("a rebuild is refused if it cannot tell the schema of a repaired message", 
   assert.deepEqual(await rebuild(stores.storeOf("tenant_a"), "view"), [1, 3]);
 });
 
+test("a producer that joined late is found in another schema with many ids", async (t) => {
+  const { pool, archive, repair, rebuild } = await archived(t, ({ key }) => `tenant_${key}`);
+  const till = (amount: number, key: string) => ({ ...rent("", amount, key), producer: "till" });
+  await archive.accept(rent("", 1, "b"));
+  await pool.query(`
+    insert into tenant_b.message (digest, processed_at, consumer, tenant, producer, message_id, fingerprint, fingerprint_mode, handler_version)
+    select gen_random_uuid(), now(), 'accounting', tenant, producer, n, fingerprint, fingerprint_mode, handler_version
+      from tenant_b.message, generate_series(1, 1500) n`);
+  await archive.accept([till(2, "a"), till(3, "b")]);
+  await repair(till(4, "b"));
+  const refusal = { code: "replay-refused", message: /"tenant_a" or "tenant_b"/ };
+  await assert.rejects(rebuild(postgres(pool, { schema: "tenant_a" }), "view"), refusal);
+});
+
+test("the function `schema` places a repaired message whose producer only another schema knows", async (t) => {
+  const { stores, archive, repair, rebuild, warnings } = await archived(t, ({ key }) => `tenant_${key}`);
+  await archive.accept([rent("", 1, "a"), { ...rent("", 2, "b"), producer: "till" }]);
+  await repair({ ...rent("", 3, "a"), producer: "till" });
+  await repair(rent("", 4, "missing"));
+  assert.deepEqual(await rebuild(stores.storeOf("tenant_a"), "view"), [1, 3]);
+  assert.match(warnings.join(), /no tenant's schema was found, such as "rent-4"/);
+  assert.deepEqual(await rebuild(stores.storeOf("tenant_b"), "view"), [2]);
+});
+
 test("what was kept while a schema was away stops its rebuild, and is not shown as applied", async (t) => {
   const { stores, archive, admin, rebuild } = await archived(t);
   await archive.accept(rent("a", 1));
