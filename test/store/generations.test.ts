@@ -7,6 +7,7 @@ import { quarantineMessage } from "../../src/store/quarantine/quarantine-message
 import { accept } from "../../src/store/queue/accept.ts";
 import { putOffMessage } from "../../src/store/queue/put-off.ts";
 import type { StoredMessage } from "../../src/store/queue/stored-message.ts";
+import { findDecided } from "../../src/store/replay/find-decisions.ts";
 import { moveHorizons } from "../../src/store/retention/move-horizons.ts";
 import { rotateLedger, type RotateOptions, type Rotation } from "../../src/store/retention/rotate-ledger.ts";
 import { setWindow } from "../../src/store/retention/set-window.ts";
@@ -210,6 +211,26 @@ test("a conflict is late if its id is deleted between its claim and its entry, s
   await assert.rejects(admin.decide("retry", row!.id, decider), /late/);
   assert.equal(row!.code, "late");
   assert.deepEqual((await db.take()).messages, []);
+});
+
+test("an open conflict becomes late when it comes again after a cleanup that did not see its entry", async (t) => {
+  const db = await testStore(t);
+  const conflict = { ...sent("c"), fingerprint: { mode: "b" as const, digest: "02".repeat(32) } };
+  const entry = entryOf(conflict, { identity: conflict, code: "payload-conflict", blocking: false });
+  await claim(db, [sent("c")]);
+  await quarantineMessage(db.store, name, entry);
+  // So does a cleanup that begins before the entry is committed.
+  await db.rows("delete from message");
+  await rotate(db);
+  await rotate(db);
+  assert.equal(await quarantineMessage(db.store, name, entry), "late");
+  const admin = createAdmin({ store: db.store });
+  const [row, ...others] = await admin.listQuarantine();
+  assert.deepEqual([row!.code, others], ["late", []]);
+  await assert.rejects(admin.decide("retry", row!.id, decider), /late/);
+  await admin.decide("discard", row!.id, decider);
+  const [decided] = await findDecided(db.store, [conflict.digest]);
+  assert.equal(decided!.isAbandoned, false, "a rebuild must apply the first payload");
 });
 
 test("ids of messages in quarantine survive rotations, and so do applied ones in conflict with them", async (t) => {

@@ -72,7 +72,10 @@ select 1 as found
  where w.position = (select m.position from inbox.message m where m.digest = $1::text::uuid)
    and w.state in ('ready', 'scheduled', 'behind') and w.fingerprint = decode($2::text, 'hex')`;
 
-/** The same body that arrives again is the same row, by `quarantine_body`. */
+/**
+ * The same body that arrives again is the same row, by `quarantine_body`. A conflict becomes late if a cleanup has deleted its id just
+ * as its row was written.
+ */
 const insertReasonSql = `
 insert into inbox.quarantine as q
   (position, queue, digest, tenant, producer, message_id, raw_identity, message_key, message_type, payload_bytes, fingerprint,
@@ -84,6 +87,7 @@ values ($1::text::bigint, $2::text, $3::text::uuid, $4::text, $5::text, $6::text
 on conflict (digest, fingerprint) where status = 'open' and digest is not null
 do update set deliveries = least(q.deliveries, 2147483646) + 1, last_failed_at = excluded.last_failed_at, error = excluded.error,
               error_group = excluded.error_group, error_shape = excluded.error_shape,
+              code = case when excluded.code = 'late' then excluded.code else q.code end,
               attempts = greatest(q.attempts, excluded.attempts), handler_version = excluded.handler_version
 returning q.position::text as position`;
 
