@@ -1,9 +1,9 @@
 // What a run has exercised, and which seeds exercise the most.
-import { promises } from "./check/promises.ts";
+import { promises, type PromiseName } from "./check/promises.ts";
 import type { Played } from "./failure.ts";
 import { planOf, stepKinds, type Plan } from "./history.ts";
 import type { ReleaseName } from "./release-names.ts";
-import type { Setup } from "./setup.ts";
+import { isKafka, type Setup } from "./setup.ts";
 
 /** Among so many seeds, each value of each field of the setup occurs. */
 const candidateCount = 600;
@@ -18,22 +18,59 @@ const traitsOf = (setup: Setup): string[] =>
 
 const stepName = (kind: string): string => `step: ${kind}`;
 
-const planned = ({ setup, steps }: Plan): string[] => [
-  ...new Set([...traitsOf(setup), ...steps.map(({ kind }) => stepName(kind))]),
+/** Some code runs only if several traits and steps meet. A source has unsettled messages in hand only if its run handles them. */
+function combinationsOf(setup: Setup, kinds: readonly string[]): string[] {
+  const { broker, mode, from, form, transactions, protect, order, replicas } = setup;
+  if (from !== undefined) return [];
+  const ends = mode === "inline" ? ["kill-overtaken", "restart"].filter((end) => kinds.includes(end)) : [];
+  const isOrdered = protect !== "versions" && order !== "skip";
+  return [
+    ...ends.map((end) => `${end} with messages from ${broker} in hand`),
+    ...(kinds.includes("handler") ? [`a broken handler, ${mode}`] : []),
+    ...(kinds.includes("freeze") && replicas > 1 && form === "tx"
+      ? [`one of two replicas freezes, ${mode}`]
+      : []),
+    ...(transactions === "shared" && isOrdered ? [`order in shared transactions, as ${form}`] : []),
+  ].map((name) => `combination: ${name}`);
+}
+
+const namesOf = (setup: Setup, kinds: readonly string[]): string[] => [
+  ...new Set([...traitsOf(setup), ...kinds.map(stepName), ...combinationsOf(setup, kinds)]),
 ];
 
-/** Counts the histories that had each trait, carried out each kind of step, and put each promise to the test. */
+/** Few histories put these promises to the test. Those that have this setup and these steps are likely to. */
+const rarePromises: Partial<Record<PromiseName, (setup: Setup, kinds: readonly string[]) => boolean>> = {
+  "a paused run takes nothing": (setup, kinds) =>
+    setup.mode === "inline" && !isKafka(setup) && setup.queue !== "auto-delete" && kinds.includes("pause"),
+  "a scheduled call says when work is due": ({ scheduled, relay, ways }) =>
+    scheduled && relay === "service" && ways.includes("accept"),
+  "a relay waits as long as it is asked to": ({ destinations, relay }, kinds) =>
+    destinations === "function" && relay === "service" && kinds.includes("destination"),
+  "only what a destination does not take goes to quarantine": ({ relay }, kinds) =>
+    relay === "service" && kinds.includes("destination"),
+  "no attempt begins after maxElapsedMs or the lifetime": ({ relay, maxElapsedMs }, kinds) =>
+    relay === "service" && maxElapsedMs !== undefined && kinds.includes("destination"),
+};
+
+function planned({ setup, steps }: Plan): string[] {
+  const kinds = steps.map(({ kind }) => kind);
+  const likely = Object.entries(rarePromises).filter(
+    ([, isLikely]) => setup.from === undefined && isLikely(setup, kinds),
+  );
+  return [...namesOf(setup, kinds), ...likely.map(([promise]) => `promise: ${promise}`)];
+}
+
+/** Counts the histories that had each trait and combination, carried out each kind of step, and put each promise to the test. */
 export function coverageOf(candidates: readonly Plan[], played: readonly Played[]): Map<string, number> {
   const wanted = [
-    ...candidates.flatMap(({ setup }) => traitsOf(setup)),
+    ...candidates.flatMap(planned),
     ...stepKinds.map(stepName),
     ...promises.map((promise) => `promise: ${promise}`),
   ];
   const counts = new Map(wanted.toSorted().map((name) => [name, 0]));
   for (const { plan, journal } of played) {
     const names = [
-      ...traitsOf(plan.setup),
-      ...[...journal.stepsDone].map(stepName),
+      ...namesOf(plan.setup, [...journal.stepsDone]),
       ...[...journal.tested].map((promise) => `promise: ${promise}`),
     ];
     for (const name of names) if (counts.has(name)) counts.set(name, counts.get(name)! + 1);

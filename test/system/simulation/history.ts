@@ -6,6 +6,7 @@ import { chooseSetup, isKafka, type Setup } from "./setup.ts";
 /** How often each kind of step comes, if a history has it at all. world/steps.ts says what they do. */
 const weights = {
   kill: 4,
+  "kill-overtaken": 2,
   "kill-server": 2,
   "kill-broker": 2,
   restart: 2,
@@ -15,6 +16,7 @@ const weights = {
   partitions: 3,
   days: 4,
   handler: 3,
+  "bad-messages": 2,
   destination: 6,
   pause: 3,
   decide: 3,
@@ -46,6 +48,8 @@ const mayReplay = ({ protect, tenants }: Setup): boolean => protect === "ids" &&
 /** The kinds that only some setups have. */
 const needs: Partial<Record<StepKind, (setup: Setup) => boolean>> = {
   kill: mayEnd,
+  "kill-overtaken": (setup) => mayEnd(setup) && setup.rough,
+  "bad-messages": ({ rough }) => rough,
   "kill-server": mayEnd,
   restart: mayEnd,
   rename: mayEnd,

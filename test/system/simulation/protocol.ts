@@ -14,10 +14,10 @@ export const cardNumber = "4000-0566-5566-5556";
 export const rateLimit = { max: 10, maxPerTenant: 8 };
 export const timing = { workerLeaseMs: 2_000, stopTimeoutMs: 300 };
 
-/** How messages and effects are tried again. */
-export const retryOf = ({ maxElapsedMs }: Setup): Omit<RetryOptions, "maxOutageMs"> => ({
-  delayMs: 30,
-  maxDelayMs: 300,
+/** How messages and effects are tried again. With a schedule, a retry is left to a later call. */
+export const retryOf = ({ maxElapsedMs, scheduled }: Setup): Omit<RetryOptions, "maxOutageMs"> => ({
+  delayMs: scheduled ? 600 : 30,
+  maxDelayMs: scheduled ? 600 : 300,
   maxAttempts,
   ...(maxElapsedMs === undefined ? {} : { maxElapsedMs }),
 });
@@ -45,6 +45,8 @@ export interface Body {
   readonly nature: Nature;
   /** How long its handler takes. */
   readonly slowMs?: number | undefined;
+  /** Its handler does not end before this time. */
+  readonly slowUntil?: number | undefined;
   /** Set if it is another event under the id of an earlier one. It is booked under this name. */
   readonly event?: string | undefined;
   readonly effects: readonly Wish[];
@@ -127,7 +129,14 @@ export type Report =
       readonly at: number;
       readonly deliveredAt: number;
     }
-  | { readonly kind: "failed"; readonly id: string; readonly way: Way; readonly broken: boolean }
+  | {
+      readonly kind: "failed";
+      readonly id: string;
+      readonly way: Way;
+      readonly broken: boolean;
+      readonly at: number;
+    }
+  | { readonly kind: "due"; readonly from: number; readonly to: number; readonly inMs: number | undefined }
   | { readonly kind: "unreadable"; readonly id: string }
   | { readonly kind: "called"; readonly destination: string; readonly tenant: string; readonly at: number }
   | {

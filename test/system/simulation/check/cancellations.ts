@@ -2,7 +2,7 @@
 import { rateLimit } from "../protocol.ts";
 import { effectName, type Journal } from "../world/journal.ts";
 import { groupBy } from "./group-by.ts";
-import { forgottenCount, oldProcess } from "./excuses.ts";
+import { forgottenCount, lateCalls, oldProcess } from "./excuses.ts";
 import type { View } from "./view.ts";
 
 /** Whether the application has cancelled an effect. */
@@ -44,7 +44,7 @@ export function checkCancellations({ journal, owed }: View): void {
   }
 }
 
-/** A relay that stalls may begin its last allowed calls late: a tenth of the limit. */
+/** Adds each broken rate limit to the journal. */
 export function checkRates({ setup, journal }: View): void {
   if (!setup.rateLimit) return;
   const limits = [
@@ -59,9 +59,7 @@ export function checkRates({ setup, journal }: View): void {
       const isKept = calls.every(({ at: from }) => {
         const second = calls.filter(({ at }) => at >= from && at < from + 1_000);
         const relays = new Set(second.map(({ process, tenant }) => `${process} ${tenant}`)).size;
-        return (
-          forgottenCount(journal, from).length > 0 || second.length <= max + relays * Math.ceil(max / 10)
-        );
+        return forgottenCount(journal, from).length > 0 || second.length <= max + relays * lateCalls(max);
       });
       journal.expect(
         "all relays together keep a rate limit",

@@ -2,7 +2,14 @@
 import { consumer, maxAttempts } from "../protocol.ts";
 import { effectName, type Call } from "../world/journal.ts";
 import { checkCancellations, checkRates, isCancelled } from "./cancellations.ts";
-import { oldEffect, oldProcess, retried, unrecordedAttempts } from "./excuses.ts";
+import {
+  callsForAttempts,
+  callsOnTheirWay,
+  oldEffect,
+  oldProcess,
+  retried,
+  unrecordedAttempts,
+} from "./excuses.ts";
 import { groupBy } from "./group-by.ts";
 import type { View } from "./view.ts";
 
@@ -108,8 +115,7 @@ function checkAttempts({ setup, journal }: View): void {
   const callsOf = callsByEffect(calls);
   for (const ofDestination of groupBy(calls, ({ effect, process }) => `${effect.destination} ${process}`)) {
     for (const [name, { effect, count }] of failuresAmongSuccesses(ofDestination)) {
-      // An attempt is not counted if the destination seems to be down at that moment.
-      const most = 2 * maxAttempts * (1 + retried(journal, name).length);
+      const most = callsForAttempts(maxAttempts) * (1 + retried(journal, name).length);
       journal.expect(
         "an effect that fails while others succeed uses up its attempts",
         count <= most + unrecordedAttempts(journal, callsOf.get(name)!).length,
@@ -136,11 +142,11 @@ function checkTimes({ setup: { maxElapsedMs = Infinity }, journal }: View): void
         of,
       );
     }
-    // The first attempt is recorded before the second call, so the time counts from there. A call that began in time may arrive late.
+    // The first attempt is recorded before the second call, so the time counts from there.
     const limitMs = Math.min(maxElapsedMs, lifetimeMs);
     if (second === undefined || limitMs === Infinity || retried(journal, name).length > 0) continue;
     const late = others.filter(({ at }) => at > second.at + limitMs).length;
-    const isKept = late <= 2 + unrecordedAttempts(journal, calls).length;
+    const isKept = late <= callsOnTheirWay + unrecordedAttempts(journal, calls).length;
     journal.expect(
       "no attempt begins after maxElapsedMs or the lifetime",
       isKept,

@@ -1,5 +1,5 @@
 // Every reason for which the checks let something pass. Each is about one message, effect, process or replay, and returns the events
-// that explain it. The few that have no event are at the end. A fault that lasts is not an excuse: the checks wait until it has ended.
+// that explain it. Margins, and the few that have no event, are at the end. A fault that lasts is not an excuse: the checks wait until it has ended.
 import type { InboxError } from "transactional-inbox";
 import type { ReplayPolicy } from "transactional-inbox/replay";
 import { dayMs, type EffectBody } from "../protocol.ts";
@@ -144,6 +144,10 @@ export function unanswered(journal: Journal, message: Sent, since: number): Even
   return [...hit("stop", "cut", "freeze"), ...(stalledMs > 10_000 ? hit("stall") : [])];
 }
 
+/** A scheduled call may not know of a failure if it loses the database or its lease. The times are those of the failure and the next attempt. */
+export const unknownFailure = (journal: Journal, from: number, to: number): Event[] =>
+  between(journal, ["cut", "stall", "freeze"], [from, to]);
+
 /** A process learns of a pause late if it stands still, or has no database. */
 export const missedPause = (journal: Journal, process: number, from: number, to: number): Event[] =>
   between(journal, ["cut", "stall", "freeze"], [from, to], [process]);
@@ -176,6 +180,24 @@ export const oldNeighbour = (journal: Journal, message: Sent, rows: readonly Boo
 export const lostSource = (journal: Journal, { from }: Setup, message: Sent): Event[] =>
   from === "4b8679f" ? oldRelease(journal, message) : [];
 
+// These are margins: how much of something is allowed.
+
+/** docs/pending.md: a handler counts as broken after ten messages. Ten more can be in flight by then, in each process, source and schema. */
+export const lostToOutages = ({ outages }: Journal, { tenants }: Setup): number =>
+  20 * outages.size * Math.max(1, tenants.length);
+
+/** How many statements that wait for a key a frozen process may have sent before it froze. */
+export const sentBeforeFreeze = 1;
+
+/** A call uses no attempt if the destination seems to be down at that moment. */
+export const callsForAttempts = (attempts: number): number => 2 * attempts;
+
+/** How many calls of one effect may have begun in time, and arrive late. */
+export const callsOnTheirWay = 2;
+
+/** A relay that stalls may begin its last allowed calls late: a tenth of the limit. */
+export const lateCalls = (max: number): number => Math.ceil(max / 10);
+
 // These have no event, because the simulation cannot see their cause.
 
 /**
@@ -189,6 +211,10 @@ export function isLeftToSender({ events }: Journal, { status }: Answer, since: n
 
 /** A decision is refused if a copy from the broker was faster. */
 export const cameSecond = ({ code }: InboxError): boolean => code.startsWith("already-");
+
+/** The doctor may advise to retire a source while the lease of its last reader lasts. The command refuses then. `said` is its error. */
+export const isStillRead = (words: readonly string[], said: string): boolean =>
+  words.includes("retire") && / still (read|run)\b/.test(said);
 
 /** The doctor finds that the simulation's server does not wait for the disk. */
 export const isOurDisk = (code: string): boolean => code === "commits-lost";

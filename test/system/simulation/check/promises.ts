@@ -53,6 +53,8 @@ export const promises = [
   // Progress
   "healthy keys go on",
   "healthy destinations go on",
+  "a few bad messages are not taken for an outage",
+  "a scheduled call says when work is due",
   "what is stuck is reported",
   "what waits for a frozen process is reported",
   "everything drains, and a healthy system reports nothing",

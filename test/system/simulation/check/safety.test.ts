@@ -133,6 +133,24 @@ const faults: readonly (readonly [promise: string, how: string, Change])[] = [
     (history) => (history.pauses = [{ firstProcess: 2, begunAt: -5_000, endedAt: 100 }]),
   ],
   [
+    "a paused consumer applies nothing",
+    "a process that started in the pause does",
+    (history) => (history.pauses = [{ firstProcess: 1, begunAt: -5_000, endedAt: 100 }]),
+  ],
+  [
+    "a scheduled call says when work is due",
+    "it leaves a retry, and says that nothing is due",
+    ({ journal }) => [
+      journal.failures.push({ id: "m2", way: "accept", process: 1, at: 5 }),
+      journal.dueTimes.push({ process: 1, from: 4, to: 6, inMs: undefined }),
+    ],
+  ],
+  [
+    "keys keep their order",
+    "one of two replicas gets both messages, and swaps them",
+    (history) => [(history.setup.replicas = 2), swap(history)],
+  ],
+  [
     "a key waits for a decision",
     "the next message does not",
     ({ bookings, m1 }) => [

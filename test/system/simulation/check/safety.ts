@@ -3,11 +3,13 @@ import { consumer, pauseReachMs } from "../protocol.ts";
 import { isCall, type Setup } from "../setup.ts";
 import type { Booking } from "../world/database.ts";
 import type { Sent } from "../world/journal.ts";
+import { checkDueTimes } from "./due-times.ts";
 import { checkEffects } from "./effect-safety.ts";
 import {
   cameLate,
   leftItsKey,
   lostSource,
+  lostToOutages,
   missedPause,
   oldNeighbour,
   oldRelease,
@@ -43,6 +45,7 @@ export function checkSafety(evidence: Evidence): void {
   checkPauses(evidence, live);
   checkExhausted(evidence);
   checkEffects(evidence);
+  checkDueTimes(evidence);
 }
 
 function checkAcknowledged(evidence: Evidence): void {
@@ -104,8 +107,9 @@ function mustPrecede({ protect, order, replicas, mode }: Setup, one: Sent, other
   if (protect === "versions") return one.body.version < other.body.version;
   if (order === "skip" || isCall(one.way) || one.way !== other.way) return false;
   const otherCame = other.firstDeliveredAt!;
-  // One process at a time reads the queue, so the order of its deliveries counts. Otherwise only that of storing does.
-  if (replicas === 1 && one.way !== "accept") return (one.takenAt ?? Infinity) < otherCame;
+  // If one process at a time gets them, the order of its deliveries counts. Otherwise only that of storing does.
+  const hasOneReader = replicas === 1 || new Set([...one.deliveredTo, ...other.deliveredTo]).size === 1;
+  if (hasOneReader && one.way !== "accept") return (one.takenAt ?? Infinity) < otherCame;
   return (one.way === "accept" || mode === "store-first") && (one.acknowledgedAt ?? Infinity) < otherCame;
 }
 
@@ -172,13 +176,14 @@ function checkTurns(
   }
 }
 
-function checkPauses({ journal, pauses }: Evidence, live: readonly Booking[]): void {
-  for (const { begunAt, endedAt, firstProcess } of pauses) {
-    const row = live.find(
+function checkPauses({ setup, journal, pauses }: Evidence, live: readonly Booking[]): void {
+  // A batch handler that is running may finish, so only its first booking counts.
+  const begun = setup.form === "batch" ? groupBy(live, (row) => row.transaction).map(([row]) => row!) : live;
+  for (const { begunAt, endedAt } of pauses) {
+    const row = begun.find(
       ({ at, process }) =>
         at > begunAt + pauseReachMs &&
         at < endedAt &&
-        process < firstProcess &&
         missedPause(journal, process, begunAt, at).length === 0,
     );
     journal.expect(
@@ -190,15 +195,12 @@ function checkPauses({ journal, pauses }: Evidence, live: readonly Booking[]): v
   }
 }
 
-/** docs/pending.md: a handler counts as broken after ten messages. So many more can be in flight by then. */
-const lostToEachOutage = 20;
-
 function checkExhausted({ setup, journal }: Evidence): void {
   const { exhausted, outages } = journal;
   if (setup.maxElapsedMs === undefined && outages.size + exhausted.size > 0)
     journal.expect(
       "a broken handler does not fill the quarantine",
-      exhausted.size <= lostToEachOutage * outages.size * Math.max(1, setup.tenants.length),
+      exhausted.size <= lostToOutages(journal, setup),
       `${exhausted.size} sound messages used up their attempts`,
     );
 }

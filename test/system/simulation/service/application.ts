@@ -151,8 +151,10 @@ async function readThenBook(
   return verdict;
 }
 
-const slownessOf = ({ by }: Application, message: Message): number =>
-  by === consumer ? (bodyOf(message).slowMs ?? 0) : 0;
+function slownessOf({ by }: Application, message: Message): number {
+  const { slowMs = 0, slowUntil = 0 } = bodyOf(message);
+  return by === consumer ? Math.max(slowMs, slowUntil - now()) : 0;
+}
 
 /** Violates a deferred constraint. */
 const breach = ({ product, name }: Application, message: Message): BuiltStatement =>

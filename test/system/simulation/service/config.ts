@@ -1,6 +1,10 @@
 // The keys of a history with encryption. The commands load this file as INBOX_CONFIG.
-import type { PayloadKeys } from "transactional-inbox";
+import type { PayloadKey, PayloadKeys } from "transactional-inbox";
 
-const key = Buffer.alloc(32, "simulation");
+const keyOf = (id: string): PayloadKey => ({ id, key: Buffer.alloc(32, `${id} simulation`) });
 
-export const payloadKeys: PayloadKeys = { current: () => ({ id: "1", key }), byId: (id) => ({ id, key }) };
+/** The current key changes every second. */
+export const payloadKeys: PayloadKeys = {
+  current: () => keyOf(String(Math.floor(Date.now() / 1_000))),
+  byId: keyOf,
+};

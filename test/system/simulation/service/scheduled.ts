@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Inbox, Work, WorkOptions } from "transactional-inbox";
-import { timing, type Start } from "../protocol.ts";
+import { now, timing, type Start } from "../protocol.ts";
 import { handlerOf, type Application } from "./application.ts";
 import { startParts, type Parts, type Running } from "./parts.ts";
 import { report } from "./report.ts";
@@ -32,9 +32,12 @@ export async function startWithSchedule(
 
   async function schedule(): Promise<void> {
     while (!isStopping && workers.length + relays.length > 0) {
-      await product.core
-        .runDue({ workers, relays, timeLimitMs, everyMs })
-        .catch((error: Error) => report({ kind: "log", text: `A scheduled call failed: ${error.message}` }));
+      const from = now();
+      await product.core.runDue({ workers, relays, timeLimitMs, everyMs }).then(
+        ({ messages, nextDueInMs: inMs }) =>
+          messages.stored > 0 && report({ kind: "due", from, to: now(), inMs }),
+        (error: Error) => report({ kind: "log", text: `A scheduled call failed: ${error.message}` }),
+      );
       started.clear();
       await sleep(everyMs / 2);
     }

@@ -67,7 +67,7 @@ function meet({ id, nature, version }: Body, way: string): Conduct {
   if (!broken) runs.set(id, earlier + 1);
   const throws = broken || nature === "stubborn" || (nature === "flaky" && earlier === 0);
   const failsAtCommit = nature === "fragile" && earlier < 2;
-  if (throws || failsAtCommit) report({ kind: "failed", id, way: way as Way, broken });
+  if (throws || failsAtCommit) report({ kind: "failed", id, way: way as Way, broken, at: now() });
   if (throws) throw new Error(broken ? "The handler is broken." : "This message fails.");
   if (nature === "hesitant" && mayReturn && earlier === 0) return { verdict: core.retryIn(200) };
   return { failsAtCommit, keepsTransaction: nature === "careless" };

@@ -1,21 +1,44 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Random } from "../../../../examples/demo/random.ts";
 import { lineOf, owedEffects, type Owed } from "../check/effects.ts";
-import { schemaOf } from "../protocol.ts";
+import { destinationNames, schemaOf } from "../protocol.ts";
 import { effectName } from "./journal.ts";
 import { sendBurst } from "./producer.ts";
 import type { World } from "./world.ts";
 
-/** The application takes effects back while relays send them. It also does so beside relays of the old release. */
+/**
+ * The application takes effects back while relays send them, and again while a destination carries effects out without confirming them.
+ * It also does so beside relays of the old release.
+ */
 export async function cancel(world: World, random: Random): Promise<string | undefined> {
   if (world.release.name !== "src") return undefined;
-  const sent = await sendBurst(world, random);
-  let owed: readonly Owed[] = [];
-  // The messages must be applied first. During a pause or an outage, that does not happen.
-  for (let looks = 0; looks < 40 && !owed.some(isOpen); looks++) {
-    await sleep(100);
+  const { destinations, journal } = world;
+  const first = await cancelSome(world, random, (owed) => owed.some(isOpen));
+  if (world.paused || world.broken) return first;
+  const name = random.pick(destinationNames);
+  const [before, since] = [destinations.moods[name], journal.calls.length];
+  const mood = random.pick(["confused", "confused", "hanging"] as const);
+  destinations.become(name, mood);
+  const isTried = (): boolean =>
+    journal.calls.slice(since).filter(({ effect }) => effect.destination === name).length > 2;
+  const second = await cancelSome(world, random, isTried);
+  destinations.become(name, before);
+  return (first ?? second) && `${first ?? "none"}; ${name} is ${mood}: ${second ?? "none"}`;
+}
+
+/** Sends a burst, and changes effects once `isTime` says so. During a pause or an outage, that does not happen. */
+async function cancelSome(
+  world: World,
+  random: Random,
+  isTime: (owed: readonly Owed[]) => boolean,
+): Promise<string | undefined> {
+  const sent = await sendBurst(world, random, { count: 12 });
+  let owed: readonly Owed[];
+  let looks = 0;
+  do {
+    await sleep(150);
     owed = (await owedEffects(world, await world.database.bookings())).filter(({ name }) => name);
-  }
+  } while (++looks < 20 && !isTime(owed));
   const open = owed.filter(isOpen);
   const chosen = [...open.filter(() => random.chance(0.6)), ...owed.filter(() => random.chance(0.1))];
   for (const one of chosen.slice(0, 30)) await change(world, one, random);

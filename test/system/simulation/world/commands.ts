@@ -2,7 +2,7 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import type { Random } from "../../../../examples/demo/random.ts";
-import { forgotten } from "../check/excuses.ts";
+import { forgotten, isStillRead } from "../check/excuses.ts";
 import { consumer, destinationNames, now, producer, schemaOf } from "../protocol.ts";
 import type { World } from "./world.ts";
 
@@ -18,11 +18,10 @@ export async function runCommand(world: World, words: readonly string[], schema?
     : words.toSpliced(end, 0, "--schema", schema ?? database.schemas[0]!);
   return new Promise((resolve) => {
     execFile(process.execPath, [program, ...all], { env }, (error, printed, said) => {
-      // A source that is still read cannot be retired.
-      const fine = words.includes("retire") ? [0, 1] : [0, 3];
+      const works = [0, 3].includes(Number(error?.code ?? 0)) || isStillRead(words, said);
       const line = `inbox ${all.join(" ")}`;
       journal.note(`${line}: ${said.trim().slice(0, 300)}`, "log");
-      journal.expect("a printed command works", fine.includes(Number(error?.code ?? 0)), `${line}: ${said}`);
+      journal.expect("a printed command works", works, `${line}: ${said}`);
       resolve(printed);
     });
   });

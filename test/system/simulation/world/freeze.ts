@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Random } from "../../../../examples/demo/random.ts";
+import { sentBeforeFreeze } from "../check/excuses.ts";
 import { consumer, now, points, timing } from "../protocol.ts";
 import { isSuccess, post, type Member } from "./fleet.ts";
 import type { Sent } from "./journal.ts";
@@ -46,10 +47,9 @@ async function watchWaiters(world: World, frozen: Member, followers: readonly Se
                      where holder.pid = any (pg_blocking_pids(pg_stat_activity.pid)) and holder.state = 'idle in transaction')`,
     [name],
   );
-  // The frozen process may have one such statement on its way.
   journal.expect(
     "waiting for a key holds no connection",
-    rowCount! < 2,
+    rowCount! <= sentBeforeFreeze,
     `${rowCount} connections have waited for 3 s`,
   );
   const waiting = (): Sent | undefined =>

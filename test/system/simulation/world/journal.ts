@@ -109,8 +109,11 @@ export class Journal {
   readonly begun: { destination: string; tenant: string; process: number; at: number }[] = [];
   /** The names of effects that an operator discarded. */
   readonly discardedEffects = new Set<string>();
-  /** How often the handler of each message failed. */
+  /** How often the handler of each message failed, and when. */
   readonly failed = new Map<string, number>();
+  readonly failures: { id: string; way: Way; process: number; at: number }[] = [];
+  /** The scheduled calls in which a message failed, and when they said that the next work is due. */
+  readonly dueTimes: { process: number; from: number; to: number; inMs: number | undefined }[] = [];
   /** The names of delayed effects whose day has come. */
   readonly matured = new Set<string>();
   /** What the product last said about each effect. */

@@ -1,22 +1,52 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Random } from "../../../../examples/demo/random.ts";
 import type { TestServer } from "../../../support/server.ts";
-import { points, type Point } from "../protocol.ts";
+import { now, points, type Point } from "../protocol.ts";
 import type { Member } from "./fleet.ts";
-import { sendBurst } from "./producer.ts";
+import { sendAlike, sendBurst } from "./producer.ts";
+import { settle } from "./settle.ts";
 import type { World } from "./world.ts";
 
 /** How long a process may take to come to its point. Then the kill comes from outside. */
 const trapMs = 600;
+/** Long enough for a source to tell its broker what is settled. Kafka's offsets are committed once a second. */
+const overtakingMs = 1_500;
 
 /** Kills a process of the service while messages arrive. */
 export async function killProcess(world: World, random: Random): Promise<string> {
   const { member, point, burst } = await aim(world, random);
+  await kill(world, member);
+  return `process ${member.start.process} ${where(member, point)}, after ${burst}`;
+}
+
+/** Kills the process that has a slow message in hand, after later messages of its queue have overtaken it. */
+export async function killOvertaken(world: World, random: Random): Promise<string | undefined> {
+  if (!world.upgraded || world.paused || world.broken) return undefined;
+  await settle(world);
+  const [slow] = await sendAlike(world, random, 1, { slowUntil: now() + 2 * overtakingMs });
+  await world.eventually("a message is delivered", () =>
+    slow!.deliveredTo.size > 0 ? undefined : { id: slow!.body.id, detail: "it is not" },
+  );
+  await sleep(100);
+  const burst = await sendBurst(world, random, {
+    count: 16,
+    way: "orders",
+    keys: "many",
+    faults: false,
+    slowMs: 0,
+  });
+  await sleep(overtakingMs);
+  const member = world.fleet.members.find(({ start }) => slow!.deliveredTo.has(start.process));
+  if (member === undefined) return undefined;
+  await kill(world, member);
+  return `process ${member.start.process} with ${slow!.body.id}, after ${burst}`;
+}
+
+async function kill(world: World, member: Member): Promise<void> {
   member.child.kill("SIGKILL");
   await member.ended;
   world.journal.kills.process++;
   await world.ready();
-  return `process ${member.start.process} ${where(member, point)}, after ${burst}`;
 }
 
 /** Kills PostgreSQL while messages arrive, and starts it again. */

@@ -60,7 +60,10 @@ async function examine(world: World, schema: string, row: QuarantineRow): Promis
 
 /** Decides about entries. Without `lastWord` it leaves some, and retries some in vain. Resolves with how many it decided. */
 export async function decide(world: World, random: Random, lastWord: boolean): Promise<number> {
-  const entries = (await openEntries(world)).filter(() => lastWord || random.chance(0.7));
+  const isOtherEvent = ({ message }: Entry): boolean => message?.body.event !== undefined;
+  const entries = (await openEntries(world)).filter(
+    (entry) => lastWord || random.chance(0.7) || isOtherEvent(entry),
+  );
   for (const entry of entries) {
     const kind =
       entry.row.code === "late" ? await chooseForLate(world, entry) : choose(entry, random, lastWord);

@@ -59,6 +59,20 @@ export function sendSound(world: World, random: Random, way: Way = "orders"): Pr
   );
 }
 
+/** Sends messages to the queue `orders` that have these parts in common. Each has its own key. */
+export async function sendAlike(
+  world: World,
+  random: Random,
+  count: number,
+  parts: Pick<Partial<Body>, "nature" | "slowUntil">,
+): Promise<Sent[]> {
+  const messages = Array.from({ length: count }, () =>
+    record(world, "orders", "original", { ...newBody(world, random, sound("orders")), ...parts }),
+  );
+  await transmitAll(world, messages);
+  return messages;
+}
+
 /** Sends a new message for each key that has one in flight. If ways share their keys, it may take another way. */
 export async function sendFollowers(world: World, random: Random): Promise<Sent[]> {
   const { journal, setup } = world;

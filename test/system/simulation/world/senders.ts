@@ -48,11 +48,13 @@ const request = (member: Member, { way, text, role, body }: Sent, signed = text)
     ...(role === "nameless" ? {} : { "x-github-delivery": body.id }),
   });
 
-/** Sends again until it gets 2xx, as most senders of webhooks do. GitHub tries once. */
+/** Sends again until it gets 2xx, also for a copy, as most senders of webhooks do. GitHub tries once. */
 async function callUntilTaken(world: World, message: Sent, turn: number): Promise<void> {
   const { fleet, journal, setup } = world;
   const repeats = message.way !== "http" || setup.webhook !== "github";
-  for (let waitMs = 50; !world.closed; waitMs = Math.min(800, 2 * waitMs)) {
+  const since = now();
+  const isOpen = (): boolean => !world.closed && (message.acknowledgedAt ?? since) <= since;
+  for (let waitMs = 50; isOpen(); waitMs = Math.min(800, 2 * waitMs)) {
     const member = fleet.members[turn++ % fleet.members.length]!;
     if (member.ready) {
       const at = now();

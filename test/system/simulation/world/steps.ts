@@ -4,10 +4,11 @@ import type { Random } from "../../../../examples/demo/random.ts";
 import type { StepKind } from "../history.ts";
 import { consumer, destinationNames, now, pauseReachMs } from "../protocol.ts";
 import { namesake, request } from "./application.ts";
+import { sendBadMessages } from "./bad-messages.ts";
 import { explain, followAdvice, hurry } from "./commands.ts";
 import type { Mood } from "./destinations.ts";
 import { freeze } from "./freeze.ts";
-import { killBroker, killProcess, killServer } from "./kills.ts";
+import { killBroker, killOvertaken, killProcess, killServer } from "./kills.ts";
 import { decide, decideMany, decider, openEntries } from "./operator.ts";
 import { cancel } from "./cancel.ts";
 import { redrive, sendBurst } from "./producer.ts";
@@ -43,6 +44,8 @@ export const actions: Readonly<Record<StepKind, Action>> = {
   send: sendBurst,
   redrive,
   kill: killProcess,
+  "kill-overtaken": killOvertaken,
+  "bad-messages": sendBadMessages,
   "kill-server": killServer,
   "kill-broker": killBroker,
   cleanup: cleanUp,
@@ -72,7 +75,7 @@ export const actions: Readonly<Record<StepKind, Action>> = {
     const payloads = (await openEntries(world)).flatMap(({ message }) => message ?? []);
     const first = await decide(world, random, false);
     await transmitAll(world, payloads);
-    await sleep(1_000);
+    await sleep(1_500);
     return `${sent}; ${first} entries; they come again; ${await decide(world, random, false)} entries`;
   },
 
@@ -85,7 +88,10 @@ export const actions: Readonly<Record<StepKind, Action>> = {
 
   async handler(world, random) {
     const change = setBroken(world, !world.broken);
-    return `${change}; ${await sendBurst(world, random)}`;
+    const sent = await sendBurst(world, random);
+    // The failures must be reported.
+    if (world.broken && world.upgraded) await sleep(500).then(() => settle(world));
+    return `${change}; ${sent}`;
   },
 
   /** Half of the pauses meet a backlog, and half end in the same step. */
@@ -124,8 +130,9 @@ export const actions: Readonly<Record<StepKind, Action>> = {
 
   async restart(world, random) {
     const replica = random.whole(0, world.setup.replicas - 1);
+    const sent = world.upgraded ? `, after ${await sendBacklog(world, random)}` : "";
     await restart(world, replica);
-    return `replica ${replica}`;
+    return `replica ${replica}${sent}`;
   },
 
   async cut({ database, name, journal }) {
@@ -144,7 +151,9 @@ export const actions: Readonly<Record<StepKind, Action>> = {
       random.chance(0.3) ? "well" : random.pick(moods),
     ] as const;
     // Only a function tells when it has read the wish to wait.
-    const first = setup.destinations === "function" && random.chance(0.5) ? "busy" : chosen[0];
+    const isBusy = setup.destinations === "function" && random.chance(0.5);
+    // After another mood, the relay may still pause, and meet no refusal.
+    const first = isBusy ? "busy" : random.pick([400, chosen[0], chosen[0]] as const);
     const all = [first, chosen[1], chosen[2]] as const;
     for (const mood of all) {
       destinations.become(name, mood);

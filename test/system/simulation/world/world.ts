@@ -8,7 +8,7 @@ import type { Plan } from "../history.ts";
 import { cardNumber, now, type Report, type Start } from "../protocol.ts";
 import type { Release } from "../release.ts";
 import { encryptionOf } from "../service/application.ts";
-import type { Setup } from "../setup.ts";
+import { isKafka, type Setup } from "../setup.ts";
 import type { Stage } from "../stage.ts";
 import type { Broker } from "./broker.ts";
 import { Clock } from "./clock.ts";
@@ -234,7 +234,9 @@ export class World {
       case "delivered": {
         journal.delivered(report.text, report.at, process);
         const pause = this.pauses.findLast(({ firstProcess }) => process >= firstProcess);
-        if (this.setup.mode === "inline" && pause !== undefined)
+        // docs/pending.md: with Kafka, a paused run keeps its partitions, and so it may hold records.
+        const mayHold = isKafka(this.setup);
+        if (this.setup.mode === "inline" && pause !== undefined && !mayHold)
           journal.expect(
             "a paused run takes nothing",
             report.at >= pause.endedAt,
@@ -247,8 +249,11 @@ export class World {
         return journal.acknowledged(report.text, report.at, report.deliveredAt);
       case "failed":
         journal.failed.set(report.id, (journal.failed.get(report.id) ?? 0) + 1);
+        journal.failures.push({ ...report, process });
         if (report.broken) journal.outages.add(`${this.breaks} ${process} ${report.way}`);
         return void journal.note(`${report.id} failed in process ${process}`, report.id);
+      case "due":
+        return void journal.dueTimes.push({ ...report, process });
       case "unreadable":
         return void journal.record({ kind: "unreadable", process, subject: report.id });
       case "told to wait":

@@ -1,0 +1,24 @@
+import type { Random } from "../../../../examples/demo/random.ts";
+import { openEntries } from "./operator.ts";
+import { sendAlike, sendSound } from "./producer.ts";
+import { settle } from "./settle.ts";
+import type { World } from "./world.ts";
+
+/** docs/pending.md: ten different messages must fail in a row before a handler counts as broken. */
+const few = 6;
+
+/** Sends a few messages that always fail, and nothing else until they are in quarantine. */
+export async function sendBadMessages(world: World, random: Random): Promise<string | undefined> {
+  // After an outage, a few more failures may keep the handler counted as broken.
+  if (!world.upgraded || world.paused || world.breaks > 0) return undefined;
+  await settle(world);
+  await sendSound(world, random);
+  await settle(world);
+  const bad = await sendAlike(world, random, few, { nature: "stubborn" });
+  await world.eventually("a few bad messages are not taken for an outage", async () => {
+    const entries = await openEntries(world);
+    const { id } = bad.find((one) => !entries.some(({ message }) => message === one))?.body ?? {};
+    return id === undefined ? undefined : { id, detail: "it is not in quarantine" };
+  });
+  return `${bad[0]!.body.id} and ${few - 1} more`;
+}
