@@ -6,13 +6,9 @@ import { showValue } from "../../message/show-value.ts";
 import { detourName } from "../../store/many-schemas/detour-name.ts";
 import { findTenants } from "../../store/many-schemas/find-tenants.ts";
 import { homeOf, type Home } from "../../store/many-schemas/home.ts";
-import { inTime } from "../../store/many-schemas/in-time.ts";
 import { readBodies, type StoredMessage, type StoredRange } from "../../store/queue/read-bodies.ts";
 import type { Store } from "../../store/store.ts";
 import { isNamedAfter, schemasOf, tenantsOf } from "./other-tenants.ts";
-
-/** How long reading all ids of another schema may take. */
-const scanMs = 30_000;
 
 /** What the schema `inbox` stores for a tenant's schema. */
 export interface StoredAtHome {
@@ -54,10 +50,9 @@ export async function storedAtHome(store: Store, range: StoredRange): Promise<St
   return { messages: read(home), warning };
 }
 
-/** Only a store of `storeOf` knows the function `schema`. With any other store, the ledgers tell which schema has a tenant. */
+/** Only a store of `storeOf` knows the function `schema`. Any other store needs schemas that are named after their tenants. */
 function ownerFinder(store: Store, home: Home): (message: Message) => Promise<"own" | "other" | "none"> {
   let tenants: ReadonlyMap<string, readonly string[]> | undefined;
-  const confirmed = new Set<string>();
   return async (message) => {
     if (store.schemaFor !== undefined) {
       const schema = store.schemaFor(message);
@@ -65,28 +60,18 @@ function ownerFinder(store: Store, home: Home): (message: Message) => Promise<"o
       return schema !== undefined && home.others.includes(schema) ? "other" : "none";
     }
     const name = message.tenant || message.producer;
-    if (confirmed.has(name)) return "own";
     tenants ??= new Map([[store.schema, await findTenants(store)], ...(await tenantsOf(store, home.others))]);
-    const schemas = schemasOf(name, tenants);
-    if (!schemas.includes(store.schema)) return schemas.length === 0 ? "none" : "other";
-    const rival =
-      schemas[1] ?? (isNamedAfter(store.schema, name) ? undefined : await findRival(store, home, name));
-    if (rival !== undefined)
+    const [schema, rival] = schemasOf(name, tenants);
+    const isClear =
+      tenants.get(store.schema)!.every((own) => isNamedAfter(store.schema, own)) &&
+      (schema === undefined || (rival === undefined && isNamedAfter(schema, name)));
+    if (!isClear)
       throw new InboxError(
         "replay-refused",
-        `The message ${showValue(message.id)} is stored in the schema "inbox", and may belong to "${store.schema}" or "${rival}". ` +
-          `Call replay() in code, and give replayStored the store store.storeOf("${store.schema}"), which knows each message's schema.`,
+        `The message ${showValue(message.id)} is stored in the schema "inbox", and only your function "schema" can tell whether it belongs to ` +
+          `"${store.schema}". Call replay() in code, and give replayStored the store store.storeOf("${store.schema}").`,
       );
-    confirmed.add(name);
-    return "own";
+    if (schema === undefined) return "none";
+    return schema === store.schema ? "own" : "other";
   };
-}
-
-/** Another schema that has ids of a tenant, or does not answer. It reads all ids, because a sample misses a producer that joined late. */
-async function findRival(store: Store, home: Home, name: string): Promise<string | undefined> {
-  for (const schema of home.others) {
-    const names = await findTenants(inTime({ ...store, schema }, scanMs)).catch(() => undefined);
-    if (names === undefined || names.includes(name)) return schema;
-  }
-  return undefined;
 }

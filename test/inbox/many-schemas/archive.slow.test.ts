@@ -11,6 +11,7 @@ import { keepLog } from "../../support/log.ts";
 import { tenantDatabase } from "./support.ts";
 
 const ann = { by: "ann", why: "a test" };
+const inDoubt = { code: "replay-refused", message: /only your function "schema" can tell/ };
 const rent = (tenant: string, amount: number, key = "flat") => ({
   producer: "shop",
   tenant,
@@ -69,23 +70,23 @@ test("a rebuild is refused if it cannot tell the schema of a repaired message", 
   const { pool, stores, archive, repair, rebuild } = await archived(t, ({ key }) => `tenant_${key}`);
   await archive.accept([rent("", 1, "a"), rent("", 2, "b")]);
   for (const one of [rent("", 3, "a"), rent("", 4, "b")]) await repair(one);
-  const refusal = { code: "replay-refused", message: /"tenant_a" or "tenant_b"/ };
-  await assert.rejects(rebuild(postgres(pool, { schema: "tenant_a" }), "view"), refusal);
+  await assert.rejects(rebuild(postgres(pool, { schema: "tenant_a" }), "view"), inDoubt);
   assert.deepEqual(await rebuild(stores.storeOf("tenant_a"), "view"), [1, 3]);
 });
 
-test("a producer that joined late is found in another schema with many ids", async (t) => {
+test("a repaired message is not given to the only schema that has ids of its producer", async (t) => {
   const { pool, archive, repair, rebuild } = await archived(t, ({ key }) => `tenant_${key}`);
-  const till = (amount: number, key: string) => ({ ...rent("", amount, key), producer: "till" });
-  await archive.accept(rent("", 1, "b"));
-  await pool.query(`
-    insert into tenant_b.message (digest, processed_at, consumer, tenant, producer, message_id, fingerprint, fingerprint_mode, handler_version)
-    select gen_random_uuid(), now(), 'accounting', tenant, producer, n, fingerprint, fingerprint_mode, handler_version
-      from tenant_b.message, generate_series(1, 1500) n`);
-  await archive.accept([till(2, "a"), till(3, "b")]);
-  await repair(till(4, "b"));
-  const refusal = { code: "replay-refused", message: /"tenant_a" or "tenant_b"/ };
-  await assert.rejects(rebuild(postgres(pool, { schema: "tenant_a" }), "view"), refusal);
+  await archive.accept(rent("", 1, "a"));
+  await repair(rent("", 2, "b"));
+  for (const schema of ["tenant_a", "tenant_b"])
+    await assert.rejects(rebuild(postgres(pool, { schema }), "view"), inDoubt);
+});
+
+test("a schema's name does not decide if its tenant has a second schema", async (t) => {
+  const { pool, archive, repair, rebuild } = await archived(t, ({ key }) => `tenant_${key}`);
+  await archive.accept([rent("a", 1, "a"), rent("a", 2, "b")]);
+  await repair(rent("a", 3, "b"));
+  await assert.rejects(rebuild(postgres(pool, { schema: "tenant_a" }), "view"), inDoubt);
 });
 
 test("the function `schema` places a repaired message whose producer only another schema knows", async (t) => {
