@@ -15,6 +15,7 @@ import { defaultLanes } from "../run-source.ts";
 import { watchRun } from "../stop-signals.ts";
 import { cell, counted } from "../table.ts";
 import { printedCommand } from "../../message/printed-command.ts";
+import type { Logger } from "../../observe/log.ts";
 
 interface Options extends ReplayFlags, DecisionOptions {
   readonly rate: number;
@@ -68,7 +69,8 @@ export const replayRunCommand = (io: Io): Command =>
         const { store, pool } = opened;
         const { source, close } = await openReplaySource(io, options, opened);
         try {
-          const plan = await planReplay({ store, policy, source, onWarning: io.say });
+          const { onWarning, logger } = planWarnings(io);
+          const plan = await planReplay({ store, policy, source, onWarning });
           if (options.dryRun || loaded === undefined)
             return io.print(options.json ? JSON.stringify(plan) : planLines(plan).join("\n"));
           await confirm(io, plan, options.atMost);
@@ -86,7 +88,7 @@ export const replayRunCommand = (io: Io): Command =>
             messagesPerSecond: options.rate,
             // Several schemas share the group, so its offsets are those of the schema that ran last.
             fromStart: !options.resume || (isForSeveral && options.kafka !== undefined),
-            inbox: { logger: loggerFor(io), ...inbox, lanes, handlerVersion },
+            inbox: { logger, ...inbox, lanes, handlerVersion },
           });
           await finish(io, running, { ...options, plan, store });
         } finally {
@@ -94,6 +96,27 @@ export const replayRunCommand = (io: Io): Command =>
         }
       });
     });
+
+/** The run meets the same warnings as its plan, so `logger` leaves out those that `onWarning` has printed. */
+function planWarnings(io: Io): { readonly onWarning: (text: string) => void; readonly logger: Logger } {
+  const printed = new Set<string>();
+  const logger = loggerFor(io);
+  return {
+    onWarning(text) {
+      printed.add(text);
+      io.say(text);
+    },
+    logger: {
+      ...logger,
+      warn(text) {
+        // A run puts its source's name before a warning. If the run repeats a warning, the trouble lasts, so that one is printed.
+        const known = [...printed].find((one) => text.endsWith(one));
+        if (known === undefined) logger.warn(text);
+        else printed.delete(known);
+      },
+    },
+  };
+}
 
 /** Asks for the number of messages, which people only know if they have read the plan. */
 async function confirm(io: Io, plan: ReplayPlan, atMost: number | undefined): Promise<void> {

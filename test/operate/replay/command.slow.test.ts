@@ -3,12 +3,14 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test, { type TestContext } from "node:test";
-import { createAdmin, quarantine } from "../../../src/index.ts";
+import { createAdmin, createInbox, quarantine } from "../../../src/index.ts";
+import { rejectMessage } from "../../../src/message/reject-message.ts";
 import { projection } from "../../../src/operate/replay/policy.ts";
 import { runHere } from "../../cli/in-process.ts";
 import type { RunResult } from "../../cli/run-inbox.ts";
 import { testTopic } from "../../brokers/kafka/support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
+import { keepLog } from "../../support/log.ts";
 import { lineOf, messageOf, payments, record, testReplay, type TestReplay } from "./support.ts";
 
 const handler = `
@@ -53,6 +55,17 @@ const linesOf = (count: number): string =>
 
 const named = ["--id-path", "id", "--producer", "shop", "--key-path", "account"];
 const why = ["--by", "ann", "--why", "the sums were wrong"];
+
+test("inbox replay run prints a warning of its plan only once", async (t) => {
+  const { store, inboxCommand, handler: module, file } = await testCase(t);
+  const unreadable = rejectMessage({ code: "malformed", text: "No id.", bytes: Buffer.from("?") });
+  await createInbox({ store, consumer: "accounting", logger: keepLog().logger }).accept(unreadable);
+  const source = ["--source", file("all.ndjson", linesOf(1)), ...named];
+  const rebuild = ["--of", "accounting", "--rebuild-as", "view", "--at-most", "1"];
+  const { stderr } = await inboxCommand("run", module, ...rebuild, ...source, ...why);
+  assert.match(stderr, /1 applied/);
+  assert.equal(stderr.match(/could not read a delivery/g)?.length, 1);
+});
 
 test("inbox replay run needs a policy, a source, a handler, a confirmation and a reason", async (t) => {
   const { inboxCommand, handler: module, file, column } = await testCase(t);
