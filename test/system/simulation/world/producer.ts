@@ -40,7 +40,9 @@ export async function sendBurst(
   for (let i = 0; i < count; i++) {
     const message = record(world, burst.way, "original", newBody(world, random, burst));
     messages.push(message);
-    if (random.chance(0.1)) messages.push(message);
+    // A copy that arrives beside a failing request must not be taken for its success.
+    if (random.chance(isCall(burst.way) && message.body.nature !== "sound" ? 0.6 : 0.1))
+      messages.push(message);
   }
   if (burst.faults) messages.push(...oddOnes(world, random, burst), ...aheadOfSchema(world, burst));
   await transmitAll(world, messages);

@@ -177,7 +177,10 @@ async function sendBacklog(world: World, random: Random): Promise<string> {
   } as const;
   const taken = (): number =>
     world.journal.originals().filter(({ acknowledgedAt }) => acknowledgedAt !== undefined).length;
-  const goal = taken() + burst.count / 4;
+  // Shared transactions grow with quick messages, and then run out of time.
+  const quick = 40;
+  const goal = taken() + quick + burst.count / 4;
+  await sendBurst(world, random, { ...burst, count: quick, keys: "many", slowMs: 0, faults: false });
   const sent = await sendBurst(world, random, burst);
   for (let naps = 0; naps < 200 && taken() < goal && !world.paused && !world.broken; naps++) await sleep(50);
   return sent;
