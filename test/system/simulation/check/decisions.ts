@@ -102,13 +102,15 @@ export function checkReplay(journal: Journal, replayed: Replayed): void {
     const isExcused = leftOutOfReplay(journal, replayed, message).length > 0;
     if (decision?.kind === "discard")
       journal.expect("a replay leaves out what was discarded", row === undefined, `${by} booked it`, id);
-    else if (decision?.kind === "repair")
+    else if (decision?.kind === "repair" && row !== undefined)
       journal.expect(
         "a replay applies only the repair",
-        (row ?? decision).amount === decision.amount,
-        `${by} booked ${row?.amount}`,
+        row.amount === decision.amount,
+        `${by} booked ${row.amount}`,
         id,
       );
+    // docs/replay.md: a correction leaves out a message that was applied with another payload.
+    else if (decision?.kind === "repair" && replayed.kind === "compensate") continue;
     else if (rowOf(before, consumer, message) !== undefined && !isExcused)
       journal.expect(
         "a replay applies what the consumer has applied",

@@ -1,12 +1,12 @@
 // What a scheduled call promises about the next one.
 import { consumer } from "../protocol.ts";
-import { unknownFailure } from "./excuses.ts";
+import { heldByOperator, unknownFailure } from "./excuses.ts";
 import type { View } from "./view.ts";
 
-/** No retry of a history waits for so long. */
-const farMs = 60_000;
+/** No retry waits for so long. While a handler counts as broken, its messages are due within four minutes. */
+const farMs = 300_000;
 
-/** A call that leaves a message for another attempt says that work is due soon. A decision or a pause has no due time. */
+/** A call that leaves a message for another attempt says that work is due soon. */
 export function checkDueTimes({ journal, bookings, pauses }: View): void {
   const attempts = [...journal.failures, ...bookings.filter(({ by }) => by === consumer)];
   for (const { process, from, to, inMs = Infinity } of journal.dueTimes) {
@@ -16,11 +16,11 @@ export function checkDueTimes({ journal, bookings, pauses }: View): void {
     );
     for (const { id, at } of failures) {
       const next = Math.min(...attempts.filter((one) => one.id === id && one.at > at).map((one) => one.at));
-      const { key } = journal.original(id)!.body;
-      const waited =
-        journal.originals().some(({ body, decidedAt = Infinity }) => body.key === key && decidedAt < next) ||
-        pauses.some(({ begunAt, endedAt }) => begunAt < next && endedAt > from);
-      if (next < to || next === Infinity || waited || unknownFailure(journal, at, next).length > 0) continue;
+      const excuses = [
+        ...unknownFailure(journal, at, next),
+        ...heldByOperator({ journal, pauses }, id, [from, next]),
+      ];
+      if (next < to || next === Infinity || excuses.length > 0) continue;
       journal.expect(
         "a scheduled call says when work is due",
         inMs < farMs,

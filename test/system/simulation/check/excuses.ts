@@ -7,6 +7,8 @@ import type { Setup } from "../setup.ts";
 import type { Booking } from "../world/database.ts";
 import type { Answer, Member } from "../world/fleet.ts";
 import type { Call, Event, Journal, Sent } from "../world/journal.ts";
+import type { Pause } from "../world/world.ts";
+import type { View } from "./view.ts";
 
 /** The events of these kinds between two times. With `processes`, only those that hit one of them, or all. */
 function between(
@@ -147,6 +149,19 @@ export function unanswered(journal: Journal, message: Sent, since: number): Even
 /** A scheduled call may not know of a failure if it loses the database or its lease. The times are those of the failure and the next attempt. */
 export const unknownFailure = (journal: Journal, from: number, to: number): Event[] =>
   between(journal, ["cut", "stall", "freeze"], [from, to]);
+
+/** A message has no due time while it waits for the end of a pause, or for a decision about a message of its key. */
+export function heldByOperator(
+  { journal, pauses }: Pick<View, "journal" | "pauses">,
+  id: string,
+  [from, to]: readonly [number, number],
+): (Event | Pause)[] {
+  const { key } = journal.original(id)!.body;
+  return [
+    ...between(journal, ["decision"], [from, to]).filter(({ line }) => line === key),
+    ...pauses.filter(({ begunAt, endedAt }) => begunAt < to && endedAt > from),
+  ];
+}
 
 /** A process learns of a pause late if it stands still, or has no database. */
 export const missedPause = (journal: Journal, process: number, from: number, to: number): Event[] =>

@@ -271,6 +271,8 @@ test("the checker refuses a replay that leaves a message out, or that ignores a 
     brokenByReplay(2, ({ m1 }) => (m1.decision = decision));
   assert.deepEqual(decided({ kind: "discard" }), ["a replay leaves out what was discarded"]);
   assert.deepEqual(decided({ kind: "repair", amount: 7 }), ["a replay applies only the repair"]);
+  const withoutRepair = brokenByReplay(1, ({ m2 }) => (m2.decision = { kind: "repair", amount: 20 }));
+  assert.deepEqual(withoutRepair, ["a replay applies what the consumer has applied"]);
 });
 
 test("an event excuses only a message that it can have hit", () => {

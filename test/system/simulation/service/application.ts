@@ -173,6 +173,9 @@ function begin(
 ): Conduct {
   const conduct = meet(bodyOf(message), way);
   if (setup.callbacks) context.afterCommit(() => void cache.set(`${name} ${by} ${message.key}`, message.id));
+  // The next message of its key must then wait for another transaction.
+  else if (setup.transactions === "shared" && bodyOf(message).version % 4 === 0)
+    context.afterCommit(() => undefined);
   return conduct ?? {};
 }
 

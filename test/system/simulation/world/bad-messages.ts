@@ -4,8 +4,8 @@ import { sendAlike, sendSound } from "./producer.ts";
 import { settle } from "./settle.ts";
 import type { World } from "./world.ts";
 
-/** docs/pending.md: ten different messages must fail in a row before a handler counts as broken. */
-const few = 6;
+/** docs/limits.md: five failed messages count as an outage in a process that has applied nothing yet. */
+const few = 4;
 
 /** Sends a few messages that always fail, and nothing else until they are in quarantine. */
 export async function sendBadMessages(world: World, random: Random): Promise<string | undefined> {

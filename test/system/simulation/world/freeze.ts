@@ -62,13 +62,13 @@ async function watchWaiters(world: World, frozen: Member, followers: readonly Se
     );
   await world.eventually("what waits for a frozen process is reported", async () => {
     const { id } = waiting()?.body ?? {};
+    if (id !== undefined) journal.tested.add("what waits for a frozen process is reported");
     // A sender that does not repeat has its answer soon, or gives up.
     const mayWait = setup.webhook !== "github" || waiting()?.way !== "http";
     if (id === undefined || (mayWait && (await stuckNow(world)).some((one) => one.consumer === consumer)))
       return undefined;
     return { id, detail: `${id} waits, and nothing is stuck` };
   });
-  journal.tested.add("what waits for a frozen process is reported");
 }
 
 /** A process that was frozen from outside may still come to its point, and freeze again. */

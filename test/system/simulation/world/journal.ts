@@ -45,6 +45,7 @@ export interface Event {
   /**
    * `kill` comes from outside, `crash` from a message, and `stop` from SIGTERM. In a `stall`, the machine was too slow for a lease.
    * A message is `unreadable` if the registry lacks its schema, `quarantined` if it went there itself, and `late` if a copy did as late.
+   * An operator makes a `decision` about a message in quarantine.
    * An effect gets a `retry` or a replacement, or its `removal` by a discard or a cancellation. A replay has `outlived` its retention.
    */
   readonly kind:
@@ -63,6 +64,7 @@ export interface Event {
     | "unreadable"
     | "quarantined"
     | "late"
+    | "decision"
     | "retry"
     | "removal"
     | "outlived";
@@ -70,7 +72,7 @@ export interface Event {
   readonly process?: number;
   /** The id of the one message that it hit, or the name of the one effect or replay. */
   readonly subject?: string;
-  /** The line in which that effect waits: see `lineOf`. */
+  /** The key of that message, or the line in which that effect waits: see `lineOf`. */
   readonly line?: string;
   readonly from: number;
   to: number;

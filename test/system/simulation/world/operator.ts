@@ -83,13 +83,16 @@ export async function decide(world: World, random: Random, lastWord: boolean): P
 function noteDecision({ journal }: World, { row, effect, message }: Entry, kind: Choice): void {
   const name = effect ? effectName(effect) : `${message!.role} ${message!.body.id}`;
   journal.note(`operator: ${kind} ${name}`, effect?.of ?? message!.body.id);
-  if (message !== undefined) message.decidedAt ??= now();
-  else
+  if (message === undefined) {
     journal.record({
       kind: kind === "retry" ? "retry" : "removal",
       subject: name,
       line: lineOf(effect!, row.key),
     });
+    return;
+  }
+  message.decidedAt ??= now();
+  journal.record({ kind: "decision", subject: message.body.id, line: message.body.key });
 }
 
 /** Resolves with the product's refusal, if there is one. */
