@@ -9,7 +9,7 @@ import { exampleDatabase, examplesOf, runExample } from "../../support/run-examp
 const flat = (text: string): string => text.replace(/\s+/g, " ");
 const document = readFileSync(join(import.meta.dirname, "../../../docs/http.md"), "utf8");
 const tests = flat(
-  ["frameworks.test.ts", "support.ts"]
+  ["frameworks.slow.test.ts", "support.ts"]
     .map((name) => readFileSync(join(import.meta.dirname, name), "utf8"))
     .join("\n"),
 );
