@@ -104,7 +104,7 @@ export interface Start {
   readonly process: number;
   readonly socket: string;
   readonly queues: Readonly<Record<string, string>>;
-  /** The sources of queues that were replaced. */
+  /** The sources of queues that were replaced, and that need a worker. */
   readonly retired: readonly string[];
   readonly broken: boolean;
 }

@@ -5,6 +5,7 @@ import { checkCancellations, checkRates, isCancelled } from "./cancellations.ts"
 import {
   callsForAttempts,
   callsOnTheirWay,
+  effectRetention,
   oldEffect,
   oldProcess,
   retried,
@@ -41,8 +42,9 @@ function checkIdentities({ journal }: View): void {
       );
   }
   for (const calls of groupBy(journal.calls, ({ effect, key }) => `${effect.destination} ${key}`)) {
-    const names = new Set(calls.map(({ effect }) => effectName(effect)));
-    const { key, effect } = calls[0]!;
+    const { key, effect, at } = calls[0]!;
+    const remembered = calls.filter((call) => effectRetention(journal, at, call.at).length === 0);
+    const names = new Set([effect, ...remembered.map((call) => call.effect)].map(effectName));
     journal.expect(
       "two effects have two identities",
       names.size === 1,

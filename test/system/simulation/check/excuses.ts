@@ -84,8 +84,12 @@ export const leftOutOfReplay = (
   lateInReplay(journal, by, message).filter((event) => event.kind !== "forget" || kind === "compensate");
 
 /** The outcome of an effect is kept for 30 days. So many must have passed since its message was sent. */
-export function deletedOutcome(journal: Journal, { sentAt }: Sent): Event[] {
-  const jumps = between(journal, ["days"], [sentAt, undefined]);
+export const deletedOutcome = (journal: Journal, { sentAt }: Sent): Event[] =>
+  effectRetention(journal, sentAt, undefined);
+
+/** The days between two times, if they add up to the 30 for which an effect is remembered. Its id is free again after that. */
+export function effectRetention(journal: Journal, from: number, to: number | undefined): Event[] {
+  const jumps = between(journal, ["days"], [from, to]);
   return jumps.reduce((sum, { jumpMs = 0 }) => sum + jumpMs, 0) >= 30 * dayMs ? jumps : [];
 }
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { consumer } from "../protocol.ts";
+import { consumer, dayMs } from "../protocol.ts";
 import type { Event, Journal, Sent } from "../world/journal.ts";
 import { checkQuarantined, checkReplay, noteLate } from "./decisions.ts";
 import { callOf, effectOf, entryOf, madeUp } from "./made-up.ts";
@@ -293,6 +293,18 @@ test("an event excuses only a message that it can have hit", () => {
   assert.equal(isAccepted("late", { kind: "forget", forgetsBefore: 999 }), false);
   assert.equal(isAccepted("malformed", { kind: "unreadable", subject: "m1" }), true);
   assert.equal(isAccepted("malformed", { kind: "unreadable", subject: "m2" }), false);
+});
+
+test("two effects may have one id only if 30 days have passed between them", () => {
+  const brokenAfter = (days: number, at: number): string[] =>
+    brokenBy(({ journal }) => {
+      journal.record({ kind: "days", jumpMs: days * dayMs, from: at, to: at });
+      Object.assign(journal.calls[1]!, { key: journal.calls[0]!.key });
+    });
+  // The calls are at 100 and 200.
+  assert.deepEqual(brokenAfter(40, 150), []);
+  assert.deepEqual(brokenAfter(20, 150), ["two effects have two identities"]);
+  assert.deepEqual(brokenAfter(40, 50), ["two effects have two identities"]);
 });
 
 test("an upgrade excuses only a message that was sent while the old release ran", () => {

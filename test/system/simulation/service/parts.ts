@@ -38,8 +38,7 @@ export function runsOf(
         ? () => archive().acceptFrom(source, timing)
         : () => inbox.run(watched(source), handlerOf(application, way), { ...options, mode: setup.mode });
   }
-  // A run takes what a replaced queue has left only if it is the only handler.
-  if (retired.length > 0 && setup.ways.length > 1)
+  if (retired.length > 0)
     runs["retired"] = () =>
       inbox.work(handlerOf(application, "orders"), {
         ...timing,

@@ -263,9 +263,12 @@ async function rename(world: World): Promise<string | undefined> {
         ),
     );
   }
-  // A worker with the old name would keep the source from being retired, so it starts only now.
-  world.retired.push(old);
-  if (world.setup.ways.length > 1)
+  // A run takes what a replaced queue has left only if it is the only handler, and never reads its malformed deliveries again.
+  const isMalformed = (await openEntries(world)).some(({ row }) => row.code === "malformed");
+  if (world.setup.ways.length > 1 || world.retired.length > 0 || isMalformed) {
+    // A worker with the old name would keep the source from being retired, so it starts only now.
+    world.retired.push(old);
     for (const replica of world.fleet.members.keys()) await restart(world, replica);
+  }
   return `${old} is retired`;
 }
