@@ -23,20 +23,20 @@ function cover(count: number, untested: readonly string[] = []): Played[] {
   return played;
 }
 
-test("twelve seeds that are chosen by coverage have every setup and every kind of step", () => {
-  const played = cover(12);
-  assert.equal(played.length, 12);
+test("the twenty seeds of CI have every setup, every kind of step and every required combination", () => {
+  const played = cover(20);
+  assert.equal(played.length, 20);
   assert.deepEqual(gapsIn(coverageOf(candidates, played)), []);
 });
 
 test("a promise that no history puts to the test is a gap, also after the spare seeds", () => {
-  const played = cover(12, ["decisions hold"]);
-  assert.equal(played.length, 14);
+  const played = cover(20, ["decisions hold"]);
+  assert.equal(played.length, 22);
   assert.deepEqual(gapsIn(coverageOf(candidates, played)), ["promise: decisions hold"]);
 });
 
 test("a step that was planned and not possible is a gap", () => {
-  const played = cover(12);
+  const played = cover(20);
   for (const { journal } of played) journal.stepsDone.delete("cleanup");
   assert.deepEqual(gapsIn(coverageOf(candidates, played)), ["step: cleanup"]);
 });
