@@ -24,6 +24,7 @@ import {
 } from "./postgres-js-client.ts";
 import { findConnection, isVersion4, type Connection4 } from "./postgres-js-4.ts";
 import { openConnections, type OpenConnections } from "./postgres-js-open.ts";
+import { reserveSurely } from "./postgres-js-reserve.ts";
 import { transactionWatch } from "./transaction-watch.ts";
 
 /**
@@ -47,6 +48,7 @@ const undefinedValue =
 export function postgresJsDriver(sql: PostgresJsLike): Driver {
   checkOptions(sql.options);
   const open = openConnections();
+  const reserve = isVersion4(sql) ? () => sql.reserve() : reserveSurely(sql, open);
   let carefulUntil = 0;
   let warn: ((text: string) => void) | undefined;
   const seen: CaptureOptions["seen"] = { dateStyle: "", backends: new WeakMap() };
@@ -67,7 +69,7 @@ export function postgresJsDriver(sql: PostgresJsLike): Driver {
       const held = await connectInTime(
         async () => {
           if (!isVersion4(sql) && open.size() === 0) await openOne(sql, open);
-          return capture(await sql.reserve(), {
+          return capture(await reserve(), {
             open,
             seen,
             oneByOne: sql.options.prepare === false || performance.now() < carefulUntil,

@@ -22,6 +22,22 @@ export function connectionsContract({ subject, contract }: Contract): void {
     { max: 1 },
   );
 
+  for (const count of [2, 6])
+    contract(
+      `each of ${count} callers that wait gets a connection, although each one closes its own`,
+      async (_t, b) => {
+        const served = Array.from({ length: count }, async () => {
+          const connection = await b.driver.connect(20_000);
+          const pid = await pidOf(connection);
+          connection.discard();
+          return pid;
+        });
+        const pids = await Promise.all(served);
+        assert.equal(subject.direct ? new Set(pids).size : pids.length, count);
+      },
+      { max: 1 },
+    );
+
   void test(`${subject.name}: a server that is not there is store-unavailable`, async (t) => {
     const driver = subject.open(t, "postgres://postgres@127.0.0.1:1/postgres");
     await assert.rejects(
