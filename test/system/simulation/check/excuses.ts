@@ -150,6 +150,10 @@ export function unanswered(journal: Journal, message: Sent, since: number): Even
   return [...hit("stop", "cut", "freeze"), ...(stalledMs > 10_000 ? hit("stall") : [])];
 }
 
+/** A failed webhook cannot be stored while another request with its id holds the claim. `at` is the time of its 500, which takes up to a second to arrive. */
+export const copyInHand = (journal: Journal, { body }: Sent, at: number): Event[] =>
+  about(journal, "request", body.id).filter(({ from, to }) => from <= at && to >= at - 1_000);
+
 /** A scheduled call may not know of a failure if it loses the database or its lease. The times are those of the failure and the next attempt. */
 export const unknownFailure = (journal: Journal, from: number, to: number): Event[] =>
   between(journal, ["cut", "stall", "freeze"], [from, to]);

@@ -1,6 +1,6 @@
 // How payloads get to the service.
 import { setTimeout as sleep } from "node:timers/promises";
-import { isLeftToSender, unanswered } from "../check/excuses.ts";
+import { copyInHand, isLeftToSender, unanswered } from "../check/excuses.ts";
 import { now } from "../protocol.ts";
 import { signatureHeader, signatureOf } from "../service/webhook.ts";
 import { isSuccess, post, type Answer, type Member } from "./fleet.ts";
@@ -59,8 +59,7 @@ async function callUntilTaken(world: World, message: Sent, turn: number): Promis
     if (member.ready) {
       const at = now();
       journal.delivered(message.text, at, member.start.process);
-      const answer = await request(member, message);
-      if (!repeats) judgeOnlyTry(world, message, answer, at);
+      const answer = await (repeats ? request(member, message) : tryOnce(world, member, message, at));
       if (isSuccess(answer)) return journal.acknowledged(message.text, now(), at);
       if (!repeats) return void (message.isAbandoned = true);
     }
@@ -70,16 +69,28 @@ async function callUntilTaken(world: World, message: Sent, turn: number): Promis
   }
 }
 
+/** Makes the request of a sender that does not repeat. `since` is the time of the request. */
+async function tryOnce(world: World, member: Member, message: Sent, since: number): Promise<Answer> {
+  const event = world.journal.record({ kind: "request", subject: message.body.id, to: Infinity });
+  const answer = await request(member, message);
+  // Two copies that both get 500 must not excuse each other.
+  event.to = answer.status === 500 ? -Infinity : now();
+  judgeOnlyTry(world, message, answer, since);
+  return answer;
+}
+
 /** A message that fails or waits is stored. Only an outage or a pause may be left to the sender. */
 function judgeOnlyTry({ journal }: World, message: Sent, answer: Answer, since: number): void {
   const { status } = answer;
   journal.note(`the sender of ${message.body.id} gets: ${status}`, message.body.id);
   if (isSuccess(answer) || isLeftToSender(journal, answer, since))
     return void journal.tested.add(answeredPromise);
+  const at = now();
   // A process reports a stall when it runs again.
   setTimeout(() => {
-    const isExcused = unanswered(journal, message, since).length > 0;
-    journal.expect(answeredPromise, isExcused, `it got: ${status}`, message.body.id);
+    const twins = status === 500 ? copyInHand(journal, message, at) : [];
+    const excuses = [...unanswered(journal, message, since), ...twins];
+    journal.expect(answeredPromise, excuses.length > 0, `it got: ${status}`, message.body.id);
   }, 3_000).unref();
 }
 
