@@ -80,7 +80,10 @@ async function pressRetry(): Promise<void> {
     await page.goto(`${url}/ops`);
     await page.getByRole("navigation").getByRole("link", { name: "Problems" }).click();
     await page.locator("main tbody a").first().click();
-    await page.getByLabel("Reason").fill("The account exists now.");
+    const reason = page.getByLabel("Reason");
+    // For up to two seconds after a failure, the page asks to be loaded again.
+    await until(async () => (await page.reload()) !== null && (await reason.isVisible()), Boolean);
+    await reason.fill("The account exists now.");
     const decided = page.waitForResponse((response) => response.request().method() === "POST");
     await page.getByRole("button", { name: "Retry" }).click();
     assert.equal((await decided).status(), 303);
