@@ -78,12 +78,14 @@ export const stuckChecks = {
     // The finding consumer-failing says more about these.
     const failing = consumers.filter(({ state }) => state === "failing").map(({ consumer }) => consumer);
     const rows = withoutCause(stuck, "attempt").filter(({ consumer = "" }) => !failing.includes(consumer));
+    // A message that another transaction holds stays ready.
+    const state = busyIn(rows) === "" ? " --state scheduled" : "";
     return ifAny(partsOf(rows), (list) => ({
       problem: `Attempts keep failing: ${list}.`,
       why:
         "They are tried again by themselves. Later ones with the same key wait behind them." + busyIn(rows),
       fix: "Remove the cause. The console's page Problems shows the errors. A message that blocks its lane is listed only there:",
-      commands: ["inbox console", ...waitingCommands(rows, " --state scheduled")],
+      commands: ["inbox console", ...waitingCommands(rows, state)],
     }));
   },
 

@@ -56,7 +56,9 @@ async function record(
 ): Promise<void> {
   const { store, name, settings } = context;
   try {
-    const holder = error instanceof KeyHeld ? await describeHolder(context, item) : "";
+    // Whoever has held a claim for long has its key too. A caller's first copy is recorded at once, and may only have overlapped.
+    const isKeyHeld = error instanceof KeyHeld || (!isAwaited && item.message.key !== undefined);
+    const holder = isKeyHeld ? await describeHolder(context, item) : "";
     const attempt = { ...item, code: "busy", error: error.message + holder };
     if (holder !== "")
       settings.log.repeated("warn", "key held", `Message ${showValue(item.id)} is waiting. ${attempt.error}`);

@@ -41,7 +41,7 @@ async function freeze(t: TestContext, { pool, schema, inbox }: TestInbox, keys: 
   let released: Promise<void> | undefined;
   const release = () => (released ??= client.query("commit").then(() => client.release()));
   onTestEnd(t, release);
-  return { pid: (rows[0] as { pid: number }).pid, release };
+  return { pid: (rows[0] as { pid: number }).pid, client, release };
 }
 
 type Send = (id: string, key: string) => Promise<unknown>;
@@ -190,6 +190,24 @@ for (const name of [...Object.keys(paths), "work"])
     await until(async () => (await admin.stuck()).length === 0);
     await worker?.stop();
   });
+
+test("a stored message that a frozen process has in hand is stuck, with that session and a command that lists it", async (t) => {
+  const kit = await testInbox(t);
+  const admin = createAdmin({ store: kit.store });
+  await kit.inbox.accept(keyed("stored", "k"));
+  const frozen = await freeze(t, kit, ["k"]);
+  await frozen.client.query("select from waiting for update");
+  const worker = (await replica(t, kit)).inbox.work(nothing);
+  t.after(() => worker.stop());
+  await until(async () => (await kit.pool.query("select from attempt")).rowCount);
+  await kit.pool.query("update attempt set at = at - interval '2 minutes'");
+  const problem = stuckChecks["keeps-failing"]({ stuck: await admin.stuck(), consumers: [] });
+  assert.match(problem?.why ?? "", new RegExp(`holds the claim.*pid ${frozen.pid} holds the key`));
+  assert.deepEqual(problem?.commands, ["inbox console", `inbox waiting --consumer ${kit.inbox.consumer}`]);
+  await frozen.release();
+  await until(async () => (await admin.stuck()).length === 0);
+  await worker.stop();
+});
 
 test("a message whose caller got busy waits for its sender until it is applied", async (t) => {
   const kit = await testInbox(t, { handlerTimeoutMs: 200, retry: { maxAttempts: 1 } });
