@@ -190,7 +190,7 @@ function ofProblem(
     consumer === undefined ? `effects for ${showValue(destination)}` : `messages of ${showValue(consumer)}`;
   return findingOf(store, "quarantine-open", {
     problem: `There are new ${what} in quarantine: ${code} (${count} so far).`,
-    why: "They could not be processed, and are not tried again by themselves. Later ones with the same key wait behind them.",
+    why: "They could not be processed, and are not tried again by themselves. Later ones with the same key may wait behind them.",
     fix: "See the error of the first one, and how many there are. Then retry, repair or discard them:",
     commands: [`inbox quarantine show ${sample}`, "inbox quarantine list --groups"],
     about: [`${what} ${group ?? code}`],
