@@ -168,7 +168,8 @@ function failuresAmongSuccesses(
     const name = effectName(effect);
     if (status === 200) failedSinceSuccess.clear();
     if (status === 200 || status === 429 || status === 0 || failedSinceSuccess.has(name)) continue;
-    if (failedSinceSuccess.add(name).size < 5)
+    // An answer that looks like an outage uses an attempt only right after a success (docs/limits.md).
+    if (failedSinceSuccess.add(name).size <= (status === 403 || status === 502 ? 1 : 4))
       failures.set(name, { effect, count: (failures.get(name)?.count ?? 0) + 1 });
   }
   return failures;

@@ -187,6 +187,12 @@ const faults: readonly (readonly [promise: string, how: string, Change])[] = [
       Array.from({ length: 7 }, () => journal.calls.push(callOf("m2", 300, 500), callOf("m1", 300))),
   ],
   [
+    "an effect that fails while others succeed uses up its attempts",
+    "it gets 403 seven times, each right after a success",
+    ({ journal }) =>
+      Array.from({ length: 7 }, () => journal.calls.push(callOf("m2", 300, 403), callOf("m1", 300))),
+  ],
+  [
     "no attempt begins after maxElapsedMs or the lifetime",
     "three do",
     ({ journal, setup }) => [
