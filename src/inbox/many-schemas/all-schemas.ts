@@ -80,7 +80,14 @@ export class AllSchemas implements Worker {
     const context = { ...run.context, settings, payloadSchema: undefined };
     const options = { ...run.options, listen: false };
     // Only messages without a schema come here, so their failures say nothing about the deployment, and always count.
-    const home = createWorker({ ...run, context, options, handler: this.#stray, isEnding: () => true });
+    const home = createWorker({
+      ...run,
+      context,
+      options,
+      handler: this.#stray,
+      isEnding: () => true,
+      passesOn: true,
+    });
     this.#home = home;
     this.stopping = this.#home.stopping;
     // All schemas listen, so more than ten listeners are not a leak.
@@ -251,8 +258,10 @@ export class AllSchemas implements Worker {
   async #handOver(schema: string, message: Message): Promise<boolean> {
     const { handler } = this.#shared.run;
     const source = sourceOfTaken.get(message) ?? this.context.source;
+    // A process may have died with it. The worker of its schema finds that out, as for a redelivery.
+    const origin = { handler, source, suspect: true };
     const { settle } = await new Promise<Processed>((onSettled) =>
-      this.#of(schema).submit(newItem(this.context, message, { handler, source, onSettled })),
+      this.#of(schema).submit(newItem(this.context, message, { ...origin, onSettled })),
     );
     return settle === "ack";
   }

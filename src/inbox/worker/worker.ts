@@ -3,6 +3,7 @@ import { hasCode, ignore, type InboxError } from "../../errors.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import type { Format } from "../../message/formats/format.ts";
 import { CrashGuard, largestGroup } from "../../queue/crash-guard.ts";
+import { createGate } from "../../queue/gate.ts";
 import type { ScheduledCall } from "../../queue/scheduled-call.ts";
 import { cuttableStore } from "../../store/cuttable-store.ts";
 import { ping } from "../../store/ping.ts";
@@ -32,6 +33,7 @@ import { createSourceAcceptor, type SourceAcceptor } from "./accept.ts";
 import { createStash } from "../failure/stash.ts";
 import type { LanePlan } from "./take-batch.ts";
 import type { Wakers } from "./wakers.ts";
+import { workLane } from "../attempt/work-lane.ts";
 import { runsInGroup, workGuarded } from "../crash/work-guarded.ts";
 import { notBegun } from "../run/acknowledgements.ts";
 import { settle } from "../settle.ts";
@@ -124,6 +126,8 @@ export interface WorkerParts {
   readonly onRetired?: (() => void) | undefined;
   /** Set for the worker of one of many schemas. It then has no timers, and looks for waiting messages only when it is woken. */
   readonly host?: Host | undefined;
+  /** Set if its handler only waits for the workers of other schemas. They need the guard's gate, so this worker must not hold it. */
+  readonly passesOn?: boolean | undefined;
 }
 
 /** What the worker of the schema `inbox` does for those of other schemas. */
@@ -157,6 +161,7 @@ export function createWorker({
   isEnding,
   givesBack = () => false,
   host,
+  passesOn = false,
   call,
   ...told
 }: WorkerParts): OneWorker {
@@ -201,7 +206,7 @@ export function createWorker({
         settings.log.repeated("warn", "worker", `The worker's own row was not updated: ${errorToLog(error)}`);
       },
     });
-  const { gate } = guard;
+  const gate = passesOn ? createGate() : guard.gate;
   const inLane: LaneContext = {
     ...running,
     store: servers.forHandling(watch),
@@ -262,14 +267,20 @@ export function createWorker({
 
   function work(batch: Batch, lane: Lane): Promise<Batch | void> {
     return paused.length === 0 && !isPaused() && batch[0]!.pending === undefined
-      ? workGuarded(guard, inLane, { batch, lane })
+      ? workThrough(batch, lane)
       : workPausedOrStored(batch, lane);
+  }
+
+  function workThrough(batch: Batch, lane: Lane): Promise<Batch | void> {
+    return passesOn
+      ? gate.together(() => workLane(inLane, batch, lane))
+      : workGuarded(guard, inLane, { batch, lane });
   }
 
   async function workPausedOrStored(batch: Batch, lane: Lane): Promise<Batch> {
     let left: Batch = [];
     if (paused.length === 0 && (!isPaused() || (await waitOutPause(batch))))
-      left = (await workGuarded(guard, inLane, { batch, lane })) ?? [];
+      left = (await workThrough(batch, lane)) ?? [];
     else paused.push(...batch.filter((item) => isOfSource(item) && item.processed === undefined));
     for (const item of batch) if (!left.includes(item)) feed.done(item);
     return left;

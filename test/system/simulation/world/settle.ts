@@ -54,7 +54,7 @@ export async function leftOver(world: World): Promise<Missing> {
       if (row !== undefined)
         return {
           id: row.messageId,
-          detail: `${row.messageId} still waits for ${row.consumer ?? row.destination}`,
+          detail: `${row.messageId} is still ${row.state} for ${row.consumer ?? row.destination} in ${schema}`,
         };
     }
   }
