@@ -62,11 +62,13 @@ with gone as (
            (select r.deleted_to from inbox.retention r where r.consumer = m.consumer and r.producer = m.producer),
            (select r.deleted_to from inbox.retention r where r.consumer = m.consumer and r.producer = ''))
      and not exists (select from inbox.quarantine q where q.digest = m.digest and q.status = 'open')
-  returning m.digest
+  returning m.digest, m.consumer
 ), responses as (
   delete from inbox.response r using gone where r.digest = gone.digest
 ), attempts as (
   delete from inbox.attempt a using gone where a.digest = gone.digest
+), uncounted as (
+  delete from inbox.attempt a using gone where a.queue = gone.consumer and a.awaited = gone.digest and a.digest is null
 )
 select count(*)::int as deleted from gone`;
 

@@ -57,6 +57,18 @@ test("deletes messages that were applied before the window, with their responses
   assert.equal((await cleanMessages(await cleanup())).deleted, 0);
 });
 
+test("a message whose id is deleted does not seem to wait for its sender again", async (t) => {
+  const { pool, fill, cleanup } = await cleanupCase(t);
+  await fill([{ id: "applied", at: hoursAgo(30) }]);
+  await pool.query(
+    `insert into attempt (awaited, queue, outcome, tenant, producer, message_id, code, error)
+     select one.digest, m.consumer, 'failed', m.tenant, m.producer, one.id, 'busy', ''
+       from message m, lateral (values (m.digest, 'applied'), (gen_random_uuid(), 'missing')) one (digest, id)`,
+  );
+  assert.equal((await cleanMessages(await cleanup())).deleted, 1);
+  assert.deepEqual((await pool.query("select message_id from attempt")).rows, [{ message_id: "missing" }]);
+});
+
 test("moves the horizon before it deletes, later by the skew of clocks", async (t) => {
   const { pool, fill, cleanup } = await cleanupCase(t);
   await fill(old(10));
