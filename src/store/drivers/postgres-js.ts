@@ -48,7 +48,7 @@ const undefinedValue =
 export function postgresJsDriver(sql: PostgresJsLike): Driver {
   checkOptions(sql.options);
   const open = openConnections();
-  const reserve = isVersion4(sql) ? () => sql.reserve() : reserveSurely(sql, open);
+  const reserve = isVersion4(sql) ? () => sql.reserve() : reserveSurely(sql, open, () => openOne(sql, open));
   let carefulUntil = 0;
   let warn: ((text: string) => void) | undefined;
   const seen: CaptureOptions["seen"] = { dateStyle: "", backends: new WeakMap() };
