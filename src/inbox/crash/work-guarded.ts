@@ -50,21 +50,28 @@ async function workWithCare(
     suspects = context.failures.ready(suspects);
     if (suspects.length === 0) return;
     try {
-      suspects = await guard.run(suspects, handlingOf(context));
+      const paused: Item[] = [];
+      suspects = await guard.run(suspects, handlingOf(context, paused));
+      if (paused.length > 0) return [...paused, ...suspects];
     } catch (error) {
       if (!(await context.waitForStore(error))) return failUncounted(context, suspects, error);
     }
   }
 }
 
-function handlingOf(context: LaneContext): SuspectHandling<Item> {
+/** `paused` gets the messages that did not begin, because the consumer was paused. */
+function handlingOf(context: LaneContext, paused: Item[]): SuspectHandling<Item> {
   return {
     async run(group, aside, unmark) {
       const inGroup: LaneContext = { ...context, alone: (work) => work(), aside };
-      if (context.sharing.wayFor(group)?.shared === true) await workLane(inGroup, group);
+      const unlessPaused = async (part: Batch): Promise<void> => {
+        if (paused.length > 0 || context.pause.isOn) paused.push(...part);
+        else await workLane(inGroup, part);
+      };
+      if (context.sharing.wayFor(group)?.shared === true) await unlessPaused(group);
       else {
         for (const item of group) {
-          await workLane(inGroup, [item]);
+          await unlessPaused([item]);
           // It may never be delivered again, so no later process would remove its mark.
           if (item !== group.at(-1) && item.processed?.settle === "ack") await unmark(item);
         }

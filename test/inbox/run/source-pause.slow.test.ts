@@ -75,3 +75,45 @@ test('with order "block", a source resumes although its message is behind a stor
   assert.deepEqual(told, ["pause", "release", "resume"]);
   assert.ok(!handled.includes("later"));
 });
+
+test("after crashes, a pause stops the redelivered messages that a lane has taken, and gives them back in order", async (t) => {
+  const { inbox, store, pool } = await testInbox(t, { consumer: "crashing" });
+  await pool.query(
+    `insert into worker (id, queue, lease_until, careful)
+     values (gen_random_uuid(), 'crashing', now() - interval '1 second', true)`,
+  );
+  const ids = Array.from({ length: 15 }, (_, index) => `m${index}`);
+  const deliveries = ids.map((id) => ({
+    received: createMessage(message(id, { key: "k" })),
+    redelivered: true,
+  }));
+  const told: string[] = [];
+  const handled: string[] = [];
+  const source: Source = {
+    name: "memory",
+    start: async (intake: Intake) => void intake.deliver(deliveries),
+    async settle(settlements) {
+      for (const [delivery, { kind }] of settlements)
+        told.push(`${kind} ${ids[deliveries.findIndex((one) => one === delivery)]}`);
+    },
+    pause: async () => undefined,
+    resume: async () => undefined,
+    stop: async () => undefined,
+    close: async () => undefined,
+  };
+  const mayGoOn = gate();
+  const run = inbox.run(source, async ({ id }) => {
+    if (handled.push(id) === 3) await mayGoOn.opened;
+  });
+  onTestEnd(t, async () => void (await run.stop()));
+  await until(() => handled.length === 3);
+  await createAdmin({ store }).pause("crashing", who);
+  await until(async () => (await run.health()).paused);
+  mayGoOn.open();
+  await until(() => told.length === ids.length);
+  assert.deepEqual(handled, ids.slice(0, 3));
+  assert.deepEqual(
+    told,
+    ids.map((id, index) => `${index < 3 ? "ack" : "release"} ${id}`),
+  );
+});
