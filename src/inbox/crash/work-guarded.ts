@@ -22,7 +22,11 @@ export const runsInGroup = (guard: CrashGuard, item: Item): boolean =>
 export const workGuarded = (guard: CrashGuard, context: LaneContext, taken: Taken): Promise<Batch | void> =>
   needsCare(guard, taken.batch[0]!)
     ? workWithCare(guard, context, taken)
-    : guard.gate.together(() => workLane(context, taken.batch, taken.lane));
+    : guard.gate.together(() => unlessPaused(context, taken));
+
+/** A pause may have begun during the wait at the gate. The messages then go back to the lanes. */
+const unlessPaused = (context: LaneContext, { batch, lane }: Taken): Promise<Batch> =>
+  context.pause.isOn ? Promise.resolve(batch) : workLane(context, batch, lane);
 
 interface Taken {
   readonly batch: Batch;
@@ -38,7 +42,7 @@ async function workWithCare(
   const fromQueue = batch[0]?.pending !== undefined;
   while (!guard.suspectsKill) {
     try {
-      return await guard.runTogether(() => workLane(context, batch, lane));
+      return await guard.runTogether(() => unlessPaused(context, { batch, lane }));
     } catch (error) {
       if (!(await context.waitForStore(error))) return failUncounted(context, batch, error);
     }
@@ -64,14 +68,14 @@ function handlingOf(context: LaneContext, paused: Item[]): SuspectHandling<Item>
   return {
     async run(group, aside, unmark) {
       const inGroup: LaneContext = { ...context, alone: (work) => work(), aside };
-      const unlessPaused = async (part: Batch): Promise<void> => {
+      const runPart = async (part: Batch): Promise<void> => {
         if (paused.length > 0 || context.pause.isOn) paused.push(...part);
         else await workLane(inGroup, part);
       };
-      if (context.sharing.wayFor(group)?.shared === true) await unlessPaused(group);
+      if (context.sharing.wayFor(group)?.shared === true) await runPart(group);
       else {
         for (const item of group) {
-          await unlessPaused([item]);
+          await runPart([item]);
           // It may never be delivered again, so no later process would remove its mark.
           if (item !== group.at(-1) && item.processed?.settle === "ack") await unmark(item);
         }

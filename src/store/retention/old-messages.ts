@@ -51,7 +51,8 @@ select l.first_page::float8 as page
 
 /**
  * By a scan of some pages, because every claim would have to write an index on the time. Responses and failed attempts go by their
- * indexes. Stored messages stay, and so does an applied one that is in conflict with a quarantined one.
+ * indexes, and uncounted attempts by a scan of attempt_awaited.
+ * Stored messages stay, and so does an applied one that is in conflict with a quarantined one.
  */
 const deleteSql = `
 with gone as (

@@ -89,12 +89,13 @@ test("after crashes, a pause stops the redelivered messages that a lane has take
   }));
   const told: string[] = [];
   const handled: string[] = [];
+  let intake: Intake | undefined;
   const source: Source = {
     name: "memory",
-    start: async (intake: Intake) => void intake.deliver(deliveries),
+    start: async (given) => void (intake = given).deliver(deliveries),
     async settle(settlements) {
       for (const [delivery, { kind }] of settlements)
-        told.push(`${kind} ${ids[deliveries.findIndex((one) => one === delivery)]}`);
+        told.push(`${kind} ${ids[deliveries.findIndex((one) => one === delivery)] ?? "new"}`);
     },
     pause: async () => undefined,
     resume: async () => undefined,
@@ -107,13 +108,15 @@ test("after crashes, a pause stops the redelivered messages that a lane has take
   });
   onTestEnd(t, async () => void (await run.stop()));
   await until(() => handled.length === 3);
+  // Another lane takes it, and waits for the group.
+  await intake!.deliver([{ received: createMessage(message("new", { key: "other" })), redelivered: false }]);
   await createAdmin({ store }).pause("crashing", who);
   await until(async () => (await run.health()).paused);
   mayGoOn.open();
-  await until(() => told.length === ids.length);
+  await until(() => told.length === ids.length + 1);
   assert.deepEqual(handled, ids.slice(0, 3));
   assert.deepEqual(
-    told,
+    told.filter((one) => one !== "release new"),
     ids.map((id, index) => `${index < 3 ? "ack" : "release"} ${id}`),
   );
 });
