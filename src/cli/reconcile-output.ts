@@ -2,7 +2,7 @@ import { printable } from "../message/show-value.ts";
 import type { Difference } from "../operate/reconcile/difference.ts";
 import type { ReconcileReport } from "../operate/reconcile/reconcile.ts";
 import type { Io } from "./io.ts";
-import { counted, countsOf, tableOfRows } from "./table.ts";
+import { counted, countsOf, tableOfRows, tenantCell } from "./table.ts";
 
 /** Prints differences: each one at once with JSON, otherwise in a table before the report. */
 export interface Printer {
@@ -37,13 +37,14 @@ export function createPrinter(io: Io, json: boolean, limit: number | undefined):
 export const needsAttention = ({ differences: d }: ReconcileReport): boolean =>
   d.missing + d.extra + d.conflicting + d.quarantined + d.unaccounted > 0;
 
-const cells = ({ kind, producer, id, sentAt, appliedAt, entry }: Difference) => ({
-  "": kind,
-  producer,
-  "message id": id,
-  sent: sentAt,
-  applied: appliedAt,
-  entry,
+const cells = (row: Difference, all: readonly Difference[]) => ({
+  "": row.kind,
+  ...tenantCell(row, all),
+  producer: row.producer,
+  "message id": row.id,
+  sent: row.sentAt,
+  applied: row.appliedAt,
+  entry: row.entry,
 });
 
 function summaryOf(report: ReconcileReport): readonly string[] {

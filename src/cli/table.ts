@@ -20,7 +20,7 @@ export interface RowsOutput<Row> {
   /** Said if there are no rows. */
   readonly none: string;
   /** What the table shows of a row, by the names of its columns. */
-  readonly cells: (row: Row) => Readonly<Record<string, Value>>;
+  readonly cells: (row: Row, all: readonly Row[]) => Readonly<Record<string, Value>>;
 }
 
 /** Prints rows: as JSON, one on each line, or in a table. */
@@ -29,6 +29,13 @@ export function printRows<Row>(io: Io, rows: readonly Row[], { json, none, cells
   else if (json) for (const row of rows) io.print(JSON.stringify(row));
   else io.print(tableOfRows(rows, cells));
 }
+
+/** The cell `tenant`, if any of the rows has a tenant. Without it, the messages of two tenants with one id would look alike. */
+export const tenantCell = <Row extends { readonly tenant: string | undefined }>(
+  { tenant }: Row,
+  rows: readonly Row[],
+): { readonly tenant?: string | undefined } =>
+  rows.some((row) => Boolean(row.tenant)) ? { tenant: tenant || undefined } : {};
 
 /** A table with a column for each cell of a row. The last column may be long. */
 export const tableOfRows = <Row>(rows: readonly Row[], cells: RowsOutput<Row>["cells"]): string =>
@@ -65,7 +72,7 @@ export const plainTable = <Row>(rows: readonly Row[], cells: RowsOutput<Row>["ce
 
 /** The names of the columns, and the texts of the rows. */
 function textsOf<Row>(rows: readonly Row[], cells: RowsOutput<Row>["cells"]): [Cells, readonly Cells[]] {
-  const shown = rows.map((row) => Object.entries(cells(row)));
+  const shown = rows.map((row) => Object.entries(cells(row, rows)));
   const head = shown[0]?.map(([name]) => name) ?? [];
   return [
     head,

@@ -9,6 +9,14 @@ import { runInbox } from "./run-inbox.ts";
 
 const why = ["--why", "the account is there now"];
 
+test("list names the tenant if an entry has one", async (t) => {
+  const { store, inbox } = await testDesk(t);
+  await put(store, "1");
+  assert.doesNotMatch((await inbox("quarantine", "list")).stdout, /tenant/);
+  for (const tenant of ["acme", "bolt"]) await put(store, "1", { tenant });
+  assert.match((await inbox("quarantine", "list")).stdout, /bolt +│ shop +│ 1 [^]*acme +│ shop +│ 1 /);
+});
+
 test("list shows open entries, as a table or as JSON, page by page, and filters them", async (t) => {
   const { store, inbox } = await testDesk(t);
   const empty = await inbox("quarantine", "list");

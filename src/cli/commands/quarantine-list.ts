@@ -7,7 +7,7 @@ import { storeCommand, withStore, type StoreOptions } from "../command.ts";
 import type { Io } from "../io.ts";
 import { wholeNumber } from "../options.ts";
 import { addFilter, allEntries, filterOf } from "../quarantine-filter.ts";
-import { counted, printRows, queueName, tableWithTexts } from "../table.ts";
+import { counted, printRows, queueName, tableWithTexts, tenantCell } from "../table.ts";
 import { exportedEvent } from "../../message/formats/exported.ts";
 
 interface Options extends QuarantineFilter, StoreOptions {
@@ -88,11 +88,12 @@ async function printBodies(io: Io, admin: Admin, filter: QuarantineFilter): Prom
   if (left > 0) io.say(`${counted(left, "entry", "entries")} without an id or a payload left out.`);
 }
 
-export const entryCells = (row: QuarantineRow) => ({
+export const entryCells = (row: QuarantineRow, all: readonly QuarantineRow[]) => ({
   id: row.id,
   status: row.status,
   "last failed": row.lastFailedAt,
   queue: queueName(row),
+  ...tenantCell(row, all),
   producer: row.producer,
   "message id": row.messageId,
   code: row.code,

@@ -9,6 +9,17 @@ import { onTestEnd } from "../../support/cleanup.ts";
 import { testDatabase } from "../../support/postgres.ts";
 import { hoursAgo, ledgerCase } from "./ledger-case.ts";
 
+test("inbox reconcile says whose message is missing", async (t) => {
+  const { url, schema } = await ledgerCase(t);
+  const directory = await mkdtemp(join(tmpdir(), "inbox-list-"));
+  onTestEnd(t, () => rm(directory, { recursive: true }));
+  const file = join(directory, "sent.txt");
+  await writeFile(file, '{"id":"a","tenant":"acme"}\n{"id":"a","tenant":"bolt"}\n');
+  const args = ["--consumer", "accounting", "--producer", "payments", "--schema", schema, "--file", file];
+  const { stdout } = await runHere(["reconcile", ...args], { env: { DATABASE_URL: url } });
+  for (const tenant of ["acme", "bolt"]) assert.match(stdout, new RegExp(`missing +│ ${tenant} +│ payments`));
+});
+
 test("inbox reconcile tells what is missing and extra, for people and as JSON, and ends with 3", async (t) => {
   const { url, schema, fill } = await ledgerCase(t);
   await fill([{ id: "a" }, { id: "unsent\u001b[2J" }]);
