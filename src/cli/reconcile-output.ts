@@ -2,7 +2,7 @@ import { printable } from "../message/show-value.ts";
 import type { Difference } from "../operate/reconcile/difference.ts";
 import type { ReconcileReport } from "../operate/reconcile/reconcile.ts";
 import type { Io } from "./io.ts";
-import { counted, countsOf, tableOfRows, tenantCell } from "./table.ts";
+import { counted, countsOf, tableOfRows, withTenant } from "./table.ts";
 
 /** Prints differences: each one at once with JSON, otherwise in a table before the report. */
 export interface Printer {
@@ -24,7 +24,7 @@ export function createPrinter(io: Io, json: boolean, limit: number | undefined):
     report(report) {
       if (json) io.print(JSON.stringify({ kind: "report", ...report }));
       else {
-        if (kept.length > 0) io.print(tableOfRows(kept, cells));
+        if (kept.length > 0) io.print(tableOfRows(kept, withTenant(kept, cells)));
         io.print(summaryOf(report).join("\n"));
       }
       if (told > most)
@@ -37,14 +37,13 @@ export function createPrinter(io: Io, json: boolean, limit: number | undefined):
 export const needsAttention = ({ differences: d }: ReconcileReport): boolean =>
   d.missing + d.extra + d.conflicting + d.quarantined + d.unaccounted > 0;
 
-const cells = (row: Difference, all: readonly Difference[]) => ({
-  "": row.kind,
-  ...tenantCell(row, all),
-  producer: row.producer,
-  "message id": row.id,
-  sent: row.sentAt,
-  applied: row.appliedAt,
-  entry: row.entry,
+const cells = ({ kind, producer, id, sentAt, appliedAt, entry }: Difference) => ({
+  "": kind,
+  producer,
+  "message id": id,
+  sent: sentAt,
+  applied: appliedAt,
+  entry,
 });
 
 function summaryOf(report: ReconcileReport): readonly string[] {

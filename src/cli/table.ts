@@ -20,7 +20,7 @@ export interface RowsOutput<Row> {
   /** Said if there are no rows. */
   readonly none: string;
   /** What the table shows of a row, by the names of its columns. */
-  readonly cells: (row: Row, all: readonly Row[]) => Readonly<Record<string, Value>>;
+  readonly cells: (row: Row) => Readonly<Record<string, Value>>;
 }
 
 /** Prints rows: as JSON, one on each line, or in a table. */
@@ -30,12 +30,18 @@ export function printRows<Row>(io: Io, rows: readonly Row[], { json, none, cells
   else io.print(tableOfRows(rows, cells));
 }
 
-/** The cell `tenant`, if any of the rows has a tenant. Without it, the messages of two tenants with one id would look alike. */
-export const tenantCell = <Row extends { readonly tenant: string | undefined }>(
-  { tenant }: Row,
+/** Adds the column `tenant` before `producer`, if any of the rows has a tenant. Otherwise the messages of two tenants with one id would look alike. */
+export function withTenant<Row extends { readonly tenant: string | undefined }>(
   rows: readonly Row[],
-): { readonly tenant?: string | undefined } =>
-  rows.some((row) => Boolean(row.tenant)) ? { tenant: tenant || undefined } : {};
+  cells: RowsOutput<Row>["cells"],
+): RowsOutput<Row>["cells"] {
+  if (!rows.some(({ tenant }) => Boolean(tenant))) return cells;
+  return (row) => {
+    const all = Object.entries(cells(row));
+    const at = all.findIndex(([name]) => name === "producer");
+    return Object.fromEntries(all.toSpliced(at, 0, ["tenant", row.tenant || undefined]));
+  };
+}
 
 /** A table with a column for each cell of a row. The last column may be long. */
 export const tableOfRows = <Row>(rows: readonly Row[], cells: RowsOutput<Row>["cells"]): string =>
@@ -72,7 +78,7 @@ export const plainTable = <Row>(rows: readonly Row[], cells: RowsOutput<Row>["ce
 
 /** The names of the columns, and the texts of the rows. */
 function textsOf<Row>(rows: readonly Row[], cells: RowsOutput<Row>["cells"]): [Cells, readonly Cells[]] {
-  const shown = rows.map((row) => Object.entries(cells(row, rows)));
+  const shown = rows.map((row) => Object.entries(cells(row)));
   const head = shown[0]?.map(([name]) => name) ?? [];
   return [
     head,

@@ -9,7 +9,7 @@ import type { Io } from "../io.ts";
 import { wholeNumber } from "../options.ts";
 import { addFilter, filterOf } from "../quarantine-filter.ts";
 import { onStopSignals } from "../stop-signals.ts";
-import { counted, printRows, tableWithTexts } from "../table.ts";
+import { counted, printRows, tableWithTexts, withTenant } from "../table.ts";
 import { entryCells, groupCells } from "./quarantine-list.ts";
 
 interface Options extends QuarantineFilter, DecisionOptions {
@@ -90,7 +90,7 @@ async function previewEach({ io, admin, options: { json } }: Work, ids: readonly
       continue;
     }
     const { body: _, repaired: __, ...row } = entry;
-    printRows(io, [row], { json, none: "", cells: entryCells });
+    printRows(io, [row], { json, none: "", cells: withTenant([row], entryCells) });
   }
 }
 

@@ -7,7 +7,7 @@ import { storeCommand, withStore, type StoreOptions } from "../command.ts";
 import type { Io } from "../io.ts";
 import { wholeNumber } from "../options.ts";
 import { addFilter, allEntries, filterOf } from "../quarantine-filter.ts";
-import { counted, printRows, queueName, tableWithTexts, tenantCell } from "../table.ts";
+import { counted, printRows, queueName, tableWithTexts, withTenant } from "../table.ts";
 import { exportedEvent } from "../../message/formats/exported.ts";
 
 interface Options extends QuarantineFilter, StoreOptions {
@@ -57,7 +57,7 @@ export const quarantineListCommand = (io: Io): Command =>
         }
         const rows = await admin.listQuarantine({ ...filter, limit, after });
         const withOldName = rows.map((row) => ({ ...row, againOf: row.previousId }));
-        printRows(io, withOldName, { ...output, cells: entryCells });
+        printRows(io, withOldName, { ...output, cells: withTenant(withOldName, entryCells) });
         if (rows.length === limit) io.say(`There may be more: --after ${rows.at(-1)?.id}`);
       }),
     );
@@ -88,12 +88,11 @@ async function printBodies(io: Io, admin: Admin, filter: QuarantineFilter): Prom
   if (left > 0) io.say(`${counted(left, "entry", "entries")} without an id or a payload left out.`);
 }
 
-export const entryCells = (row: QuarantineRow, all: readonly QuarantineRow[]) => ({
+export const entryCells = (row: QuarantineRow) => ({
   id: row.id,
   status: row.status,
   "last failed": row.lastFailedAt,
   queue: queueName(row),
-  ...tenantCell(row, all),
   producer: row.producer,
   "message id": row.messageId,
   code: row.code,
