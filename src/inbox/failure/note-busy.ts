@@ -56,7 +56,7 @@ async function record(
 ): Promise<void> {
   const { store, name, settings } = context;
   try {
-    // Whoever has held a claim for long has its key too. A caller's first copy is recorded at once, and may only have overlapped.
+    // A transaction that holds a claim for long holds the key too. A caller's busy copy is recorded at once, when the claim may be new.
     const isKeyHeld = error instanceof KeyHeld || (!isAwaited && item.message.key !== undefined);
     const holder = isKeyHeld ? await describeHolder(context, item) : "";
     const attempt = { ...item, code: "busy", error: error.message + holder };
