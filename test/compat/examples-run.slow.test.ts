@@ -118,7 +118,7 @@ interface World {
 
 async function run(
   t: TestContext,
-  { name, text, program, prints, applies }: Example,
+  { name, text, program, prints, applies, after }: Example,
   world: World,
 ): Promise<void> {
   const { pool } = world;
@@ -139,6 +139,8 @@ async function run(
   const failing = loading.then(() => new Promise(ignore));
   failing.catch(ignore);
   if (text.includes("SIGTERM")) {
+    // The test's request does not pass the example's server, so the shutdown would not wait for it.
+    if (after !== undefined) await loading;
     await Promise.race([failing, until(() => signalled().length)]);
     if (/inbox\.(run|work)\(/.test(text)) await Promise.race([failing, paid(pool)]);
     for (const listener of signalled()) await (listener as () => unknown)();
