@@ -7,7 +7,7 @@ import { destinationNames } from "./protocol.ts";
 import type { Stage } from "./stage.ts";
 import type { Journal } from "./world/journal.ts";
 import { decide } from "./world/operator.ts";
-import { sendSound } from "./world/producer.ts";
+import { sendOfOneKey, sendSound } from "./world/producer.ts";
 import { leftOver, settle, waitingIds } from "./world/settle.ts";
 import { actions, deploy, setBroken, setPause } from "./world/steps.ts";
 import { GaveUp, World } from "./world/world.ts";
@@ -46,6 +46,11 @@ async function playAndCheck(plan: Plan, stage: Stage): Promise<Journal> {
 async function play(world: World): Promise<void> {
   const { journal, plan } = world;
   await world.open();
+  // A new process puts these into one transaction, and the first one's callback leaves the others for the next.
+  if (plan.setup.transactions === "shared" && plan.setup.callbacks)
+    await sendOfOneKey(world, seededRandom(plan.seed), 24);
+  world.fleet.start();
+  await world.ready();
   for (const { number, kind, seed } of plan.steps) {
     const random = seededRandom(seed);
     const line = journal.note(`${number}. ${kind}`);

@@ -75,6 +75,16 @@ export async function sendAlike(
   return messages;
 }
 
+/** Sends sound messages to the queue `orders` that all have one new key. */
+export function sendOfOneKey(world: World, random: Random, count: number): Promise<void> {
+  const bodyOf = (): Body => newBody(world, random, sound("orders"));
+  const { key, tenant } = bodyOf();
+  return transmitAll(
+    world,
+    Array.from({ length: count }, () => record(world, "orders", "original", { ...bodyOf(), key, tenant })),
+  );
+}
+
 /** Sends a new message for each key that has one in flight. If ways share their keys, it may take another way. */
 export async function sendFollowers(world: World, random: Random): Promise<Sent[]> {
   const { journal, setup } = world;

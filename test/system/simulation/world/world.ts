@@ -85,6 +85,7 @@ export class World {
     });
   }
 
+  /** Creates the schemas and the queues. It starts no process. */
   async open(): Promise<void> {
     const { setup } = this;
     this.release = await this.stage.release(setup.from ?? this.plan.release);
@@ -98,8 +99,6 @@ export class World {
     const queued = setup.ways.filter((way) => way === "orders" || way === "refunds");
     for (const way of setup.archive ? [...queued, "archive"] : queued)
       this.queues[way] = await this.createQueue();
-    this.fleet.start();
-    await this.ready();
   }
 
   async createQueue(): Promise<string> {
