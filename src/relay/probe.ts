@@ -1,6 +1,7 @@
 import type { TakenMessage } from "../store/queue/take.ts";
 import { orderOf } from "./effect.ts";
 import type { EffectsInHand } from "./effects-in-hand.ts";
+import { failuresOf } from "./least-failed.ts";
 import { isFresh, type Pause } from "./pause.ts";
 import { postponed } from "./verdict.ts";
 
@@ -43,5 +44,3 @@ function probesOf(oldestFirst: readonly TakenMessage[], most: number): readonly 
   if (fresh.length > 0) return fresh.slice(-most);
   return oldestFirst.toSorted((a, b) => failuresOf(a) - failuresOf(b)).slice(0, 1);
 }
-
-const failuresOf = ({ attempts, deferrals }: TakenMessage): number => attempts + deferrals;

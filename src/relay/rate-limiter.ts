@@ -1,11 +1,12 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { ration, type Rate, type Ration } from "../store/effects/ration.ts";
-import { advanceLines, holdBack } from "../store/effects/tenant-lines.ts";
+import { advanceLeastFailed, advanceLines, holdBack } from "../store/effects/tenant-lines.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
 import { groupBy } from "../util/group-by.ts";
 import { Permits } from "../util/permits.ts";
 import { Wake } from "../util/wake.ts";
 import type { DestinationHealth } from "./destination-health.ts";
+import { failuresOf, leastFailedFirst } from "./least-failed.ts";
 import type { RelayContext } from "./relay-context.ts";
 
 export interface RateLimiterParts {
@@ -38,6 +39,9 @@ const mostAsks = 3;
 /**
  * Keeps the calls of one destination within its rate limit. The database counts for all relays, and is asked right before each call.
  * The calls that wait share one statement.
+ *
+ * Half of the turns go to the oldest effects, and half to those that have failed least often. So neither retries nor a backlog can
+ * use up the whole limit. A coin decides, because relays and scheduled calls share no memory.
  */
 export class RateLimiter {
   readonly #parts: RateLimiterParts;
@@ -45,6 +49,8 @@ export class RateLimiter {
   readonly #stopped = new Wake();
   /** Tenants that are over their limit and whose effects are not in line yet, with their next turn. Times by `performance.now()`. */
   readonly #over = new Map<string, number>();
+  /** Tenants that have asked for a retry since the lines were last tended. */
+  readonly #retrying = new Set<string>();
   #requests: Request[] = [];
   /** Calls that are not answered yet. */
   #waiting = 0;
@@ -103,7 +109,7 @@ export class RateLimiter {
     return Math.max(0, Math.max(this.#fullUntil, this.#failedAt + awayMs) - performance.now());
   }
 
-  /** Runs `call` with those effects that may be sent now, perhaps none. It never gets an effect without the earlier ones of its tenant. */
+  /** Runs `call` with those effects that may be sent now, perhaps none. It never gets an effect without the earlier ones of its key. */
   async within<Result>(
     effects: readonly TakenMessage[],
     call: (allowed: readonly TakenMessage[]) => Promise<Result>,
@@ -137,6 +143,10 @@ export class RateLimiter {
     const count = Math.min(mostAsks * burstOf(rate.maxPerTenant), 1_000);
     const turnInMs = await advanceLines(context.store, destination, count);
     this.#turnAt = turnInMs === undefined ? undefined : performance.now() + turnInMs;
+    const tenants = [...this.#retrying];
+    this.#retrying.clear();
+    if (turnInMs !== undefined && tenants.length > 0)
+      await advanceLeastFailed(context.store, destination, { tenants, count });
   }
 
   /** From now on everything is allowed. For the test kit. */
@@ -169,7 +179,10 @@ export class RateLimiter {
     const { context, destination, rate } = this.#parts;
     const { store, home, watch } = context;
     const all = requests.flatMap(({ effects }) => effects);
-    const groups = [...groupBy(all, ({ tenant }) => (rate.maxPerTenant === undefined ? "" : tenant))];
+    const retries = all.filter((taken) => failuresOf(taken) > 0);
+    if (rate.maxPerTenant !== undefined) for (const { tenant } of retries) this.#retrying.add(tenant);
+    const inTurn = retries.length > 0 && Math.random() < 0.5 ? leastFailedFirst(all) : all;
+    const groups = [...groupBy(inTurn, ({ tenant }) => (rate.maxPerTenant === undefined ? "" : tenant))];
     const wanted = groups.map(([tenant, { length }]) => ({
       name: `${store.schema}/${tenant}`,
       count: length,

@@ -54,18 +54,18 @@ select t.tenant from tenants t where t.tenant is not null`;
  * By waiting_held. Effects in a leased slot cannot be taken, so those behind them go first. Each gets its own microsecond, which keeps
  * the order of a key. One that is overdue gets a new time, because the marks of its slot may have passed the old one.
  */
-const advanceSql = `
+const advanceSqlBy = (order: string): string => `
 with first as materialized (
   select f.position, f.due_at,
          greatest(f.turn_from, statement_timestamp())
            + row_number() over (partition by t.tenant order by f.position) * interval '1 microsecond' as turn
     from unnest($3::text::text[]) as t (tenant)
    cross join lateral (
-         select l.* from (select w.position, w.slot, w.due_at, w.turn_from from inbox.waiting w
+         select l.* from (select w.position, w.slot, w.due_at, w.turn_from, w.attempts + w.deferrals as failures from inbox.waiting w
                            where w.queue = $1::text and w.tenant = t.tenant and w.due_at = w.held_until
                            order by w.position limit $2::int + 1000) l
           where l.slot <> all (array(select s.slot from inbox.slot s where s.queue = $1::text and s.leased_until > statement_timestamp()))
-          order by l.position limit $2::int) f
+          order by ${order} limit $2::int) f
 ), free as materialized (
   select w.position from inbox.waiting w
    where w.position = any (array(select f.position from first f where abs(extract(epoch from f.due_at - f.turn)) > 1))
@@ -76,6 +76,8 @@ with first as materialized (
     from free join first on first.position = free.position where w.position = free.position
 )
 select coalesce(extract(epoch from min(first.turn) - statement_timestamp())::float8 * 1000, ${passedOverMs}) as "turnInMs" from first`;
+const advanceSql = advanceSqlBy("l.position");
+const advanceLeastFailedSql = advanceSqlBy("l.failures, l.position");
 
 /** Puts what these tenants could send now into their lines. `waitsMs`: by tenant, until its turn. Resolves with whether there may be more. */
 export async function holdBack(
@@ -106,4 +108,17 @@ export async function advanceLines(
   return onlyValue(
     queryByIndex(store, advanceSql, [queue, count, textArray(lines.map(({ tenant }) => tenant))]),
   );
+}
+
+/** Also makes those `count` effects of these tenants' lines due that have failed least often. It looks at the first thousand of a line. */
+export async function advanceLeastFailed(
+  store: StoreCore,
+  destination: string,
+  { tenants, count }: { readonly tenants: readonly string[]; readonly count: number },
+): Promise<void> {
+  await queryByIndex(store, advanceLeastFailedSql, [
+    destinationQueue(destination),
+    count,
+    textArray(tenants),
+  ]);
 }
