@@ -260,7 +260,7 @@ export function createWorker({
 
   function planFor(first: Item): LanePlan {
     const plan = context.sharing.planFor(first, share);
-    return runsInGroup(guard, first)
+    return !passesOn && runsInGroup(guard, first)
       ? { ...plan, size: Math.min(settings.maxBatch, Math.max(largestGroup, context.pace.fitting)) }
       : plan;
   }
