@@ -54,17 +54,19 @@ select t.tenant from tenants t where t.tenant is not null`;
  * By waiting_held. Effects in a leased slot cannot be taken, so those behind them go first. Each gets its own microsecond, which keeps
  * the order of a key. One that is overdue gets a new time, because the marks of its slot may have passed the old one.
  */
-const advanceSqlBy = (order: string): string => `
+const advanceSqlBy = (order: string, only = "true"): string => `
 with first as materialized (
   select f.position, f.due_at,
          greatest(f.turn_from, statement_timestamp())
            + row_number() over (partition by t.tenant order by f.position) * interval '1 microsecond' as turn
     from unnest($3::text::text[]) as t (tenant)
    cross join lateral (
-         select l.* from (select w.position, w.slot, w.due_at, w.turn_from, w.attempts + w.deferrals as failures from inbox.waiting w
+         select l.* from (select w.position, w.slot, w.due_at, w.turn_from, w.message_key, w.attempts + w.deferrals as failures
+                            from inbox.waiting w
                            where w.queue = $1::text and w.tenant = t.tenant and w.due_at = w.held_until
                            order by w.position limit $2::int + 1000) l
           where l.slot <> all (array(select s.slot from inbox.slot s where s.queue = $1::text and s.leased_until > statement_timestamp()))
+            and ${only}
           order by ${order} limit $2::int) f
 ), free as materialized (
   select w.position from inbox.waiting w
@@ -77,7 +79,11 @@ with first as materialized (
 )
 select coalesce(extract(epoch from min(first.turn) - statement_timestamp())::float8 * 1000, ${passedOverMs}) as "turnInMs" from first`;
 const advanceSql = advanceSqlBy("l.position");
-const advanceLeastFailedSql = advanceSqlBy("l.failures, l.position");
+/** The effects behind a failing one have not failed, but cannot be sent. */
+const isFirstOfKey = `not exists (
+  select from inbox.waiting e
+   where e.queue = $1::text and e.message_key = l.message_key and e.tenant = t.tenant and e.holds_key and e.position < l.position offset 0)`;
+const advanceLeastFailedSql = advanceSqlBy("l.failures, l.position", isFirstOfKey);
 
 /** Puts what these tenants could send now into their lines. `waitsMs`: by tenant, until its turn. Resolves with whether there may be more. */
 export async function holdBack(
