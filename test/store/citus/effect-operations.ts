@@ -1,7 +1,7 @@
 import { createOutbox } from "../../../src/outbox/outbox.ts";
 import { listScheduled } from "../../../src/store/effects/list-scheduled.ts";
 import { ration } from "../../../src/store/effects/ration.ts";
-import { advanceLines, holdBack } from "../../../src/store/effects/tenant-lines.ts";
+import { advanceLeastFailed, advanceLines, holdBack } from "../../../src/store/effects/tenant-lines.ts";
 import { countDelayed } from "../../../src/store/queue/list-waiting.ts";
 import { bundle, inTransaction as transactionOf } from "../../outbox/support.ts";
 import { effect, openDestination, settleEffects, takeEffects, until, verdict } from "../../relay/support.ts";
@@ -71,6 +71,7 @@ export const effectOperations: Operations = {
     const limit = { destination: "limited", rate: { max: 30, maxPerTenant: 10, perMs: 3_600_000 } };
     const allowed = async (name: string) => (await ration(store, limit, [{ name, count: 2 }]))[0]!.allowed;
     await holdBack(store, "limited", new Map([["a", 0]]));
+    await advanceLeastFailed(store, "limited", { tenants: ["a"], count: 1 });
     return [await allowed("a"), await allowed("b"), (await advanceLines(store, "limited", 1)) !== undefined];
   },
 };
