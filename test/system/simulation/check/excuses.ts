@@ -3,7 +3,7 @@
 import type { InboxError } from "transactional-inbox";
 import type { ReplayPolicy } from "transactional-inbox/replay";
 import { dayMs, type EffectBody } from "../protocol.ts";
-import type { Setup } from "../setup.ts";
+import { isCall, type Setup } from "../setup.ts";
 import type { Booking } from "../world/database.ts";
 import type { Answer, Member } from "../world/fleet.ts";
 import type { Call, Event, Journal, Sent } from "../world/journal.ts";
@@ -174,6 +174,18 @@ export function heldByOperator(
 /** A process learns of a pause late if it stands still, or has no database. */
 export const missedPause = (journal: Journal, process: number, from: number, to: number): Event[] =>
   between(journal, ["cut", "stall", "freeze"], [from, to], [process]);
+
+/** docs/pending.md: a call that was waiting for its key when a pause reached its process may still be handled. Returns what it waited for. */
+export function waitedForKey(
+  journal: Journal,
+  row: Booking,
+  reachedAt: number,
+  live: readonly Booking[],
+): Booking[] {
+  const { way = "", firstDeliveredAt = Infinity } = journal.original(row.id) ?? {};
+  if (!isCall(way) || firstDeliveredAt > reachedAt) return [];
+  return live.filter(({ key, at }) => key === row.key && at > firstDeliveredAt && at < row.at);
+}
 
 /** A run that cannot connect at its start ends its process. So does postgres.js, if it loses a connection that it is opening. */
 export const failedStart = (journal: Journal, { start, startedAt }: Member, failure: string): Event[] =>

@@ -15,6 +15,7 @@ import {
   oldRelease,
   redelivery,
   skippedCallback,
+  waitedForKey,
 } from "./excuses.ts";
 import { groupBy } from "./group-by.ts";
 import { isDone, type View } from "./view.ts";
@@ -181,10 +182,11 @@ function checkPauses({ setup, journal, pauses }: Evidence, live: readonly Bookin
   const begun = setup.form === "batch" ? groupBy(live, (row) => row.transaction).map(([row]) => row!) : live;
   for (const { begunAt, endedAt } of pauses) {
     const row = begun.find(
-      ({ at, process }) =>
-        at > begunAt + pauseReachMs &&
-        at < endedAt &&
-        missedPause(journal, process, begunAt, at).length === 0,
+      (one) =>
+        one.at > begunAt + pauseReachMs &&
+        one.at < endedAt &&
+        missedPause(journal, one.process, begunAt, one.at).length === 0 &&
+        waitedForKey(journal, one, begunAt + pauseReachMs, live).length === 0,
     );
     journal.expect(
       "a paused consumer applies nothing",
