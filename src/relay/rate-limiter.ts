@@ -6,7 +6,8 @@ import { groupBy } from "../util/group-by.ts";
 import { Permits } from "../util/permits.ts";
 import { Wake } from "../util/wake.ts";
 import type { DestinationHealth } from "./destination-health.ts";
-import { failuresOf, leastFailedFirst } from "./least-failed.ts";
+import { leastFailedFirst } from "./least-failed.ts";
+import { isFresh } from "./pause.ts";
 import type { RelayContext } from "./relay-context.ts";
 
 export interface RateLimiterParts {
@@ -179,7 +180,7 @@ export class RateLimiter {
     const { context, destination, rate } = this.#parts;
     const { store, home, watch } = context;
     const all = requests.flatMap(({ effects }) => effects);
-    const retries = all.filter((taken) => failuresOf(taken) > 0);
+    const retries = all.filter((taken) => !isFresh(taken));
     if (rate.maxPerTenant !== undefined) for (const { tenant } of retries) this.#retrying.add(tenant);
     const inTurn = retries.length > 0 && Math.random() < 0.5 ? leastFailedFirst(all) : all;
     const groups = [...groupBy(inTurn, ({ tenant }) => (rate.maxPerTenant === undefined ? "" : tenant))];
