@@ -60,27 +60,24 @@ for (const driver of ["pg", "postgres"] as const) {
 
 test("a hint is for its consumer and its schema alone", async (t) => {
   const { store, pool, schema } = await testInbox(t);
-  const others: string[] = [];
-  const another = postgres(pool, { schema: `${schema}x` });
-  const all = [
-    listen(store, "billing", () => others.push("another consumer")),
-    listen(another, "accounting", () => others.push("another schema")),
-  ];
-  onTestEnd(t, async () => all.forEach((hints) => hints.close()));
-  const hint = nextHint(t, (onHint) => listen(store, "accounting", onHint));
-  const ready = [hint(), sendHint(store, "accounting")];
-  await Promise.all(ready);
+  const channels = new Map([
+    [channelOf(schema, "accounting"), "its own"],
+    [channelOf(schema, "billing"), "another consumer"],
+    [channelOf(`${schema}x`, "accounting"), "another schema"],
+  ]);
+  assert.equal(channels.size, 3);
+  // One connection gets notifications in the order in which they were sent, so the mark comes last.
+  const client = await pool.connect();
+  onTestEnd(t, () => client.release(true));
+  const heardOn: unknown[] = [];
+  const mark = `${schema}_mark`;
+  client.on("notification", ({ channel }) => heardOn.push(channels.get(channel) ?? channel));
+  for (const channel of [...channels.keys(), mark]) await client.query(`listen "${channel}"`);
+  await sendHint(store, "accounting");
   await sendHint(store, "billing");
-  others.length = 0;
-  const first = hint();
-  await sendHint(store, "accounting");
-  await first;
-  // In the order in which they were sent: the others' would have come by now, but for their own beginnings.
-  const second = hint();
-  const before = others.length;
-  await sendHint(store, "accounting");
-  await second;
-  assert.equal(others.length, before);
+  await pool.query("select pg_notify($1, '')", [mark]);
+  await untilTrue(() => heardOn.includes(mark));
+  assert.deepEqual(heardOn, ["its own", "another consumer", mark]);
 });
 
 test("a listener whose connection is ended listens again, and looks at once for what it missed", async (t) => {
