@@ -36,8 +36,8 @@ async function hook(t: Scope): Promise<Hook> {
   return Object.assign(here, { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/` });
 }
 
-const moduleFor = (url: string): string => `
-export const relay = { workerLeaseMs: 1_500 };
+const moduleFor = (url: string, workerLeaseMs = 20_000): string => `
+export const relay = { workerLeaseMs: ${workerLeaseMs} };
 export const destinations = ({ store, pool }) => {
   if (typeof store.begin !== "function" || typeof pool.query !== "function") throw new Error("no context");
   return {
@@ -65,7 +65,8 @@ function startRelay(t: Scope, desk: TestDesk, config: string, ...args: readonly 
     ["relay", "--config", config, "--schema", desk.schema, "--json", ...args],
     { env: desk.env },
   );
-  const gone = once(child, "exit");
+  // After "exit" its last lines may still be on their way.
+  const gone = once(child, "close");
   const events: Record<string, unknown>[] = [];
   let stderr = "";
   createInterface({ input: child.stdout! }).on("line", (line) => {
@@ -107,7 +108,7 @@ test("--health tells whoever asks that effects fail, but not with which error", 
     () => healthAt(port),
     (health) => health.body.includes('"failed":1'),
   );
-  assert.match(relay.stderr(), /did not accept the effect "bad": refused/);
+  await until(relay.stderr, (text) => text.includes('did not accept the effect "bad": refused'));
   assert.ok(!body.includes("refused"), body);
 });
 
@@ -164,7 +165,6 @@ test("SIGTERM: what is in flight is waited for and recorded, the rest is given b
   there.hold = new Promise((resolve) => (open = resolve));
   // Two calls at a time, so that something is left.
   const slow = moduleFor(there.url)
-    .replace("workerLeaseMs: 1_500", "workerLeaseMs: 20_000")
     .replace("export const destinations", "const made")
     .concat("export const destinations = (context) => { const { there } = made(context); ")
     .concat(
@@ -224,7 +224,7 @@ test("SIGTERM while it starts ends it as soon as it has", async (t) => {
 test("SIGKILL of one of two relays at a time: everything arrives, under one id each", async (t) => {
   const desk = await testDesk(t);
   const { url, arrived } = await hook(t);
-  const config = desk.file("relay.mjs", moduleFor(url));
+  const config = desk.file("relay.mjs", moduleFor(url, 1_500));
   const relays = [startRelay(t, desk, config), startRelay(t, desk, config)];
   await Promise.all(relays.map((relay) => relay.event("started")));
   const count = 120;

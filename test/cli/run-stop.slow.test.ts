@@ -4,7 +4,7 @@ import { once } from "node:events";
 import test from "node:test";
 import { until } from "../support/wait.ts";
 import { ownServer } from "../support/postgres.ts";
-import { payments, runCase, summaryIn, type RunCase } from "./run-case.ts";
+import { payments, runCase, summaryIn, type Payment, type RunCase } from "./run-case.ts";
 import { finished } from "./run-inbox.ts";
 
 /** Resolves when the database shows that so many payments were applied. */
@@ -29,13 +29,22 @@ function said(child: ChildProcess, words: string): Promise<void> {
   });
 }
 
+/** Payments whose last `held` ones wait for `goOn`, so that the command cannot end before the test has interrupted it. */
+const withHeld = (count: number, held: number): Payment[] =>
+  payments(count).map((payment, i) => (i < count - held ? payment : { ...payment, kind: "held" }));
+
+const goOn = (run: RunCase): void => void run.file("go-on", []);
+
 test("SIGINT once finishes what is in hand, and the next run does the rest", async (t) => {
   const run = await runCase(t);
-  const path = run.file("orders.ndjson", payments(1_500));
+  const path = run.file("orders.ndjson", withHeld(1_500, 700));
   const child = run.spawn("slow", "--source", path);
   const result = finished(child);
   await applied(run, 50, child);
+  const stopping = said(child, "Once more");
   child.kill("SIGINT");
+  await stopping;
+  goOn(run);
   const { code, stdout, stderr } = await result;
   const summary = summaryIn(stdout);
   assert.equal(code, 0, stderr);
@@ -75,7 +84,7 @@ test("SIGINT twice stops at once with 130, and nothing is lost or doubled", asyn
 test("killed again and again at random, it applies every payment once", async (t) => {
   const run = await runCase(t);
   const count = 2_000;
-  const list = payments(count);
+  const list = withHeld(count, 1);
   const path = run.file("orders.ndjson", [...list, ...list.slice(0, 200)]);
   for (let kill = 1; kill <= 3; kill += 1) {
     const child = run.spawn("slow", "--source", path);
@@ -96,9 +105,12 @@ test("what was read from stdin and not applied before a stop is told, and fails"
   const child = run.spawn("slow", "--source", "-");
   const result = finished(child);
   child.stdin!.on("error", () => undefined);
-  for (const payment of payments(1_500)) child.stdin!.write(`${JSON.stringify(payment)}\n`);
+  for (const payment of withHeld(1_500, 700)) child.stdin!.write(`${JSON.stringify(payment)}\n`);
   await applied(run, 50, child);
+  const stopping = said(child, "Once more");
   child.kill("SIGTERM");
+  await stopping;
+  goOn(run);
   const { code, stdout, stderr } = await result;
   const summary = summaryIn(stdout);
   assert.equal(code, 1, stderr);
@@ -110,12 +122,13 @@ test("what was read from stdin and not applied before a stop is told, and fails"
 test("the database is killed under it: it waits, says so, goes on, and applies everything once", async (t) => {
   const server = await ownServer(t);
   const run = await runCase(t, server.url);
-  const path = run.file("orders.ndjson", payments(600));
+  const path = run.file("orders.ndjson", withHeld(600, 1));
   const child = run.spawn("slow", "--source", path);
   const result = finished(child);
   await applied(run, 50, child);
   const away = said(child, "does not answer");
   await server.kill();
+  goOn(run);
   await away;
   await server.restart();
   const { code, stdout, stderr } = await result;

@@ -216,9 +216,9 @@ const faults: Record<FindingCode, (given: Given) => Promise<Planted | "skipped" 
   }),
 };
 
-test("the doctor finds each planted fault, and nothing else", { timeout: 120_000 }, async (t) => {
-  // Its commits are safe, and no other test leaves transactions open.
-  const { url } = await ownServer(t, { fsync: "on" });
+test("the doctor finds each planted fault, and nothing else", async (t) => {
+  // Its commits are safe, and no other test leaves transactions open. Autovacuum is on, but never removes a planted fault.
+  const { url } = await ownServer(t, { fsync: "on", autovacuum_naptime: "1d" });
   for (const [code, plant] of Object.entries(faults)) {
     await t.test(code, async (t) => {
       const database = await testDatabase(t, { url });

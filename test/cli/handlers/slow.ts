@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { HandlerContext, Message } from "../../../src/index.ts";
 
@@ -10,6 +11,7 @@ export const handler = async (message: Message, { tx }: HandlerContext): Promise
     console.error("HANGING");
     await new Promise(() => setInterval(() => undefined, 1_000));
   }
+  while (kind === "held" && !existsSync("go-on")) await sleep(10);
   await tx.query(
     `insert into account (id, balance) values ($1, $2)
      on conflict (id) do update set balance = account.balance + excluded.balance`,

@@ -103,6 +103,8 @@ test("a refused effect that is discarded is not sent, and later effects of its k
   // It stays known, also without its body: requested again, it is not sent.
   assert.equal(await admin.purge({ decidedBeforeMs: 0 }, ann), 1);
   assert.equal(await explained(), "discarded");
+  // The relay records an effect as sent after the destination has it.
+  await until(waiting, (left) => left.length === 0);
   await ask("a1");
   assert.deepEqual(await waiting(), []);
 });

@@ -31,14 +31,19 @@ const pool = new pg.Pool({
 const store = postgres(pool, { schema });
 const inbox = createInbox({ store, consumer: "accounting" });
 const admin = createAdmin({ store });
+const counts: Record<string, number> = {};
+const count = (name: string): void => void (counts[name] = (counts[name] ?? 0) + 1);
+const redeliver = async (id: string): Promise<void> =>
+  count((await inbox.process({ producer: "shop", id, payload: `{"id":"${id}"}` }, handler)).outcome);
+
 await ping(store);
+// However slow this process is, one redelivery comes before all decisions, and one after all work.
+if (kind === "redeliver") await redeliver(messages[0]!);
 console.log("READY");
 await lines.next();
 
 let over = false;
 const ended = lines.next().then(() => (over = true));
-const counts: Record<string, number> = {};
-const count = (name: string): void => void (counts[name] = (counts[name] ?? 0) + 1);
 
 if (kind === "work") {
   await using work = inbox.work(handler);
@@ -46,10 +51,9 @@ if (kind === "work") {
   await work.stop();
 } else if (kind === "redeliver") {
   do {
-    for (const id of messages) {
-      count((await inbox.process({ producer: "shop", id, payload: `{"id":"${id}"}` }, handler)).outcome);
-    }
+    for (const id of messages) await redeliver(id);
   } while (!over);
+  await redeliver(messages[0]!);
 } else {
   for (const id of entries) {
     const decider = { by, why: "at the same time" };

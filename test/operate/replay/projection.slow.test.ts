@@ -9,6 +9,7 @@ import { createAdmin } from "../../../src/operate/admin.ts";
 import { compareSuccessor, retire } from "../../../src/operate/replay/retire.ts";
 import { listReplays } from "../../../src/store/replay/runs.ts";
 import type { Delivery, Intake, Source } from "../../../src/inbox/source.ts";
+import { until } from "../../support/wait.ts";
 import { lineOf, messageOf, payments, testReplay, why, type Payment, type TestReplay } from "./support.ts";
 
 const code = (expected: string) => (error: unknown) => error instanceof InboxError && error.code === expected;
@@ -87,9 +88,12 @@ test("a projection is rebuilt while the old version runs and messages arrive, th
   const handler = addUp("balances_v3");
   const history = replay({ policy, source: log, handler });
   await Promise.all([history.finished, arrive(all.slice(200, 400))]);
-  const early = await compareSuccessor(store, { consumer: v2, successor: v3 });
+  // The old version's lease is short, so it may have run out until the next heartbeat.
+  const early = await until(
+    () => compareSuccessor(store, { consumer: v2, successor: v3 }),
+    ({ workers }) => workers >= 1,
+  );
   assert.equal(early.applied, 400);
-  assert.ok(early.workers >= 1);
 
   const fresh = inboxWith({ consumer: v3 }).run(toV3, addUp("balances_v3"));
   live.push(toV3);

@@ -330,7 +330,8 @@ test("a replay that is stopped goes on where it was", async (t) => {
   const first = replay({
     policy: rebuild,
     source,
-    messagesPerSecond: 2_000,
+    // At this rate about 100 messages are in hand, so some of the 300 are not even read when it stops.
+    messagesPerSecond: 400,
     handler: async ({ id }, { tx }) => {
       await tx.query("insert into done values ('rebuild', $1)", [id]);
       if (++seen === 100) void first.stop();

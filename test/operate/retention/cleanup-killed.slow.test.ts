@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { test, type TestContext } from "node:test";
 import { bundle } from "../../../scripts/bundle.ts";
+import { onTestEnd } from "../../support/cleanup.ts";
 import { hoursAgo } from "../reconcile/ledger-case.ts";
 import { cleanupCase } from "./cleanup-case.ts";
 
@@ -33,6 +34,17 @@ function cleaner(t: TestContext, url: string, schema: string): Cleaner {
 test("one of four processes cleans up; if it is killed or stopped another one takes over, until everything old is deleted", async (t) => {
   const { pool, url, schema, fill, count } = await cleanupCase(t);
   await fill(Array.from({ length: 12_000 }, () => ({ id: randomUUID(), at: hoursAgo(48) })));
+  /** Locks a row, so that its part is not deleted before the returned function is called. */
+  const hold = async (offset: number): Promise<() => Promise<unknown>> => {
+    const holder = await pool.connect();
+    onTestEnd(t, () => holder.release(true));
+    await holder.query(
+      `begin; select from message where ctid = (select ctid from message order by ctid offset ${offset} limit 1) for update`,
+    );
+    return () => holder.query("rollback");
+  };
+  // However late this test looks, something is left for the second process, and for the third.
+  const [freeMiddle, freeLast] = [await hold(4_000), await hold(11_999)];
   const cleaners = Array.from({ length: 4 }, () => cleaner(t, url, schema));
   await Promise.all(cleaners.map(({ started }) => started));
 
@@ -46,17 +58,19 @@ test("one of four processes cleans up; if it is killed or stopped another one ta
           where application_name like 'cleanup %' and relation = 'message'::regclass and mode = 'RowExclusiveLock'`,
       );
       const found = cleaners.find(({ child }) => String(child.pid) === rows[0]?.pid);
-      if (found !== undefined && left < than && found.child.exitCode === null) return found;
+      if (found !== undefined && left < than && !found.child.killed) return found;
     }
   };
   const first = await working(12_000);
   first.child.kill("SIGKILL");
   await once(first.child, "exit");
   const left = await count();
+  await freeMiddle();
   const second = await working(left);
   assert.notEqual(second.child.pid, first.child.pid);
   second.child.kill("SIGSTOP");
   t.after(() => second.child.kill("SIGCONT"));
+  await freeLast();
   while ((await count()) > 0) await new Promise((resolve) => setTimeout(resolve, 50));
   second.child.kill("SIGCONT");
   for (const { child } of cleaners)

@@ -12,6 +12,7 @@ import { hoursAgo } from "../reconcile/ledger-case.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { keepLog } from "../../support/log.ts";
 import { ownServer, testPool } from "../../support/postgres.ts";
+import { until } from "../../support/wait.ts";
 import {
   caughtUp,
   cleanMessages,
@@ -271,8 +272,12 @@ test("the id of a discarded message is deleted after its window, also if its ent
 });
 
 test("of eight processes beside claims one cleans up, nothing deadlocks, and everything old is deleted", async (t) => {
-  const { store, fill, cleanup, count } = await cleanupCase(t);
+  const { pool, store, fill, cleanup, count } = await cleanupCase(t);
   await fill(old(20_000));
+  // The process that gets the lease waits here until the others have asked for it.
+  const holder = await pool.connect();
+  onTestEnd(t, () => holder.release(true));
+  await holder.query("begin; lock table ledger_stretch in exclusive mode");
   const inbox = createInbox({ store, consumer: "accounting", retention: "1d" });
   let cleaning = true;
   const claims = (async () => {
@@ -289,7 +294,11 @@ test("of eight processes beside claims one cleans up, nothing deadlocks, and eve
     return applied;
   })();
   const workers = await Promise.all(Array.from({ length: 8 }, () => cleanup({ busyPercent: 60 })));
-  const all = await Promise.all(workers.map((worker) => cleanMessages(worker)));
+  let running = workers.length;
+  const [all] = await Promise.all([
+    Promise.all(workers.map((worker) => cleanMessages(worker).finally(() => running--))),
+    until(() => running <= 1).finally(() => holder.query("rollback")),
+  ]);
   cleaning = false;
   const applied = await claims;
   const endings = all.map(({ ended }) => ended).sort();
@@ -339,11 +348,13 @@ test("a connection that is killed loses one part, and the error is shown", async
   try {
     await holder.query("begin");
     await holder.query("select from message limit 1 for update");
+    const { rows: own } = await holder.query<{ pid: number }>("select pg_backend_pid() as pid");
     const worker = await cleanup({ lockTimeoutMs: 60_000 });
     const failed = assert.rejects(worker.once());
     for (;;) {
       const { rows } = await pool.query<{ pid: number }>(
-        "select pid from pg_stat_activity where wait_event_type = 'Lock' and strpos(query, 'gone as') > 0 and pid <> pg_backend_pid()",
+        "select pid from pg_stat_activity where $1 = any (pg_blocking_pids(pid))",
+        [own[0]!.pid],
       );
       if (rows[0] === undefined) continue;
       await pool.query("select pg_terminate_backend($1)", [rows[0].pid]);
