@@ -42,7 +42,8 @@ test("effects become messages of another inbox, each applied once and a key in i
       .query<{ id: string }>("select id from receipt order by n")
       .then(({ rows }) => rows.map(({ id }) => id));
   await until(receipts, (rows) => rows.length >= 300);
-  assert.deepEqual(await place.waiting(), []);
+  // The receiver may apply a message before the relay has recorded that it was sent.
+  await until(place.waiting, (waiting) => waiting.length === 0);
   for (let key = 0; key < 7; key++) {
     assert.deepEqual(
       (await receipts()).filter((line) => line.startsWith(`${key} `)),

@@ -31,14 +31,22 @@ test("when the database's clock goes back an hour, a dead relay's lanes and retr
   await openDestination(store);
   await commit((client) => outbox.send(client, effect("e1")));
   const [first] = await takeEffects(store, "there", own);
-  const later = { action: "schedule", outcome: "failed", delayMs: 500, code: "destination-failed" } as const;
+  // The retry gets its short delay below, so that it cannot be due before e2 is taken.
+  const later = {
+    action: "schedule",
+    outcome: "failed",
+    delayMs: 3_600_000,
+    code: "destination-failed",
+  } as const;
   await settleEffects(store, [verdict(first!, later)], [first!.lease]);
   await commit((client) => outbox.send(client, effect("e2")));
   assert.equal((await takeEffects(store, "there", own)).length, 1);
   await pool.query(`update slot set leased_until = leased_until + interval '1 hour',
     taken_at = taken_at + interval '1 hour', next_at = next_at + interval '1 hour', whole_at = whole_at + interval '1 hour',
     due_from = due_from + interval '1 hour', next_due = next_due + interval '1 hour'`);
-  await pool.query("update waiting set due_at = due_at + interval '1 hour'");
+  await pool.query(
+    "update waiting set due_at = now() + interval '1 hour 0.5 seconds' where state = 'scheduled'",
+  );
   const taken = new Set<string>();
   await until(async () => {
     for (const { id } of await takeEffects(store, "there", own)) taken.add(id);

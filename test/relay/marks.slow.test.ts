@@ -51,7 +51,8 @@ async function blocksOfLook({ pool }: TestOutbox): Promise<number> {
 let server: TestServer;
 const ends: (() => Promise<void> | void)[] = [];
 before(async () => {
-  server = await ownServer({ after: (end) => void ends.push(end) });
+  // Autovacuum has transactions too. And after it has analyzed a table, the next look reads extra blocks to plan again.
+  server = await ownServer({ after: (end) => void ends.push(end) }, { autovacuum: "off" });
 });
 after(async () => {
   for (const end of ends) await end();
