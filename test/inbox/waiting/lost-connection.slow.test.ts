@@ -138,8 +138,10 @@ for (const way of ["a proxy", "an operator"] as const) {
     });
     const cut = async (): Promise<void> => {
       if (way === "a proxy") return proxy.cutAll();
+      // The witness comes first. If this statement stalled after it had ended only the handler's connection, the message would be blamed.
       await pool.query(
-        "select pg_terminate_backend(pid) from pg_stat_activity where application_name = $1 and state <> 'idle'",
+        `select pg_terminate_backend(pid) from pg_stat_activity
+          where application_name = $1 and state <> 'idle' order by xact_start`,
         [schema],
       );
     };

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createAdmin, PermanentError, type MessageHandler } from "../../../src/index.ts";
+import { createAdmin, PermanentError, retryIn, type MessageHandler } from "../../../src/index.ts";
+import { inTime } from "../../support/wait.ts";
 import { message, recordEffect, testInbox } from "../support.ts";
-import { effectsInOrder, listSource, pendingStates, until } from "./support.ts";
+import { effectsInOrder, listSource, pendingStates, until, type ListSource } from "./support.ts";
 
 /** Fails so many times for each of these messages, then does as `recordEffect`. */
 function failing(times: Readonly<Record<string, number>>): MessageHandler {
@@ -15,12 +16,24 @@ function failing(times: Readonly<Record<string, number>>): MessageHandler {
   };
 }
 
+/** Puts off the retries of `id` until the source has settled `count` deliveries, so that no delay must outlast the other messages. */
+function retriedLast(
+  handler: MessageHandler,
+  { id, source, count }: { readonly id: string; readonly source: ListSource; readonly count: number },
+): MessageHandler {
+  return (received, context) => {
+    const isRetry = received.id === id && source.settlements.some(([settled]) => settled === id);
+    return isRetry && source.settlements.length < count ? retryIn(20) : handler(received, context);
+  };
+}
+
 const keyed = (ids: readonly string[]) => ids.map((id) => message(id, { key: id.slice(0, 1) }));
 
 test("park-key: later messages of a failed one's key follow it in order, other keys do not wait", async (t) => {
   const { inbox, pool } = await testInbox(t, { lanes: 2, retry: { delayMs: 100 } });
   const source = listSource(keyed(["a1", "a2", "b1", "a3", "b2", "c1", "a4", "b3"]));
-  const { outcomes, pending } = await inbox.run(source, failing({ a1: 2, a3: 1 })).finished;
+  await using run = inbox.run(source, retriedLast(failing({ a1: 2, a3: 1 }), { id: "a1", source, count: 8 }));
+  const { outcomes, pending } = await inTime("the other keys go on", run.finished);
   const order = await effectsInOrder(pool);
   for (const key of ["a", "b", "c"]) {
     const own = order.filter((id) => id.startsWith(key));
@@ -96,8 +109,10 @@ test("skip: a failed message lets the others of its key go on", async (t) => {
 });
 
 test("messages without a key wait for nobody", async (t) => {
-  const { inbox, pool } = await testInbox(t, { retry: { delayMs: 1_000 } });
-  await inbox.run(listSource(["m1", "m2", "m3"].map((id) => message(id))), failing({ m1: 1 })).finished;
+  const { inbox, pool } = await testInbox(t);
+  const source = listSource(["m1", "m2", "m3"].map((id) => message(id)));
+  await using run = inbox.run(source, retriedLast(failing({ m1: 1 }), { id: "m1", source, count: 3 }));
+  await inTime("the other messages go on", run.finished);
   const order = await effectsInOrder(pool);
   assert.deepEqual([order.at(-1), order.length], ["m1", 3]);
 });

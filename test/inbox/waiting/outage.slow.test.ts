@@ -65,20 +65,28 @@ test(
       "create table inbox.applied (message_id text not null, at timestamptz default clock_timestamp())",
     );
     const inbox = createInbox({ store: postgres(pool), consumer: "accounting", retry, lanes: 2 });
-    await inbox.accept(Array.from({ length: 40 }, (_, i) => message(`m${i}`, { key: `k${i % 5}` })));
+    const messages = Array.from({ length: 40 }, (_, i) => message(`m${i}`, { key: `k${i % 5}` }));
+    // m30 has only its last attempt left. This inbox has no time limit, because 20 ms can pass while a failure is recorded.
+    const { attempts } = await createInbox({ store: postgres(pool), consumer: "accounting" }).process(
+      messages[30]!,
+      () => Promise.reject(new Error("once")),
+    );
+    assert.equal(attempts, 1);
+    await inbox.accept(messages);
     let handled = 0;
-    let failOnce = true;
+    let deferOnce = true;
     let reached: () => void = () => undefined;
     const half = new Promise<void>((resolve) => (reached = resolve));
     const worker = inbox.work(
       async (received, context) => {
         if (++handled === 12) reached();
         await recordEffect(received, context);
-        if (received.id === "m30" && failOnce) {
-          failOnce = false;
-          throw new Error("once");
+        if (received.id === "m30" && deferOnce) {
+          deferOnce = false;
+          return retryIn(5);
         }
         await new Promise((resolve) => setTimeout(resolve, 5));
+        return undefined;
       },
       { workerLeaseMs: 2_000 },
     );

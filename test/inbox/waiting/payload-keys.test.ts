@@ -13,7 +13,8 @@ test("a stored message whose key is not to be had waits for it: no attempt is us
     schema,
     payloadKeys: { current: () => ({ id: "k1", key }), byId: () => (there ? key : undefined) },
   });
-  const inbox = createInbox({ store, consumer: "accounting", retry: { maxAttempts: 1 } });
+  // Only the test makes the message due, so that it cannot miss a deferral.
+  const inbox = createInbox({ store, consumer: "accounting", retry: { maxAttempts: 1, delayMs: 60_000 } });
   const { outcome } = await inbox.accept(message("m1"));
   assert.equal(outcome, "stored");
   const until = async (what: string): Promise<void> => {

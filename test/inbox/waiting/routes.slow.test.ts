@@ -9,13 +9,14 @@ import {
   type Inbox,
   type MessageInput,
   type MessageHandler,
+  type Source,
 } from "../../../src/index.ts";
 import { listUnrouted } from "../../../src/store/queue/unrouted.ts";
 import { message, recordEffect, testInbox } from "../support.ts";
 import { memoryBroker, payment, tenantDatabase } from "../many-schemas/support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { keepLog } from "../../support/log.ts";
-import { until } from "../../support/wait.ts";
+import { gate, until } from "../../support/wait.ts";
 import { effectsInOrder, listSource } from "./support.ts";
 
 const ann = { by: "ann", why: "it works now" };
@@ -49,9 +50,11 @@ async function service(t: TestContext) {
 
 function startRun(t: TestContext, inbox: Inbox, { name, handle }: { name: string; handle: MessageHandler }) {
   const broker = memoryBroker(name);
-  const run = inbox.run(broker.source, handle);
+  const started = gate();
+  const start: Source["start"] = (intake) => broker.source.start(intake).then(started.open);
+  const run = inbox.run({ ...broker.source, start }, handle);
   onTestEnd(t, async () => void (await run.stop()));
-  return { ...broker, settled: () => until(() => broker.left() === 0) };
+  return { ...broker, started: started.opened, settled: () => until(() => broker.left() === 0) };
 }
 
 test("a retry reaches the handler of its source, also beside a worker for everything else", async (t) => {
@@ -69,9 +72,13 @@ test("a retry reaches the handler of its source, also beside a worker for everyt
       return retryIn(20);
     }),
   }));
+  // A take that began before the runs were there may still get their messages. It is over when a later message is applied.
+  for (const { started } of runs) await started;
+  await inbox.accept(message("later"));
+  await applied(2);
   for (const { name, send } of runs) send(ids(name, 20).map((id) => message(id, { key: id })));
   const expected = runs.flatMap(({ name }) => ids(name, 20).map((id) => `${name}: ${id}`));
-  assert.deepEqual((await applied(41)).sort(), [...expected, "work: stored"].sort());
+  assert.deepEqual((await applied(42)).sort(), [...expected, "work: stored", "work: later"].sort());
 });
 
 test("a run and a worker that start together each take their own messages", async (t) => {

@@ -107,7 +107,8 @@ test("acceptFrom only stores; a worker that is there is woken and handles", asyn
   await until(pool, "not exists (select from pending)");
   await inbox.accept(message("m3"));
   await until(pool, "(select count(*) from applied) = 3");
-  assert.equal(worker.stats().outcomes.applied, 3);
+  // The worker counts a message when its COMMIT is answered, which may be after others see the row.
+  assert.equal((await worker.stop()).outcomes.applied, 3);
 });
 
 test("in a batch of 500 with 5 poison messages 495 take effect and 5 go to quarantine", async (t) => {

@@ -20,13 +20,13 @@ test("a message from a source is stored with its attempt and schedule, and its k
   const answer = await putOffMessage(
     store,
     name,
-    failed(a1!, { delayAfter: (attempts) => attempts * 1_000 }),
+    failed(a1!, { delayAfter: (attempts) => attempts * 60_000 }),
   );
-  assert.deepEqual(answer, { kind: "stored", attempts: 1, delayMs: 1_000 });
+  assert.deepEqual(answer, { kind: "stored", attempts: 1, delayMs: 60_000 });
   assert.deepEqual(
     await rows(
       `select state, attempts, deferrals, last_code, last_error, due_at > clock_timestamp() as later,
-              due_at < clock_timestamp() + interval '1 s' as soon from pending`,
+              due_at < clock_timestamp() + interval '60 s' as soon from pending`,
     ),
     [
       {
