@@ -132,12 +132,11 @@ test("examples/kafka-drizzle books a payment once, keeps one to an unknown accou
   const { pool, stop } = await startExample(t, "kafka-drizzle/consumer.ts", env, accountA);
   const counts = `select (select count(*)::int from booking) as bookings, (select cents::int from account) as cents,
     (select count(*)::int from inbox.quarantine) as quarantined`;
-  const done = await until(
-    async () => (await pool.query<{ quarantined: number }>(counts)).rows[0]!,
-    ({ quarantined }) => quarantined === 1,
-  );
-  assert.deepEqual(done, { bookings: 2, cents: 10, quarantined: 1 });
+  const books = async () => (await pool.query<{ bookings: number; quarantined: number }>(counts)).rows[0]!;
+  // The records have no key, so the last one may be in quarantine before the others are booked.
+  await until(books, ({ bookings, quarantined }) => bookings >= 2 && quarantined >= 1);
   await stop();
+  assert.deepEqual(await books(), { bookings: 2, cents: 10, quarantined: 1 });
 });
 
 test("examples/rabbitmq-prisma compiles, books a payment once, and ends on SIGTERM", async (t) => {

@@ -162,7 +162,8 @@ const subjects = {
     return {
       orm: client,
       outside: client,
-      transaction: (work) => client.$transaction(work),
+      // By default, Prisma gives a new connection two seconds, and the transaction five.
+      transaction: (work) => client.$transaction(work, { maxWait: 60_000, timeout: 60_000 }),
       add: (tx, id) => tx.account.update({ where: { id }, data: { balance: { increment: 1 } } }),
       async join(tx) {
         const [row] = await tx.account.findMany({ where: { id: "a" }, include: { transfers: true } });

@@ -77,8 +77,13 @@ const { port } = api.address() as AddressInfo;
 
 const remembered = new Set<string>();
 
+interface Mistake extends Subject, Partial<Pick<CertificationOptions, "messages">> {
+  readonly found: string;
+  readonly says: RegExp;
+}
+
 /** Handlers with a mistake, with the case that finds it and a part of what is said. */
-export const wrong: Readonly<Record<string, Subject & { readonly found: string; readonly says: RegExp }>> = {
+export const wrong: Readonly<Record<string, Mistake>> = {
   "reads, adds and writes": {
     async handler(message, { tx }) {
       const { account, amount } = read(message);
@@ -86,8 +91,10 @@ export const wrong: Readonly<Record<string, Subject & { readonly found: string; 
       const { rows } = await tx.query<{ balance: number }>(text, [account]);
       await tx.query("update account set balance = $1 where id = $2", [rows[0]!.balance + amount, account]);
     },
+    // Two messages do not overlap if the connection of one stands still for a moment.
+    messages: [1, 2, 3, 4, 5, 6].map((amount) => ({ payload: { account: "a", amount } })),
     found: "different messages at once",
-    says: /overwrite each other's changes[\s\S]*for update[\s\S]*expected: id a, balance 112/,
+    says: /overwrite each other's changes[\s\S]*for update[\s\S]*expected: id a, balance 121/,
   },
   "remembers ids in memory": {
     handler(message) {

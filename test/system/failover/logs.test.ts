@@ -44,6 +44,12 @@ test(
         () => stage.publish(drafts(`more${round++}-`, keys, keys)),
       );
     });
+    // The primary has the notes now, but the standby may lag.
+    for (const { pool } of stages) {
+      const { rows } = await pool.query<{ lsn: string }>("select pg_current_wal_flush_lsn() as lsn");
+      const replayed = "select from pg_stat_replication where replay_lsn >= $1::pg_lsn";
+      await until(async () => (await pool.query(replayed, [rows[0]!.lsn])).rowCount === 1);
+    }
 
     replicas.cutReplication();
     await inAll(async (stage) => {
