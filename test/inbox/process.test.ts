@@ -140,7 +140,8 @@ test("keeps tenants and producers apart, also without a tenant (CLM-07)", async 
   }
   const { rows } = await pool.query(
     `select column_name from information_schema.columns
-      where table_schema = current_schema() and table_name = 'message' and is_nullable = 'YES'`,
+      where table_schema = current_schema() and table_name = 'message' and is_nullable = 'YES'
+      order by ordinal_position`,
   );
   const optional = ["processed_at", "position", "stored_at", "origin"];
   assert.deepEqual(

@@ -261,7 +261,8 @@ for (const level of ["serializable", "repeatable read"]) {
       const role = `${schema}_role`;
       const limited = await testRole(t, pool, role, [
         `default_transaction_isolation = '${level}'`,
-        "statement_timeout = '200ms'",
+        // It also limits the statements that turn it off, in twelve new sessions at once.
+        "statement_timeout = '2500ms'",
         "lock_timeout = '200ms'",
       ]);
       await pool.query(`grant usage, create on schema ${schema} to ${role}`);
@@ -277,7 +278,7 @@ for (const level of ["serializable", "repeatable read"]) {
       await until(async () => {
         const { rows } = await pool.query<{ waiting: number }>(
           `select count(*)::int as waiting from pg_stat_activity
-          where usename = $1 and wait_event = 'advisory' and clock_timestamp() - query_start > interval '400 ms'`,
+          where usename = $1 and wait_event = 'advisory' and clock_timestamp() - query_start > interval '2700 ms'`,
           [role],
         );
         return rows[0]!.waiting === 12;

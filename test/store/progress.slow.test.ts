@@ -41,11 +41,19 @@ async function progressCase(t: TestContext) {
         "select round(extract(epoch from upper(r) - lower(r)))::int as seconds from source, unnest(stopped) r order by r",
       )
     ).rows.map(({ seconds }) => seconds);
+  const begunAt = performance.now();
+  /** Expects one stop of this length. The real time between two reports adds to it. */
+  const stoppedFor = async (seconds: number): Promise<void> => {
+    const [stop = 0, ...others] = await stops();
+    const most = seconds + Math.round((performance.now() - begunAt) / 1_000);
+    assert.ok(stop >= seconds && stop <= most, `a stop of ${stop} s`);
+    assert.deepEqual(others, []);
+  };
   const state = async (): Promise<string | undefined> => (await list("accounting"))[0]?.state;
   const end = (source: string): Promise<boolean> => endSource(store, "accounting", source);
   const reportAs = (consumer: string, source: string, behindMs = 0): Promise<void> =>
     reportProgress(store, { consumer, source, workerId: randomUUID() }, { behindMs, everyMs: 15_000 });
-  return { pool, store, leave, end, reportAs, list, report, pass, stops, state };
+  return { pool, store, leave, end, reportAs, list, report, pass, stops, stoppedFor, state };
 }
 
 test("a source is never caught up before the first report that says so, and its clock begins there", async (t) => {
@@ -71,20 +79,22 @@ test("a new source needs attention only if no process reads it", async (t) => {
 });
 
 test("without an advance for four reports it stands still, and the time is a stop when it goes on", async (t) => {
-  const { report, pass, stops, state } = await progressCase(t);
+  const { report, pass, stops, stoppedFor, state } = await progressCase(t);
   const worker = randomUUID();
-  await report(worker, 0);
-  await pass(59);
+  // Four of these are 600 seconds, which leaves 10 for the test itself.
+  const everyMs = 150_000;
+  await report(worker, 0, everyMs);
+  await pass(590);
   assert.equal(await state(), "progressing");
-  await report(worker, 0);
+  await report(worker, 0, everyMs);
   assert.deepEqual(await stops(), []);
   await pass(7_200);
   assert.equal(await state(), "stalled");
-  await report(worker, undefined);
+  await report(worker, undefined, everyMs);
   assert.equal(await state(), "stalled", "a worker that has not caught up advances nothing");
-  await report(worker, 0);
+  await report(worker, 0, everyMs);
   assert.equal(await state(), "progressing");
-  assert.deepEqual(await stops(), [7_200]);
+  await stoppedFor(7_200);
 });
 
 test("a source that is steadily an hour behind makes progress", async (t) => {
@@ -131,11 +141,11 @@ test("a report that comes late, or twice, moves nothing back; and many at once a
 });
 
 test("a source that is retired is gone, and begins anew when it reports again", async (t) => {
-  const { end, report, pass, state, stops } = await progressCase(t);
+  const { end, report, pass, state, stops, stoppedFor } = await progressCase(t);
   await report(randomUUID(), 0);
   await pass(600);
   await report(randomUUID(), 0);
-  assert.deepEqual(await stops(), [600]);
+  await stoppedFor(600);
   assert.equal(await end("orders"), true);
   assert.deepEqual([await state(), await stops()], [undefined, []]);
   assert.equal(await end("orders"), false);

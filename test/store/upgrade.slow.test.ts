@@ -67,7 +67,11 @@ async function upgradeAndRollBack(t: Scope, commit: keyof typeof stepsOf): Promi
     while (broker.counts().ready < 60) broker.publish(messages.next());
   });
   await until(async () => broker.counts().acks > 60);
-  const report = longReport(pool, schema);
+  // It must have its lock before the migration begins.
+  const reader = await pool.connect();
+  await reader.query("begin");
+  await reader.query("select count(*) from message");
+  const report = longReport(reader, pool, schema);
   await replaceAll(releases.next, [...steps.slice(stepsOf[commit]), "note"]);
   await report;
   await replaceAll(releases.now, []);
@@ -107,11 +111,8 @@ function brokerOf(messages: Messages): Broker {
   return broker;
 }
 
-/** A transaction that reads the ledger until the migration has waited for it, and has let messages go on. */
-async function longReport(pool: pg.Pool, schema: string): Promise<void> {
-  const client = await pool.connect();
-  await client.query("begin");
-  await client.query("select count(*) from message");
+/** Keeps a transaction that has read the ledger open until the migration has waited for it, and has let messages go on. */
+async function longReport(client: pg.PoolClient, pool: pg.Pool, schema: string): Promise<void> {
   await until(async () => {
     const { rowCount } = await pool.query(
       "select from pg_stat_activity where wait_event_type = 'Lock' and starts_with(query, 'lock table') and strpos(query, $1) > 0",

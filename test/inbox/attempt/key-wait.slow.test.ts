@@ -87,6 +87,7 @@ test("a message that has stepped aside does not exceed the option lanes when it 
     async () => {
       most = Math.max(most, ++running);
       if (running === 2) full.open();
+      await full.opened;
       await sleep(300);
       running--;
     },
@@ -136,7 +137,8 @@ test("a shared transaction runs the messages whose keys are free, and the others
   const frozen = await freeze(t, kit, ["k0", "k7"]);
   const batches: string[][] = [];
   const handler = batch((messages) => (batches.push(messages.map(({ id }) => id)), sql`select 1`));
-  await inbox.processBatch([keyed("m0", "k0 before")], handler).then(() => batches.pop());
+  // It only opens a connection. The time of a real message would limit the size of the next transactions.
+  await inbox.dryRun(keyed("m0", "k0 before"), handler).then(() => batches.pop());
   const all = inbox.processBatch(
     range(200).map((n) => keyed(String(n), `k${n % 50}`)),
     handler,

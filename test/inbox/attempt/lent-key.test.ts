@@ -45,10 +45,12 @@ async function failBesideFee(t: TestContext, waitsIn: "statement" | "commit") {
   await blocker.query("begin; select from account where id = 2 for update");
   const waiting = (count: number): Promise<unknown> =>
     until(async () => {
+      // After its first try, a message waits for its key before it locks any table.
       const { rowCount } = await pool.query(
-        `select distinct pid from pg_locks w join pg_locks l using (pid) join pg_class c on c.oid = l.relation
-          where not w.granted and c.relnamespace = $1::regnamespace`,
-        [schema],
+        `select distinct pid from pg_locks w join pg_locks l using (pid) left join pg_class c on c.oid = l.relation
+          where not w.granted
+            and (c.relnamespace = $1::regnamespace or (w.classid::bigint << 32) | w.objid::bigint = hashtextextended($2, 0))`,
+        [schema, `${schema}\n${inbox.consumer}\n\nk`],
       );
       return rowCount === count;
     });

@@ -25,7 +25,8 @@ for (const [setting, mostKeys] of [
       Prisma: inboxWith({ consumer: "prisma", orm: await prismaClient(new PrismaPg(pool)) }),
     };
     for (const [name, inbox] of Object.entries(inboxes)) {
-      await inbox.process(message("first"), () => sql`select 1`);
+      // It only opens a connection. The time of a real message would limit the size of the next transaction.
+      await inbox.dryRun(message("first"), () => sql`select 1`);
       const sizes: number[] = [];
       const handler = batch((messages) => (sizes.push(messages.length), sql`select 1`));
       const outcomes = await inbox.processBatch(keyed(700), handler);

@@ -18,7 +18,8 @@ async function hold(inbox: Inbox, id: string, options?: ReceiverCallOptions) {
 
 for (const waitsFor of ["a key in this process", "a key in another process", "a lane", "a connection"]) {
   test(`a message that waits too long for ${waitsFor} gets busy, can be stored, and never runs`, async (t) => {
-    const { schema, inboxWith } = await testInbox(t);
+    // The message that gave up may still claim its id for a moment, and storing must outwait that.
+    const { schema, inboxWith } = await testInbox(t, { limits: { claimLockTimeoutMs: 10_000 } });
     const pool = await testPool(t, { schema, max: 3 });
     const inbox = inboxWith({ store: postgres(pool, { schema }), lanes: waitsFor === "a lane" ? 1 : 2 });
     const release = await hold(waitsFor === "a key in another process" ? inboxWith({}) : inbox, "holder");
@@ -42,8 +43,10 @@ for (const waitsFor of ["a key in this process", "a key in another process", "a 
 
 test("a handler that has begun runs on, and only the copy that waits for it gets busy", async (t) => {
   const { inbox } = await testInbox(t);
-  const signal = AbortSignal.timeout(2_000);
+  const overdue = new AbortController();
+  const { signal } = overdue;
   const release = await hold(inbox, "one", limited(signal));
+  setTimeout(() => overdue.abort(), 200);
   assert.equal((await inbox.process(keyed("one", "k"), () => undefined, limited(signal))).outcome, "busy");
   assert.equal((await release())[0]?.outcome, "applied");
 });

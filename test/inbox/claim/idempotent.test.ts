@@ -4,8 +4,8 @@ import { idempotent, type MessageHandler } from "../../../src/index.ts";
 import { runOf } from "../memory-run.ts";
 import { message, recordEffect, testInbox } from "../support.ts";
 
-async function open(t: test.TestContext) {
-  const opened = await testInbox(t, { protect: idempotent(), retry: { delayMs: 50, maxAttempts: 3 } });
+async function open(t: test.TestContext, maxAttempts = 3) {
+  const opened = await testInbox(t, { protect: idempotent(), retry: { delayMs: 50, maxAttempts } });
   const count = async (table: string): Promise<number> =>
     Number((await opened.pool.query<{ n: string }>(`select count(*) as n from ${table}`)).rows[0]?.n);
   return { ...opened, count };
@@ -23,7 +23,8 @@ test("runs the handler for each delivery, and leaves no row for a message that i
 });
 
 test("a failed message holds up its key, and its copies do not add to it", async (t) => {
-  const { inbox, effects, count, pool } = await open(t);
+  // It fails until the test lets it through, however long that takes.
+  const { inbox, effects, count, pool } = await open(t, 1_000);
   let fails = true;
   const handler: MessageHandler = (given, context) => {
     if (given.id === "first" && fails) throw new Error("not yet");

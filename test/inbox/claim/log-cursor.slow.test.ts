@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import fc from "fast-check";
 import type { LogAsk } from "../../../src/inbox/source.ts";
 import { postgres, quarantine } from "../../../src/index.ts";
@@ -181,7 +182,12 @@ test("an old owner that is never idle does not hold the new one up: what it has 
   const { member, applied } = await openLogs(t);
   let begun = (): void => undefined;
   const fourth = new Promise<void>((resolve) => (begun = resolve));
-  const old = member("old", (offset) => void (offset === 4 && begun()), { maxBatch: 1 });
+  const work = async (offset: number): Promise<void> => {
+    if (offset === 4) begun();
+    // So that it does not run out of records if the new owner is slow to ask.
+    if (offset >= 200) await sleep(50);
+  };
+  const old = member("old", work, { maxBatch: 1 });
   const log = await taken(old.take("log"));
   const settled = old.deliver(log, upTo(400));
   await fourth;

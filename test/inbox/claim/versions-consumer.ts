@@ -3,7 +3,7 @@ import pg from "pg";
 import { createInbox, createMessage, postgres, sql, versions, type Message } from "../../../src/index.ts";
 import type { Delivery, Intake } from "../../../src/inbox/source.ts";
 
-const [url = "", schema = ""] = process.argv.slice(2);
+const [url = "", schema = "", fate = "ends"] = process.argv.slice(2);
 const pool = new pg.Pool({
   connectionString: url,
   options: `-c search_path=${schema},public`,
@@ -44,7 +44,8 @@ const source = {
   async settle(list: readonly unknown[]) {
     settled += list.length;
     process.send?.(settled);
-    if (settled === all.length) intake?.end();
+    // A kill may come late, and must still find the process.
+    if (settled === all.length && fate === "ends") intake?.end();
   },
   stop: async () => undefined,
   close: async () => undefined,

@@ -25,7 +25,7 @@ test("10,000 shuffled and repeated versions of 100 products, by four processes t
   /** Runs a consumer. Kills it once it has settled `most` deliveries. */
   const consume = (most: number): Promise<number | null> =>
     new Promise((resolve) => {
-      const child = fork(path, [url, schema], { execArgv: [] });
+      const child = fork(path, [url, schema, most === Infinity ? "ends" : "is killed"], { execArgv: [] });
       onTestEnd(t, () => void child.kill("SIGKILL"));
       child.on("message", (settled) => void (Number(settled) >= most && child.kill("SIGKILL")));
       child.on("exit", resolve);

@@ -130,7 +130,8 @@ test("an older version is only superseded once the newer one is committed", asyn
 });
 
 test("a message that waits while a newer version is applied ends as superseded", async (t) => {
-  const { inbox, history, count } = await openPrices(t);
+  // It fails until the newer version is applied, however long that takes.
+  const { inbox, history, count } = await openPrices(t, { retry: { delayMs: 10, maxAttempts: 1_000 } });
   let fails = true;
   const run = runOf(t, inbox, (given, context) => {
     if (priceOf(given).version === 5 && fails) throw new Error("not yet");

@@ -231,6 +231,8 @@ test(
     let down: Promise<void> | undefined;
     const handler: MessageHandler = async (received, context) => {
       if (++handled === 50) down = server.kill();
+      // The run must not get through all messages while the server is still dying.
+      if (handled > 150) await down;
       await recordEffect(received, context);
     };
     const run = inbox.run(source, handler);

@@ -21,9 +21,17 @@ async function behindProxy(t: TestContext, subject: Subject) {
   const url = new URL(await testUrl());
   const proxy = await faultProxy(t, { host: url.hostname, port: Number(url.port || 5432) });
   url.host = `${proxy.host}:${proxy.port}`;
-  const driver = leaveGoneServers(subject.open(t, url.href, { max: 3 }), limits);
+  // On a busy machine, a healthy session can look silent for 300 ms. So the watch is patient with all other statements.
+  const patienceMs = 20_000;
+  const own = { ...limits, patienceMs };
+  const driver = leaveGoneServers(subject.open(t, url.href, { max: 3 }), own);
   onTestEnd(t, () => proxy.cutAll());
-  return { proxy, driver };
+  const foundSilent = async (statement: Promise<unknown>): Promise<void> => {
+    own.patienceMs = limits.patienceMs;
+    await inTime("the wait ended", assert.rejects(statement, silent));
+    own.patienceMs = patienceMs;
+  };
+  return { proxy, driver, foundSilent };
 }
 
 async function connect(t: TestContext, driver: Driver): Promise<DriverConnection> {
@@ -37,12 +45,12 @@ describe("silent connections", { concurrency: 4 }, () => {
     test(`${subject.name}: a forgotten connection is closed on both sides, and a new one works`, async (t) => {
       const { pool, schema } = await testDatabase(t);
       await pool.query("create table account (id int)");
-      const { proxy, driver } = await behindProxy(t, subject);
+      const { proxy, driver, foundSilent } = await behindProxy(t, subject);
       const connection = await connect(t, driver);
       await connection.query("begin");
       await connection.query(`lock table ${schema}.account`);
       proxy.goSilent();
-      await inTime("the wait ended", assert.rejects(connection.query("select 1", [], {}), silent));
+      await foundSilent(connection.query("select 1", [], {}));
       await inTime("the lock was released", pool.query("select from account"));
       assert.equal((await (await connect(t, driver)).query("select 1")).rows.length, 1);
     });
@@ -74,19 +82,19 @@ describe("silent connections", { concurrency: 4 }, () => {
   }
 
   test("idle connections of the pool are replaced together with the one that was found silent", async (t) => {
-    const { proxy, driver } = await behindProxy(t, pgPlain);
+    const { proxy, driver, foundSilent } = await behindProxy(t, pgPlain);
     const [used, ...idle] = await Promise.all([1, 2, 3].map(() => connect(t, driver)));
     for (const connection of idle) connection.release();
     proxy.goSilent();
-    await inTime("the wait ended", assert.rejects(used!.query("select 1"), silent));
+    await foundSilent(used!.query("select 1"));
     assert.equal((await (await connect(t, driver)).query("select 1")).rows.length, 1);
   });
 
   test("the wait also ends if no server can be reached", async (t) => {
-    const { proxy, driver } = await behindProxy(t, pgPlain);
+    const { proxy, driver, foundSilent } = await behindProxy(t, pgPlain);
     const connection = await connect(t, driver);
     proxy.goSilent();
     proxy.refuses = true;
-    await inTime("the wait ended", assert.rejects(connection.query("select 1", [], {}), silent));
+    await foundSilent(connection.query("select 1", [], {}));
   });
 });
