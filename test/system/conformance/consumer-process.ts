@@ -38,7 +38,7 @@ export interface Consumer {
   freeze(): void;
   /** SIGCONT. */
   thaw(): void;
-  /** SIGTERM; resolves when it has ended; rejects where it did not end well. */
+  /** SIGTERM, unless its plan has it send that itself; resolves when it has ended; rejects where it did not end well. */
   stop(): Promise<void>;
   /** It has ended. */
   readonly gone: boolean;
@@ -94,7 +94,7 @@ export async function startConsumer(
   let ready = false;
   let gone = false;
   let report: Report | undefined;
-  let ending = plan.die !== undefined;
+  let ending = plan.die !== undefined || plan.stopAfterAcks !== undefined;
   const waiting = new Set<() => void>();
   child.on("message", (told: Told) => {
     if ("ready" in told) ready = true;
@@ -192,7 +192,7 @@ export async function startConsumer(
     async stop() {
       await until("it was ready", () => ready);
       ending = true;
-      child.kill("SIGTERM");
+      if (plan.stopAfterAcks === undefined) child.kill("SIGTERM");
       const end = await ended();
       if (end[0] !== 0 || report === undefined) throw new Error(endOf(end));
     },

@@ -14,7 +14,13 @@ import type { MakeSource } from "./subject.ts";
 /** A consumer process: takes the source through an inbox as its plan says, until SIGTERM. */
 export async function consume(makeSource: MakeSource): Promise<void> {
   const plan = JSON.parse(process.argv[2]!) as Plan;
-  const tell = (told: Told): void => void (process.connected && process.send?.(told));
+  let acksToStop = plan.stopAfterAcks ?? Infinity;
+  const tell = (told: Told): void => {
+    if (process.connected) process.send?.(told);
+    if (!("acked" in told) || acksToStop <= 0) return;
+    acksToStop -= told.acked.length;
+    if (acksToStop <= 0) process.kill(process.pid, "SIGTERM");
+  };
   let over = false;
   // The test has ended. A process whose work is over is to end by itself: what keeps it was left open.
   process.once("disconnect", () => over || process.exit(3));

@@ -28,6 +28,8 @@ export interface Plan {
   readonly handlerMs?: number | undefined;
   /** Dies at the point, by SIGKILL, once it has handled so many messages. */
   readonly die?: { readonly at: Point; readonly after: number } | undefined;
+  /** Sends itself SIGTERM once it has acknowledged so many deliveries. */
+  readonly stopAfterAcks?: number | undefined;
   /** Pauses, once each, when it has handled so many messages. */
   readonly pauses?: readonly { readonly at: Pause; readonly after: number }[] | undefined;
   readonly inbox?:

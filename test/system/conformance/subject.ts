@@ -83,7 +83,7 @@ export interface Needs {
   readonly restart?: true;
   /** The shortest lease the broker has: `Place.leaseMs` says which. */
   readonly shortLease?: true;
-  /** A lease that outlasts the case, where a short one would bring messages again out of order. */
+  /** A lease that a busy machine does not let run out, where a message must not come again for that reason. */
   readonly longLease?: true;
   /** The case stops the database: `Stage.server` is one that nobody else uses. The stage sees to it, not the subject. */
   readonly ownServer?: true;

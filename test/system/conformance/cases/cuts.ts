@@ -5,13 +5,11 @@ import type { Stage } from "../stage.ts";
 
 const keys = 7;
 
-/** Cuts the consumers' connections at each of the pauses. */
-async function cutAt(stage: Stage, consumer: Consumer, pauses: readonly Pause[]): Promise<void> {
-  for (const at of pauses) {
-    await consumer.paused(at);
-    stage.place.line!.cutAll();
-    consumer.go(at);
-  }
+/** Cuts the consumers' connections at a pause. */
+async function cutAt(stage: Stage, consumer: Consumer, at: Pause): Promise<void> {
+  await consumer.paused(at);
+  stage.place.line!.cutAll();
+  consumer.go(at);
 }
 
 export const cutInHandler: Case = {
@@ -22,12 +20,11 @@ export const cutInHandler: Case = {
     await stage.publish(drafts("m", 60, keys));
     const pauses = [1, 20, 40].map((after) => ({ at: "handler" as const, after }));
     const consumer = await stage.start({ pauses, inbox: { maxBatch: 5 } });
-    await cutAt(
-      stage,
-      consumer,
-      pauses.map(({ at }) => at),
-    );
-    await stage.publish(drafts("after", 20, keys));
+    for (const [i, { at }] of pauses.entries()) {
+      await cutAt(stage, consumer, at);
+      // During a pause, the other lanes may have handled all that was left.
+      await stage.publish(drafts(`after${i}-`, keys, keys));
+    }
     await finish(stage);
   },
 };
@@ -46,7 +43,7 @@ export const cutInAck: Case = {
     const consumer = await stage.start({ pauses, inbox: { maxBatch: 5 } });
     for (const [i, { at }] of pauses.entries()) {
       await stage.publish(drafts(`m${i}-`, 20, keys));
-      await cutAt(stage, consumer, [at]);
+      await cutAt(stage, consumer, at);
     }
     const { cutBeforeAck, cutAfterAck } = stage.place.line!;
     for (const [i, cut] of [cutBeforeAck, cutAfterAck].entries()) {

@@ -6,12 +6,15 @@ const maxInHand = 30;
 export const gracefulStop: Case = {
   name: "graceful-stop",
   title: "a stop under load loses nothing, and nothing that was settled is delivered again",
+  // If a lease ran out before the acknowledgement arrives, the broker would be right to deliver again.
+  needs: { longLease: true },
   async play(stage) {
     await stage.publish(drafts("m", 200, 16));
     const plan = { handlerMs: 10, run: { maxInHand }, inbox: { maxBatch: 5 } };
     const settled = new Set<string | undefined>();
     for (const form of ["tx", "batch"] as const) {
-      const consumer = await stage.start({ ...plan, form });
+      // All 200 take half a second, so a signal from the test could come too late.
+      const consumer = await stage.start({ ...plan, form, stopAfterAcks: 20 });
       await consumer.acks(20);
       const before = consumer.delivered.length;
       await consumer.stop();

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { until } from "../../../support/wait.ts";
 import { drafts, finish, type Case } from "../case.ts";
 
 const stalledAfterMs = 300;
@@ -17,8 +18,11 @@ export const health: Case = {
     await stage.settled();
     // Long enough for a consumer that had something to do to count as stalled.
     await new Promise((resolve) => setTimeout(resolve, 2 * stalledAfterMs));
-    const idle = await consumer.healthIs("ok");
-    assert.ok(idle.idleMs >= stalledAfterMs, `idle for ${idle.idleMs} ms`);
+    // The broker knows of the last acknowledgement before the consumer has its answer.
+    const idle = await until(
+      () => consumer.healthIs("ok"),
+      ({ idleMs }) => idleMs >= stalledAfterMs,
+    );
     assert.equal(idle.inHand, 0);
 
     await stage.publish(drafts("second", 10, 5));

@@ -15,11 +15,13 @@ export const order: Case = {
     const first = await stage.start({ ...plan, die: { at: "handler", after: 30 } });
     await first.receives(1);
     if (!alone) await stage.start(plan);
-    await first.killed();
+    // Another consumer may handle so many that the first one never gets its 30.
+    let round = 0;
+    const more = (): Promise<void> => stage.publish(drafts(`c${round++}-`, keys, keys));
+    await feedUntil(first.killed(), more);
     const second = await stage.start({ ...plan, form: "statements" });
     // Others may have handled everything before this one has joined.
-    let round = 0;
-    await feedUntil(second.receives(10), () => stage.publish(drafts(`c${round++}-`, keys, keys)));
+    await feedUntil(second.receives(10), more);
     await second.stop();
     await stage.start(plan);
     await finish(stage, { inOrder: true });

@@ -1,7 +1,25 @@
 import assert from "node:assert/strict";
+import type pg from "pg";
+import type { TestServer } from "../../../support/server.ts";
 import { drafts, finish, type Case } from "../case.ts";
 
 const maxInHand = 40;
+
+/** A backend outlives the server process until it notices, and may answer meanwhile. The database would then be away twice. */
+async function killWhole(server: TestServer, pool: pg.Pool): Promise<void> {
+  const { rows } = await pool.query<{ pid: number }>(
+    "select pid from pg_stat_activity where backend_type = 'client backend'",
+  );
+  const killed = server.kill();
+  for (const { pid } of rows) {
+    try {
+      process.kill(pid, "SIGKILL");
+    } catch {
+      // It has ended by itself.
+    }
+  }
+  await killed;
+}
 
 export const storeAway: Case = {
   name: "store-away",
@@ -10,9 +28,16 @@ export const storeAway: Case = {
   async play(stage) {
     const server = stage.server!;
     await stage.publish(drafts("m", 200, 7));
-    const consumer = await stage.start({ handlerMs: 5, run: { maxInHand }, inbox: { maxBatch: 5 } });
-    await consumer.acks(30);
-    await server.kill();
+    const consumer = await stage.start({
+      handlerMs: 5,
+      run: { maxInHand },
+      inbox: { maxBatch: 5 },
+      // Otherwise it could finish all 200 before the database is killed.
+      pauses: [{ at: "handler", after: 50 }],
+    });
+    await consumer.paused("handler");
+    await killWhole(server, stage.pool);
+    consumer.go("handler");
     await consumer.storeIs("away");
     const { acked, delivered } = consumer;
     const ackedBefore = acked.length;

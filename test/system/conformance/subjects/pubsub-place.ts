@@ -21,7 +21,7 @@ export async function openSubscription(
   const facts = await service(t, "pubsub");
   if (facts === undefined) return undefined;
   // Also how long the messages of a consumer that died wait for the next one.
-  const ackDeadlineSeconds = needs.longLease ? 600 : 3;
+  const ackDeadlineSeconds = needs.longLease ? 30 : 3;
   const made = await createTopic(facts.apiEndpoint, needs.name, {
     ackDeadlineSeconds,
     enableMessageOrdering: ordered,

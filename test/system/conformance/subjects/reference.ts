@@ -11,7 +11,8 @@ export interface ReferenceConfig {
   readonly port: number;
 }
 
-const shortLeaseMs = 400;
+// Long enough for a busy machine to extend it in time.
+const shortLeaseMs = 3_000;
 
 /** The broker of the tests' own and a source for it: the suite shows with them that it passes what is right. */
 export const subject: Subject = {

@@ -22,7 +22,9 @@ export interface SqsConfig extends Pick<SqsFacts, "region" | "credentials"> {
 
 // Also how long the messages of a consumer that died wait for the next one.
 const visibilitySeconds = 2;
-const shortVisibilitySeconds = 1;
+// Where a case fails if it runs out. The source extends it when half of it is left.
+const leaseSeconds = 4;
+const longLeaseSeconds = 20;
 
 /** A queue of the case's own, standard or FIFO. */
 export async function openQueue(
@@ -38,7 +40,7 @@ export async function openQueue(
 
   const client = clientOf(facts);
   onTestEnd(suite, () => client.destroy());
-  const seconds = needs.shortLease ? shortVisibilitySeconds : visibilitySeconds;
+  const seconds = needs.shortLease ? leaseSeconds : needs.longLease ? longLeaseSeconds : visibilitySeconds;
   const { QueueUrl: queueUrl } = await client.send(
     new CreateQueueCommand({
       QueueName: fifo ? `${needs.name}.fifo` : needs.name,
