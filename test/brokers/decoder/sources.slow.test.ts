@@ -100,7 +100,7 @@ describe(
         onTestEnd(t, async () => void (await second.stop()));
         await until(async () => logged.join().includes("No schema"));
         registry.state = "up";
-        await until(async () => "d" in (await effects()));
+        await until(async () => "d" in (await effects()) && (await quarantined()).length > 0);
         await second.stop();
         const { rows } = await pool.query<{ id: string }>("select message_id as id from applied order by at");
         assert.deepEqual(

@@ -6,6 +6,7 @@ import test from "node:test";
 import { bundle } from "../../../scripts/bundle.ts";
 import { testInbox } from "../../inbox/support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
+import { until } from "../../support/wait.ts";
 import { send } from "./support.ts";
 
 const program = await bundle(join(import.meta.dirname, "dying-server.ts"));
@@ -15,7 +16,7 @@ for (const [at, expected] of [
   ["handled", "the second process's own"],
 ] as const) {
   test(`a process killed when it has ${at} before the answer: the retry gets ${expected}, the effect is there once`, async (t) => {
-    const { url, schema, effects } = await testInbox(t);
+    const { url, schema, effects, pool } = await testInbox(t);
     const start = async (point: string): Promise<{ child: ChildProcess; port: number }> => {
       const child = fork(program, [JSON.stringify({ url, schema, at: point })], { execArgv: [] });
       onTestEnd(t, () => void child.kill("SIGKILL"));
@@ -29,6 +30,9 @@ for (const [at, expected] of [
     assert.deepEqual(await died, [null, "SIGKILL"]);
     assert.deepEqual(await effects(), at === "committed" ? { k: 1 } : {});
 
+    // Until the server has ended the dead process's transaction, the key is in use.
+    const sessions = "select from pg_stat_activity where application_name = $1";
+    await until(async () => (await pool.query(sessions, [`${schema} ${at}`])).rowCount === 0);
     const second = await start("never");
     const answer = await send(second.port, request);
     assert.equal(answer.status, 201);

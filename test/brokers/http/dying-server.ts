@@ -12,6 +12,7 @@ const pool = new pg.Pool({
   connectionString: url,
   options: `-c search_path=${schema},public`,
   pipeline: true,
+  application_name: `${schema} ${at}`,
 });
 const inbox = createInbox({ store: postgres(pool, { schema }), consumer: "accounting" });
 process.once("disconnect", () => process.exit());

@@ -13,8 +13,15 @@ import { kafka } from "../../../src/brokers/kafka/kafka.ts";
 import { migrate } from "../../../src/store/schema/install.ts";
 import { testDatabase } from "../../support/postgres.ts";
 import { recordEffect, testInbox } from "../../inbox/support.ts";
-import { createTopic } from "./create-topic.ts";
-import { assertCommitted, clients, eventually, quickKafka, testTopic, type TestTopic } from "./support.ts";
+import {
+  assertCommitted,
+  clients,
+  eventually,
+  quickKafka,
+  recreate,
+  testTopic,
+  type TestTopic,
+} from "./support.ts";
 
 // Records without ids, on the real broker.
 
@@ -164,8 +171,7 @@ for (const [name, makeClient] of Object.entries(clients)) {
     if (one === undefined) return;
     await eventually(applied, (list) => list.length >= 10);
     await one.run.stop();
-    await at.admin.deleteTopics({ topics: [at.topic] });
-    await createTopic(at.admin, { topic: at.topic, numPartitions: 1 });
+    await recreate(at);
     await at.publish(records(100, 20));
     const two = (await member("two", declared(at, "second")))!;
     const error = await two.run.finished.then(
@@ -214,8 +220,7 @@ test("confluent: a topic that is made anew under its reader, and filled past wha
   const ended = reader.finished.then(() => "", String);
   await eventually(applied, (list) => list.length === 10);
   await assertCommitted(at, 10);
-  await at.admin.deleteTopics({ topics: [at.topic] });
-  await createTopic(at.admin, { topic: at.topic, numPartitions: 1 });
+  await recreate(at);
   await at.publish(records(100, 40));
   assert.match(await ended, /was created again while it was read|has the topic id/);
   assert.equal((await applied()).length, 10, "nothing of the new one");
@@ -245,8 +250,7 @@ test("kafkajs: a topic that was created again and filled past what was read is n
   const one = await run();
   assert.equal(await eventually(applied, (count) => count === 10), 10);
   await one.stop();
-  await at.admin.deleteTopics({ topics: [at.topic] });
-  await createTopic(at.admin, { topic: at.topic, numPartitions: 1 });
+  await recreate(at);
   await at.publish(records(100, 30));
   await assert.rejects((await run()).finished, /created again\. Set its new id/);
   assert.equal(await applied(), 10);

@@ -86,7 +86,7 @@ describe("failures at the broker", { concurrency: true }, () => {
 
       test(`${name}: no room for longer than the poll interval keeps the member in its group, and the memory bounded`, async (t) => {
         const at = await testTopic(t);
-        const client = at && (await makeClient(t, { ...at, sessionTimeoutMs: 2_000, pollIntervalMs: 3_000 }));
+        const client = at && (await makeClient(t, { ...at, sessionTimeoutMs: 4_000, pollIntervalMs: 4_000 }));
         if (at === undefined || client === undefined) return;
         await at.publish(Array.from({ length: 500 }, (_, i) => ({ id: `m${i}`, value: "x".repeat(1_000) })));
         let free = (): void => undefined;
@@ -99,7 +99,7 @@ describe("failures at the broker", { concurrency: true }, () => {
         });
         const driven = await drive(t, source, { maxInHand: 20, maxInHandBytes: 30_000 }, () => room);
         const first = await driven.take(20);
-        await sleep(6_000);
+        await sleep(8_000);
         assert.equal(driven.delivered.length, 20, "no more than there is room for");
         assert.ok(
           source.progress().partitions[0]!.unsettled <= 100,

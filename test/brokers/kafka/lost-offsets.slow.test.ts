@@ -4,7 +4,6 @@ import type { KafkaSource } from "../../../src/brokers/kafka/kafka.ts";
 import type { Intake, SettledNote } from "../../../src/inbox/source.ts";
 import type { Logger } from "../../../src/observe/log.ts";
 import { recordEffect, testInbox } from "../../inbox/support.ts";
-import { createTopic } from "./create-topic.ts";
 import {
   assertCommitted,
   clients,
@@ -13,6 +12,7 @@ import {
   identity,
   idOf,
   quickKafka,
+  recreate,
   testTopic,
   type TestTopic,
 } from "./support.ts";
@@ -51,16 +51,6 @@ const withNote = (source: KafkaSource, note: Pick<SettledNote, "offset" | "histo
       }),
     }),
 });
-
-/** The broker may still be deleting the old one. */
-async function recreate(at: TestTopic): Promise<void> {
-  const config = { topic: at.topic, numPartitions: 1 };
-  await at.admin.deleteTopics({ topics: [at.topic] });
-  const created = (): Promise<boolean> =>
-    at.admin.createTopics({ topics: [config], waitForLeaders: false }).catch(() => false);
-  assert.ok(await eventually(created, Boolean), "the topic was created again");
-  await createTopic(at.admin, config);
-}
 
 describe("lost offsets", { concurrency: 4 }, () => {
   for (const [name, makeClient] of Object.entries(clients)) {

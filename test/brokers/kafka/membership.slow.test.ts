@@ -11,7 +11,8 @@ describe("membership", { concurrency: 6 }, () => {
   for (const [name, makeClient] of Object.entries(clients)) {
     test(`${name}: a member that the group forgot has its commits refused, joins again and is given what it had`, async (t) => {
       const at = await testTopic(t);
-      const client = at && (await makeClient(t, at));
+      // Heartbeats are four seconds apart. One that came before the commit would tell the member, and it would not commit.
+      const client = at && (await makeClient(t, { ...at, sessionTimeoutMs: 16_000 }));
       if (at === undefined || client === undefined) return;
       const source = quickKafka(
         { client, topics: [at.topic], groupId: at.groupId, identity },

@@ -104,6 +104,18 @@ export async function topicAt(
   return at;
 }
 
+/** Deletes a topic that has records, and creates it again with one partition. */
+export async function recreate({ admin, topic }: TestTopic): Promise<void> {
+  await admin.deleteTopics({ topics: [topic] });
+  // The broker may still be deleting the old one.
+  const created = (): Promise<boolean> =>
+    admin.createTopics({ topics: [{ topic, numPartitions: 1 }], waitForLeaders: false }).catch(() => false);
+  assert.ok(await eventually(created, Boolean), "the topic was created again");
+  // The controller answers before the broker has heard of either change. Until then, records go to the old topic.
+  const end = async () => (await admin.fetchTopicOffsets(topic).catch(() => []))[0]?.high;
+  assert.equal(await eventually(end, (high) => high === "0"), "0", "the broker serves the new topic");
+}
+
 export interface ClientSettings {
   readonly startsAt?: KafkaClient["startsAt"];
   readonly brokers: readonly string[];

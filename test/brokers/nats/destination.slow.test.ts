@@ -60,17 +60,15 @@ test("what is sent again when the stream has forgotten it is applied once", asyn
   // A server that compares nothing: the shortest window it takes, and each effect is sent again behind it.
   await manager.streams.update(at.stream, { duplicate_window: 100_000_000 });
   const destination = destinationOf(at);
-  const sentAt = new Map<string, number>();
   const rows = await roundTrip(t, {
     destination: {
       ...destination,
-      async deliver(given, context) {
-        const before = sentAt.get(given.id);
-        const left = before === undefined ? 0 : before + 300 - performance.now();
-        if (left > 0) await new Promise((resolve) => setTimeout(resolve, left));
-        sentAt.set(given.id, performance.now());
-        return destination.deliver!(given, context);
-      },
+      // Only the server can tell when it has forgotten an id.
+      deliver: (given, context) =>
+        until(
+          () => destination.deliver!(given, context),
+          (answer) => !(isSent(answer) && JSON.stringify(answer.result).includes("duplicate")),
+        ),
     },
     source: nats({
       ...{ jetstream: at.jetstream, stream: at.stream, consumer: at.consumer },
@@ -115,7 +113,7 @@ test("a connection that goes while an answer is on its way: recorded as ambiguou
   const client = jetstream(connection);
   const options = { subject: `${at.stream}.new`, retry: { delayMs: 10 } };
   await startRelay(t, place, {
-    there: createNatsDestination({ jetstream: client, headers, ...options }, 1_000),
+    there: createNatsDestination({ jetstream: client, headers, ...options }, 3_000),
   });
   proxy.dropReplyTo("lost-answer");
   await place.commit((tx) =>

@@ -4,6 +4,7 @@ import test from "node:test";
 import { isRejected } from "../../../src/message/message.ts";
 import { isPublished, nats } from "../../../src/brokers/nats/nats.ts";
 import { ownService } from "../../support/services/service.ts";
+import { until } from "../../support/wait.ts";
 import { drive, idOf, streamAt, testStream } from "./support.ts";
 
 test("an acknowledgement is confirmed: the server holds nothing when settle has resolved", async (t) => {
@@ -34,7 +35,11 @@ test("a retry comes again after its delay, marked as redelivered, and what is in
   assert.equal(idOf(again), "a");
   await driven.settle(again, { kind: "ack", quarantined: true });
   await driven.source.close();
-  assert.equal(await at.held(), 0);
+  // The server does not confirm this settlement, and may answer a later question first.
+  await until(
+    () => at.held(),
+    (count) => count === 0,
+  );
 });
 
 test("deliveries in hand are extended past the server's ack_wait, and come again without that", async (t) => {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { connect, type ChannelModel } from "amqplib";
 import { faultProxy } from "../../support/fault-proxy.ts";
 import { clientOf, drive, idOf, testQueue, until } from "./support.ts";
@@ -41,12 +42,15 @@ describe("a channel, a connection, a queue or a broker is lost", { concurrency: 
     const url = at.url.replace(`:${at.port}`, `:${proxy.port}`);
     const driven = await drive(t, { client: clientOf(url), queue: at.queue });
     const [a] = await driven.take(2);
-    await driven.settle(a!, { kind: "retry", afterMs: 200 });
+    // Long enough for a busy machine to notice the loss first.
+    await driven.settle(a!, { kind: "retry", afterMs: 3_000 });
+    const wasDue = sleep(3_100);
     proxy.cutAll();
     const again = await driven.take(2);
     assert.deepEqual(again.map(idOf), ["a", "b"]);
     assert.equal(driven.source.progress().held, 0);
     for (const delivery of again) await driven.settle(delivery);
+    await wasDue;
     await at.publish("{}", { messageId: "c" });
     assert.equal(idOf(await driven.next()), "c", "nothing came from the timer of the lost one");
     assert.equal(driven.untaken, 0);

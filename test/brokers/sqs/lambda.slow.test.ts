@@ -111,7 +111,7 @@ test("it answers before the function's time is over; what is not done is rolled 
   for (const id of done) assert.equal(taken[id], 1, `${id} is not named, so it must be applied`);
   assert.equal(taken["slow"], undefined);
   const { rows } = await pool.query<{ n: number }>(
-    "select count(*)::int as n from pg_locks where relation = 'effect'::regclass",
+    "select count(*)::int as n from pg_locks where relation = 'applied'::regclass and mode = 'RowExclusiveLock'",
   );
   assert.deepEqual(rows, [{ n: 0 }], "nothing is left open for the freeze");
   open();

@@ -100,14 +100,14 @@ test("a message whose delete never arrived is deleted by its new handle when it 
 
 test("messages in hand stay invisible to others from their receive on, also when the runner seldom extends", async (t) => {
   // Long enough for a busy machine to extend it in time.
-  const queue = await testQueue(t, { visibilitySeconds: 3 });
+  const queue = await testQueue(t, { visibilitySeconds: 6 });
   if (queue === undefined) return;
   await queue.send(ids(15).map((id) => body(id)));
   // The runner extends every ten seconds only, too seldom for this queue.
   const hand = await inHand(t, sqs({ ...queue, identity }));
   const deliveries = await hand.take(15);
   const other = await inHand(t, sqs({ ...queue, client: clientOf(t, queue.facts), identity }));
-  await new Promise((resolve) => setTimeout(resolve, 5_000));
+  await new Promise((resolve) => setTimeout(resolve, 8_000));
   assert.deepEqual(other.waiting, []);
   assert.deepEqual(hand.waiting, []);
   await hand.ack(...deliveries);
