@@ -9,6 +9,8 @@ import type { TryLater } from "../failure/failure-policy.ts";
 
 const freshMs = 500;
 const answerMs = 1_000;
+/** A pause must reach every process within two seconds. */
+const trustedMs = 1_500;
 const retryAfterMs = 5_000;
 
 /** Knows whether someone has paused the consumer. It has no timer: whoever is about to run a handler asks. */
@@ -31,6 +33,11 @@ export class Pause {
   /** The last answer. */
   get isOn(): boolean {
     return this.#isOn || this.#outer?.isOn === true;
+  }
+
+  /** Whether the last answer is too old to begin a handler on it, or there has been none. */
+  get isOutdated(): boolean {
+    return performance.now() - this.#askedAt >= trustedMs || this.#outer?.isOutdated === true;
   }
 
   /** What a caller gets for a message meanwhile. */

@@ -15,7 +15,6 @@ import {
   oldRelease,
   redelivery,
   skippedCallback,
-  waitedForKey,
 } from "./excuses.ts";
 import { groupBy } from "./group-by.ts";
 import { isDone, type View } from "./view.ts";
@@ -185,8 +184,7 @@ function checkPauses({ setup, journal, pauses }: Evidence, live: readonly Bookin
       (one) =>
         one.at > begunAt + pauseReachMs &&
         one.at < endedAt &&
-        missedPause(journal, one.process, begunAt, one.at).length === 0 &&
-        waitedForKey(journal, one, begunAt + pauseReachMs, live).length === 0,
+        missedPause(journal, one.process, begunAt, one.at).length === 0,
     );
     journal.expect(
       "a paused consumer applies nothing",
