@@ -194,7 +194,8 @@ export class DestinationWorker {
     const { watch } = this.#context;
     const isForProbe = this.#pause.isOn;
     try {
-      if (this.#limiter !== undefined) await this.#limiter.tendLines(this.#hand.size > 0);
+      if (this.#limiter !== undefined)
+        await this.#limiter.tendLines(this.#hand.size > 0 || !this.#slots.isEmpty);
       const { messages, more } = await this.#slots.take({
         maxMessages: most,
         maxBytes: maxBytesInHand,

@@ -10,6 +10,7 @@ import { postgres } from "../../src/store/postgres.ts";
 import { desk } from "../console/desk.ts";
 import { tenantDatabase } from "../inbox/many-schemas/support.ts";
 import { inTransaction, testOutbox } from "../outbox/support.ts";
+import { onTestEnd } from "../support/cleanup.ts";
 import { inTime } from "../support/wait.ts";
 import { effect, startRelay, until } from "./support.ts";
 
@@ -206,6 +207,22 @@ test("a scheduled call waits for a limit of a second, and ends at a limit of an 
       [25, 25, 2],
     );
   }
+});
+
+test("a scheduled call waits for a tenant's turn, also if its slot is given back slowly", async (t) => {
+  const { store, pool, outbox, commit } = await testOutbox(t);
+  await commit((tx) => outbox.sendAll(tx, many(1)));
+  await pool.query(`
+    create function slow() returns trigger language plpgsql as 'begin perform pg_sleep(0.3); return new; end';
+    create trigger slow before update on slot for each row
+      when (old.leased_until is not null and new.leased_until is null) execute function slow()`);
+  onTestEnd(t, async () => void (await pool.query("drop function slow cascade")));
+  const { calls, deliver } = recorder();
+  const rate = { max: undefined, maxPerTenant: 1, perMs: 1_000 };
+  await ration(store, { destination: "there", rate }, [{ name: `${store.schema}/`, count: 1 }]);
+  const relay = createRelay({ store, destinations: { there: { deliver, rateLimit: rate } } });
+  await inTime("the call ends", relay.start({ once: true, timeLimitMs: hourMs }));
+  assert.equal(calls.length, 1);
 });
 
 test("with many schemas, the destination has one limit, and each schema its own tenants", async (t) => {
