@@ -2,7 +2,7 @@
 import { rateLimit } from "../protocol.ts";
 import { effectName, type Journal } from "../world/journal.ts";
 import { groupBy } from "./group-by.ts";
-import { forgottenCount, lateCalls, oldProcess } from "./excuses.ts";
+import { forgottenCount, lateCalls, lostAttempt, oldProcess } from "./excuses.ts";
 import type { View } from "./view.ts";
 
 /** Whether the application has cancelled an effect. */
@@ -10,9 +10,11 @@ export const isCancelled = ({ changes }: Journal, name: string): boolean =>
   changes.some(({ kind, effect }) => kind === "cancel" && effectName(effect) === name);
 
 /** Adds each broken promise to the journal. */
-export function checkCancellations({ journal, owed }: View): void {
+export function checkCancellations({ journal, owed, setup }: View): void {
   for (const { effect, answer } of journal.changes) {
     const name = effectName(effect);
+    const isExpired = owed.some((one) => effectName(one.effect) === name && one.outcome === "expired");
+    if (isExpired && lostAttempt(journal, setup, effect).length > 0) continue;
     // Old releases take status 500 for proof that nothing has arrived.
     const arrivals = journal.calls.filter(
       (call) =>

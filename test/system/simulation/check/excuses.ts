@@ -3,7 +3,7 @@
 import type { InboxError } from "transactional-inbox";
 import type { ReplayPolicy } from "transactional-inbox/replay";
 import { dayMs, type EffectBody } from "../protocol.ts";
-import { isCall, type Setup } from "../setup.ts";
+import type { Setup } from "../setup.ts";
 import type { Booking } from "../world/database.ts";
 import type { Answer, Member } from "../world/fleet.ts";
 import type { Call, Event, Journal, Sent } from "../world/journal.ts";
@@ -175,18 +175,6 @@ export function heldByOperator(
 export const missedPause = (journal: Journal, process: number, from: number, to: number): Event[] =>
   between(journal, ["cut", "stall", "freeze"], [from, to], [process]);
 
-/** docs/pending.md: a call that was waiting for its key when a pause reached its process may still be handled. Returns what it waited for. */
-export function waitedForKey(
-  journal: Journal,
-  row: Booking,
-  reachedAt: number,
-  live: readonly Booking[],
-): Booking[] {
-  const { way = "", firstDeliveredAt = Infinity } = journal.original(row.id) ?? {};
-  if (!isCall(way) || firstDeliveredAt > reachedAt) return [];
-  return live.filter(({ key, at }) => key === row.key && at > firstDeliveredAt && at < row.at);
-}
-
 /** A run that cannot connect at its start ends its process. So does postgres.js, if it loses a connection that it is opening. */
 export const failedStart = (journal: Journal, { start, startedAt }: Member, failure: string): Event[] =>
   /(connect|database system)[^]*A part has ended|CONNECTION_CLOSED/i.test(failure)
@@ -202,6 +190,10 @@ export function oldEffect(journal: Journal, { of }: EffectBody): Event[] {
   const message = journal.original(of);
   return message === undefined ? [] : oldRelease(journal, message);
 }
+
+/** docs/upgrading.md: before 0.3.0, a relay records an effect as expired although an attempt whose answer was lost may have arrived. */
+export const lostAttempt = (journal: Journal, { from }: Setup, effect: EffectBody): Event[] =>
+  from === "4b8679f" || from === "a35947f0" ? oldEffect(journal, effect) : [];
 
 /** The calls and the end of a process are not judged if it ran the release before the upgrade. */
 export const oldProcess = ({ events, oldProcesses }: Journal, process: number): Event[] =>

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { consumer, dayMs, pauseReachMs } from "../protocol.ts";
+import { consumer, dayMs } from "../protocol.ts";
 import type { Event, Journal, Sent } from "../world/journal.ts";
 import { checkQuarantined, checkReplay, noteLate } from "./decisions.ts";
 import { callOf, effectOf, entryOf, madeUp } from "./made-up.ts";
@@ -345,18 +345,16 @@ test('only with order "block" may a message be overtaken, and only one that went
   assert.deepEqual(overtaken("park-key", true), ["keys keep their order"]);
 });
 
-test("a pause excuses only a call that was waiting for its key when the pause came", () => {
-  // m1 is booked at 12, and m2 at 22. The pause reaches the process at 15.
-  const brokenIf = (m2: Partial<Sent>, keyOfM1 = "k"): string[] =>
-    brokenBy((history) => {
-      history.pauses = [{ firstProcess: 2, begunAt: 15 - pauseReachMs, endedAt: 100 }];
-      Object.assign(history.m2, { way: "http", firstDeliveredAt: 11, ...m2 });
-      Object.assign(history.bookings[1]!, { way: history.m2.way });
-      Object.assign(history.bookings[0]!, { key: keyOfM1 });
-    }).filter((promise) => promise === "a paused consumer applies nothing");
-  assert.deepEqual(brokenIf({}), []);
-  assert.equal(brokenIf({ way: "orders" }).length, 1, "it is no call");
-  assert.equal(brokenIf({ firstDeliveredAt: 16 }).length, 1, "it came in the pause");
-  assert.equal(brokenIf({ firstDeliveredAt: 13 }).length, 1, "its key was free");
-  assert.equal(brokenIf({}, "other").length, 1, "another key was busy");
+test("a wrong answer to a cancellation is excused only if a relay before 0.3.0 may have let the effect expire", () => {
+  const brokenIf = (from: "4b8679f" | "80943bf5", outcome: "expired" | "sent"): string[] =>
+    brokenBy(({ setup, journal, owed }) => {
+      setup.from = from;
+      journal.record({ kind: "old release", from: 0, to: 5 });
+      Object.assign(owed[1]!, { outcome, effect: { ...effectOf("m2"), lifetimeMs: 5 } });
+      journal.changes.push({ effect: effectOf("m2"), kind: "cancel", answer: "cancelled" });
+    });
+  const wrong = ["the answer to a cancellation or a replacement is true"];
+  assert.deepEqual(brokenIf("4b8679f", "expired"), []);
+  assert.deepEqual(brokenIf("4b8679f", "sent"), wrong);
+  assert.deepEqual(brokenIf("80943bf5", "expired"), wrong);
 });
