@@ -80,9 +80,10 @@ export class Pause {
   }
 
   /** The same with `ask`, for a caller whose transaction may have the pool's only connection. Rejects if `ask` does. */
-  async refreshWith(ask: (schema: string) => Promise<boolean>): Promise<void> {
+  async refreshWith(ask: (schema: string) => Promise<boolean | undefined>): Promise<void> {
     await this.#outer?.refreshWith(ask);
-    if (this.#isStale()) this.#note(await ask(this.#store.schema));
+    const isOn = this.#isStale() ? await ask(this.#store.schema) : undefined;
+    if (isOn !== undefined) this.#note(isOn);
   }
 
   /** Resolves with true when the consumer is resumed, and with false if `stopping` is aborted first. */

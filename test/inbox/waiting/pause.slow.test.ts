@@ -8,8 +8,9 @@ import { testDesk } from "../../cli/desk.ts";
 import { runOf } from "../memory-run.ts";
 import { message, recordEffect, testInbox } from "../support.ts";
 import { payment, tenantDatabase } from "../many-schemas/support.ts";
+import { onTestEnd } from "../../support/cleanup.ts";
 import { keepLog } from "../../support/log.ts";
-import { gate, until } from "../../support/wait.ts";
+import { gate, inTime, until } from "../../support/wait.ts";
 import { effectsInOrder } from "./support.ts";
 
 const ann = { by: "ann", why: "wrong rates" };
@@ -76,6 +77,24 @@ test("a pause in the schema inbox holds for all schemas", async (t) => {
   await tx.query("rollback").finally(() => tx.release());
   assert.equal(joined, "consumer-paused");
 });
+
+for (const [state, sql] of [
+  ["missing", "drop table inbox.decision cascade"],
+  ["locked", "begin; lock table inbox.decision"],
+] as const)
+  test(`a call for a healthy schema is applied although the pause of the schema inbox is ${state}`, async (t) => {
+    const { pool } = await tenantDatabase(t, ["a"]);
+    const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}` });
+    const inbox = createInbox({ store, consumer: "accounting", logger: keepLog().logger });
+    const other = await pool.connect();
+    onTestEnd(t, () => other.release(true));
+    await other.query(sql);
+    const { outcome, result } = await inTime(
+      "the call ends",
+      inbox.process(payment("a", "m"), async (_, { tx }) => (await tx.query("show lock_timeout")).rows),
+    );
+    assert.deepEqual([outcome, result], ["applied", [{ lock_timeout: "0" }]]);
+  });
 
 test("the messages of a paused schema are kept and acknowledged, while the others go on", async (t) => {
   const { pool } = await tenantDatabase(t, ["a", "b"]);
