@@ -145,7 +145,8 @@ export type Report =
       readonly at: number;
       readonly forMs: number;
     }
-  | { readonly kind: "trapped" | "dying" }
+  | { readonly kind: "trapped" }
+  | { readonly kind: "dying"; readonly id: string }
   | { readonly kind: "stalled"; readonly from: number; readonly to: number }
   | { readonly kind: "log"; readonly text: string };
 

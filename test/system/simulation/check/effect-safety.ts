@@ -10,6 +10,7 @@ import {
   oldProcess,
   retried,
   unrecordedAttempts,
+  unreservedId,
 } from "./excuses.ts";
 import { groupBy } from "./group-by.ts";
 import type { View } from "./view.ts";
@@ -30,7 +31,7 @@ const callsByEffect = (calls: readonly Call[]): Map<string, Call[]> =>
     groupBy(calls, ({ effect }) => effectName(effect)).map((some) => [effectName(some[0]!.effect), some]),
   );
 
-function checkIdentities({ journal }: View): void {
+function checkIdentities({ journal, setup }: View): void {
   for (const [name, calls] of callsByEffect(journal.calls)) {
     const keys = new Set(calls.map(({ key }) => key));
     if (calls.length > 1)
@@ -41,7 +42,11 @@ function checkIdentities({ journal }: View): void {
         calls[0]!.effect.of,
       );
   }
-  for (const calls of groupBy(journal.calls, ({ effect, key }) => `${effect.destination} ${key}`)) {
+  const judged = [...callsByEffect(journal.calls).values()]
+    .filter((calls) => calls.every((call) => unreservedId(journal, setup, call).length === 0))
+    .flat()
+    .sort((one, other) => one.at - other.at);
+  for (const calls of groupBy(judged, ({ effect, key }) => `${effect.destination} ${key}`)) {
     const { key, effect, at } = calls[0]!;
     const remembered = calls.filter((call) => effectRetention(journal, at, call.at).length === 0);
     const names = new Set([effect, ...remembered.map((call) => call.effect)].map(effectName));

@@ -40,9 +40,16 @@ const sinceDelivery = ({ firstDeliveredAt }: Sent): [number | undefined, undefin
 export const unseenAttempts = (journal: Journal, message: Sent): Event[] =>
   between(journal, ["cut", "stall", "freeze"], sinceDelivery(message));
 
-/** A kill from outside, or a lease that ends, looks as if the message had killed its process. A deadly message beside it does not. */
-export const falseCrash = (journal: Journal, message: Sent): Event[] =>
-  between(journal, ["kill", "cut", "stall", "freeze", "days"], sinceDelivery(message));
+/**
+ * A kill from outside, or a lease that ends, looks as if the message had killed its process. docs/limits.md: so does a deadly message of
+ * another run or worker. One of its own run does not.
+ */
+export const falseCrash = (journal: Journal, message: Sent): Event[] => [
+  ...between(journal, ["kill", "cut", "stall", "freeze", "days"], sinceDelivery(message)),
+  ...between(journal, ["crash"], sinceDelivery(message)).filter(
+    ({ subject = "" }) => (journal.original(subject) ?? message).way !== message.way,
+  ),
+];
 
 /** A message is late only if it was sent before the time up to which ids could be deleted. */
 export const forgotten = ({ events }: Journal, { body }: Sent): Event[] =>
@@ -191,9 +198,15 @@ export function oldEffect(journal: Journal, { of }: EffectBody): Event[] {
   return message === undefined ? [] : oldRelease(journal, message);
 }
 
+const isBefore030 = ({ from }: Setup): boolean => from === "4b8679f" || from === "a35947f0";
+
 /** docs/upgrading.md: before 0.3.0, a relay records an effect as expired although an attempt whose answer was lost may have arrived. */
-export const lostAttempt = (journal: Journal, { from }: Setup, effect: EffectBody): Event[] =>
-  from === "4b8679f" || from === "a35947f0" ? oldEffect(journal, effect) : [];
+export const lostAttempt = (journal: Journal, setup: Setup, effect: EffectBody): Event[] =>
+  isBefore030(setup) ? oldEffect(journal, effect) : [];
+
+/** docs/upgrading.md: before 0.3.0, a relay sends an effect under its id without reserving that id. */
+export const unreservedId = (journal: Journal, setup: Setup, { process }: Call): Event[] =>
+  isBefore030(setup) ? oldProcess(journal, process) : [];
 
 /** The calls and the end of a process are not judged if it ran the release before the upgrade. */
 export const oldProcess = ({ events, oldProcesses }: Journal, process: number): Event[] =>

@@ -286,7 +286,8 @@ test("an event excuses only a message that it can have hit", () => {
     code: "crashed" | "late" | "malformed",
     event: Partial<Event> & Pick<Event, "kind">,
   ): boolean {
-    const { journal, setup, m1 } = madeUp();
+    const { journal, setup, m1, m2 } = madeUp();
+    journal.sent.set("m3", { ...m2, text: "m3", way: "accept", body: { ...m2.body, id: "m3" } });
     journal.record(event);
     const body = { ...m1.body, time: new Date(1_000).toISOString() };
     checkQuarantined({ journal, setup }, { ...m1, body }, { code, error: "" });
@@ -294,7 +295,8 @@ test("an event excuses only a message that it can have hit", () => {
   }
   assert.equal(isAccepted("crashed", { kind: "kill", from: 11, to: 11 }), true);
   assert.equal(isAccepted("crashed", { kind: "kill", from: 9, to: 9 }), false);
-  assert.equal(isAccepted("crashed", { kind: "crash", from: 11, to: 11 }), false);
+  assert.equal(isAccepted("crashed", { kind: "crash", from: 11, to: 11, subject: "m2" }), false);
+  assert.equal(isAccepted("crashed", { kind: "crash", from: 11, to: 11, subject: "m3" }), true);
   assert.equal(isAccepted("late", { kind: "forget", forgetsBefore: 1_001 }), true);
   assert.equal(isAccepted("late", { kind: "forget", forgetsBefore: 999 }), false);
   assert.equal(isAccepted("malformed", { kind: "unreadable", subject: "m1" }), true);
@@ -357,4 +359,17 @@ test("a wrong answer to a cancellation is excused only if a relay before 0.3.0 m
   assert.deepEqual(brokenIf("4b8679f", "expired"), []);
   assert.deepEqual(brokenIf("4b8679f", "sent"), wrong);
   assert.deepEqual(brokenIf("80943bf5", "expired"), wrong);
+});
+
+test("two effects may have one id if a relay before 0.3.0 has sent one of them", () => {
+  const brokenIf = (from: "a35947f0" | "80943bf5", oldProcess: number): string[] =>
+    brokenBy(({ setup, journal }) => {
+      setup.from = from;
+      journal.record({ kind: "old release", from: 0, to: 150 });
+      journal.oldProcesses.add(oldProcess);
+      Object.assign(journal.calls[1]!, { key: journal.calls[0]!.key, process: 2 });
+    });
+  assert.deepEqual(brokenIf("a35947f0", 1), []);
+  assert.deepEqual(brokenIf("a35947f0", 3), ["two effects have two identities"]);
+  assert.deepEqual(brokenIf("80943bf5", 1), ["two effects have two identities"]);
 });

@@ -55,7 +55,7 @@ const protections = {
 function meet({ id, nature, version }: Body, way: string): Conduct {
   reached("handler");
   if (nature === "deadly") {
-    report({ kind: "dying" });
+    report({ kind: "dying", id });
     process.kill(process.pid, "SIGKILL");
   }
   // A batch handler has no verdict about one message.

@@ -12,8 +12,8 @@ export interface Member {
   readonly startedAt: number;
   /** Whether it takes requests. */
   ready: boolean;
-  /** Whether a message is about to kill it. */
-  dying: boolean;
+  /** The id of the message that is about to kill it. */
+  killedBy?: string;
   /** Whether it has come to the point of its last trap. */
   trapped: boolean;
 }
@@ -101,13 +101,12 @@ export class Fleet {
       ended,
       startedAt: now(),
       ready: false,
-      dying: false,
       trapped: false,
     };
     child.on("message", (report: Report) => {
       if (report.kind === "ready") member.ready = true;
       if (report.kind === "trapped") member.trapped = true;
-      if (report.kind === "dying") member.dying = true;
+      if (report.kind === "dying") member.killedBy = report.id;
       onReport(report, start);
     });
     this.members[replica] = member;

@@ -71,7 +71,7 @@ export interface Event {
     | "outlived";
   /** Missing if it hit all processes. */
   readonly process?: number;
-  /** The id of the one message that it hit, or the name of the one effect or replay. */
+  /** The id of the one message that it hit or that caused the crash, or the name of the one effect or replay. */
   readonly subject?: string;
   /** The key of that message, or the line in which that effect waits: see `lineOf`. */
   readonly line?: string;

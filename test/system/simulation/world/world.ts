@@ -192,9 +192,11 @@ export class World {
   #ended(member: Member, signal: string | null, failure: string | undefined): void {
     const { process } = member.start;
     const { journal } = this;
-    const kind = member.dying ? "crash" : signal === null && failure === undefined ? "stop" : "kill";
+    const { killedBy } = member;
+    const kind =
+      killedBy !== undefined ? "crash" : signal === null && failure === undefined ? "stop" : "kill";
     // The news of an end takes a moment.
-    journal.record({ kind, process, from: now() - 1_000 });
+    journal.record({ kind, process, from: now() - 1_000, ...(killedBy && { subject: killedBy }) });
     journal.note(
       `process ${process} ended${signal ? ` by ${signal}` : ""}${failure ? `: ${failure.slice(-700)}` : ""}`,
     );
