@@ -130,7 +130,6 @@ function makeInbox(
         source,
         limit,
         onSettled,
-        isCall: handler !== neverCalled,
         caller: NestedCall.current,
       });
       // The item stays where it waits, and is dropped when its turn comes. No copy may wait for that.

@@ -41,8 +41,6 @@ export interface Item extends Claim {
   readonly order: string | undefined;
   /** Set if a handler or its callback has passed the message to the inbox. */
   readonly caller: NestedCall | undefined;
-  /** Whether it was passed to `process` or `processBatch`. */
-  readonly isCall: boolean;
   /** Set if its caller waits only so long for it to begin. */
   readonly limit: BeginLimit | undefined;
   /** Whether the message was handed over before. If that process died, the message may be the reason. */
@@ -68,7 +66,6 @@ export interface ItemOrigin extends Pick<Item, "handler" | "onSettled"> {
   readonly delivery?: Delivery;
   readonly pending?: FromPending;
   readonly caller?: NestedCall | undefined;
-  readonly isCall?: boolean;
   readonly limit?: BeginLimit | undefined;
   /** Whether the worker that had the message before died. */
   readonly suspect?: boolean;
@@ -92,7 +89,6 @@ export const createItem = (message: Message, claim: Claim, origin: ItemOrigin): 
   owner: origin.delivery?.position?.record === anyRecord ? origin.delivery.position : undefined,
   order: orderOf(message, offsetOf(origin)),
   caller: origin.caller,
-  isCall: origin.isCall === true,
   limit: origin.limit,
   redelivered: origin.delivery?.redelivered ?? origin.suspect ?? false,
   conflicts: 0,

@@ -30,7 +30,6 @@ import { waitForHandler } from "../handlers/wait-for-handler.ts";
 import { readPayloads } from "./read-payloads.ts";
 import { KeyTurn, shortWaitMs } from "./key-turn.ts";
 import { mayBegin } from "../calls/begin-limit.ts";
-import { askAboutPause, meetsPause } from "../calls/paused-calls.ts";
 import { KeyWait } from "./key-wait.ts";
 import { withFreeKeys } from "./put-back.ts";
 import { answerKnown } from "../claim/known.ts";
@@ -87,9 +86,7 @@ export async function attempt(context: LaneContext, given: Batch, trial: Trial):
     const fresh = noteClaim(context, batch, { claimed, begunAt });
     if (handles && fresh > 0 && !tx.hasKeys())
       await (reached.wait ??= new KeyWait(context, turn!)).lock(tx, false);
-    const asking = askAboutPause(context, tx, open);
-    if (asking !== undefined) await asking;
-    if (open.length === 0 || (fresh > 0 && !handles) || meetsPause(context, open) || !mayBegin(open)) {
+    if (open.length === 0 || (fresh > 0 && !handles) || !mayBegin(open)) {
       await tx.rollback();
       context.pace.ended(batch.length, { ran: 0, workMs: 0 });
       return [open];

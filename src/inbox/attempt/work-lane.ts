@@ -4,7 +4,6 @@ import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Lane } from "../worker/lanes.ts";
 import { notInTime } from "../calls/begin-limit.ts";
-import { withoutPaused } from "../calls/paused-calls.ts";
 import { settle } from "../settle.ts";
 import { attempt, type Trial } from "./attempt.ts";
 import { KeyWait } from "./key-wait.ts";
@@ -78,9 +77,9 @@ function afterWait(
 
 const isOver = ({ limit }: Item): boolean => limit?.isOver === true;
 
-/** Drops the messages that their source reads again, and the calls that are paused or no longer wait to begin. Returns the others. */
+/** Drops the messages that their source reads again, or whose callers no longer wait for them to begin. Returns the others. */
 function stillWanted(context: LaneContext, batch: Batch): Batch {
-  const wanted = withoutPaused(context, withoutWithdrawn(context, batch));
+  const wanted = withoutWithdrawn(context, batch);
   if (!wanted.some(isOver)) return wanted;
   const inTime = wanted.filter((item) => !isOver(item));
   for (const item of wanted.filter(isOver)) settle(context, item, notInTime());

@@ -9,8 +9,6 @@ import type { TryLater } from "../failure/failure-policy.ts";
 
 const freshMs = 500;
 const answerMs = 1_000;
-/** A pause must reach every process within two seconds. */
-const trustedMs = 1_500;
 const retryAfterMs = 5_000;
 
 /** Knows whether someone has paused the consumer. It has no timer: whoever is about to run a handler asks. */
@@ -33,11 +31,6 @@ export class Pause {
   /** The last answer. */
   get isOn(): boolean {
     return this.#isOn || this.#outer?.isOn === true;
-  }
-
-  /** Whether the last answer is too old to begin a handler on it, or there has been none. */
-  get isOutdated(): boolean {
-    return performance.now() - this.#askedAt >= trustedMs || this.#outer?.isOutdated === true;
   }
 
   /** What a caller gets for a message meanwhile. */
@@ -80,10 +73,9 @@ export class Pause {
   }
 
   /** The same with `ask`, for a caller whose transaction may have the pool's only connection. Rejects if `ask` does. */
-  async refreshWith(ask: (schema: string) => Promise<boolean | undefined>): Promise<void> {
+  async refreshWith(ask: (schema: string) => Promise<boolean>): Promise<void> {
     await this.#outer?.refreshWith(ask);
-    const isOn = this.#isStale() ? await ask(this.#store.schema) : undefined;
-    if (isOn !== undefined) this.#note(isOn);
+    if (this.#isStale()) this.#note(await ask(this.#store.schema));
   }
 
   /** Resolves with true when the consumer is resumed, and with false if `stopping` is aborted first. */

@@ -23,16 +23,6 @@ export const isPaused = async (store: StoreCore, consumer: string): Promise<bool
 export const isPausedIn = async (connection: Connection, consumer: string): Promise<boolean> =>
   saysPause(await connection.rows(lastSql, [consumer]));
 
-/** The same, but a table that is missing, forbidden or locked gives `undefined`, and leaves the transaction as it was. */
-export async function tryIsPausedIn(connection: Connection, consumer: string): Promise<boolean | undefined> {
-  void connection.rows("savepoint inbox_pause");
-  void connection.rows("set local lock_timeout = 10");
-  const isOn = await isPausedIn(connection, consumer).catch(() => undefined);
-  void connection.rows("rollback to savepoint inbox_pause");
-  await connection.rows("release savepoint inbox_pause");
-  return isOn;
-}
-
 /** By `decision_pause`. */
 const listSql = `
 select d.queue as consumer, d.decided_by as by, d.reason as why,

@@ -17,7 +17,6 @@ import {
 import type { LogPosition } from "../logs/log-position.ts";
 import { finishStatement, goneFrom, holdStatement } from "../queue/hold.ts";
 import { findParked, storeBehind } from "../queue/parked.ts";
-import { tryIsPausedIn } from "../queue/pauses.ts";
 import type { InHand, StoredMessage } from "../queue/stored-message.ts";
 import { reviewStatements, stillPlain, type Plain, type Review } from "../sharing/review.ts";
 import type { QueryResult, Statement } from "../statement.ts";
@@ -78,8 +77,6 @@ export interface LaneTransaction {
    * fails, as after `waitMs`. They then fail too.
    */
   queueBehind(lock: string, waitMs: number): Promise<unknown>;
-  /** Whether someone has paused the consumer in a schema. `undefined` if that cannot be read. The transaction can go on either way. */
-  isPaused(schema: string): Promise<boolean | undefined>;
   /** Finds out whether statements of a handler may share a transaction. */
   review(texts: ReadonlySet<string>): Promise<Review>;
   /** Whether that still holds. */
@@ -304,11 +301,6 @@ export function laneTransaction(
     },
     queueBehind: (lock, waitMs) =>
       lockWithin(connection, lock, waitMs).then(ignore, (error: unknown) => error),
-    isPaused: (schema) =>
-      tryIsPausedIn(
-        connectionOver({ ...store, schema }, (text, values) => connection.query(text, values)),
-        consumer,
-      ),
     review: (texts) => reviewStatements(own, texts),
     stillPlain: (plain) => stillPlain(connection, plain),
     async unclaim(claims) {

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
 import { outcomeResponse } from "../../../src/brokers/http/outcome-response.ts";
 import { codeOf } from "../../../src/errors.ts";
 import { createAdmin, createInbox, postgres } from "../../../src/index.ts";
@@ -8,9 +7,8 @@ import { testDesk } from "../../cli/desk.ts";
 import { runOf } from "../memory-run.ts";
 import { message, recordEffect, testInbox } from "../support.ts";
 import { payment, tenantDatabase } from "../many-schemas/support.ts";
-import { onTestEnd } from "../../support/cleanup.ts";
 import { keepLog } from "../../support/log.ts";
-import { gate, inTime, until } from "../../support/wait.ts";
+import { until } from "../../support/wait.ts";
 import { effectsInOrder } from "./support.ts";
 
 const ann = { by: "ann", why: "wrong rates" };
@@ -78,24 +76,6 @@ test("a pause in the schema inbox holds for all schemas", async (t) => {
   assert.equal(joined, "consumer-paused");
 });
 
-for (const [state, sql] of [
-  ["missing", "drop table inbox.decision cascade"],
-  ["locked", "begin; lock table inbox.decision"],
-] as const)
-  test(`a call for a healthy schema is applied although the pause of the schema inbox is ${state}`, async (t) => {
-    const { pool } = await tenantDatabase(t, ["a"]);
-    const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}` });
-    const inbox = createInbox({ store, consumer: "accounting", logger: keepLog().logger });
-    const other = await pool.connect();
-    onTestEnd(t, () => other.release(true));
-    await other.query(sql);
-    const { outcome, result } = await inTime(
-      "the call ends",
-      inbox.process(payment("a", "m"), async (_, { tx }) => (await tx.query("show lock_timeout")).rows),
-    );
-    assert.deepEqual([outcome, result], ["applied", [{ lock_timeout: "0" }]]);
-  });
-
 test("the messages of a paused schema are kept and acknowledged, while the others go on", async (t) => {
   const { pool } = await tenantDatabase(t, ["a", "b"]);
   const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}` });
@@ -134,59 +114,4 @@ test("a paused receiver asks its sender to come again", async (t) => {
   await createAdmin({ store }).pause("accounting", ann);
   const response = outcomeResponse(await inbox.process(message("second"), recordEffect));
   assert.deepEqual([response.status, response.headers.get("retry-after")], [503, "5"]);
-});
-
-for (const isolation of ["read committed", "serializable"] as const)
-  test(`${isolation}: a pause holds for calls that were waiting for their key`, async (t) => {
-    const { inbox, store, effects, logged } = await testInbox(t, { isolation });
-    await inbox.process(message("before"), () => undefined);
-    const admin = createAdmin({ store });
-    const [begun, mayEnd] = [gate(), gate()];
-    const [first, second, third] = ["1", "2", "3"].map((id) => message(id, { key: "k" }));
-    const running = inbox.process(first!, async (received, context) => {
-      begun.open();
-      await mayEnd.opened;
-      return recordEffect(received, context);
-    });
-    await begun.opened;
-    const call = async () =>
-      (
-        await Promise.all([inbox.process(second!, recordEffect), inbox.processBatch([third!], recordEffect)])
-      ).flat();
-    const waiting = call();
-    await admin.pause("accounting", ann);
-    // As long as a pause may take to reach a process.
-    await sleep(2_000);
-    mayEnd.open();
-    assert.equal((await running).outcome, "applied");
-    assert.deepEqual(
-      (await waiting).map(({ error }) => codeOf(error)),
-      ["consumer-paused", "consumer-paused"],
-    );
-    assert.deepEqual(await effects(), { 1: 1 });
-    assert.deepEqual(
-      logged.filter((line) => line.includes("failed")),
-      [],
-    );
-
-    await admin.resume("accounting", ann);
-    await until(call, (outcomes) => outcomes.every(({ settle }) => settle === "ack"));
-    assert.deepEqual(await effects(), { 1: 1, 2: 1, 3: 1 });
-  });
-
-test("a pause holds for a new process whose pool is slow to give a connection", async (t) => {
-  const { inbox, inboxWith, store, pool, effects } = await testInbox(
-    t,
-    { connectTimeoutMs: 60_000 },
-    { max: 1 },
-  );
-  await inboxWith({}).process(message("before"), () => undefined);
-  await createAdmin({ store }).pause("accounting", ann);
-  const only = await pool.connect();
-  const called = inbox.process(message("1"), recordEffect);
-  // One waiter asks about the pause. The other is the message, which has gone on without the answer.
-  await until(() => pool.waitingCount >= 2);
-  only.release();
-  assert.equal(codeOf((await called).error), "consumer-paused");
-  assert.deepEqual(await effects(), {});
 });

@@ -182,6 +182,12 @@ export function heldByOperator(
 export const missedPause = (journal: Journal, process: number, from: number, to: number): Event[] =>
   between(journal, ["cut", "stall", "freeze"], [from, to], [process]);
 
+/** docs/pending.md: a call that was waiting for its key or a connection when a pause reached its process may still be handled. */
+export const earlierCall = (journal: Journal, { id, process, at }: Booking, reachedAt: number): Event[] =>
+  about(journal, "call", id).filter(
+    (call) => call.process === process && call.from < reachedAt && call.to >= at,
+  );
+
 /** A run that cannot connect at its start ends its process. So does postgres.js, if it loses a connection that it is opening. */
 export const failedStart = (journal: Journal, { start, startedAt }: Member, failure: string): Event[] =>
   /(connect|database system)[^]*A part has ended|CONNECTION_CLOSED/i.test(failure)

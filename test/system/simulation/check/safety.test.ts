@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { consumer, dayMs } from "../protocol.ts";
+import { consumer, dayMs, pauseReachMs } from "../protocol.ts";
 import type { Event, Journal, Sent } from "../world/journal.ts";
 import { checkQuarantined, checkReplay, noteLate } from "./decisions.ts";
 import { callOf, effectOf, entryOf, madeUp } from "./made-up.ts";
@@ -372,4 +372,18 @@ test("two effects may have one id if a relay before 0.3.0 has sent one of them",
   assert.deepEqual(brokenIf("a35947f0", 1), []);
   assert.deepEqual(brokenIf("a35947f0", 3), ["two effects have two identities"]);
   assert.deepEqual(brokenIf("80943bf5", 1), ["two effects have two identities"]);
+});
+
+test("a pause excuses only a call that its process had when the pause came", () => {
+  // m1 is booked at 12, and m2 at 22. The pause reaches the process at 15.
+  const isExcused = (call: Partial<Event>): boolean =>
+    brokenBy((history) => {
+      history.pauses = [{ firstProcess: 2, begunAt: 15 - pauseReachMs, endedAt: 100 }];
+      history.journal.record({ kind: "call", process: 1, subject: "m2", from: 11, to: 25, ...call });
+    }).length === 0;
+  assert.equal(isExcused({}), true);
+  assert.equal(isExcused({ from: 16 }), false, "it came in the pause");
+  assert.equal(isExcused({ to: 14 }), false, "it had its answer");
+  assert.equal(isExcused({ process: 2 }), false, "another process had it");
+  assert.equal(isExcused({ subject: "m1" }), false, "it had another message");
 });
