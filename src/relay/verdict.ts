@@ -25,16 +25,15 @@ export function verdictOf(
   if (isSent(answer))
     return { ...attempt, action: "settle", outcome: "sent", result: resultText(answer.result) };
   const failed = { ...attempt, error: errorToStore(answer.error) };
+  const isUnclear = taken.mayHaveArrived === true || (!isRefused(answer) && answer.ambiguous);
   const quarantined = {
     ...failed,
+    error: isUnclear ? `${earlierAttempt} ${failed.error}` : failed.error,
     action: "quarantine",
     counts: true,
     holdsKey: settings.afterRefusal === "wait",
   } as const;
-  if (isRefused(answer)) {
-    const error = taken.mayHaveArrived === true ? `${earlierAttempt} ${failed.error}` : failed.error;
-    return { ...quarantined, outcome: "rejected", code: "destination-refused", error };
-  }
+  if (isRefused(answer)) return { ...quarantined, outcome: "rejected", code: "destination-refused" };
   const outcome = answer.ambiguous ? "ambiguous" : "failed";
   if (counts && taken.attempts + 1 >= settings.retry.counted.maxAttempts)
     return { ...quarantined, outcome, code: "attempts-exhausted" };

@@ -412,7 +412,12 @@ test("one effect that fails while others are taken goes to quarantine, as often 
     ({ rows }) => (rows[0] as { state?: string } | undefined)?.state === "quarantined" && rows.length === 1,
   );
   assert.deepEqual(entry.rows, [
-    { state: "quarantined", last_code: "attempts-exhausted", last_error: "bad 4", attempts: 4 },
+    {
+      state: "quarantined",
+      last_code: "attempts-exhausted",
+      last_error: "An earlier attempt may have arrived. bad 4",
+      attempts: 4,
+    },
   ]);
   assert.equal(tries, 4);
 });

@@ -21,3 +21,18 @@ test("an effect that is given up holds its key, unless the destination says to g
     givenUp(taken, why, destinationSettings("there", { deliver, afterRefusal })).holdsKey;
   assert.deepEqual([holdsKey("wait"), holdsKey("go-on")], [true, false]);
 });
+
+test("the entry of an effect without attempts left says if one of them may have arrived", () => {
+  const settings = destinationSettings("there", { deliver, retry: { maxAttempts: 3 } });
+  const errorIf = (mayHaveArrived: boolean, ambiguous: boolean): string | undefined =>
+    verdictOf(
+      { ...taken, mayHaveArrived },
+      { answer: again("Down.", { ambiguous }), tookMs: 1, counts: true },
+      settings,
+    ).error;
+  const warned = "An earlier attempt may have arrived. Down.";
+  assert.deepEqual(
+    [errorIf(true, false), errorIf(false, true), errorIf(false, false)],
+    [warned, warned, "Down."],
+  );
+});
