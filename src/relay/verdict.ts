@@ -70,8 +70,9 @@ export function tooLate(
     return { ...expired, code: "destination-unclear", error: earlierAttempt };
   }
   if (now - firstTriedAt < settings.retry.counted.maxElapsedMs) return undefined;
-  const error =
+  const text =
     "Its first attempt is longer ago than retry.maxElapsedMs. Ask the destination whether it arrived before you retry it.";
+  const error = taken.mayHaveArrived === true ? `${earlierAttempt} ${text}` : text;
   return givenUp(taken, { code: "attempts-exhausted", error }, settings);
 }
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { again } from "../../src/relay/answer.ts";
 import { destinationSettings } from "../../src/relay/destination-settings.ts";
-import { givenUp, verdictOf } from "../../src/relay/verdict.ts";
+import { givenUp, tooLate, verdictOf } from "../../src/relay/verdict.ts";
 import type { TakenMessage } from "../../src/store/queue/take.ts";
 
 const taken = { position: "1", attempts: 2, deferrals: 0 } as TakenMessage;
@@ -35,4 +35,13 @@ test("the entry of an effect without attempts left says if one of them may have 
     [errorIf(true, false), errorIf(false, true), errorIf(false, false)],
     [warned, warned, "Down."],
   );
+});
+
+test("the entry of an effect that has run out of time says if it may have arrived", () => {
+  const settings = destinationSettings("there", { deliver, retry: { maxElapsedMs: 1_000 } });
+  const warnsIf = (mayHaveArrived: boolean): boolean | undefined =>
+    tooLate({ ...taken, mayHaveArrived, firstTriedAt: 0 }, 1_000, settings)?.error?.startsWith(
+      "An earlier attempt may have arrived. ",
+    );
+  assert.deepEqual([warnsIf(true), warnsIf(false)], [true, false]);
 });
