@@ -40,6 +40,8 @@ const pollMs = 200;
 const pauseAfterMs = 1_000;
 const commitAnswerMs = 2_000;
 const leaveMs = 15_000;
+// A member has left if no rebalance has begun for this long since it unsubscribed.
+const quietMs = 1_000;
 // With 4 MiB, a run was a sixth slower and took 20 MB less.
 const mostQueuedKilobytes = 16_384;
 
@@ -173,7 +175,8 @@ export class ConfluentSession implements KafkaSession {
       );
     if (all.length === 0) throw new Error("No broker tells the partitions of the topics.");
     const offsets = await askGroupOffsets(this.#consumer, all, requestTimeoutMs);
-    if (this.#added.areLeftOut(offsets)) await this.#turns.between(() => this.#joinAnew());
+    if (this.#added.areLeftOut(offsets))
+      this.#joinAnew().catch((error: unknown) => this.#events.failed(error as Error));
     return offsets;
   }
 
@@ -188,10 +191,19 @@ export class ConfluentSession implements KafkaSession {
   }
 
   /** The broker always rebalances when a member leaves. */
-  #joinAnew(): void {
+  async #joinAnew(): Promise<void> {
+    const unlessStopped = (action: () => unknown): Promise<void> =>
+      this.#turns.between(() => void (this.#stopped || action()));
     if (this.#stopped || this.#consumer.rebalanceProtocol() === "COOPERATIVE") return;
-    this.#consumer.unsubscribe();
-    this.#consumer.subscribe(this.#request.topics);
+    await unlessStopped(() => this.#consumer.unsubscribe());
+    // During a rebalance, librdkafka puts that off, and forgets it if `subscribe` comes meanwhile. It does not tell when it has left.
+    let last: Promise<void>;
+    do {
+      last = this.#rebalance.answered();
+      await last;
+      await sleep(quietMs);
+    } while (last !== this.#rebalance.answered());
+    await unlessStopped(() => this.#consumer.subscribe(this.#request.topics));
   }
 
   #consumerConfig(config: ConfluentConfig): object {

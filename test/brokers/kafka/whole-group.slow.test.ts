@@ -7,7 +7,17 @@ import { recordEffect, testInbox } from "../../inbox/support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { until } from "../../support/wait.ts";
 import { connectKafka } from "./connect.ts";
-import { clients, drive, identity, idOf, quickKafka, testTopic, topicAt, type TestTopic } from "./support.ts";
+import {
+  clients,
+  drive,
+  eventually,
+  identity,
+  idOf,
+  quickKafka,
+  testTopic,
+  topicAt,
+  type TestTopic,
+} from "./support.ts";
 
 // Every record of a subscribed topic is read, or reported.
 
@@ -92,6 +102,32 @@ describe("the whole group", { concurrency: 4 }, () => {
       assert.deepEqual([own!.messages, other!.position], [3, "3"]);
     });
   }
+
+  test("confluent: an added partition is also read if it is found while partitions are being taken away", async (t) => {
+    const both = await twoTopics(t);
+    const client = both && (await clients["confluent"]!(t, { ...both.payments, eager: true }));
+    if (both === undefined || client === undefined) return;
+    const { refunds, payments } = both;
+    await owns((await drive(t, both.source(client, payments))).source, 2);
+    const options = { client, topics: [refunds.topic], groupId: payments.groupId, identity };
+    const follower = await drive(t, quickKafka(options, { revokeTimeoutMs: 3_000 }));
+    // The client gives its partitions up when it sees the topic grow. That waits for this record, which stays in hand.
+    await fill(refunds, [0]);
+    await follower.take(1);
+    await follower.source.backlog!();
+    await refunds.admin.createPartitions({ topicPartitions: [{ topic: refunds.topic, count: 3 }] });
+    await until(
+      async () => (await refunds.admin.fetchTopicOffsets(refunds.topic).catch(() => [])).length === 3,
+    );
+    const { producer } = await connectKafka(t, "later", refunds.brokers);
+    const record = { partition: 2, value: "{}", headers: { "message-id": "added" } };
+    await producer.send({ topic: refunds.topic, messages: [record] });
+    const isRead = async () => (
+      await follower.source.backlog!(),
+      follower.delivered.map(idOf).includes("added")
+    );
+    assert.ok(await eventually(isRead, Boolean));
+  });
 
   test("kafkajs: a member of an older release gets its topic from a newer leader", async (t) => {
     const both = await twoTopics(t);
