@@ -35,6 +35,15 @@ async function twoTopics(t: TestContext) {
   return { payments, refunds, source };
 }
 
+/** Adds a third partition, with a record whose id is "added". */
+async function addPartitionWithRecord(t: TestContext, at: TestTopic) {
+  await at.admin.createPartitions({ topicPartitions: [{ topic: at.topic, count: 3 }] });
+  await until(async () => (await at.admin.fetchTopicOffsets(at.topic).catch(() => [])).length === 3);
+  const { producer } = await connectKafka(t, "later", at.brokers);
+  const record = { partition: 2, value: "{}", headers: { "message-id": "added" } };
+  await producer.send({ topic: at.topic, messages: [record] });
+}
+
 /** Shares out partitions as releases before 0.4.0 do. */
 const formerClient = ({ brokers }: TestTopic) =>
   kafkajs(
@@ -64,11 +73,7 @@ describe("the whole group", { concurrency: 4 }, () => {
           [both.payments, leader],
         ] as const) {
           await member.source.backlog!();
-          await at.admin.createPartitions({ topicPartitions: [{ topic: at.topic, count: 3 }] });
-          await until(async () => (await at.admin.fetchTopicOffsets(at.topic).catch(() => [])).length === 3);
-          const { producer } = await connectKafka(t, "later", at.brokers);
-          const record = { partition: 2, value: "{}", headers: { "message-id": "added" } };
-          await producer.send({ topic: at.topic, messages: [record] });
+          await addPartitionWithRecord(t, at);
           // A run asks for the backlog regularly.
           await until(
             async () => (await member.source.backlog!(), member.delivered.map(idOf).includes("added")),
@@ -115,13 +120,7 @@ describe("the whole group", { concurrency: 4 }, () => {
     await fill(refunds, [0]);
     await follower.take(1);
     await follower.source.backlog!();
-    await refunds.admin.createPartitions({ topicPartitions: [{ topic: refunds.topic, count: 3 }] });
-    await until(
-      async () => (await refunds.admin.fetchTopicOffsets(refunds.topic).catch(() => [])).length === 3,
-    );
-    const { producer } = await connectKafka(t, "later", refunds.brokers);
-    const record = { partition: 2, value: "{}", headers: { "message-id": "added" } };
-    await producer.send({ topic: refunds.topic, messages: [record] });
+    await addPartitionWithRecord(t, refunds);
     const isRead = async () => (
       await follower.source.backlog!(),
       follower.delivered.map(idOf).includes("added")
