@@ -3,6 +3,7 @@
 import type { InboxError } from "transactional-inbox";
 import type { ReplayPolicy } from "transactional-inbox/replay";
 import { dayMs, type EffectBody } from "../protocol.ts";
+import { isSince } from "../release-names.ts";
 import type { Setup } from "../setup.ts";
 import type { Booking } from "../world/database.ts";
 import type { Answer, Member } from "../world/fleet.ts";
@@ -204,7 +205,7 @@ export function oldEffect(journal: Journal, { of }: EffectBody): Event[] {
   return message === undefined ? [] : oldRelease(journal, message);
 }
 
-const isBefore030 = ({ from }: Setup): boolean => from === "4b8679f" || from === "a35947f0";
+const isBefore030 = ({ from }: Setup): boolean => from !== undefined && !isSince(from, "80943bf5");
 
 /** docs/upgrading.md: before 0.3.0, a relay records an effect as expired although an attempt whose answer was lost may have arrived. */
 export const lostAttempt = (journal: Journal, setup: Setup, effect: EffectBody): Event[] =>
