@@ -1,6 +1,7 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
+import { closeSync, existsSync, mkdtempSync, openSync, readFileSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -125,7 +126,8 @@ export async function startBroker<Facts>(
     },
     async remove() {
       await broker.kill();
-      rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
+      // A helper of RabbitMQ may still write a file. Unlike `rmSync`, this lists the directory again for each retry.
+      await rm(directory, { recursive: true, force: true, maxRetries: 5 });
     },
   };
   try {
