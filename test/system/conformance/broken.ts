@@ -26,13 +26,15 @@ interface BrokenConfig extends ReferenceConfig {
 
 // Shorter than for real brokers: most of these plays end only when the patience does.
 const patienceMs = 15_000;
+/** The plays of these faults end by themselves, so a short patience could only end them too early. */
+const foundWithoutWaiting: readonly Fault[] = ["delivers backwards", "delivers twice", "takes all there is"];
 
 /** The reference broker with a source that has the fault. */
 export const brokenSubject = (fault: Fault): Subject => ({
   ...reference,
   name: fault,
   module: import.meta.filename,
-  patienceMs,
+  ...(foundWithoutWaiting.includes(fault) ? {} : { patienceMs }),
   async open(t, needs, suite) {
     const place = await reference.open(t, needs, suite);
     const config: BrokenConfig = { ...(place!.config as ReferenceConfig), fault };

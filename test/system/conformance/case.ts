@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { assertAccount, type Account, type Expected } from "./account.ts";
 import type { Draft, Stage } from "./stage.ts";
 import type { CaseName, Needs } from "./subject.ts";
@@ -27,11 +28,31 @@ export function drafts(name: string, count: number, keys: number, more: Partial<
 
 const feedEveryMs = 100;
 
-/** Publishes more and more until the promise resolves: whoever joins finds work. */
-export async function feedUntil(joined: Promise<unknown>, more: () => Promise<void>): Promise<void> {
-  for (let waits = true; waits;) {
-    await more();
-    const pause = new Promise<boolean>((resolve) => setTimeout(resolve, feedEveryMs, true));
-    waits = await Promise.race([joined.then(() => false), pause]);
-  }
+/** Publishes one round of messages after the other. */
+export interface Feed {
+  /** Publishes one round now. */
+  more(): Promise<void>;
+  /** Publishes rounds until the promise resolves, so that a consumer that joins finds work. */
+  until(joined: Promise<unknown>): Promise<void>;
+}
+
+/** `until` waits while the broker holds more than `mostWaiting` messages. Otherwise, a slow machine would never catch up. */
+export function createFeed(
+  stage: Stage,
+  mostWaiting: number,
+  publish: (round: number) => Promise<void>,
+): Feed {
+  let round = 0;
+  const more = (): Promise<void> => publish(round++);
+  return {
+    more,
+    async until(joined) {
+      const hasJoined = joined.then(() => true);
+      // It may reject while a round is published. The race below reports that.
+      hasJoined.catch(() => undefined);
+      do {
+        if ((await stage.place.unsettled()) <= mostWaiting) await more();
+      } while (!(await Promise.race([hasJoined, sleep(feedEveryMs, false)])));
+    },
+  };
 }

@@ -3,7 +3,7 @@ import { randomUUID } from "node:crypto";
 import { test } from "node:test";
 import { testRandom } from "../../support/seed.ts";
 import { forms, type Point } from "../crash/plan.ts";
-import { drafts, feedUntil, finish } from "./case.ts";
+import { createFeed, drafts, finish } from "./case.ts";
 import { openStage } from "./stage.ts";
 import { subject } from "./subjects/pubsub-ordered.ts";
 
@@ -18,6 +18,11 @@ test(
     const stage = await openStage(t, subject, t, { name: `kills-${randomUUID()}` });
     if (stage === undefined) return;
     const random = testRandom();
+    const feed = createFeed(stage, 200, async (round) => {
+      const more = drafts(`${round}-`, 40, 40);
+      await stage.publish(more);
+      await stage.publishAgain(more.slice(0, 4).map(({ id }) => id!));
+    });
     for (let killed = 0; killed < kills; killed += atOnce) {
       // A consumer may take the messages of others with it when it dies, so new ones keep coming until all have died.
       const dying = Array.from({ length: Math.min(atOnce, kills - killed) }, async (_, i) => {
@@ -28,13 +33,7 @@ test(
         });
         await consumer.killed();
       });
-      let round = 0;
-      await feedUntil(Promise.all(dying), async () => {
-        if ((await stage.place.unsettled()) >= 200) return;
-        const more = drafts(`${killed}-${round++}-`, 40, 40);
-        await stage.publish(more);
-        await stage.publishAgain(more.slice(0, 4).map(({ id }) => id!));
-      });
+      await feed.until(Promise.all(dying));
     }
     await stage.start();
     const { applied, lost, doubled, disordered } = await finish(stage, { inOrder: true });

@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import test from "node:test";
-import { drafts, feedUntil, finish } from "../conformance/case.ts";
+import { createFeed, drafts, finish } from "../conformance/case.ts";
 import { openStage, type Stage } from "../conformance/stage.ts";
 import { subject as confluent } from "../conformance/subjects/kafka-confluent.ts";
 import { withCursor } from "../conformance/subjects/kafka-cursor.ts";
@@ -38,11 +38,10 @@ test(
       const notes = "select from log where settled_offset is not null";
       const logs = stage.subject === nats ? 1 : 6;
       // A partition that moves to the other process without a note gets one with its next record.
-      let round = 0;
-      await feedUntil(
-        until(async () => (await stage.pool.query(notes)).rowCount === logs),
-        () => stage.publish(drafts(`more${round++}-`, keys, keys)),
+      const feed = createFeed(stage, 10 * keys, (round) =>
+        stage.publish(drafts(`more${round}-`, keys, keys)),
       );
+      await feed.until(until(async () => (await stage.pool.query(notes)).rowCount === logs));
     });
     // The primary has the notes now, but the standby may lag.
     for (const { pool } of stages) {

@@ -1,7 +1,6 @@
-import { drafts, feedUntil, finish, type Case } from "../case.ts";
+import { createFeed, drafts, finish, type Case } from "../case.ts";
 
 const keys = 24;
-const mostWaiting = 10 * keys;
 const plan = { handlerMs: 20, run: { maxInHand: 10 }, inbox: { maxBatch: 2 } };
 
 export const joinsAndLeaves: Case = {
@@ -9,23 +8,18 @@ export const joinsAndLeaves: Case = {
   title:
     "applies every message once while two and three consumers join, die and stop in the middle of their work",
   async play(stage) {
-    let round = 0;
-    // On a slow machine a join takes long: what waits stays no more than is done in time once nobody joins any more.
-    const more = async (): Promise<void> => {
-      if ((await stage.place.unsettled()) < mostWaiting)
-        await stage.publish(drafts(`${round++}-`, keys, keys));
-    };
+    const feed = createFeed(stage, 10 * keys, (round) => stage.publish(drafts(`${round}-`, keys, keys)));
     const a = await stage.start(plan);
-    await feedUntil(a.receives(1), more);
+    await feed.until(a.receives(1));
     const b = await stage.start({ ...plan, form: "statements" });
-    await feedUntil(b.receives(1), more);
+    await feed.until(b.receives(1));
     const c = await stage.start({ ...plan, form: "batch" });
-    await feedUntil(c.receives(1), more);
+    await feed.until(c.receives(1));
     await b.kill();
     const d = await stage.start(plan);
-    await feedUntil(d.receives(1), more);
+    await feed.until(d.receives(1));
     await a.stop();
-    await more();
+    await feed.more();
     await c.kill();
     await finish(stage, { inOrder: stage.subject.order === "always" });
   },

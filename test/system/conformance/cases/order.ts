@@ -1,4 +1,4 @@
-import { drafts, feedUntil, finish, type Case } from "../case.ts";
+import { createFeed, drafts, finish, type Case } from "../case.ts";
 
 const keys = 8;
 
@@ -15,13 +15,14 @@ export const order: Case = {
     const first = await stage.start({ ...plan, die: { at: "handler", after: 30 } });
     await first.receives(1);
     if (!alone) await stage.start(plan);
+    // A broker leaves a key with the consumer that has one of its messages in hand. All keys are free only if nothing waits.
+    const feed = createFeed(stage, 0, (round) => stage.publish(drafts(`c${round}-`, 3 * keys, keys)));
     // Another consumer may handle so many that the first one never gets its 30.
-    let round = 0;
-    const more = (): Promise<void> => stage.publish(drafts(`c${round++}-`, keys, keys));
-    await feedUntil(first.killed(), more);
+    await feed.until(first.killed());
     const second = await stage.start({ ...plan, form: "statements" });
     // Others may have handled everything before this one has joined.
-    await feedUntil(second.receives(10), more);
+    await feed.until(second.receives(10));
+    await feed.more();
     await second.stop();
     await stage.start(plan);
     await finish(stage, { inOrder: true });
