@@ -1,2 +1,2 @@
 /** The same as in package.json, which a bundled application does not have. */
-export const version: string = "0.4.0";
+export const version: string = "0.5.0";

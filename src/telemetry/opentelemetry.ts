@@ -19,7 +19,7 @@ export { traced, tracedDestination, traceHeaders } from "./traced.ts";
  */
 export class InboxInstrumentation {
   readonly instrumentationName = "transactional-inbox";
-  readonly instrumentationVersion = "0.4.0";
+  readonly instrumentationVersion = "0.5.0";
   readonly #options: MeterOptions;
   readonly #histograms = new Map<Metric, Histogram>();
   #provider: MeterProvider | undefined;
