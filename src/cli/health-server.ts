@@ -1,6 +1,7 @@
 import { createServer, type RequestListener } from "node:http";
 import { InvalidArgumentError } from "commander";
 import { hasCode } from "../errors.ts";
+import { keepAliveMs } from "../util/keep-alive.ts";
 import { UsageError } from "./exit-codes.ts";
 
 /** Where health or metrics are served. */
@@ -39,6 +40,7 @@ export const serveHealth = (
 /** Answers requests with `listener`. Throws a usage error if the port is taken. */
 export async function serve({ host, port }: HttpAddress, listener: RequestListener): Promise<HttpServer> {
   const server = createServer(listener);
+  server.keepAliveTimeout = keepAliveMs;
   await new Promise<void>((resolve, reject) => {
     server.once("error", reject);
     server.listen(port, host, resolve);

@@ -1,9 +1,11 @@
 import { once } from "node:events";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
 import { toNodeListener } from "../brokers/http/node-listener.ts";
 import { problemResponse } from "../brokers/http/problem.ts";
 import type { HttpReceiver } from "../brokers/http/receiver.ts";
+import { keepAliveMs } from "../util/keep-alive.ts";
 import { within } from "../util/within.ts";
 import type { ServiceHealth } from "./service-health.ts";
 
@@ -22,6 +24,7 @@ export class Entrance {
   readonly #inHand = new Set<Promise<Response>>();
   #asking: Promise<ServiceHealth> | undefined;
   #server: Server | undefined;
+  #isDraining = false;
   #isClosed = false;
 
   constructor(receivers: Readonly<Record<string, HttpReceiver>>, health: () => Promise<ServiceHealth>) {
@@ -58,10 +61,19 @@ export class Entrance {
     const server = createServer((request, response) => {
       // A connection that is kept alive would hold up the end.
       response.once("finish", () => this.#isClosed && server.closeIdleConnections());
+      // Otherwise, a load balancer might reuse the connection just as the port closes.
+      if (this.#isDraining) response.setHeader("connection", "close");
       listener(request, response);
     });
+    server.keepAliveTimeout = keepAliveMs;
     await once(server.listen(port, host), "listening");
     this.#server = server;
+  }
+
+  /** Goes on taking requests for this long, while load balancers learn that the service stops. */
+  async drain(ms: number): Promise<void> {
+    this.#isDraining = true;
+    await sleep(ms);
   }
 
   /** Refuses new requests, and waits for those that have begun. */

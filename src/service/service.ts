@@ -23,6 +23,11 @@ export interface ServiceOptions {
   readonly port?: number | undefined;
   /** The address to listen on. Default: all addresses. */
   readonly host?: string | undefined;
+  /**
+   * How long the receivers go on taking requests after a stop has begun, while `/health` answers 503. Set it to the time that your load
+   * balancer needs to notice. Default: 2,000 if SIGTERM stops a service that has a `port` and receivers, and otherwise 0.
+   */
+  readonly drainMs?: number | undefined;
   /** Called last, also after a failed start. End your pool here. */
   readonly close?: (() => unknown) | undefined;
   /** Whether SIGTERM and SIGINT stop the service. A second signal ends the process at once. Default true. */
@@ -44,6 +49,8 @@ export interface Service extends AsyncDisposable {
 }
 
 const stopSignals = ["SIGTERM", "SIGINT"] as const;
+/** Short, because some platforms kill a process 10 seconds after SIGTERM. */
+const defaultDrainMs = 2_000;
 
 /**
  * Starts the relays, then the runs and workers, and then takes requests. Stops them in the opposite order. If a start fails, it stops
@@ -59,9 +66,16 @@ export async function startService(options: ServiceOptions): Promise<Service> {
   const fail = (error: unknown): void => void errors.push(error);
   const health = (): Promise<ServiceHealth> => serviceHealth(running, relays, stopping.signal);
   const entrance = new Entrance(receivers, health);
+  let drainMs = options.drainMs;
+
+  function onSignal(signal: NodeJS.Signals): void {
+    const isBalanced = entrance.port !== undefined && Object.keys(receivers).length > 0;
+    if (signal === "SIGTERM" && isBalanced) drainMs ??= defaultDrainMs;
+    askToStop();
+  }
 
   function askToStop(): void {
-    for (const name of stopSignals) process.off(name, askToStop);
+    for (const name of stopSignals) process.off(name, onSignal);
     stopping.abort();
   }
 
@@ -84,20 +98,30 @@ export async function startService(options: ServiceOptions): Promise<Service> {
     if (options.port !== undefined) await entrance.listen(options.port, options.host);
   }
 
+  // The error of a run also rejects its `finished`.
+  const stopParts = (parts: object): Promise<unknown> =>
+    Promise.all(Object.keys(parts).map(async (name) => running.get(name)?.stop().catch(ignore)));
+
+  async function stopReceivers(): Promise<void> {
+    // Their workers go on meanwhile, because a receiver stores a webhook only for a worker.
+    if (drainMs) await entrance.drain(drainMs);
+    await Promise.all([entrance.close(), stopParts(receivers)]);
+  }
+
   async function stop(): Promise<void> {
-    // The error of a run also rejects its `finished`.
-    await Promise.all([entrance.close(), ...[...running.values()].map((part) => part.stop().catch(ignore))]);
+    await Promise.all([stopReceivers(), stopParts(runs)]);
     // Relays go on until here, so that they send what the last handlers have asked for.
     await Promise.all(relays.map((relay) => relay.stop().catch(fail)));
     await Promise.resolve().then(options.close).catch(fail);
     if (errors.length > 0) throw errors[0];
   }
 
-  if (options.signals !== false) for (const name of stopSignals) process.on(name, askToStop);
+  if (options.signals !== false) for (const name of stopSignals) process.on(name, onSignal);
   try {
     await start();
   } catch (error) {
     fail(error);
+    drainMs = 0;
     askToStop();
     await stop();
   }
@@ -123,11 +147,13 @@ function checkOptions(options: ServiceOptions): void {
     relays: true,
     port: true,
     host: true,
+    drainMs: true,
     close: true,
     signals: true,
   });
   const { receivers = {}, runs = {}, relays = [], close = ignore } = options;
   wholeNumber("port", options.port, 0, 0, 65_535);
+  wholeNumber("drainMs", options.drainMs, 0, 0, 3_600_000);
   trueOrFalse("signals", options.signals, true);
   if (typeof close !== "function") refuseOption("close must be a function", close);
   for (const [path, receiver] of Object.entries(receivers)) {

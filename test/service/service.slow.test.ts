@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import test from "node:test";
+import test, { type TestContext } from "node:test";
 import { httpReceiver } from "../../src/brokers/http/http.ts";
 import {
   createAdmin,
@@ -12,6 +12,7 @@ import {
   type Stuck,
 } from "../../src/index.ts";
 import { createRelay } from "../../src/relay.ts";
+import { Entrance } from "../../src/service/entrance.ts";
 import { serviceHealth } from "../../src/service/service-health.ts";
 import { startService, type ServiceOptions } from "../../src/service/service.ts";
 import { runOf } from "../inbox/memory-run.ts";
@@ -69,11 +70,12 @@ async function startAll(
 test("SIGTERM stops the intake, lets a request finish, then stops the relay, and closes last", async (t) => {
   const [entered, release] = [gate(), gate()];
   const listeners = process.listeners("SIGTERM");
-  const { starting, steps, source } = await startAll(t, await testInbox(t), async () => {
+  const handler = async (): Promise<void> => {
     entered.open();
     await release.opened;
     steps.push("handler ends");
-  });
+  };
+  const { starting, steps, source } = await startAll(t, await testInbox(t), handler, { drainMs: 0 });
   const service = await starting;
   await source.intake;
   const url = `http://127.0.0.1:${service.port}`;
@@ -101,6 +103,57 @@ test("SIGTERM stops the intake, lets a request finish, then stops the relay, and
   ]);
   await assert.rejects(fetch(`${url}/health`));
 });
+
+/** Keeps a drain from ending until the test says so. `asked` gets the time of each drain. */
+function holdDrain(t: TestContext) {
+  const over = gate();
+  const asked: number[] = [];
+  const drain = t.mock.method(Entrance.prototype, "drain", async function (this: Entrance, ms: number) {
+    asked.push(ms);
+    drain.mock.restore();
+    await this.drain(1);
+    await over.opened;
+  });
+  return { asked, end: over.open };
+}
+
+test("after SIGTERM, /health answers 503 and webhooks are applied until the drain is over", async (t) => {
+  const drain = holdDrain(t);
+  const listeners = process.listeners("SIGTERM");
+  const { starting } = await startAll(t, await testInbox(t), () => undefined);
+  onTestEnd(t, drain.end);
+  const service = await starting;
+  const url = `http://127.0.0.1:${service.port}`;
+  assert.equal((await fetch(`${url}/hooks`, post("1"))).headers.get("keep-alive"), "timeout=620");
+
+  process.listeners("SIGTERM").find((one) => !listeners.includes(one))!("SIGTERM");
+  const { runs } = await until(service.health, ({ runs }) => runs["queue"]!.status === "ended");
+  assert.deepEqual([drain.asked, runs["/hooks"]!.status], [[2_000], "ok"]);
+  assert.equal((await fetch(`${url}/health`)).status, 503);
+  const late = await fetch(`${url}/hooks`, post("2"));
+  assert.deepEqual([late.status, late.headers.get("connection")], [204, "close"]);
+  drain.end();
+  await service.finished;
+  await assert.rejects(fetch(`${url}/health`));
+});
+
+for (const [name, how, options, expected] of [
+  ["stop() does not drain by default", "stop", {}, []],
+  ["Ctrl-C does not drain by default", "SIGINT", {}, []],
+  ["a service without a port does not drain by default", "SIGTERM", { port: undefined }, []],
+  ["a service without receivers does not drain by default", "SIGTERM", { receivers: {} }, []],
+  ["drainMs also holds for stop() and a server of your own", "stop", { port: undefined, drainMs: 9 }, [9]],
+] as const)
+  test(name, async (t) => {
+    const drain = holdDrain(t);
+    drain.end();
+    const listeners = process.listeners("SIGTERM");
+    const service = await (await startAll(t, await testInbox(t), () => undefined, options)).starting;
+    if (how === "stop") await service.stop();
+    else process.listeners("SIGTERM").find((one) => !listeners.includes(one))!(how);
+    await service.finished;
+    assert.deepEqual(drain.asked, expected);
+  });
 
 test("the service runs the worker of a receiver, which applies a webhook that is retried from quarantine", async (t) => {
   const at = await testInbox(t);
@@ -214,6 +267,7 @@ test("wrong options are refused with what to give", async (t) => {
     [{ receivers: { "/health": receiver } }, /other than "\/health"/],
     [{ receivers: { "/hooks": () => undefined } }, /made by httpReceiver/],
     [{ receivers: { "/hooks": receiver }, port: Number.NaN }, /port/],
+    [{ receivers: { "/hooks": receiver }, drainMs: -1 }, /drainMs/],
     [{ runs: { queue: {} } }, /must be a function/],
     [{ runs: { queue: () => undefined } }, /must return what inbox.run/],
   ] as const)
