@@ -4,7 +4,7 @@ import { build, type BuildOptions } from "esbuild";
 import { forNode } from "../../../scripts/bundle.ts";
 import { releasedPackage } from "../../releases/build-release.ts";
 import type * as product from "./product.ts";
-import type { ReleaseName } from "./release-names.ts";
+import { isSince, type ReleaseName } from "./release-names.ts";
 
 /** The public API. An older release lacks some of it. */
 export type Product = typeof product;
@@ -44,7 +44,7 @@ export async function buildRelease(name: ReleaseName, directory: string): Promis
     entryPoints: [join(import.meta.dirname, "service/service.ts")],
     format: "cjs",
     packages: "bundle",
-    external: [...unused, pubsubClient, ...(name === "src" ? [] : ["transactional-inbox/pubsub"])],
+    external: [...unused, pubsubClient, ...(isSince(name, "bdd1d3b9") ? [] : ["transactional-inbox/pubsub"])],
     supported: { "dynamic-import": false },
     define: { "import.meta.url": JSON.stringify(pathToFileURL(program).href) },
     banner: { js: '(function (require) { "use strict";' },

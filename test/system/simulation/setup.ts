@@ -74,7 +74,7 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
     weightedFor(seed, field, weights);
   const chance = (field: string, probability: number): boolean => randomFor(seed, field).chance(probability);
 
-  const older = oneOf("from", { none: 14, "4b8679f": 1, a35947f0: 1, "80943bf5": 2 });
+  const older = oneOf("from", { none: 14, "4b8679f": 1, a35947f0: 1, "80943bf5": 1, bdd1d3b9: 2 });
   const from = older === "none" || isSince(older, release) ? undefined : older;
   // 4b8679f has neither `byType`, `around`, `afterCommit` nor many schemas.
   const recent = from !== "4b8679f";
@@ -82,7 +82,7 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
   const current = from === undefined && modern;
   const kafka = current ? 1 : 0;
   const broker =
-    chance("pubsub", 0.08) && current && release === "src"
+    chance("pubsub", 0.08) && current && isSince(release, "bdd1d3b9")
       ? "pubsub"
       : oneOf("broker", { nats: 5, rabbitmq: 3, kafkajs: kafka, confluent: kafka });
   const queue = oneOf("queue", { plain: 2, quorum: current ? 3 : 0, "auto-delete": current ? 1 : 0 });
@@ -133,9 +133,9 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
     forgets: chance("forgets", 0.6) && times === "zoned" && protect === "ids",
     startService: chance("startService", 0.3),
     relay,
-    scheduled: chance("scheduled", 0.15) && current && release === "src",
+    scheduled: chance("scheduled", 0.15) && current && isSince(release, "bdd1d3b9"),
     maxElapsedMs: chance("maxElapsedMs", 0.2) && current ? 500 : undefined,
-    rateLimit: chance("rateLimit", 0.3) && current && release === "src",
+    rateLimit: chance("rateLimit", 0.3) && current && isSince(release, "bdd1d3b9"),
     neighbour: chance("neighbour", 0.2) && client === "pg",
     from,
   };

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Random } from "../../../../examples/demo/random.ts";
 import { lineOf, owedEffects, type Owed } from "../check/effects.ts";
 import { destinationNames, schemaOf } from "../protocol.ts";
+import { isSince } from "../release-names.ts";
 import { effectName } from "./journal.ts";
 import { sendBurst } from "./producer.ts";
 import type { World } from "./world.ts";
@@ -11,7 +12,7 @@ import type { World } from "./world.ts";
  * It also does so beside relays of the old release.
  */
 export async function cancel(world: World, random: Random): Promise<string | undefined> {
-  if (world.release.name !== "src") return undefined;
+  if (!isSince(world.release.name, "bdd1d3b9")) return undefined;
   const { destinations, journal } = world;
   const first = await cancelSome(world, random, (owed) => owed.some(isOpen));
   if (world.paused || world.broken) return first;

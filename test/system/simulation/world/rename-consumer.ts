@@ -20,7 +20,7 @@ export async function renameConsumer(world: World, random: Random): Promise<stri
   const oldName = `mailer${random.whole(1, 999_999)}`;
   const options = { store: world.store(), logger: world.loggerOf(oldName) };
   // Since 0.4.0, the recipe keeps the producer of the effects.
-  const former = isSince(release.name, "src")
+  const former = isSince(release.name, "bdd1d3b9")
     ? { formerConsumer: oldName, outbox: { producer: oldName } }
     : {};
   const old = release.product.core.createInbox({ ...options, consumer: oldName });
