@@ -74,6 +74,7 @@ export const again = (error: unknown, how: Partial<Omit<Again, typeof mark | "er
     }),
   });
 
+const inDoubt = Symbol("the result is not an answer");
 const saidFailed = Symbol("the destination reported a failure");
 
 /** A failure that does not prove that nothing was done. Its code stays `destination-failed`, by which operators filter. */
@@ -87,6 +88,24 @@ export const codeOfFailure = (failure: Again): string =>
 /** The destination will never accept the effect. It goes to quarantine. */
 export const refused = (error: unknown, status?: number): Refused =>
   checkNumbers({ [mark]: "refused", error, status });
+
+/** An attempt that may have arrived, and that must not be repeated until someone decides. */
+export interface Doubtful extends Refused {
+  readonly [inDoubt]: true;
+  /** It is kept with the attempt. */
+  readonly result?: unknown;
+  /** Whether later effects with the same key go on, whatever `afterRefusal` says. */
+  readonly goesOn?: boolean;
+}
+
+/** The function's result does not say whether the effect was sent. The effect goes to quarantine. */
+export const doubtful = (why: string, more: Pick<Doubtful, "result" | "goesOn"> = {}): Doubtful => ({
+  ...refused(`The effect may have arrived. ${why}`),
+  ...more,
+  [inDoubt]: true,
+});
+
+export const isDoubtful = (answer: Answer): answer is Doubtful => inDoubt in answer;
 
 export const kindOf = (answer: Answer): "sent" | "again" | "refused" => answer[mark];
 

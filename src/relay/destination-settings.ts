@@ -1,12 +1,14 @@
-import { ignore, InboxError } from "../errors.ts";
+import { InboxError } from "../errors.ts";
 import { showValue } from "../message/show-value.ts";
+import { createLog, type Log, type Logger } from "../observe/log.ts";
+import { isDeclared } from "../options/declared.ts";
 import { retryPolicies, type RetryPolicies } from "../queue/retry.ts";
 import { wholeNumber } from "../options/whole-number.ts";
 import type { Rate } from "../store/effects/ration.ts";
 import type { Permits } from "../util/permits.ts";
-import { again, isAnswer, sent, unproven } from "./answer.ts";
 import type { DeliverFunction, Destination } from "./destination.ts";
 import { checkRateLimit } from "./rate-limit.ts";
+import { declaredAnswer, inferredAnswer } from "./result.ts";
 
 /** Names the permits that a call takes before it asks the rate limit, if the relays of many schemas share its destination. */
 export const sharedCalls: unique symbol = Symbol("shared calls");
@@ -16,10 +18,26 @@ export interface MaybeShared extends Destination {
   readonly [sharedCalls]?: Permits | undefined;
 }
 
+/** How a relay reads what a user's function returns. */
+export interface Reading {
+  readonly isDeclared: boolean;
+  readonly log: Log;
+}
+
+/** The reading of a relay with these options. */
+export const readingOf = (options: { readonly logger?: Logger | undefined }): Reading => ({
+  isDeclared: isDeclared(options),
+  log: createLog(options.logger),
+});
+
+type Deliver = NonNullable<Destination["deliver"]>;
+
 /** A destination with every default filled in. */
 export interface DestinationSettings {
   readonly name: string;
   readonly destination: MaybeShared;
+  /** Calls the destination with one effect, and reads its result. */
+  readonly deliver: Deliver;
   readonly batches: boolean;
   readonly concurrency: number;
   readonly maxBatch: number;
@@ -34,8 +52,13 @@ const dayMs = 86_400_000;
 const longestForDestinationMs = 60_000;
 
 /** Checks a destination and its options. Throws `invalid-option` with the field, its rule and the value. */
-export function destinationSettings(name: string, given: Destination | DeliverFunction): DestinationSettings {
-  const destination = typeof given === "function" ? functionDestination(given) : given;
+export function destinationSettings(
+  name: string,
+  given: Destination | DeliverFunction,
+  reading: Reading = readingOf({}),
+): DestinationSettings {
+  const deliver = deliverOf(name, given, reading);
+  const destination: Destination = typeof given === "function" ? { deliver } : given;
   const batches = typeof destination?.deliverBatch === "function";
   if (!batches && typeof destination?.deliver !== "function")
     throw new InboxError(
@@ -51,6 +74,7 @@ export function destinationSettings(name: string, given: Destination | DeliverFu
   return {
     name,
     destination,
+    deliver,
     batches,
     concurrency: wholeNumber("concurrency", concurrency, batches ? 2 : 16, 1, 1_000),
     maxBatch: wholeNumber("maxBatch", maxBatch, 500, 1, 10_000),
@@ -68,14 +92,14 @@ export function destinationSettings(name: string, given: Destination | DeliverFu
   };
 }
 
-const functionDestination = (deliver: DeliverFunction): Destination => ({
-  async deliver(effect, context) {
-    const value = await deliver(effect, context);
-    // `fetch` resolves for an error status too.
-    if (value instanceof Response && value.status >= 400) {
-      void value.body?.cancel().catch(ignore);
-      return unproven(again(new Error(`HTTP ${value.status}`), { status: value.status }));
-    }
-    return isAnswer(value) ? value : sent(value);
-  },
-});
+/** A `deliver` outside a declared relay must return an answer. The sender checks that. */
+function deliverOf(
+  name: string,
+  given: Destination | DeliverFunction,
+  { isDeclared, log }: Reading,
+): Deliver {
+  const call: DeliverFunction = typeof given === "function" ? given : (...all) => given.deliver!(...all);
+  if (isDeclared) return async (...all) => declaredAnswer(await call(...all));
+  if (typeof given === "function") return async (...all) => inferredAnswer(await call(...all), name, log);
+  return call as Deliver;
+}

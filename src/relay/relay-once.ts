@@ -16,6 +16,7 @@ import { inTurns } from "../util/in-turns.ts";
 import { tuned, tuning } from "../util/tuning.ts";
 import type { RelayOptions } from "./create-relay.ts";
 import { reportRegularly, withProblem, type DestinationHealth } from "./destination-health.ts";
+import { readingOf, type Reading } from "./destination-settings.ts";
 import type { Destination } from "./destination.ts";
 import { LastLooks } from "./last-looks.ts";
 import type { RelayLimits } from "./limits.ts";
@@ -55,6 +56,7 @@ export class RelayOnce {
   readonly #parts: RelayOnceParts;
   /** A pause that a destination has asked for also holds for the next call of this process. */
   readonly #asked: ReadonlyMap<string, { until: number }>;
+  readonly #reading: Reading;
   #shared: readonly SharedDestination[] = [];
   #calls = 0;
   #closing: Promise<unknown> = Promise.resolve();
@@ -62,6 +64,7 @@ export class RelayOnce {
 
   constructor(parts: RelayOnceParts) {
     this.#parts = parts;
+    this.#reading = readingOf(parts.options);
     this.#asked = new Map(Object.keys(parts.options.destinations).map((name) => [name, { until: 0 }]));
   }
 
@@ -82,7 +85,7 @@ export class RelayOnce {
     const { options, stores, limits } = this.#parts;
     if (this.#calls++ === 0)
       this.#shared = Object.entries(options.destinations).map(([name, given]) =>
-        shareDestination(name, given),
+        shareDestination(name, given, this.#reading),
       );
     const destinations: Record<string, Destination> = {};
     const sending: Sending = { call, stopping, destinations, unopened: new Map(), relays: [] };

@@ -8,7 +8,7 @@ import { isSchemaStores } from "../store/many-schemas/schema-stores.ts";
 import { destinationQueue, relayQueue } from "../store/queue/queue-name.ts";
 import type { RelayOptions } from "./create-relay.ts";
 import { healthReport, withProblem, withStuck, type DestinationHealth } from "./destination-health.ts";
-import { destinationSettings } from "./destination-settings.ts";
+import { destinationSettings, readingOf } from "./destination-settings.ts";
 import { DestinationWorker } from "./destination-worker.ts";
 import type { RelayLimits } from "./limits.ts";
 import type { RelayContext } from "./relay-context.ts";
@@ -52,8 +52,9 @@ export function relayParts(
   });
   const home = isSchemaStores(options.store) ? options.store.home : store;
   const context: RelayContext = { store, home, guard, watch, leaseMs, limits, log, asked };
+  const reading = readingOf(options);
   const workers = names.map(
-    (name) => new DestinationWorker(destinationSettings(name, options.destinations[name]!), context),
+    (name) => new DestinationWorker(destinationSettings(name, options.destinations[name]!, reading), context),
   );
   const health: RelayParts["health"] = () =>
     Object.fromEntries(

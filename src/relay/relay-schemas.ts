@@ -10,6 +10,7 @@ import type { Store } from "../store/store.ts";
 import { within } from "../util/within.ts";
 import type { Relay, RelayOptions } from "./create-relay.ts";
 import { withProblem } from "./destination-health.ts";
+import { readingOf } from "./destination-settings.ts";
 import type { RelayLimits } from "./limits.ts";
 import { relayLife } from "./relay-life.ts";
 import { RelayOnce } from "./relay-once.ts";
@@ -25,8 +26,9 @@ const lastAnswersMs = 2_000;
 /** Sends the effects of many schemas. One poller finds those that have any. */
 export function relaySchemas(limits: RelayLimits, options: RelayOptions, stores: SchemaStores): Relay {
   const log = createLog(options.logger);
+  const reading = readingOf(options);
   const shared = Object.entries(options.destinations ?? {}).map(([name, given]) =>
-    shareDestination(name, given),
+    shareDestination(name, given, reading),
   );
   const destinations = Object.fromEntries(shared.map(({ name, destination }) => [name, destination]));
   const asked = new Map(shared.map(({ name }) => [name, { until: 0 }]));

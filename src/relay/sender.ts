@@ -146,7 +146,7 @@ export class Sender {
       }
       const startedAt = this.#begin([effect]);
       const answer = await this.#call(async (context) =>
-        checkedAnswer(await settings.destination.deliver!(effect, context)),
+        checkedAnswer(await settings.deliver(effect, context)),
       );
       hand.answered(taken, { answer, startedAt, now: performance.now(), recipient });
       return isSent(answer);

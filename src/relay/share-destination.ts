@@ -1,5 +1,5 @@
 import { Permits } from "../util/permits.ts";
-import { destinationSettings, sharedCalls, type MaybeShared } from "./destination-settings.ts";
+import { destinationSettings, sharedCalls, type MaybeShared, type Reading } from "./destination-settings.ts";
 import type { DeliverFunction, DeliveryContext, Destination } from "./destination.ts";
 
 /** One destination for the relays of all schemas: it is opened once, and their calls count together for its `concurrency`. */
@@ -11,8 +11,12 @@ export interface SharedDestination {
   close(): Promise<void>;
 }
 
-export function shareDestination(name: string, given: Destination | DeliverFunction): SharedDestination {
-  const settings = destinationSettings(name, given);
+export function shareDestination(
+  name: string,
+  given: Destination | DeliverFunction,
+  reading: Reading,
+): SharedDestination {
+  const settings = destinationSettings(name, given, reading);
   const { destination: real, batches, concurrency, maxBatch, timeoutMs, afterRefusal } = settings;
   const calls = new Permits(concurrency);
   let opening: Promise<void> | undefined;
@@ -34,7 +38,7 @@ export function shareDestination(name: string, given: Destination | DeliverFunct
       sendsIdAsKey: real.sendsIdAsKey,
       ...(batches
         ? { deliverBatch: (effects, context) => inTurn(context, () => real.deliverBatch!(effects, context)) }
-        : { deliver: (effect, context) => inTurn(context, () => real.deliver!(effect, context)) }),
+        : { deliver: (effect, context) => inTurn(context, () => settings.deliver(effect, context)) }),
       recipientOf: real.recipientOf && ((effect) => real.recipientOf!(effect)),
       open: () =>
         (opening ??= (async () => real.open?.())().catch((error: unknown) => {

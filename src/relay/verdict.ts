@@ -2,7 +2,7 @@ import { delayAfter } from "../util/back-off.ts";
 import { errorToStore } from "../message/error-text.ts";
 import type { Verdict } from "../store/effects/settle.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
-import { again, codeOfFailure, isRefused, isSent, refused, type Answer } from "./answer.ts";
+import { again, codeOfFailure, isDoubtful, isRefused, isSent, refused, type Answer } from "./answer.ts";
 import type { DestinationSettings } from "./destination-settings.ts";
 
 /** How a call went. */
@@ -33,6 +33,15 @@ export function verdictOf(
     counts: true,
     holdsKey: settings.afterRefusal === "wait",
   } as const;
+  if (isDoubtful(answer))
+    return {
+      ...quarantined,
+      outcome: "ambiguous",
+      code: "destination-unclear",
+      error: failed.error,
+      result: resultText(answer.result),
+      holdsKey: quarantined.holdsKey && answer.goesOn !== true,
+    };
   if (isRefused(answer)) return { ...quarantined, outcome: "rejected", code: "destination-refused" };
   const outcome = answer.ambiguous ? "ambiguous" : "failed";
   if (counts && taken.attempts + 1 >= settings.retry.counted.maxAttempts)

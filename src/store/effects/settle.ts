@@ -105,13 +105,13 @@ interface Texts {
 /** Texts may quote a body, so they are encrypted if bodies are. */
 async function textsOf(sealer: Sealer, verdict: Verdict): Promise<Texts> {
   const { action, code = "", error, result } = verdict;
-  if (result !== undefined) return { result: await sealer.sealText(safeText(result, resultLimit)) };
-  if (error === undefined) return {};
+  const kept = result === undefined ? {} : { result: await sealer.sealText(safeText(result, resultLimit)) };
+  if (error === undefined) return kept;
   const text = safeText(error, errorLimit);
   const sealed = await sealer.sealText(text);
-  if (action !== "quarantine") return { error: sealed };
+  if (action !== "quarantine") return { ...kept, error: sealed };
   const { group, shape } = errorShape(code, text);
-  return { error: sealed, group, shape: await sealer.sealText(shape) };
+  return { ...kept, error: sealed, group, shape: await sealer.sealText(shape) };
 }
 
 const booleanArray = (values: readonly boolean[]): string => `{${values.join(",")}}`;
