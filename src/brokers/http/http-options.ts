@@ -5,12 +5,20 @@ import type { Processed } from "../../inbox/outcome.ts";
 import type { Format, RawDelivery } from "../../message/formats/format.ts";
 import { toFormat, type FormatChoice } from "../../message/formats/formats.ts";
 import type { Message, Received } from "../../message/message.ts";
+import { isDeclared } from "../../options/declared.ts";
 import { wholeNumber } from "../../options/whole-number.ts";
 import type { Principal } from "./idempotency-key.ts";
 import type { ProcessAll } from "./in-time.ts";
 import { requestHeader } from "./stored-request.ts";
 import { schemes, type SignedRequest } from "./signature-schemes.ts";
-import { createVerify, type ArrivedRequest, type Verify, type VerifyOption } from "./verify.ts";
+import {
+  createVerify,
+  explicitForms,
+  guesses,
+  type ArrivedRequest,
+  type Verify,
+  type VerifyOption,
+} from "./verify.ts";
 import { warnOfNames } from "../../options/known-options.ts";
 
 export interface RequestContext<Db = unknown> extends HandlerContext<Db> {
@@ -145,6 +153,8 @@ export function receiverSettings<Data>(
   if (typeof inbox?.process !== "function") throw invalidOption("inbox must be made by createInbox.");
   if (typeof handler !== "function")
     throw invalidOption("handler must be a function that takes one message.");
+  if (isDeclared(options) && typeof verify === "function" && guesses in verify)
+    throw invalidOption(`A route cannot use verifiedBy, which guesses what a check meant. ${explicitForms}`);
   warnOfNames("as4.", options.as4, { domain: true, sign: true });
   const maxBodyBytes = wholeNumber("maxBodyBytes", options.maxBodyBytes, 1_048_576, 1, 1_073_741_824);
   const format = identity === "idempotency-key" ? undefined : toFormat(identity);

@@ -7,6 +7,7 @@ export type { NodeListener } from "./node-listener.ts";
 export type { As4Answers, RequestContext, RequestHandler } from "./http-options.ts";
 export type { HttpReceiver } from "./receiver.ts";
 export type { SchemeName, SignedRequest } from "./signature-schemes.ts";
+export { unlessThrows } from "./unless-throws.ts";
 export { verifiedBy } from "./verified-by.ts";
 export type { ArrivedRequest, SchemeOptions, VerifyOption } from "./verify.ts";
 

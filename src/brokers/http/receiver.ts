@@ -10,16 +10,15 @@ import {
   type ReceiverSettings,
   type VerifiedRequest,
 } from "./http-options.ts";
-import { keyedMessage, type Principal } from "./idempotency-key.ts";
+import { keyedMessage } from "./idempotency-key.ts";
 import { InTime } from "./in-time.ts";
 import { KeyedRequests } from "./keyed-requests.ts";
 import { answerMessages } from "./answer-messages.ts";
+import { authenticate } from "./authenticate.ts";
 import { problemResponse, Refusal } from "./problem.ts";
 import { publicUrl } from "./public-url.ts";
 import { readBody } from "./read-body.ts";
-import { saysNo } from "./says-no.ts";
 import type { SignedRequest } from "./signature-schemes.ts";
-import { isResponse } from "./stored-response.ts";
 import type { ArrivedRequest } from "./verify.ts";
 import { WaitingRequests } from "./waiting-requests.ts";
 import { tuned } from "../../util/tuning.ts";
@@ -81,11 +80,7 @@ export function createHttpReceiver<Data>(
     const signed: SignedRequest = { headers: request.headers, body: await readBody(request, settings) };
     const arrived: ArrivedRequest = { ...signed, url: publicUrl(request), request };
     // Before this, the receiver trusts nothing in the request and does not use the database.
-    if (settings.verify !== undefined && (await settings.verify(arrived)) !== true) {
-      const title = "The request's signature is missing, wrong or too old.";
-      throw new Refusal({ status: 401, code: "signature-invalid", title });
-    }
-    const principal = await principalOf(arrived, options);
+    const principal = await authenticate(arrived, options, settings);
     const delivery: RawDelivery = {
       body: signed.body,
       headers: [...request.headers].filter(([name]) => !settings.secretHeaders.has(name)),
@@ -129,24 +124,6 @@ function checkHead({ method, headers }: Request, { methods, singleHeaders }: Rec
   if (repeated === undefined) return;
   const title = `The header ${repeated} must not be repeated.`;
   throw new Refusal({ status: 400, code: "header-repeated", title });
-}
-
-async function principalOf<Data>(
-  arrived: ArrivedRequest,
-  { principal }: HttpReceiverOptions<Data>,
-): Promise<Principal> {
-  if (principal === undefined) return {};
-  const found = await principal(arrived);
-  if (found && isSomeone(found)) return found;
-  const title = "The sender of the request is not authenticated.";
-  throw new Refusal({ status: 401, code: "not-authenticated", title });
-}
-
-/** A user's row with a tenant or a producer may have fields such as `verified: false` for other reasons. An empty list is a query that found nobody. */
-function isSomeone(found: Principal): boolean {
-  if (Array.isArray(found) && found.length === 0) return false;
-  const isNamed = (found.tenant ?? found.producer) !== undefined;
-  return isNamed ? !(found instanceof Error) : !isResponse(found) && !saysNo(found);
 }
 
 /** Answers a request that failed, and logs what the operator should know. `logRefusals`: also requests that were refused. */

@@ -1,6 +1,6 @@
-import { isNativeError } from "node:util/types";
 import { property } from "../../message/property.ts";
 import { isResponse } from "./stored-response.ts";
+import { fieldsOf, isError, type Field } from "./verdict-fields.ts";
 
 /** A verdict with one of these fields says yes only if the field is true. */
 const yesField =
@@ -18,8 +18,7 @@ const bodyFields = ["data", "result", "body"];
  * `{ valid: false }`. A function counts too, because it has checked nothing yet.
  */
 export function saysNo(result: unknown): boolean {
-  if (!result || typeof result === "function" || result instanceof Error || isNativeError(result))
-    return true;
+  if (!result || typeof result === "function" || isError(result)) return true;
   if (typeof result === "string") return noWord.test(result);
   if (typeof result === "number") return result < 0 || (result >= 400 && result < 600);
   if (typeof result !== "object") return false;
@@ -31,16 +30,8 @@ export function saysNo(result: unknown): boolean {
   return bodies.some(isFailureOfPayPal) || fieldsOf(result).some(fieldSaysNo);
 }
 
-/** Includes the getters of a class. */
-function fieldsOf(result: object): readonly (readonly [string, unknown])[] {
-  const inherited = Object.getOwnPropertyDescriptors(Object.getPrototypeOf(result) ?? {});
-  const getters = Object.keys(inherited).filter(
-    (name) => inherited[name]!.get !== undefined && yesField.test(name),
-  );
-  return [...Object.keys(result), ...getters].map((name) => [name, Reflect.get(result, name)]);
-}
-
-function fieldSaysNo([name, value]: readonly [string, unknown]): boolean {
+/** Whether a field of a result reads like a no. */
+export function fieldSaysNo([name, value]: Field): boolean {
   if (yesField.test(name)) return typeof value === "string" ? saysNo(value) : !value;
   if (errorField.test(name)) return Array.isArray(value) ? value.length > 0 : Boolean(value);
   return (

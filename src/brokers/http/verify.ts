@@ -1,7 +1,8 @@
 import { KeyObject } from "node:crypto";
 import { InboxError } from "../../errors.ts";
 import { refuseOption } from "../../message/refuse-option.ts";
-import { warnOfNames } from "../../options/known-options.ts";
+import type { Log } from "../../observe/log.ts";
+import { warnOfNames, warnOfOption } from "../../options/known-options.ts";
 import { schemes, type Scheme, type SchemeName, type SignedRequest } from "./signature-schemes.ts";
 
 /** A built-in signature scheme. */
@@ -35,6 +36,26 @@ export interface ArrivedRequest extends SignedRequest {
 export type VerifyOption = SchemeOptions | ((request: ArrivedRequest) => boolean | Promise<boolean>) | false;
 
 export type Verify = (request: ArrivedRequest) => boolean | Promise<boolean>;
+
+/** Marks a function that `verifiedBy` has made. */
+export const guesses: unique symbol = Symbol.for("transactional-inbox.verifiedBy") as never;
+
+/** The two ways in which a check can say yes. */
+export const explicitForms =
+  "Give verify a function that returns true for a genuine request, or use unlessThrows(check) for a library that throws.";
+
+const receiverLog: unique symbol = Symbol("log of the receiver");
+
+/** Lets `warnOfCheck` find the receiver's log, also through a user's own function around the helper. */
+export const withLog = (request: ArrivedRequest, log: Log): ArrivedRequest =>
+  Object.assign({ [receiverLog]: log }, request);
+
+/** Warns of a check's result, in the log of the receiver that got the request. */
+export function warnOfCheck(request: ArrivedRequest & { readonly [receiverLog]?: Log }, text: string): void {
+  const log = request[receiverLog];
+  if (log === undefined) warnOfOption(text);
+  else log.repeated("warn", text, text);
+}
 
 /**
  * Makes the function that checks requests. Throws `invalid-option`, without showing a secret. `now`: in milliseconds since

@@ -1,15 +1,22 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { test, type TestContext } from "node:test";
 import { inspect } from "node:util";
-import { verifiedBy } from "../../../src/brokers/http/http.ts";
+import { httpReceiver, unlessThrows, verifiedBy } from "../../../src/brokers/http/http.ts";
+import { property } from "../../../src/message/property.ts";
+import { declared } from "../../../src/options/declared.ts";
+import { testInbox } from "../../inbox/support.ts";
 import { httpCase } from "./support.ts";
 
 const requestWith = (json: unknown) => ({ headers: new Headers(), body: Buffer.from(JSON.stringify(json)) });
 const request = requestWith({ id: "evt_1" });
 
 class Verdict {
+  readonly #says: boolean;
+  constructor(says = false) {
+    this.#says = says;
+  }
   get isValid(): boolean {
-    return false;
+    return this.#says;
   }
 }
 
@@ -35,6 +42,7 @@ test("verifiedBy accepts a request if the check returns true, the event, a yes o
   for (const yes of [
     ...[true, { id: "evt_1" }, undefined, "SUCCESS", [true, true], [null, { id: "evt_1" }]],
     { valid: true, error: null, errors: [] },
+    new Verdict(true),
     { verification_status: "SUCCESS" },
     new Response(null, { status: 204 }),
     Response.json({ verification_status: "SUCCESS" }),
@@ -42,22 +50,102 @@ test("verifiedBy accepts a request if the check returns true, the event, a yes o
     assert.equal(await verifiedBy(() => yes)(request), true, inspect(yes));
 });
 
-test("a genuine event that looks like a refusal is accepted", async () => {
-  for (const event of [
-    { valid: false },
-    { id: "evt_1", status: "failed", error: "declined" },
-    [{ ok: false }],
-  ]) {
-    const signed = requestWith(event);
-    const parse = (body: Uint8Array): unknown => JSON.parse(Buffer.from(body).toString());
-    const orThrow = verifiedBy(({ body }) => (assert.ok(signed.body.equals(body)), parse(body)));
-    const orNull = verifiedBy(({ body }) => (signed.body.equals(body) ? parse(body) : null));
-    const byToken = verifiedBy(({ body }) => parse(body));
-    for (const verify of [orThrow, orNull, byToken]) assert.equal(await verify(signed), true, inspect(event));
+const failedPayments = [
+  { id: "pay_1", status: "failed" },
+  { id: "pay_1", status: "expired", amount: 5 },
+  { id: "pay_1", status: "failed", error: "declined" },
+  { paymentId: "pay_1", success: false },
+  { order: "7", authorized: false, result: "refused" },
+  { type: "charge", status: "failed", data: { id: "pay_1" } },
+  [
+    { id: "pay_1", status: "paid" },
+    { id: "pay_2", status: "failed" },
+  ],
+];
+
+test("what an event says about a payment never decides, however the event is encoded", async () => {
+  for (const event of failedPayments) {
+    const json = JSON.stringify(event);
+    const encoded = Buffer.from(json).toString("base64url");
+    const form = new URLSearchParams({ event: json }).toString();
+    for (const text of [json, `${encoded}.signature`, form, JSON.stringify({ signedPayload: encoded })]) {
+      const signed = { headers: new Headers(), body: Buffer.from(text) };
+      assert.equal(await verifiedBy(() => event)(signed), true, text);
+      assert.equal(await unlessThrows(() => event)(signed), true, text);
+    }
   }
-  const coupon = { id: "co_1", valid: false };
-  const signed = requestWith({ id: "evt_1", data: { object: coupon } });
-  assert.equal(await verifiedBy(({ body }) => (assert.ok(signed.body.equals(body)), coupon))(signed), true);
+  const form = { headers: new Headers(), body: Buffer.from("id=pay_1&status=failed") };
+  assert.equal(await verifiedBy(() => failedPayments[0])(form), true);
+});
+
+test("a check is called once, and its refusal is final", async () => {
+  for (const no of [
+    ...[{ valid: false }, { ok: false }, { success: false }, { status: "failed" }],
+    ...[{ error: "wrong" }, { error: "bad signature", at: 5 }, { error: new Error("wrong"), at: 5 }],
+  ]) {
+    let calls = 0;
+    const verify = verifiedBy(() => (assert.equal(++calls, 1), { ...no, id: "evt_1" }));
+    assert.equal(await verify(request), false, inspect(no));
+    assert.equal(calls, 1);
+  }
+});
+
+test("unlessThrows lets no request in if its check answers instead of throwing", async () => {
+  for (const no of refusals().filter((one) => property(one, "data") === undefined))
+    assert.equal(await unlessThrows(() => no)(request), false, inspect(no));
+  assert.equal(await unlessThrows(() => Promise.reject(new Error("wrong")))(request), false);
+  assert.equal(await unlessThrows(() => {})(request), true);
+  assert.equal(await unlessThrows(() => Promise.resolve({ id: "evt_1", livemode: false }))(request), true);
+  // @ts-expect-error It answers with a boolean.
+  unlessThrows(({ body }) => body.length > 0);
+  // @ts-expect-error It answers with a verdict.
+  unlessThrows(() => Promise.resolve({ valid: false, id: "evt_1" }));
+  // @ts-expect-error It answers with nothing for a wrong signature.
+  unlessThrows(({ body }) => (body.length > 0 ? { id: "evt_1" } : undefined));
+});
+
+async function receiverWith(t: TestContext, options: object) {
+  const warnings: string[] = [];
+  const note = (text: string): void => void warnings.push(text);
+  const { inbox } = await testInbox(t, { logger: { warn: note, error: note, info() {}, debug() {} } });
+  const receiver = httpReceiver({
+    inbox,
+    identity: "stripe",
+    source: "stripe",
+    verify: false,
+    handler() {},
+    ...options,
+  });
+  const send = async (): Promise<number> =>
+    (await receiver(new Request("http://127.0.0.1/", { method: "POST", body: '{"id":"evt_1"}' }))).status;
+  return { send, warnings };
+}
+
+test("a result that may be a yes or a no gets one warning, which names the explicit forms", async (t) => {
+  let result: unknown = true;
+  const { send, warnings } = await receiverWith(t, { verify: verifiedBy(() => result) });
+  assert.equal(await send(), 204);
+  assert.equal(warnings.length, 0);
+  result = { code: 7 };
+  assert.deepEqual([await send(), await send()], [204, 204]);
+  assert.equal(warnings.length, 1);
+  assert.match(warnings[0]!, /may be forged.*returns true.*unlessThrows/);
+});
+
+test("a declared receiver says yes only by true, or by a principal with a name", async (t) => {
+  await assert.rejects(receiverWith(t, { [declared]: true, verify: verifiedBy(() => true) }), /unlessThrows/);
+  let [answer, found]: unknown[] = [{ valid: true }, { tenant: "acme" }];
+  const { send, warnings } = await receiverWith(t, {
+    [declared]: true,
+    verify: () => answer,
+    principal: () => found,
+  });
+  assert.equal(await send(), 401);
+  assert.match(warnings.join(), /verify of stripe returned a value of the type object/);
+  answer = true;
+  assert.equal(await send(), 204);
+  for (found of [{}, true, { code: 7 }]) assert.equal(await send(), 401);
+  assert.match(warnings.join(), /neither a tenant nor a producer/);
 });
 
 test("a body that repeats the check's refusal is refused", async () => {
@@ -82,8 +170,6 @@ test("a verdict is refused also if its check needs a field of the event that say
   assert.equal(await withId(requestWith(event)), false);
   const withEvent = verifiedBy(({ body }) => ({ ...parse(body), valid: false }));
   assert.equal(await withEvent(requestWith({ ...event, valid: false })), false);
-  const ofParsedJson = verifiedBy(({ body }) => (assert.deepEqual(parse(body), event), parse(body)));
-  assert.equal(await ofParsedJson(requestWith(event)), true, "a signature of the parsed JSON still passes");
 });
 
 test("a principal that says no, in any way, gets 401", async (t) => {

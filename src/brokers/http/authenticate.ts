@@ -1,0 +1,54 @@
+import type { Log } from "../../observe/log.ts";
+import { isDeclared } from "../../options/declared.ts";
+import type { HttpReceiverOptions, ReceiverSettings } from "./http-options.ts";
+import type { Principal } from "./idempotency-key.ts";
+import { Refusal } from "./problem.ts";
+import { saysNo } from "./says-no.ts";
+import { isResponse } from "./stored-response.ts";
+import { isError } from "./verdict-fields.ts";
+import { explicitForms, withLog, type ArrivedRequest } from "./verify.ts";
+
+/** Calls `verify` and `principal`, once each. Resolves with who has sent the request, or rejects with a `Refusal`. */
+export async function authenticate<Data>(
+  arrived: ArrivedRequest,
+  options: HttpReceiverOptions<Data>,
+  { verify, source }: ReceiverSettings,
+): Promise<Principal> {
+  const { principal, inbox } = options;
+  const answer: unknown = verify === undefined || (await verify(withLog(arrived, inbox.log)));
+  if (answer !== true) {
+    if (answer !== false)
+      warn(
+        inbox.log,
+        `verify of ${source} returned ${kindOf(answer)}, so the request was refused. ${explicitForms}`,
+      );
+    const title = "The request's signature is missing, wrong or too old.";
+    throw new Refusal({ status: 401, code: "signature-invalid", title });
+  }
+  if (principal === undefined) return {};
+  const found = await principal(arrived);
+  if (found) {
+    if (isNamed(found) || (!isDeclared(options) && isSomeone(found))) return found;
+    if (isDeclared(options))
+      warn(
+        inbox.log,
+        `principal of ${source} returned neither a tenant nor a producer, so the request was refused. Return one of them for a known caller, and undefined for any other.`,
+      );
+  }
+  const title = "The sender of the request is not authenticated.";
+  throw new Refusal({ status: 401, code: "not-authenticated", title });
+}
+
+const warn = (log: Log, text: string): void => log.repeated("warn", text, text);
+
+/** Never the value, which may be the payload. */
+const kindOf = (value: unknown): string =>
+  value === undefined || value === null ? "nothing" : `a value of the type ${typeof value}`;
+
+/** A user's row with a tenant or a producer may have fields such as `verified: false` for other reasons. */
+const isNamed = (found: Principal): boolean =>
+  (found.tenant ?? found.producer) !== undefined && !isError(found);
+
+/** An empty list is a query that found nobody. */
+const isSomeone = (found: Principal): boolean =>
+  !(Array.isArray(found) && found.length === 0) && !isResponse(found) && !saysNo(found);
