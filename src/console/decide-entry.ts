@@ -22,13 +22,16 @@ export async function decideEntry(visit: Visit, id: string, form: URLSearchParam
   try {
     const kind = form.get("do");
     if (kind === "try") {
-      const diff = changed ? (await admin.previewRepair(id, changes)).diff : "The payload stays the same.";
+      const diff = changed
+        ? (await admin.previewRepair(id, { ...changes, notArrived: true })).diff
+        : "The payload stays the same.";
       const tried = await handlerOf(visit, shown.consumer)?.(await admin.repairedMessage(id, changes));
       return await entry(visit, id, { form, diff, tried });
     }
     if (kind !== "retry" && kind !== "discard")
       return await refuse(400, "The form is incomplete. Load the page again.");
-    if (kind === "retry" && changed) await admin.repair(id, changes, decider);
+    if (kind === "retry" && changed)
+      await admin.repair(id, { ...changes, notArrived: form.has("not-arrived") }, decider);
     else await admin.decide(kind === "retry" && shown.code === "late" ? "apply" : kind, id, decider);
   } catch (error) {
     if (!(error instanceof InboxError) || error.retryable) throw error;

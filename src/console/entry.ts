@@ -2,6 +2,7 @@ import type { DryRun } from "../inbox/calls/dry-run.ts";
 import type { ShownEntry } from "../operate/show-entry.ts";
 import { fateOf } from "../store/quarantine/fate.ts";
 import { countBehind } from "../store/queue/count-behind.ts";
+import { mayHaveArrived } from "../store/quarantine/may-have-arrived.ts";
 import { commandLine, longCommand } from "./command-line.ts";
 import { diffTable } from "./diff-table.ts";
 import { dryRunResult } from "./dry-run-result.ts";
@@ -67,7 +68,7 @@ async function otherPayload({ admin, now, ...visit }: Visit, shown: ShownEntry):
   const other = known?.quarantined.findLast((row) => row.id !== id && row.status === "open");
   const payload = other && (await admin.entry(other.id))?.body?.payload;
   if (other === undefined || payload === undefined) return undefined;
-  const { diff } = await admin.previewRepair(id, { payload });
+  const { diff } = await admin.previewRepair(id, { payload, notArrived: true });
   const otherLink = html`<a href="${link(visit, `entry/${other.id}`)}">entry ${other.id}</a>`;
   return diffTable("This id arrived twice, with different payloads", diff, [
     `This one, ${clock(shown.firstFailedAt, now)}`,
@@ -120,6 +121,11 @@ async function decidePart(visit: Visit, shown: ShownEntry, sent: Sent | undefine
   const identity =
     shown.consumer !== undefined &&
     html`<details${needsId && html` open`}><summary>${messageId === undefined ? "Give it an id" : "Change its id"}</summary>${input("Message id", "id", messageId)}${input("Producer", "producer", producer)}</details>`;
+  const arrival =
+    shown.destination !== undefined &&
+    (await mayHaveArrived(store, id)) &&
+    html`<p>This effect may have arrived. Ask its destination before you change the payload.</p>
+<label class="pick"><input type="checkbox" name="not-arrived"${sent?.form.has("not-arrived") === true && html` checked`}> It has not arrived</label>`;
   const late = code === "late" ? "--late" : undefined;
   return html`<form class="panel" id="decide" method="post" action="${link(visit, `entry/${id}`)}" aria-labelledby="decide-title">
 <h2 id="decide-title">Decide</h2>
@@ -127,6 +133,7 @@ ${isUnread && html`<p>If you change nothing, Retry reads the delivery again with
 ${late && html`<p>It may have been applied before its id was deleted. Find out first.</p>`}
 ${input(`Reason, recorded with your name (${me.name})`, "why")}
 ${identity}
+${arrival}
 <div class="row"><button class="main" name="do" value="retry">Retry</button> <button name="do" value="discard">Discard</button></div>
 ${waits}
 ${longCommand(needsId ? commandLine(visit, ["quarantine", "repair", id], { id: "…", why: "…" }) : commandLine(visit, ["quarantine", "retry", id, late], { why: "…" }))}</form>`;

@@ -37,6 +37,7 @@ export const repairFields: OptionNames<RepairInput> = {
   id: true,
   idFrom: true,
   headers: true,
+  notArrived: true,
 };
 
 /** Throws `invalid-option` if options ask for a dry run that the call would not see, because it deletes for good. */

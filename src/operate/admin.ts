@@ -13,10 +13,11 @@ import {
   type QuarantineGroup,
   type QuarantineListOptions,
 } from "../store/quarantine/list-quarantine.ts";
+import { mayHaveArrived } from "../store/quarantine/may-have-arrived.ts";
 import { countPurgeable, purge, recordPurge } from "../store/quarantine/purge.ts";
 import type { DecisionKind, QuarantineFilter } from "../store/quarantine/quarantine-filter.ts";
 import type { QuarantineRow } from "../store/quarantine/quarantine-row.ts";
-import { repair } from "../store/quarantine/repair.ts";
+import { repair, type Repair } from "../store/quarantine/repair.ts";
 import {
   countWaiting,
   listWaiting,
@@ -165,7 +166,7 @@ export interface Admin extends Added<AdminAdditions> {
   ): Promise<Decision>;
   /**
    * Retries an entry with changes. The entry keeps what arrived. Where the new payload still has `"***"`, a redacted part keeps its value.
-   * Rejects as `decide` does, or with `invalid-payload`.
+   * Rejects as `decide` does, or with `invalid-payload`. An effect that may have arrived needs `notArrived`.
    */
   repair(id: string, changes: RepairInput, decider: Decider): Promise<string>;
   /** What a repair would change. Rejects if `repair` would refuse the message, and decides nothing. */
@@ -235,6 +236,22 @@ export function createAdmin(options: AdminOptions): Admin {
     return { ...changes, payload: redaction.restore(payload, bodyOf(entry).payload) };
   }
 
+  async function checkedRepair(entry: QuarantineEntry, changes: RepairInput): Promise<Repair> {
+    const request = await repairOf(entry, restored(entry, changes), checks);
+    if (
+      entry.destination !== undefined &&
+      changes.notArrived !== true &&
+      (await mayHaveArrived(store, entry.id))
+    )
+      throw new InboxError(
+        "decision-needs",
+        `Entry ${entry.id} is an effect that may have arrived. Its destination could confirm the repaired effect without acting on it, ` +
+          "because the id stays the same. Ask the destination. If the effect has arrived, discard the entry, and request a correction " +
+          "as a new effect. If not, repair it with --not-arrived (in code: notArrived: true).",
+      );
+    return request;
+  }
+
   return {
     status: () => queueStatus(store),
     consumers: () => consumerStates(store),
@@ -288,11 +305,11 @@ export function createAdmin(options: AdminOptions): Admin {
     async repair(id, changes, decider) {
       const checked = checkedDecider(decider);
       const entry = await openEntry(id);
-      return repair(store, entry, await repairOf(entry, restored(entry, changes), checks), checked);
+      return repair(store, entry, await checkedRepair(entry, changes), checked);
     },
     async previewRepair(id, changes) {
       const entry = await openEntry(id);
-      return showRepair(redaction, entry, await repairOf(entry, restored(entry, changes), checks));
+      return showRepair(redaction, entry, await checkedRepair(entry, changes));
     },
     async repairedMessage(id, changes = {}) {
       const entry = await openEntry(id);

@@ -37,6 +37,8 @@ export interface RepairInput {
   readonly type?: string | undefined;
   /** Headers that replace all of the original ones. */
   readonly headers?: Readonly<Record<string, string>> | undefined;
+  /** Says that you have asked the destination, and the effect has not arrived. Needed if an attempt to send it may have arrived. */
+  readonly notArrived?: boolean | undefined;
 }
 
 /** The body that was quarantined. Throws `entry-missing` if it is gone. */

@@ -15,11 +15,15 @@ interface Options extends DecisionOptions, RepairOptions {
   readonly group?: string;
   readonly expected?: number;
   readonly handler?: string;
+  readonly notArrived?: boolean;
 }
 
 const notes = `
 The entry keeps what arrived. With --handler, the payload must match the
 payloadSchema that this module exports, and the schema of its type in byType.
+
+An effect that may have arrived, as after a timeout, is repaired only with
+--not-arrived. Ask its destination first.
 
 Examples:
   $ inbox quarantine show 17 --payload > fixed.json
@@ -43,9 +47,10 @@ export const quarantineRepairCommand = (io: Io): Command =>
     .option("--group <group>", "all entries of this group without an id; needs --id-from")
     .option("--expected <n>", "how many entries of the group are repaired", wholeNumber(0, 2_147_483_647))
     .option("--handler <module>", "the handler whose schemas the payload must match")
+    .option("--not-arrived", "you have asked the destination: this effect has not arrived")
     .action(async (id: string | undefined, options: Options) => {
       checkChoice(id, options);
-      const { group = "", dryRun, json } = options;
+      const { group = "", dryRun, json, notArrived } = options;
       const changes = await changesOf(options);
       if (id === undefined)
         return withStore(io, options, ({ admin }) => repairGroup(io, admin, changes, { ...options, group }));
@@ -55,14 +60,16 @@ export const quarantineRepairCommand = (io: Io): Command =>
       await withStore(io, options, async ({ store, config: { redact, redactHeaders } }) => {
         const payloadSchema = loaded?.options.payloadSchema;
         const admin = createAdmin({ store, payloadSchema, handler: loaded?.handler, redact, redactHeaders });
-        const { diff, payload, ...message } = await admin.previewRepair(id, changes);
+        const { diff, payload, ...message } = await admin.previewRepair(id, { ...changes, notArrived });
         if (
           changes.payload &&
           !isJson(changes.payload) &&
           isJson((await admin.entry(id))?.body?.payload ?? null)
         )
           io.say("warning: The payload was a JSON document, and the new one is not.");
-        const decision = dryRun ? undefined : await admin.repair(id, changes, await deciderOf(io, options));
+        const decision = dryRun
+          ? undefined
+          : await admin.repair(id, { ...changes, notArrived }, await deciderOf(io, options));
         const repaired = { id, message: { ...message, ...bodyJson(payload) }, diff, decision };
         io.print(json ? JSON.stringify(repaired) : diff.trimEnd());
         const name = printable(`${message.producer} ${message.id}`);

@@ -60,7 +60,8 @@ export const outboxCommands = (io: Io): readonly Command[] => [
     io,
     decisionCommand("repair", replacedBy("quarantine repair"))
       .argument("<id>")
-      .requiredOption("--payload <file>"),
+      .requiredOption("--payload <file>")
+      .option("--not-arrived"),
     repair,
   ),
   connected(
@@ -152,11 +153,13 @@ async function show(call: Call<{ readonly payload?: true }>): Promise<void> {
   printOne(call, { ...rest, ...(body && jsonOf(body)), repair: repair && jsonOf(repair), history });
 }
 
-async function repair(call: Call<{ readonly payload: string }>): Promise<void> {
+async function repair(
+  call: Call<{ readonly payload: string; readonly notArrived?: boolean }>,
+): Promise<void> {
   const { io, flags } = call;
   const id = call.args[0]!;
   const outbox = createOutboxConsole(call.access);
-  const changes = await changesOf({ payload: flags.payload });
+  const changes = { ...(await changesOf({ payload: flags.payload })), notArrived: flags.notArrived };
   const { diff, headers, payload } = await outbox.previewRepair(id, changes);
   const decided = flags.dryRun
     ? {}

@@ -23,7 +23,7 @@ export type OpenRefusedFilter = Omit<RefusedFilter, "status">;
 /** @deprecated Use `QuarantineListOptions`. */
 export type RefusedListOptions = RefusedFilter & Pick<WaitingListOptions, "after" | "limit">;
 /** @deprecated Use `RepairInput`. */
-export type EffectRepairInput = Pick<RepairInput, "payload" | "headers">;
+export type EffectRepairInput = Pick<RepairInput, "payload" | "headers" | "notArrived">;
 /** @deprecated Use `RepairPreview`. */
 export type EffectRepairPreview = ShownBody & { readonly diff: string };
 /** @deprecated Use `MessageState`. */
