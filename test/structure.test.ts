@@ -26,7 +26,7 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
   message: [],
   orm: [],
   store: ["orm", "message"],
-  outbox: ["store", "message"],
+  outbox: ["store", "message", "observe/log"],
   // An event carries an outcome: only its type is used.
   observe: ["message", "inbox/outcome"],
   options: ["message"],
@@ -325,8 +325,10 @@ const sharedState: Readonly<Record<string, string>> = {
   "observe/messaging-system: systems": "the broker of each queue, for spans",
   "options/known-options: warnedOf": "each warning is given once in a process",
   "orm/handler-scope: watchesOrm": "promise hooks are on or off for the whole process",
+  "store/built-work: watching": "sql must find the handler that calls it",
   "store/effects/effect-gate: gates": "any outbox must find the replay that owns its transaction",
   "store/in-schema: texts": "a cache of statement texts",
+  "store/statement: textPlaces": "a cache of the places where statements are built",
   "testing/databases: own": "one test server for each process",
 };
 

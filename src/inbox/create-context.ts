@@ -9,6 +9,7 @@ import { storeWith } from "../store/transaction/orm-transaction.ts";
 import { Upkeep } from "./maintenance/upkeep.ts";
 import { answerCaller } from "./failure/answer-caller.ts";
 import { Suspects } from "./crash/suspects.ts";
+import { DroppedWork } from "./handlers/dropped-work.ts";
 import { createHandlerUsage } from "./handlers/handler-usage.ts";
 import { createIdentify } from "./identify.ts";
 import { InFlight } from "./in-flight.ts";
@@ -67,6 +68,7 @@ export function createContext(
     pace,
     inFlight: new InFlight(),
     usage: createHandlerUsage(consumer, settings.log),
+    dropped: new DroppedWork(settings),
     lastClaim: { keysParked: false },
     sharing: new Sharing(settings, pace),
     recent: new RecentOutcomes(),

@@ -4,12 +4,14 @@ import type { Message } from "../message/message.ts";
 import { refuseOption } from "../message/refuse-option.ts";
 import type { DbOf } from "../orm/db-of.ts";
 import { InboxError } from "../errors.ts";
+import { openWatch } from "../store/built-work.ts";
 import {
   isBuiltStatement,
   type BuiltStatement,
   type QueryResult,
   type Statement,
 } from "../store/statement.ts";
+import { callPlace } from "../util/call-place.ts";
 
 /** The transaction that claims the message. It works until the handler has settled; after that every use rejects. */
 export interface HandlerTx {
@@ -67,18 +69,26 @@ const wordOf = (value: unknown): unknown =>
 
 const tenYearsMs = 3_650 * 86_400_000;
 
-/** Return this from a handler to run the message again after `afterMs` milliseconds, at most ten years. */
+/** Return this from a handler to run the message again after `afterMs` milliseconds, at most ten years. A negative delay means now. */
 export const retryIn = (afterMs: number): RetryIn => {
-  if (!(afterMs >= 0 && afterMs <= tenYearsMs)) {
+  if (!(afterMs > -Infinity && afterMs <= tenYearsMs)) {
     throw new RangeError(
-      `retryIn takes milliseconds, from 0 to ${tenYearsMs} (ten years); got ${String(afterMs)}.`,
+      `retryIn takes milliseconds, at most ${tenYearsMs} (ten years); got ${String(afterMs)}.`,
     );
   }
-  return { [word]: "retry-in", afterMs };
+  return noted("retryIn", { [word]: "retry-in", afterMs: afterMs < 0 ? 0 : afterMs });
 };
 
 /** Return this from a handler if the message can never be handled. `reason` is stored with it in quarantine. */
-export const quarantine = (reason: string): Quarantine => ({ [word]: "quarantine", reason });
+export const quarantine = (reason: string): Quarantine =>
+  noted("quarantine", { [word]: "quarantine", reason });
+
+/** Tells the running handler's watch, which notices if the handler succeeds instead of returning this. */
+function noted<Word extends RetryIn | Quarantine>(kind: "retryIn" | "quarantine", value: Word): Word {
+  const called = kind === "retryIn" ? retryIn : quarantine;
+  openWatch()?.add({ kind, place: callPlace(called), value, text: "", isRead: false });
+  return value;
+}
 
 /** What a handler may return: nothing, a result, statements to run, `retryIn(…)` or `quarantine(…)`. */
 export type HandlerReturn<Result> =

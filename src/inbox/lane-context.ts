@@ -7,6 +7,7 @@ import type { Witness } from "../store/witness.ts";
 import type { Upkeep } from "./maintenance/upkeep.ts";
 import type { FailurePolicy } from "./failure/failure-policy.ts";
 import type { Suspects } from "./crash/suspects.ts";
+import type { DroppedWork } from "./handlers/dropped-work.ts";
 import type { HandlerUsage } from "./handlers/handler-usage.ts";
 import type { Identify } from "./identify.ts";
 import type { Item } from "./item.ts";
@@ -38,6 +39,8 @@ export interface LaneContext {
   readonly inFlight: Copies;
   /** Warns if handlers seem to write outside their transaction. */
   readonly usage: HandlerUsage;
+  /** Finds statements that a handler builds and never runs. */
+  readonly dropped: DroppedWork;
   /** Decides which messages share a transaction. */
   readonly sharing: Sharing;
   /** What the last claim said about the consumer. */

@@ -1,4 +1,6 @@
+import { createLog } from "../observe/log.ts";
 import { checkTarget } from "../outbox/check-effect.ts";
+import { explainUnknown } from "../outbox/explain-unknown.ts";
 import { transaction, undone } from "../store/connection.ts";
 import { cancelEffect, type CancelAnswer, type ChangeIn } from "../store/effects/cancel.ts";
 import { insertDecision, type Decider } from "../store/quarantine/decision.ts";
@@ -19,6 +21,8 @@ export async function cancelAndRecord(
   return transaction(store, async (connection) => {
     const query: ChangeIn["query"] = async (text, values) => ({ rows: await connection.rows(text, values) });
     const answer = await cancelEffect({ store, query }, effect);
+    if (answer === "unknown")
+      await explainUnknown({ store, query }, effect, { log: createLog(), usual: effect });
     if (decider === undefined || answer === "unknown" || answer === "already-sent") return undone(answer);
     const subject = { destination, tenant, producer, effect: id, answer };
     await insertDecision(connection, decider, {

@@ -14,7 +14,7 @@ export interface EffectName {
   readonly producer: string;
   /** The effect's id. */
   readonly id: string;
-  /** The tenant that it belongs to. Default `""`. */
+  /** The tenant that it belongs to. A declared consumer gives an effect the tenant of its message. Default `""`. */
   readonly tenant?: string | undefined;
 }
 

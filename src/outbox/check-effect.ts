@@ -78,8 +78,8 @@ export function readEffect(
     time: time === undefined ? undefined : new Date(time.getTime()),
     headers: headers === input.headers ? { ...headers } : headers,
     payload: payload === null || typeof payload === "string" ? payload : Buffer.from(payload),
-    delayMs: delayMs === undefined || delayMs === 0 ? undefined : Math.ceil(delayMs),
-    lifetimeMs: lifetimeMs === undefined ? undefined : Math.ceil(lifetimeMs),
+    delayMs: delayMs === undefined || delayMs <= 0 ? undefined : Math.ceil(delayMs),
+    lifetimeMs: lifetimeMs === undefined ? undefined : Math.max(0, Math.ceil(lifetimeMs)),
   };
 }
 
@@ -155,9 +155,10 @@ function checkDestination(id: unknown, destination: unknown): void {
   }
 }
 
+/** A negative number is a time that has passed, such as a due date less now. */
 function checkMs(id: unknown, field: string, value: number | undefined): void {
-  if (value === undefined || (typeof value === "number" && value >= 0 && value <= longestMs)) return;
-  throw invalid(id, `${field} must be a number of milliseconds, 0 or more, not ${showValue(value)}.`);
+  if (value === undefined || (typeof value === "number" && value > -Infinity && value <= longestMs)) return;
+  throw invalid(id, `${field} must be a number of milliseconds, at most 100 years, not ${showValue(value)}.`);
 }
 
 const invalid = (id: unknown, why: string): InboxError =>

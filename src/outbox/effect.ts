@@ -25,13 +25,13 @@ export interface EffectInput {
   readonly time?: Date | undefined;
   /** Headers to send. */
   readonly headers?: Readonly<Record<string, string>> | undefined;
-  /** The tenant that it belongs to. Default `""`. */
+  /** The tenant that it belongs to, or `""` for none. Default: the message's tenant in the handler of a declared consumer, otherwise `""`. */
   readonly tenant?: string | undefined;
   /**
-   * Wait at least this many milliseconds before sending. Later effects with the same key wait too.
+   * Wait at least this many milliseconds before sending. Later effects with the same key wait too. A negative delay means now.
    */
   readonly delayMs?: number | undefined;
-  /** Do not send the effect after this many milliseconds. Default: no limit. */
+  /** Do not send the effect later than this many milliseconds after the request. It includes `delayMs`, so it must be longer. Default: no limit. */
   readonly lifetimeMs?: number | undefined;
 }
 
@@ -41,7 +41,7 @@ export interface EffectTarget {
   readonly destination: string;
   /** The id that it was requested with. */
   readonly id: string;
-  /** The tenant that it belongs to. Default `""`. */
+  /** The tenant that it belongs to. The default is the same as for `send`. */
   readonly tenant?: string | undefined;
   /** Who requested it. Default: the producer of this outbox. */
   readonly producer?: string | undefined;

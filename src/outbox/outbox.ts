@@ -2,6 +2,8 @@ import { InboxError } from "../errors.ts";
 import { checkName, refuseInvisible } from "../message/check-name.ts";
 import { maxProducerBytes } from "../message/limits.ts";
 import { showValue } from "../message/show-value.ts";
+import { createLog, type Logger } from "../observe/log.ts";
+import { isDeclared } from "../options/declared.ts";
 import { checkStore } from "../store/check-store.ts";
 import {
   cancelEffect,
@@ -16,8 +18,11 @@ import { inCallersTransaction, sendEffects } from "../store/effects/send.ts";
 import type { Store } from "../store/store.ts";
 import type { Added } from "../util/added.ts";
 import { checkEffect, checkTarget, withAddress } from "./check-effect.ts";
+import { checkLifetime } from "./check-lifetime.ts";
 import type { ToDestination } from "./destinations.ts";
 import type { EffectInput, EffectTarget, SentEffect } from "./effect.ts";
+import { explainUnknown } from "./explain-unknown.ts";
+import type { Called } from "./warn-once-at.ts";
 import { warnOfNames } from "../options/known-options.ts";
 
 export interface OutboxOptions {
@@ -30,6 +35,8 @@ export interface OutboxOptions {
   readonly producer: string;
   /** Called for each `send`. Returns headers to add to the effects, such as trace context. */
   readonly headers?: (() => Readonly<Record<string, string>>) | undefined;
+  /** Takes warnings. Default: they go to stderr. */
+  readonly logger?: Logger | undefined;
 }
 
 export interface Outbox extends Added<OutboxChanges> {
@@ -61,40 +68,47 @@ interface OutboxChanges {
 
 /** Creates an outbox. Throws `invalid-option`. */
 export function createOutbox(options: OutboxOptions): Outbox {
-  warnOfNames("createOutbox: ", options, { store: true, producer: true, headers: true });
+  warnOfNames("createOutbox: ", options, { store: true, producer: true, headers: true, logger: true });
   refuseInvisible("producer", options.producer);
   const { store, producer, headers } = options;
   checkStore(store);
   checkName("producer", producer, maxProducerBytes);
-  const sendAll: Outbox["sendAll"] = async (tx, effects) => {
+  const rules = { isDeclared: isDeclared(options), log: createLog(options.logger) };
+  function checked(effects: readonly EffectInput[], called: Called): readonly NewEffect[] {
     const added = headers?.();
-    return storeEffects(
-      store,
-      tx,
-      effects.map((effect) => checkEffect(producer, effect, added)),
-    );
-  };
+    const all = effects.map((effect) => checkEffect(producer, effect, added));
+    for (const effect of all) checkLifetime(effect, rules, called);
+    return all;
+  }
+  const sendAll: Outbox["sendAll"] = async (tx, effects) =>
+    storeEffects(store, tx, checked(effects, sendAll));
+  const send: Outbox["send"] = async (tx, effect) =>
+    (await storeEffects(store, tx, checked([effect], send)))[0]!;
+  const replace: OutboxChanges["replace"] = async (tx, effect) =>
+    change({ tx, caller: "outbox.replace" }, withAddress(checked([effect], replace)[0]!), replaceEffect);
   async function change<Effect extends EffectAddress, Answer>(
     { tx, caller }: { readonly tx: unknown; readonly caller: string },
     effect: Effect,
     how: (tx: ChangeIn, effect: Effect) => Promise<Answer>,
   ): Promise<Answer | "unknown"> {
-    const answer = await inCallersTransaction({ tx, caller, effects: [effect] }, (transaction, proof) =>
-      how({ store, proof, query: (text, values) => transaction.query(text, values) }, effect),
+    const answer = await inCallersTransaction(
+      { tx, caller, effects: [effect] },
+      async (transaction, proof) => {
+        const within: ChangeIn = { store, proof, query: (text, values) => transaction.query(text, values) };
+        const found = await how(within, effect);
+        if (found === "unknown")
+          await explainUnknown(within, effect, { log: rules.log, usual: { tenant: "", producer } });
+        return found;
+      },
     );
     return answer ?? "unknown";
   }
   return {
     sendAll,
-    send: async (tx, effect) => (await sendAll(tx, [effect]))[0]!,
+    send,
     cancel: async (tx, target) =>
       change({ tx, caller: "outbox.cancel" }, checkTarget(producer, target), cancelEffect),
-    replace: async (tx, effect) =>
-      change(
-        { tx, caller: "outbox.replace" },
-        withAddress(checkEffect(producer, effect, headers?.())),
-        replaceEffect,
-      ),
+    replace,
   };
 }
 

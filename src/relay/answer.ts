@@ -49,9 +49,14 @@ const highestStatus = 999_999;
 function checkNumbers<Kind extends Answer>(answer: Kind): Kind {
   const { status, pauseMs = 0, afterMs = 0 } = answer as Partial<Again>;
   wholeNumber("status", status, 0, 0, highestStatus);
-  wholeNumber("pauseMs", Math.round(pauseMs), 0, 0, longestPauseMs);
-  wholeNumber("afterMs", Math.round(afterMs), 0, 0, longestPauseMs);
-  return answer;
+  wholeNumber("pauseMs", Math.max(0, Math.round(pauseMs)), 0, 0, longestPauseMs);
+  wholeNumber("afterMs", Math.max(0, Math.round(afterMs)), 0, 0, longestPauseMs);
+  // A time that has passed asks for no wait, so the usual delays apply.
+  return {
+    ...answer,
+    ...(pauseMs < 0 && { pauseMs: undefined }),
+    ...(afterMs < 0 && { afterMs: undefined }),
+  };
 }
 
 /** The destination confirmed the effect. */

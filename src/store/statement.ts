@@ -1,5 +1,7 @@
 import { InboxError } from "../errors.ts";
+import { callPlace, unknownPlace, type Place } from "../util/call-place.ts";
 import { sqlStatements } from "../util/sql-text/lexer.ts";
+import { openWatch, type BuiltWork, type WorkWatch } from "./built-work.ts";
 
 /** One SQL statement and its parameters (`$1`, `$2`, …). */
 export interface Statement {
@@ -56,7 +58,7 @@ export function unexpectedRows(
 }
 
 /** The beginning of a statement on one line, without the texts written into it: they may be a payload's. */
-function shortText(text: string): string {
+export function shortText(text: string): string {
   let shown = "";
   let from = 0;
   for (const token of sqlStatements(text).flat()) {
@@ -86,28 +88,86 @@ export interface Tx {
 // without its effect.
 const mark: unique symbol = Symbol.for("transactional-inbox.statement") as never;
 
+const workOf: unique symbol = Symbol("work");
+
+interface Watched {
+  readonly [workOf]: BuiltWork;
+}
+
+/** The text of a statement that a handler has built. It is an own property, so that `{ ...statement }` still copies it. */
+const watchedText: PropertyDescriptor = {
+  enumerable: true,
+  configurable: true,
+  get(this: Watched): string {
+    const work = this[workOf];
+    work.isRead = true;
+    return work.text;
+  },
+  set(this: Watched, text: string): void {
+    this[workOf].text = text;
+  },
+};
+
 /** A statement that a handler may return instead of running it. Made by `sql` or `statement`. */
 export class BuiltStatement implements Statement {
   readonly [mark] = true;
-  readonly text: string;
-  readonly values: readonly unknown[];
-  readonly expectRows: number | undefined;
+  declare readonly text: string;
+  declare readonly values: readonly unknown[];
+  declare readonly expectRows: number | undefined;
 
-  constructor(text: string, values: readonly unknown[], expectRows?: number) {
-    this.text = text;
+  constructor(text: string, values: readonly unknown[], expectRows?: number, origin?: Origin) {
+    if (origin === undefined) this.text = text;
+    else {
+      const work: BuiltWork = { kind: "statement", place: origin.place, value: this, text, isRead: false };
+      Object.defineProperty(this, "text", watchedText);
+      Object.defineProperty(this, workOf, { value: work });
+      origin.watch.add(work);
+    }
     this.values = values;
     this.expectRows = expectRows;
   }
 
   /** The same statement, which fails the message unless it changes exactly this many rows. */
   expecting(rows: number): BuiltStatement {
-    return new BuiltStatement(this.text, this.values, rows);
+    const watch = openWatch();
+    const place = (this as Partial<Watched>)[workOf]?.place;
+    // eslint-disable-next-line @typescript-eslint/unbound-method -- it only marks where the stack trace begins
+    const origin = watch && { watch, place: place ?? placeOfText(this.text, this.expecting) };
+    return new BuiltStatement(this.text, this.values, rows, origin);
   }
 }
 
+/** Which handler builds a statement, and where. */
+interface Origin {
+  readonly watch: WorkWatch;
+  readonly place: Place;
+}
+
+/** A stack trace takes microseconds, so each template and each text gets only one. */
+const templatePlaces = new WeakMap<TemplateStringsArray, Place>();
+const textPlaces = new Map<string, Place>();
+const mostTexts = 1_000;
+const longestText = 10_000;
+
+/** Where a handler first built a statement with this text. */
+function placeOfText(text: string, called: (...args: never[]) => unknown): Place {
+  let place = textPlaces.get(text);
+  if (place === undefined && textPlaces.size < mostTexts && String(text).length <= longestText)
+    textPlaces.set(text, (place = callPlace(called)));
+  return place ?? unknownPlace;
+}
+
+function placeOfTemplate(parts: TemplateStringsArray): Place {
+  let place = templatePlaces.get(parts);
+  if (place === undefined) templatePlaces.set(parts, (place = callPlace(sql)));
+  return place;
+}
+
 /** A statement from text with `$1`, `$2`, … and its values. */
-export const statement = (text: string, values: readonly unknown[] = []): BuiltStatement =>
-  new BuiltStatement(text, values);
+export const statement = (text: string, values: readonly unknown[] = []): BuiltStatement => {
+  const watch = openWatch();
+  return new BuiltStatement(text, values, undefined, watch && { watch, place: placeOfText(text, statement) });
+};
 
 const texts = new WeakMap<TemplateStringsArray, string>();
 
@@ -118,7 +178,8 @@ export function sql(parts: TemplateStringsArray, ...values: readonly unknown[]):
     text = parts.reduce((before, part, i) => `${before}$${i}${part}`);
     texts.set(parts, text);
   }
-  return new BuiltStatement(text, values);
+  const watch = openWatch();
+  return new BuiltStatement(text, values, undefined, watch && { watch, place: placeOfTemplate(parts) });
 }
 
 /** Whether a value was made by `sql` or `statement`, of this or another copy of the package. */

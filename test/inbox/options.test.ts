@@ -128,7 +128,7 @@ test("takes the defaults with a pool of any size", () => {
 });
 
 test("refuses a wait that is no time", () => {
-  for (const ms of [-1, Number.NaN, Number.POSITIVE_INFINITY, 1e12])
+  for (const ms of [Number.NEGATIVE_INFINITY, Number.NaN, Number.POSITIVE_INFINITY, 1e12])
     assert.throws(() => retryIn(ms), RangeError);
 });
 

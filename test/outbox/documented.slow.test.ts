@@ -36,16 +36,24 @@ test("the examples of docs/outbox.md send a mail for an order", async (t) => {
   );
 });
 
-test("an example of docs/outbox.md moves one reminder, and cancels another", async (t) => {
+test("an example of docs/outbox.md reminds only of unpaid invoices, in whichever order the events come", async (t) => {
+  const database = await exampleDatabase(t);
+  await database.pool.query("create table dunning (invoice text primary key, due timestamptz, paid boolean)");
   const events = `
-    for (const [type, invoice, days] of [["issued", "a", 1], ["issued", "b", 1], ["extended", "a", 9], ["paid", "b", 0]])
-      await receive({ producer: "shop", id: type + invoice, type, payload: JSON.stringify({ invoice, days }) });
-    const { rows } = await pool.query("select message_id, due_at > now() + interval '8 days' as moved from waiting");
-    console.log(JSON.stringify(rows));
+    for (const [type, invoice, days] of [
+      ["issued", "a", 1], ["extended", "a", 9], ["issued", "b", 1], ["paid", "b"],
+      ["paid", "c"], ["issued", "c", 1], ["extended", "d", 9], ["issued", "d", 1], ["issued", "e", -3],
+    ]) {
+      const due = days && new Date(Date.now() + days * 86_400_000);
+      await receive({ producer: "shop", id: type + invoice, type, payload: JSON.stringify({ invoice, due }) });
+    }
+    const { rows } = await pool.query(
+      "select message_id || ' ' || coalesce(due_at > now() + interval '8 days', false) as line from waiting order by 1");
+    console.log(rows.map(({ line }) => line).join());
     await pool.end();`;
   assert.equal(
-    await runExample(t, await exampleDatabase(t), "outbox", runnable(reminders, events), {}),
-    '[{"message_id":"reminder/a","moved":true}]\n',
+    await runExample(t, database, "outbox", runnable(reminders, events), {}),
+    "reminder/a true,reminder/d true,reminder/e false\n",
   );
 });
 

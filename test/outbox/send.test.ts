@@ -270,7 +270,7 @@ test("what cannot be an effect is refused before anything is sent, and the text 
     [{ ...effect("a"), payload: "\ud800" }, /lone surrogate/],
     [{ id: "a", destination: "d", json: () => 1 }, /cannot be written as JSON/],
     [{ id: "a", destination: "d", json: 1n }, /cannot be written as JSON/],
-    [{ ...effect("a"), delayMs: -1 }, /delayMs must be/],
+    [{ ...effect("a"), delayMs: Number.NaN }, /delayMs must be/],
     [{ ...effect("a"), delayMs: Number.NaN }, /delayMs must be/],
     [{ ...effect("a"), lifetimeMs: "1" }, /lifetimeMs must be/],
     [{ ...effect("a"), time: new Date(Number.NaN) }, /time must be a valid Date/],

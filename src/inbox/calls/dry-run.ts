@@ -8,6 +8,7 @@ import { createInterrupt } from "../handlers/interrupt.ts";
 import { readPayloads } from "../attempt/read-payloads.ts";
 import { firstFailed, runHandlers, type Stage } from "../handlers/run-handlers.ts";
 import { classifyError, isStoreAway, type ErrorClass } from "../failure/classify-error.ts";
+import { SecondLook } from "../handlers/dropped-work.ts";
 import { isQuarantine, isRetryIn, type Handler } from "../handler.ts";
 import type { Given } from "../inbox.ts";
 import type { Item } from "../item.ts";
@@ -108,6 +109,17 @@ export async function dryRun(
 ): Promise<DryRun> {
   withKnownNames("dryRun: ", options, { values: true });
   const item = itemOf(context, given, handler);
+  for (;;) {
+    const tried = await dryRunOnce(context, item, options);
+    if (tried !== "again") return tried;
+  }
+}
+
+async function dryRunOnce(
+  context: LaneContext,
+  item: Item,
+  options: DryRunOptions,
+): Promise<DryRun | "again"> {
   const { transaction } = context.settings;
   const tx = await context.store.begin(context.name, { ...transaction, workLockTimeoutMs: lockTimeoutMs });
   const interrupt = createInterrupt(context, tx, [item]);
@@ -123,6 +135,7 @@ export async function dryRun(
       const text = "The handler left its transaction: what it did may be committed.";
       return end(failed(context, new InboxError("invalid-handler", text)));
     }
+    if (failure instanceof SecondLook) return "again";
     if (failure !== undefined) return end(answerOf(context, failure));
     return end(tried.result === undefined ? { kind: "done" } : { kind: "done", result: tried.result });
   } catch (error) {

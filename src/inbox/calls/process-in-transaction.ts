@@ -66,13 +66,22 @@ export async function processInTransaction<Result>(
   } else {
     const { keepResults, protect } = context.settings;
     if (keepResults || protect.kind === "versions") await joined.rememberRole();
-    let value: Result | undefined = await work(message);
-    if (isRetryIn(value) || isQuarantine(value)) throw new InboxError("invalid-handler", cannotPutOff);
-    const statements = statementsOf(hasPromises(value) ? await Promise.all(value) : value);
+    const watch = context.dropped.watch(true);
+    let value: Result | undefined;
+    let statements: readonly BuiltStatement[] | undefined;
+    try {
+      value = await watch.run(() => work(message));
+      if (isRetryIn(value) || isQuarantine(value)) throw new InboxError("invalid-handler", cannotPutOff);
+      statements = statementsOf(hasPromises(value) ? await Promise.all(value) : value);
+    } finally {
+      watch.close();
+    }
     if (statements !== undefined && statements.length > 0) {
       await runStatements(tx, statements);
       value = undefined;
     }
+    const dropped = context.dropped.faultOf(watch);
+    if (dropped !== undefined) throw dropped;
     if (keepResults && value !== undefined)
       await joined.keepResults([{ digest: item.digest, json: resultJson(value) }]);
     await claiming.finish(joined, { ran: [item], done: [item] });

@@ -21,6 +21,8 @@ export interface HandlerCall<Subject> {
   readonly subject: Subject;
   /** The message at fault if the handler fails. `undefined` if it handles many. */
   readonly item: Item | undefined;
+  /** The first of its messages, if it handles many. */
+  readonly first?: Item | undefined;
   readonly outbox: SealedOutbox;
   /** The position of the handler in the transaction. */
   readonly turn: number;
@@ -37,14 +39,16 @@ export const mustRunAlone: unique symbol = Symbol("must run alone");
 export async function callHandler<Subject>(
   context: LaneContext,
   { tx, interrupt, statements, turns, callbacks, way, profile }: Stage,
-  { handler, subject, item, outbox, turn }: HandlerCall<Subject>,
+  { handler, subject, item, first, outbox, turn }: HandlerCall<Subject>,
 ): Promise<unknown> {
   const { orm, around, log, transactions } = context.settings;
   const unasked = way.plain !== undefined;
   const mayOverlap = transactions === "shared";
   const use = unasked ? "refused" : mayOverlap ? "watched" : "free";
   const sealed = new SealedTx({ transaction: tx, outbox, log, turns, turn, use });
-  outbox.call = { context, tx: sealed, item };
+  const isBatch = Array.isArray(subject);
+  const tenant = isBatch ? anyTenant(subject as readonly Message[]) : (subject as Message).tenant;
+  outbox.call = { context, tx: sealed, item, tenant, isBatch };
   /** What keeps this message from sharing a transaction unasked. */
   let obstacle: string | undefined;
   let value: unknown;
@@ -55,7 +59,9 @@ export async function callHandler<Subject>(
     if (mayOverlap) profile.noteCallback();
     if (!unasked) callbacks.push(callback);
   };
-  const run = (db: unknown): unknown => {
+  const watch = context.dropped.watch(!unasked);
+  const run = (db: unknown): unknown => watch.run(() => runWith(db));
+  const runWith = (db: unknown): unknown => {
     // For many handlers, one signal is cheaper than a getter each.
     const given =
       way.shared && item !== undefined
@@ -88,6 +94,7 @@ export async function callHandler<Subject>(
   } catch (thrown) {
     throw new Blame(thrown ?? new Error("The handler threw nothing at all."), item);
   } finally {
+    watch.close();
     running = Math.max(sealed.seal(), outbox.seal());
   }
   if (isRetryIn(value) || isQuarantine(value)) throw new Blame(value, item);
@@ -113,6 +120,8 @@ export async function callHandler<Subject>(
   const healthy = !(byOrm || sealed.used) || tx.healthy(byOrm || sealed.failed !== undefined);
   if (healthy !== true && !(await healthy)) throw new Blame(swallowedError(sealed.failed), item);
   if (sealed.overlooked !== undefined) throw new Blame(sealed.overlooked, item);
+  const dropped = context.dropped.faultOf(watch, item ?? first);
+  if (dropped !== undefined) throw new Blame(dropped, item);
   // An empty list is a result if a query may have found no rows. Otherwise it is a list of no statements.
   if (returned === undefined || (returned.length === 0 && sealed.used)) return value;
   for (const statement of returned) {
@@ -125,6 +134,9 @@ export async function callHandler<Subject>(
 }
 
 markWaiter(callHandler);
+
+const anyTenant = (messages: readonly Message[]): string =>
+  messages.find(({ tenant }) => tenant !== "")?.tenant ?? "";
 
 const nextTick = (resolve: (value: void) => void): void => process.nextTick(resolve);
 

@@ -1,16 +1,23 @@
 import { descentOf } from "../../message/descent.ts";
 import { identityDigest } from "../../message/identity.ts";
 import { withAddress } from "../../outbox/check-effect.ts";
+import { explainUnknown } from "../../outbox/explain-unknown.ts";
 import type { ChangeIn, EffectAddress } from "../../store/effects/cancel.ts";
 import { sendStatement } from "../../store/effects/send.ts";
 import { InboxStatement } from "../../store/transaction/own-role.ts";
 import type { HandlerTx } from "../handler.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { asRequestedBefore, type Requested } from "./effect-relatives.ts";
+import { asRequestedBefore, asSentBefore, type Requested } from "./effect-relatives.ts";
+import {
+  noteTakenWithoutTenant,
+  withoutTenant,
+  type Inheriting,
+  type TenantSource,
+} from "./inherit-tenant.ts";
 
 /** The call of a handler that an outbox belongs to. */
-export interface OutboxCall {
+export interface OutboxCall extends TenantSource {
   readonly context: LaneContext;
   /** The handler's own `tx`, so that its savepoints and its turn hold for these statements. */
   readonly tx: HandlerTx;
@@ -21,23 +28,36 @@ export interface OutboxCall {
  * Cancels or replaces an effect in a handler's transaction. `earlier`: effects that were asked for in this transaction. They are stored
  * first, so that the change finds them. Storing them again at the end adds nothing, unless a savepoint has undone this.
  */
-export async function changeEffect<Effect extends EffectAddress, Answer>(
-  { context, tx, item }: OutboxCall,
+export async function changeEffect<Effect extends EffectAddress & Inheriting, Answer>(
+  { context, tx, item, tenant }: OutboxCall,
   { effect, earlier }: { readonly effect: Effect; readonly earlier: readonly Requested[] },
   change: (tx: ChangeIn, effect: Effect) => Promise<Answer>,
 ): Promise<Answer> {
-  const { store } = context;
+  const { store, settings } = context;
   const query: ChangeIn["query"] = (text, values) => tx.query(new InboxStatement(text, values));
   if (earlier.length > 0) {
-    const effects = await asRequestedBefore(context, tx, earlier);
+    const effects = await asSentBefore(context, tx, earlier);
     const { text, values = [] } = await sendStatement(store, undefined, effects, false);
     await query(text, values);
   }
-  const [requested] = await asRequestedBefore(context, tx, [{ effect, item }]);
-  return change(
-    { store, query, cause: item && causeOf(context.name.consumer, item) },
-    withAddress(requested!),
+  const within: ChangeIn = { store, query, cause: item && causeOf(context.name.consumer, item) };
+  const forms = effect.inheritsTenant === true ? [effect, withoutTenant(effect)] : [effect];
+  const requested = await asRequestedBefore(
+    context,
+    tx,
+    forms.map((form) => ({ effect: form, item })),
   );
+  let answer = await change(within, withAddress(requested[0]!));
+  if (answer === "unknown" && requested[1] !== undefined) {
+    answer = await change(within, withAddress(requested[1]));
+    if (answer !== "unknown") noteTakenWithoutTenant(settings.log, effect);
+  }
+  if (answer === "unknown")
+    await explainUnknown(within, effect, {
+      log: settings.log,
+      usual: { tenant, producer: settings.outbox.producer },
+    });
+  return answer;
 }
 
 /** Versions of a consumer make each replacement once, so that a version that lags does not put an older one back. */

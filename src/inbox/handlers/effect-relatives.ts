@@ -1,6 +1,6 @@
 import { descentOf, type Descent } from "../../message/descent.ts";
 import { identityDigest } from "../../message/identity.ts";
-import { effectDigest } from "../../outbox/effect-id.ts";
+import { effectDigest, isDerivedEffectId } from "../../outbox/effect-id.ts";
 import type { NamedEffect } from "../../store/effects/effect-results.ts";
 import type { NewEffect } from "../../store/effects/effect.ts";
 import { lockAmongVersions, requestedOf } from "../../store/effects/relatives.ts";
@@ -8,6 +8,7 @@ import type { LaneTransaction } from "../../store/transaction/lane-transaction.t
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { asFormerlyRequested } from "./former-names.ts";
+import { noteTakenWithoutTenant, withoutTenant, type Inheriting } from "./inherit-tenant.ts";
 
 /** An effect, and the message whose handler has requested it. */
 export interface Requested<Effect = NewEffect> {
@@ -28,6 +29,40 @@ export async function asRequestedBefore<Effect extends NamedEffect>(
       : await asRelativesRequested(context, { tx, descent }, requested);
   return asFormerlyRequested(context, tx, related);
 }
+
+/** The same for effects to store. One that inherits its tenant may also have been requested without any, before the consumer was declared. */
+export async function asSentBefore<Effect extends NamedEffect & Inheriting>(
+  context: LaneContext,
+  tx: Pick<LaneTransaction, "query">,
+  requested: readonly Requested<Effect>[],
+): Promise<readonly Effect[]> {
+  const hasRelatives = descentOf(context.name.consumer) !== undefined;
+  // An id that follows from a new message is new too, unless a relative has handled that message.
+  const heirs = requested.flatMap(({ effect, item }, at) =>
+    effect.inheritsTenant === true && (hasRelatives || !isOfMessage(effect, item))
+      ? [{ effect: withoutTenant(effect), item, at }]
+      : [],
+  );
+  if (heirs.length === 0) return asRequestedBefore(context, tx, requested);
+  // In one call, which takes its locks in order.
+  const forms = await asRequestedBefore(context, tx, [...requested, ...heirs]);
+  const existing = await requestedOf(
+    tx,
+    context.store.schema,
+    forms.map(({ digest }) => digest),
+  );
+  const effects = forms.slice(0, requested.length);
+  for (const [i, { at }] of heirs.entries()) {
+    const [own, bare] = [effects[at]!, forms[requested.length + i]!];
+    if (existing.has(own.digest) || !existing.has(bare.digest)) continue;
+    effects[at] = bare;
+    if (!isDerivedEffectId(own.id)) noteTakenWithoutTenant(context.settings.log, own);
+  }
+  return effects;
+}
+
+const isOfMessage = ({ id }: NamedEffect, item: Item | undefined): boolean =>
+  item !== undefined && id.startsWith(`${item.digest}-`);
 
 /**
  * Gives each effect the identity under which another version of the consumer, or the original of a correction, has requested it. Storing it

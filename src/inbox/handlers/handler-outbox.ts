@@ -1,6 +1,7 @@
 import { ignore, InboxError } from "../../errors.ts";
 import { showValue } from "../../message/show-value.ts";
 import { checkEffect, checkTarget, newEffect, readEffect, withAddress } from "../../outbox/check-effect.ts";
+import { checkLifetime } from "../../outbox/check-lifetime.ts";
 import { derivedEffectId, isDerivedEffectId } from "../../outbox/effect-id.ts";
 import type { ToDestination } from "../../outbox/destinations.ts";
 import type { EffectInput, EffectTarget } from "../../outbox/effect.ts";
@@ -17,6 +18,7 @@ import type { AskedEffect, NewEffect } from "../../store/effects/effect.ts";
 import type { Added } from "../../util/added.ts";
 import { changeEffect, type OutboxCall } from "./change-effect.ts";
 import type { Requested } from "./effect-relatives.ts";
+import { inheritTenant, type EffectCall } from "./inherit-tenant.ts";
 
 /** An effect that a handler asks for. */
 export interface HandlerEffect extends Omit<EffectInput, "id"> {
@@ -188,11 +190,17 @@ export function collectEffects({ producer, headers, gate }: GatedSettings): Coll
         sealed: false,
         running: 0,
         seal,
-        cancel: (target: EffectTarget): Promise<CancelAnswer> =>
-          change(own, checkTarget(producer, target), cancelEffect),
-        replace: (given: EffectInput): Promise<ReplaceAnswer> =>
-          change(own, withAddress(checkEffect(producer, given, headers?.())), replaceEffect),
-        send(given: HandlerEffect): string {
+        cancel: (target: EffectTarget): Promise<CancelAnswer> => {
+          const checked = checkTarget(producer, target);
+          const effect = inheritTenant(own.call!, checked, { named: target.tenant, called: own.cancel });
+          return change(own, withAddress(effect), cancelEffect);
+        },
+        replace: (given: EffectInput): Promise<ReplaceAnswer> => {
+          const checked = checkEffect(producer, given, headers?.());
+          const effect = inCall(own.call, checked, { named: given.tenant, called: own.replace });
+          return change(own, withAddress(effect), replaceEffect);
+        },
+        send: (given: HandlerEffect): string => {
           if (own.sealed) throw sealedOutbox();
           const givenId = given?.id;
           const id = givenId ?? (digest === undefined ? undefined : derivedEffectId(digest, unnamed++));
@@ -203,7 +211,8 @@ export function collectEffects({ producer, headers, gate }: GatedSettings): Coll
             gate({ id, destination: given.destination });
             return id;
           }
-          const effect = readEffect(producer, id, given, headers?.());
+          const checked = readEffect(producer, id, given, headers?.());
+          const effect = inCall(own.call, checked, { named: given.tenant, called: own.send });
           const derived = givenId === undefined || givenId === null;
           add({ index, position: own.asked, effect, derived, call: own.call });
           own.asked++;
@@ -245,6 +254,17 @@ export function collectEffects({ producer, headers, gate }: GatedSettings): Coll
     },
     indexOf: (digest) => named.get(digest)?.index,
   };
+}
+
+/** Applies the rules that depend on the consumer and the message. Throws `invalid-effect`. */
+function inCall<Effect extends AskedEffect>(
+  call: OutboxCall | undefined,
+  effect: Effect,
+  how: EffectCall,
+): Effect {
+  if (call === undefined) return effect;
+  checkLifetime(effect, call.context.settings, how.called);
+  return inheritTenant(call, effect, how);
 }
 
 function seal(this: Changing): number {

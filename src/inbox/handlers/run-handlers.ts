@@ -214,6 +214,7 @@ async function runBatch(
     handler: (list: typeof messages, given) => handler.handleBatch(list, given),
     subject: messages,
     item: items.length === 1 ? items[0] : undefined,
+    first: items[0],
     outbox: stage.effects.open(0, undefined),
     turn: 0,
   });

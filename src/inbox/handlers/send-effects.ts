@@ -1,11 +1,11 @@
 import { ignore, InboxError } from "../../errors.ts";
 import { showValue } from "../../message/show-value.ts";
 import type { NewEffect } from "../../store/effects/effect.ts";
-import { statement, type QueryResult } from "../../store/statement.ts";
+import { BuiltStatement, type QueryResult } from "../../store/statement.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { descentOf } from "../../message/descent.ts";
-import { asRequestedBefore } from "./effect-relatives.ts";
+import { asSentBefore } from "./effect-relatives.ts";
 import type { SentStatement, Stage } from "./run-handlers.ts";
 
 /** Stores all effects that the handlers of a transaction asked for. The answers are not waited for. */
@@ -24,7 +24,7 @@ export async function sendEffects(
     return index === undefined ? undefined : items[index];
   };
   const requested = own.map((effect) => ({ effect, item: itemOf(effect) }));
-  const single = await asRequestedBefore(context, tx, requested);
+  const single = await asSentBefore(context, tx, requested);
   const { conflict } = await tx.sendEffects(single);
   let atFault: Item | undefined;
   const answer = conflict.then((digest): QueryResult => {
@@ -38,7 +38,7 @@ export async function sendEffects(
 
 function sent(answer: Promise<QueryResult>, atFault: SentStatement["atFault"]): SentStatement {
   answer.catch(ignore);
-  return { statement: statement("outbox"), answer, atFault, ofHandler: false };
+  return { statement: new BuiltStatement("outbox", []), answer, atFault, ofHandler: false };
 }
 
 const effectConflict = (effect: NewEffect | undefined): InboxError =>

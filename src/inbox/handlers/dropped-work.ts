@@ -1,0 +1,78 @@
+import { InboxError } from "../../errors.ts";
+import type { Log } from "../../observe/log.ts";
+import { callingTurn } from "../../orm/handler-scope.ts";
+import { WorkWatch, type BuiltWork } from "../../store/built-work.ts";
+import { shortText, type Statement } from "../../store/statement.ts";
+import { OutOfTurn } from "./turns.ts";
+
+interface Settings {
+  readonly isDeclared: boolean;
+  readonly orm: object | undefined;
+  readonly log: Log;
+}
+
+/** An inbox that is not declared turns promise hooks on only for this many calls of its handlers. */
+const callsToFollow = 200;
+
+/** An inbox that is not declared warns about at most this many places. */
+const mostWarnings = 20;
+
+/** A handler has left work unused. It runs once more: a statement that it keeps for later messages is not built again. */
+export class SecondLook extends OutOfTurn {}
+
+/** Finds work that the handlers of one inbox build, and then neither run nor return. */
+export class DroppedWork {
+  readonly #settings: Settings;
+  readonly #warned = new Set<string>();
+  readonly #lookedAt = new WeakSet<object>();
+  #followed = 0;
+
+  constructor(settings: Settings) {
+    this.#settings = settings;
+  }
+
+  /** Opens the watch for one call of a handler. `mayAwait`: false if the call counts only when it returns no promise. */
+  watch(mayAwait: boolean): WorkWatch {
+    const { isDeclared, orm } = this.#settings;
+    // With an ORM or a key, the hooks are on anyway.
+    return new WorkWatch(
+      mayAwait &&
+        (isDeclared || orm !== undefined || callingTurn() !== undefined || this.#followed++ < callsToFollow),
+    );
+  }
+
+  /**
+   * Judges a handler that has succeeded, after its returned statements were read. Returns the error that must fail it, if any. `item`
+   * stands for its message, if the handler can be rolled back and run again.
+   */
+  faultOf({ built }: WorkWatch, item?: object): InboxError | undefined {
+    if (built === undefined || built.every(isRead)) return undefined;
+    const nested = new Set(built.flatMap(({ value }) => (value as Partial<Statement>).values?.flat() ?? []));
+    const dropped = built.filter((work) => !work.isRead && !nested.has(work.value));
+    if (dropped[0] === undefined) return undefined;
+    if (!this.#settings.isDeclared) return void dropped.forEach((work) => this.#warn(work));
+    if (item === undefined || this.#lookedAt.has(item))
+      return new InboxError("dropped-work", describe(dropped[0]));
+    this.#lookedAt.add(item);
+    return new SecondLook();
+  }
+
+  #warn(work: BuiltWork): void {
+    if (this.#warned.size >= mostWarnings) return;
+    const place = work.place();
+    if (this.#warned.has(place)) return;
+    this.#warned.add(place);
+    this.#settings.log.warn(`${describe(work)} Such messages count as applied without it.`);
+  }
+}
+
+const isRead = (work: BuiltWork): boolean => work.isRead;
+
+function describe({ kind, place, text }: BuiltWork): string {
+  if (kind !== "statement")
+    return `A handler called ${kind}(…) at ${place()}, but did not return the result. Write: return ${kind}(…).`;
+  return (
+    `A handler built a statement at ${place()}, but neither ran nor returned it: "${shortText(text)}". ` +
+    "Awaiting a statement does not run it. Write await tx.query(sql`…`) or return sql`…`, and build a statement only where you use it."
+  );
+}

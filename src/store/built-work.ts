@@ -1,0 +1,76 @@
+import { AsyncLocalStorage } from "node:async_hooks";
+import type { Place } from "../util/call-place.ts";
+
+/** A statement, `quarantine(…)` or `retryIn(…)` that a handler has built. */
+export interface BuiltWork {
+  readonly kind: "statement" | "quarantine" | "retryIn";
+  readonly place: Place;
+  readonly value: object;
+  /** The text of a statement. */
+  text: string;
+  /** Whether anyone has read that text. Nobody can run a statement without that, through whichever pool or ORM. */
+  isRead: boolean;
+}
+
+interface Watching {
+  /** The watch of the handler whose first, synchronous part is running. */
+  current: WorkWatch | undefined;
+  readonly storage: AsyncLocalStorage<WorkWatch>;
+  /** How many open watches need the storage. */
+  followers: number;
+  willRest: boolean;
+}
+
+// The command and a handler's module may load two copies of this package.
+const watching: Watching = ((globalThis as Record<symbol, Watching | undefined>)[
+  Symbol.for("transactional-inbox.built-work")
+] ??= { current: undefined, storage: new AsyncLocalStorage(), followers: 0, willRest: false });
+
+/** Collects what one call of a handler builds. */
+export class WorkWatch {
+  built: BuiltWork[] | undefined;
+  isOpen = true;
+  readonly #follows: boolean;
+
+  /** `follows`: whether to see what the handler builds after an `await`. Before Node 24, that slows every promise while the watch is open. */
+  constructor(follows: boolean) {
+    // Otherwise the work of an inner handler would count as that of the handler that called the inbox.
+    this.#follows = follows || openWatch() !== undefined;
+    if (this.#follows) watching.followers++;
+  }
+
+  run<T>(handler: () => T): T {
+    const outer = watching.current;
+    watching.current = this;
+    try {
+      return this.#follows ? watching.storage.run(this, handler) : handler();
+    } finally {
+      watching.current = outer;
+    }
+  }
+
+  add(work: BuiltWork): void {
+    (this.built ??= []).push(work);
+  }
+
+  /** Call it once, when the handler has settled. */
+  close(): void {
+    this.isOpen = false;
+    if (!this.#follows || --watching.followers > 0 || watching.willRest) return;
+    // The next handler of a shared transaction begins before the tick.
+    watching.willRest = true;
+    process.nextTick(rest);
+  }
+}
+
+/** Turns Node's promise hooks off. */
+function rest(): void {
+  watching.willRest = false;
+  if (watching.followers === 0) watching.storage.disable();
+}
+
+/** The watch of the handler that the current call belongs to, if that handler is still running. */
+export function openWatch(): WorkWatch | undefined {
+  const watch = watching.current ?? (watching.followers > 0 ? watching.storage.getStore() : undefined);
+  return watch?.isOpen === true ? watch : undefined;
+}

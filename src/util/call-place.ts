@@ -1,0 +1,20 @@
+/** Returns a place in the user's code, such as `/app/billing.ts:17:9`. */
+export type Place = () => string;
+
+/** The first frame may be a built-in function, such as `Array.map`. */
+const frames = 2;
+
+/** Notes where `called` was called. That takes microseconds, so do it rarely. The text is made only when it is asked for. */
+export function callPlace(called: (...args: never[]) => unknown): Place {
+  const trace: { stack?: unknown } = {};
+  const limit = Error.stackTraceLimit;
+  Reflect.set(Error, "stackTraceLimit", frames);
+  Error.captureStackTrace(trace, called);
+  Reflect.set(Error, "stackTraceLimit", limit);
+  return () => {
+    const [, named, bare] = /^\s*at (?:.*? \((.+:\d+:\d+)\)|(.+:\d+:\d+))$/m.exec(String(trace.stack)) ?? [];
+    return named ?? bare ?? unknownPlace();
+  };
+}
+
+export const unknownPlace: Place = () => "an unknown place";

@@ -1,0 +1,181 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
+import {
+  batch,
+  byType,
+  quarantine,
+  retryIn,
+  sql,
+  statement,
+  type BuiltStatement,
+  type InboxError,
+  type MessageHandler,
+} from "../../../src/index.ts";
+import { declared } from "../../../src/options/declared.ts";
+import { inTransaction } from "../../outbox/support.ts";
+import { gate, message, testInbox, type TestInboxOptions } from "../support.ts";
+
+const strict = { [declared]: true } as TestInboxOptions;
+const here = /dropped-work\.test\.ts:\d+:\d+/;
+const book = (id: string): BuiltStatement => sql`insert into applied (message_id) values (${id})`;
+const codeOf = (error: unknown): string | undefined => (error as InboxError | undefined)?.code;
+
+const mistakes: Readonly<Record<string, MessageHandler>> = {
+  "an awaited statement": async ({ id }, { outbox }) => {
+    // eslint-disable-next-line @typescript-eslint/await-thenable -- the mistake under test
+    await sql`insert into applied (message_id) values (${id})`.expecting(1);
+    outbox.send({ destination: "receipts", json: {} });
+  },
+  "a forgotten return": ({ id }) => void statement("insert into applied (message_id) values ($1)", [id]),
+  "a forgotten return after a query": async ({ id }, { tx }) => {
+    await tx.query(book(id));
+    void sql`delete from applied`;
+  },
+  "one of two statements": ({ id }) => [sql`select 1`, book(id)][1],
+  "an expectation that is added too late": async ({ id }, { tx }) => {
+    const booking = sql`insert into applied (message_id) values (${id}) on conflict do nothing`;
+    await tx.query(booking);
+    booking.expecting(1);
+  },
+  quarantine: async ({ id }) => {
+    await setImmediate();
+    quarantine("closed");
+    return book(id);
+  },
+  retryIn: ({ id }) => {
+    retryIn(1_000);
+    return book(id);
+  },
+  byType: byType({ paid: () => void sql`select 2` }, { others: "ignore" }),
+};
+
+test("a declared consumer fails a handler that drops its work, names the place, and commits nothing", async (t) => {
+  const { inbox, effects, pool } = await testInbox(t, strict);
+  for (const [name, handler] of Object.entries(mistakes)) {
+    const { settle, error } = await inbox.process(message(name, { type: "paid" }), handler);
+    assert.deepEqual([settle, codeOf(error)], ["retry", "dropped-work"], name);
+    assert.match(error!.message, here, name);
+    assert.match(error!.message, /Write:? (await tx\.query|return)/);
+    const { answer } = await inbox.dryRun(message(name, { type: "paid" }), handler);
+    assert.equal(answer.kind === "failed" && answer.code, "dropped-work", name);
+  }
+  assert.deepEqual(await effects(), {});
+  assert.equal((await pool.query("select from effect")).rowCount, 0);
+});
+
+test("other inboxes apply such a message, and warn once for each place", async (t) => {
+  const { inbox, logged } = await testInbox(t);
+  for (const [name, handler] of Object.entries(mistakes))
+    for (const id of [`${name} 1`, `${name} 2`])
+      assert.equal((await inbox.process(message(id, { type: "paid" }), handler)).outcome, "applied");
+  const warnings = logged.filter((line) => line.startsWith("warn"));
+  assert.equal(warnings.length, Object.keys(mistakes).length);
+  for (const warning of warnings) assert.match(warning, here);
+});
+
+test("only the message that drops its work fails, however messages share transactions", async (t) => {
+  const { inboxWith, effects } = await testInbox(t, strict);
+  const plain: MessageHandler = ({ id }) => (id.endsWith("bad") ? void book(id) : book(id));
+  const waiting: MessageHandler = async ({ id }, { tx }) => {
+    await tx.query("select 1");
+    return id.endsWith("bad") ? void book(id) : book(id);
+  };
+  const many = batch((messages) =>
+    messages.map(({ id }) => book(id)).filter((_, i) => !messages[i]!.id.endsWith("bad")),
+  );
+  const expected: Record<string, number> = {};
+  for (const transactions of ["auto", "shared"] as const)
+    for (const [name, handler] of Object.entries({ plain, waiting, many })) {
+      const ids = [1, 2, 3, "bad", 4, 5].map((n) => `${transactions} ${name} ${n}`);
+      const results = await inboxWith({ transactions, lanes: 1 }).processBatch(
+        ids.map((id) => message(id)),
+        handler,
+      );
+      assert.deepEqual(
+        results.map(({ error }) => codeOf(error)),
+        ids.map((id) => (id.endsWith("bad") ? "dropped-work" : undefined)),
+      );
+      for (const id of ids) if (!id.endsWith("bad")) expected[id] = 1;
+    }
+  assert.deepEqual(await effects(), expected);
+});
+
+test("processInTransaction rejects for dropped work, and runs returned statements", async (t) => {
+  const { inbox, pool, effects } = await testInbox(t, strict);
+  const run = (work: () => unknown) =>
+    inTransaction(pool, (client) => inbox.processInTransaction(client, message("m"), work));
+  await assert.rejects(
+    run(() => setImmediate().then(() => void book("dropped"))),
+    { code: "dropped-work", message: here },
+  );
+  assert.equal((await run(() => book("m"))).outcome, "applied");
+  assert.deepEqual(await effects(), { m: 1 });
+});
+
+test("correct handlers are not failed", async (t) => {
+  const { inbox, pool, effects, logged } = await testInbox(t, strict);
+  const atModuleLevel = [sql`select 1`, retryIn(5), quarantine("never")] as const;
+  let cache: readonly BuiltStatement[] | undefined;
+  const correct: Readonly<Record<string, MessageHandler>> = {
+    "built before": ({ id }) => [atModuleLevel[0], book(id)],
+    "kept for later": ({ id }) => [(cache ??= [sql`select 1`, sql`select 2`])[0]!, book(id)],
+    "copied with a name": async ({ id }, { tx }) => void (await tx.query({ ...book(id), name: "book" })),
+    "run on another pool": async ({ id }) => {
+      const { text, values } = book(id);
+      await pool.query(text, [...values]);
+    },
+    "joined from fragments": ({ id }) => statement(`${book(id).text} ${sql`returning 1`.text}`, [id]),
+    nested: ({ id }) => [sql`select ${sql`a value`}::text`, book(id)],
+    "built in afterCommit": ({ id }, { afterCommit }) => {
+      afterCommit(() => sql`select 1`);
+      return book(id);
+    },
+    "an inner message": async ({ id }) => {
+      await inbox.process(
+        message("inner"),
+        (_, { outbox }) => void outbox.send({ destination: "a", json: 1 }),
+      );
+      await inbox.process(message("put off"), () => setImmediate().then(() => (book("unused"), retryIn(1))));
+      return book(id);
+    },
+  };
+  for (const [name, handler] of Object.entries(correct)) {
+    const { outcome, error } = await inbox.process(message(name), handler);
+    assert.deepEqual([outcome, error], ["applied", undefined], name);
+  }
+  assert.deepEqual(await effects(), Object.fromEntries(Object.keys(correct).map((name) => [name, 1])));
+  assert.deepEqual(
+    logged.filter((line) => line.includes("built")),
+    [],
+  );
+});
+
+test("a handler is not blamed for what others build while it waits", async (t) => {
+  const { inbox, effects } = await testInbox(t, strict);
+  const [began, built, ended] = [gate(), gate(), gate()];
+  let calls = 0;
+  const first = inbox.process(message("first"), async ({ id }) => {
+    calls++;
+    began.open();
+    await built.opened;
+    return book(id);
+  });
+  await began.opened;
+  book("outside any handler");
+  const second = inbox.process(message("second"), async ({ id }) => {
+    await setImmediate();
+    const booking = book(id);
+    built.open();
+    await ended.opened;
+    return booking;
+  });
+  await first;
+  ended.open();
+  await second;
+  assert.deepEqual([calls, await effects()], [1, { first: 1, second: 1 }]);
+});
+
+test("a delay that has passed means now", () => {
+  assert.equal(retryIn(-3_600_000).afterMs, 0);
+});

@@ -1,0 +1,129 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import {
+  batch,
+  createOutbox,
+  effectIdOf,
+  effectResults,
+  type HandlerContext,
+  type Inbox,
+} from "../../src/index.ts";
+import { declared } from "../../src/options/declared.ts";
+import type { Store } from "../../src/store/store.ts";
+import { requestedEffects } from "../../src/testing/requested-effects.ts";
+import { message, testInbox, type TestInboxOptions } from "../inbox/support.ts";
+import { keepLog } from "../support/log.ts";
+import { inTransaction } from "./support.ts";
+
+const strict = { [declared]: true } as TestInboxOptions;
+const mail = (id: string, payload = "first") => ({ destination: "mail", id, payload, delayMs: 60_000 });
+
+const waitingIn = async (store: Store): Promise<readonly string[]> =>
+  (await requestedEffects(store)).map(({ tenant, id, payload }) => `${tenant}|${id} ${String(payload)}`);
+
+let messages = 0;
+
+/** Handles a new message of a tenant, and returns the handler's result or the code of its error. */
+async function handle(
+  inbox: Inbox,
+  tenant: string,
+  work: (outbox: HandlerContext["outbox"]) => unknown,
+): Promise<unknown> {
+  const { result, error } = await inbox.process(message(`m${messages++}`, { tenant }), (_, { outbox }) =>
+    work(outbox),
+  );
+  return error === undefined ? result : (error as { code?: string }).code;
+}
+
+test("in a declared consumer, send, replace and cancel inherit the tenant unless they name one", async (t) => {
+  const { inbox, store, logged } = await testInbox(t, strict);
+  for (const tenant of ["a", "b", "c"]) await handle(inbox, tenant, (outbox) => outbox.send(mail("r")));
+  await handle(inbox, "a", (outbox) => outbox.send({ ...mail("none"), tenant: "" }));
+  await handle(inbox, "a", (outbox) => outbox.send({ ...mail("other"), tenant: "z" }));
+  assert.equal(await handle(inbox, "b", (outbox) => outbox.replace(mail("r", "second"))), "replaced");
+  assert.equal(await handle(inbox, "c", (outbox) => outbox.cancel(mail("r"))), "cancelled");
+  assert.deepEqual(await waitingIn(store), ["a|r first", "b|r second", "|none first", "z|other first"]);
+  assert.deepEqual(
+    logged.filter((line) => line.startsWith("warn")),
+    [],
+  );
+});
+
+test("effectResults finds an effect without an id under the tenant of its message", async (t) => {
+  const { inbox, store } = await testInbox(t, strict);
+  const order = { producer: "shop", id: "o1", tenant: "a", payload: "{}" };
+  await inbox.process(order, (_, { outbox }) => void outbox.send({ destination: "mail", json: {} }));
+  const name = {
+    destination: "mail",
+    producer: "accounting",
+    tenant: "a",
+    id: effectIdOf("accounting", order),
+  };
+  assert.equal((await effectResults(store, [name]))[0]?.outcome, "waiting");
+});
+
+test("a declared batch handler must name the tenant if its messages have one", async (t) => {
+  const { inbox, store } = await testInbox(t, strict);
+  const handler = batch((list, { outbox }) => list.forEach(({ id }) => outbox.send(mail(id))));
+  const results = await inbox.processBatch([message("1"), message("2", { tenant: "a" })], handler);
+  assert.equal(results[0]?.outcome, "applied");
+  assert.match(results[1]!.error!.message, /needs a tenant/);
+  assert.deepEqual(await waitingIn(store), ["|1 first"]);
+});
+
+test("effects from before the declaration are replaced and cancelled, and are not sent twice", async (t) => {
+  const { inbox: before, inboxWith, store, logged } = await testInbox(t);
+  for (const id of ["kept", "moved", "paid"]) await handle(before, "a", (outbox) => outbox.send(mail(id)));
+  assert.equal(logged.filter((line) => /its effect has none.*tenants\.test\.ts:\d+/.test(line)).length, 1);
+  const bundled = await handle(before, "a", (outbox) =>
+    Array.from({ length: 16 }, () => outbox.send({ destination: "bulk", payload: "x" })).at(0),
+  );
+  const inbox = inboxWith(strict);
+  assert.equal(
+    await handle(inbox, "a", (outbox) => outbox.cancel({ destination: "bulk", id: String(bundled) })),
+    "cancelled",
+  );
+  assert.equal(await handle(inbox, "a", (outbox) => outbox.send(mail("kept"))), "kept");
+  assert.equal(await handle(inbox, "a", (outbox) => outbox.send(mail("kept", "other"))), "effect-conflict");
+  assert.equal(await handle(inbox, "a", (outbox) => outbox.replace(mail("moved", "second"))), "replaced");
+  assert.equal(
+    await handle(inbox, "a", (outbox) => (outbox.send(mail("paid")), outbox.cancel(mail("paid")))),
+    "cancelled",
+  );
+  await handle(inbox, "a", (outbox) => outbox.send(mail("paid")));
+  await handle(inbox, "b", (outbox) => outbox.send({ ...mail("kept"), tenant: "b" }));
+  assert.deepEqual(
+    (await waitingIn(store)).filter((line) => !line.endsWith(" x")),
+    ["|kept first", "|moved second", "b|kept first"],
+  );
+  assert.ok(logged.some((line) => line.includes("Both count as one effect")));
+});
+
+test("a declared version does not send again what an earlier version has requested without a tenant", async (t) => {
+  const { inboxWith, store } = await testInbox(t);
+  for (const options of [{ consumer: "balances@1" }, { ...strict, consumer: "balances@2" }])
+    await inboxWith(options).process(message("m", { tenant: "a" }), (_, { outbox }) => {
+      outbox.send(mail("named"));
+      outbox.send({ destination: "mail", payload: "unnamed" });
+    });
+  assert.deepEqual(
+    (await requestedEffects(store)).map(({ tenant }) => tenant),
+    ["", ""],
+  );
+});
+
+test("the log says if an unknown effect exists under another tenant or producer", async (t) => {
+  const { inbox, store, pool, logged } = await testInbox(t);
+  const own = keepLog();
+  const outbox = createOutbox({ store, producer: "api", logger: own.logger });
+  await handle(inbox, "a", (outbox) => outbox.send({ ...mail("r"), tenant: "a" }));
+  assert.equal(await inTransaction(pool, (tx) => outbox.cancel(tx, mail("never requested"))), "unknown");
+  assert.equal(own.logged.length, 0);
+  assert.equal(await inTransaction(pool, (tx) => outbox.replace(tx, mail("r"))), "unknown");
+  assert.equal(await handle(inbox, "a", (outbox) => outbox.cancel(mail("r"))), "unknown");
+  for (const lines of [own.logged, logged])
+    assert.match(
+      lines.join("\n"),
+      /"r" to "mail" was not cancelled.*exists for tenant "a" and producer "accounting"/,
+    );
+});

@@ -1,0 +1,50 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { createOutbox, type MessageHandler } from "../../src/index.ts";
+import { declared } from "../../src/options/declared.ts";
+import { again } from "../../src/relay/answer.ts";
+import { message, testInbox, type TestInboxOptions } from "../inbox/support.ts";
+import { keepLog } from "../support/log.ts";
+import { inTransaction, testOutbox } from "./support.ts";
+
+const mail = { destination: "mail", id: "r", json: {} };
+
+test("a delay or a lifetime that has passed ends now", async (t) => {
+  const { outbox, commit, pool } = await testOutbox(t);
+  await commit(async (tx) => {
+    await outbox.send(tx, { ...mail, id: "overdue", delayMs: -3_600_000 });
+    await outbox.send(tx, { ...mail, id: "too late", lifetimeMs: -1 });
+    await outbox.send(tx, { ...mail, id: "moved", delayMs: 3_600_000 });
+    assert.equal(await outbox.replace(tx, { ...mail, id: "moved", delayMs: -0.5 }), "replaced");
+  });
+  const { rows } = await pool.query(
+    "select coalesce(due_at <= now(), true) as due, expires_at <= now() as expired from waiting order by position",
+  );
+  assert.deepEqual(
+    rows,
+    [null, true, null].map((expired) => ({ due: true, expired })),
+  );
+});
+
+test("a destination may ask to wait until a time that has passed", () => {
+  const { pauseMs, afterMs } = again("busy", { pauseMs: -1_000, afterMs: -1 });
+  assert.deepEqual([pauseMs, afterMs], [undefined, undefined]);
+});
+
+test("an effect that expires before it is due is refused in a declared consumer, and warned about elsewhere", async (t) => {
+  const { inbox, inboxWith, store, pool, logged } = await testInbox(t);
+  const never = { ...mail, delayMs: 3_000, lifetimeMs: 2_000 };
+  const send: MessageHandler = (_, { outbox }) => void outbox.send(never);
+  const replace: MessageHandler = (_, { outbox }) => outbox.replace(never);
+  for (const [id, handler] of Object.entries({ send, replace })) {
+    const { error } = await inboxWith({ [declared]: true } as TestInboxOptions).process(message(id), handler);
+    assert.match(error!.message, /due after 3000 ms, but expires after 2000 ms/);
+  }
+  for (const id of ["1", "2"]) assert.equal((await inbox.process(message(id), send)).outcome, "applied");
+  const own = keepLog();
+  await inTransaction(pool, (tx) =>
+    createOutbox({ store, producer: "api", logger: own.logger }).send(tx, never),
+  );
+  for (const lines of [logged, own.logged])
+    assert.equal(lines.filter((line) => /never sent.*times\.test\.ts:\d+/.test(line)).length, 1);
+});
