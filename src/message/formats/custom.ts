@@ -3,8 +3,11 @@ import { ignore } from "../../errors.ts";
 import { isThenable } from "../../util/is-thenable.ts";
 import type { MessageCandidate } from "../check-message.ts";
 import { maxMessagesPerDelivery } from "../limits.ts";
+import { isRejected } from "../message.ts";
+import { timeRule } from "../read-time.ts";
 import { property } from "../property.ts";
 import { guardDecoder, unreadable } from "./call-decoder.ts";
+import { customParts, inexactPart } from "./custom-parts.ts";
 import {
   fault,
   ignored,
@@ -19,6 +22,7 @@ import {
 import { headerTexts, keyText } from "./header-value.ts";
 import { headerNames, noId } from "./no-id.ts";
 import { noted } from "./notes.ts";
+import { withTime } from "./timed.ts";
 import { undecoded } from "./undecoded.ts";
 
 /** What your function returns: the parts of a message, or `{ ignore: reason }`. */
@@ -97,10 +101,17 @@ function itemOf(delivery: RawDelivery, extracted: Extracted): readonly ReadItem[
     const text = noId("the id that the function returned", id, names.length > 0 ? names : undefined);
     return refused(delivery, text, extracted);
   }
+  const parts = customParts({ payload: delivery.body, key: keyText(delivery.key), ...extracted });
+  const inexact = inexactPart(parts);
+  if (inexact !== undefined) return refused(delivery, inexact, parts);
   const own = "the given function";
-  return readAs(
-    delivery,
-    { identity: own, payload: own, key: own, time: own },
-    { payload: delivery.body, key: keyText(delivery.key), ...extracted },
-  );
+  const why = { identity: own, payload: own, key: own, time: own };
+  const { time } = parts;
+  if (typeof time !== "string" && typeof time !== "number") return readAs(delivery, why, parts);
+  return readAs(delivery, why, { ...parts, time: undefined }).flatMap((item) => {
+    if (item.kind === "ignored" || isRejected(item.received)) return [item];
+    const received = withTime(item.received, String(time), own);
+    if (received !== undefined) return [{ ...item, received }];
+    return refused(delivery, fault("malformed", `The time must be a Date, or ${timeRule}.`), parts);
+  });
 }

@@ -231,7 +231,7 @@ test("a function of the user's own is checked like any format, and may fail", ()
   );
   assert.equal(
     refuseOne(
-      run(() => ({ id: 7, producer: "p" })),
+      run(() => ({ id: 7.5, producer: "p" })),
       delivery,
     ).rejected.code,
     "invalid-identity",
