@@ -26,6 +26,8 @@ export interface Limits extends RetryLimits {
   readonly tallyEveryMs: number;
   /** Whether the first shared transactions are small, until the time that the handler needs is known. */
   readonly slowStart: boolean;
+  /** Whether a stored webhook is retried for days after its last attempt. The test kit cannot wait for that. */
+  readonly isPatient: boolean;
   /** How old ids are deleted. */
   readonly cleanup: Pace;
 }
@@ -42,6 +44,7 @@ export const limits: Limits = Object.freeze({
   lookEveryMs: 1_000,
   tallyEveryMs: 10_000,
   slowStart: true,
+  isPatient: true,
   cleanup: usualPace,
   jitter: 0.5,
   maxUncountedFailures: 2_880,

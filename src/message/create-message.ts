@@ -84,6 +84,8 @@ export interface FormatNotes {
   readonly ignored?: boolean | undefined;
   /** Whether its sender keeps back the later messages of its key until this one is acknowledged. Quarantine must then keep them back too. */
   readonly sentInOrder?: boolean | undefined;
+  /** The request that brought a webhook, and the stored name of its receiver. */
+  readonly webhook?: { readonly request: Request; readonly source: string } | undefined;
 }
 
 /** Adds notes to a message and to its copies from `withData` and `withKey`. */

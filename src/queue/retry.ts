@@ -10,7 +10,10 @@ export interface RetryOptions {
   readonly delayMs?: number | undefined;
   /** The longest wait between two attempts, in milliseconds. Default 300,000. */
   readonly maxDelayMs?: number | undefined;
-  /** The number of failed attempts after which a message goes to quarantine. Default 5. */
+  /**
+   * The number of failed attempts after which a message goes to quarantine. Default 5. If you leave it out, a webhook that a receiver has
+   * stored is retried for three days, as its sender would have done.
+   */
   readonly maxAttempts?: number | undefined;
   /**
    * How long after its first failed attempt a message may still be tried again, in milliseconds. The next
@@ -38,6 +41,8 @@ export interface RetryPolicies {
   readonly counted: RetryPolicy;
   readonly uncounted: RetryPolicy;
   readonly maxOutageMs: number;
+  /** How long a stored webhook is retried, although it has used up its attempts. */
+  readonly webhookPatienceMs: number;
 }
 
 /** The part of the rules that is not up to the user. */
@@ -80,6 +85,7 @@ export function retryPolicies(options: RetryOptions, limits: RetryLimits): Retry
       0,
       3_650 * dayMs,
     ),
+    webhookPatienceMs: options.maxAttempts === undefined ? (maxElapsedMs ?? 3 * dayMs) : 0,
     counted: {
       ...growth,
       delayMs,

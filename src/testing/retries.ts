@@ -9,7 +9,11 @@ import { onlyValue, query, transaction, type StoreCore } from "../store/connecti
 import { hint } from "../store/queue/hints.ts";
 import { lookAgain } from "../store/queue/parked.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
+import { tuning } from "../util/tuning.ts";
 import { within } from "../util/within.ts";
+
+/** A webhook that keeps failing goes to quarantine now, and not after three days. */
+const draining = { untilDrained: true, [tuning]: { isPatient: false } };
 
 /** A delivery that its broker or sender would repeat. */
 export interface Unsettled {
@@ -106,8 +110,7 @@ export class Retries {
     if (!(await waits(["ready", "scheduled", "behind"]))) return;
     const running: Work[] = [];
     try {
-      for (const start of [...this.#workers.values(), ...(work ? [work] : [])])
-        running.push(start({ untilDrained: true }));
+      for (const start of [...this.#workers.values(), ...(work ? [work] : [])]) running.push(start(draining));
       await this.#hurryUntil(Promise.all(running.map(({ finished }) => finished)));
     } finally {
       await Promise.allSettled(running.map((one) => one.stop()));

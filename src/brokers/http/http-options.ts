@@ -5,11 +5,11 @@ import type { Processed } from "../../inbox/outcome.ts";
 import type { Format, RawDelivery } from "../../message/formats/format.ts";
 import { toFormat, type FormatChoice } from "../../message/formats/formats.ts";
 import type { Message, Received } from "../../message/message.ts";
+import { requestHeader } from "../../message/stored-webhook.ts";
 import { isDeclared } from "../../options/declared.ts";
 import { wholeNumber } from "../../options/whole-number.ts";
 import type { Principal } from "./idempotency-key.ts";
 import type { ProcessAll } from "./in-time.ts";
-import { requestHeader } from "./stored-request.ts";
 import { schemes, type SignedRequest } from "./signature-schemes.ts";
 import {
   createVerify,
@@ -22,7 +22,7 @@ import {
 import { warnOfNames } from "../../options/known-options.ts";
 
 export interface RequestContext<Db = unknown> extends HandlerContext<Db> {
-  /** The request, for its method, URL and headers. Its body has been read; it is the payload of the message. In `receiver.work()`, it has only the message's headers. */
+  /** The request, for its method, URL and headers. Its body has been read; it is the payload of the message. In `receiver.work()`, reading a secret header throws. */
   readonly request: Request;
 }
 
@@ -71,7 +71,7 @@ export interface HttpReceiverOptions<Data = unknown, Db = unknown, Result = void
    * that accepts no other, such as Paddle. A `Response` of the handler is sent as it is. Default: 204, or 202 if the message is not applied yet.
    */
   readonly settledStatus?: number | undefined;
-  /** The largest body, in bytes. Raise it for large documents. Default 1 MiB. */
+  /** The largest body, in bytes. Raise it for large documents. Default 1 MiB, or 25 MiB in a route for GitHub. */
   readonly maxBodyBytes?: number | undefined;
   /** How long a body may take to arrive, in milliseconds. Raise it for large documents over slow lines. Default 30,000. */
   readonly bodyTimeoutMs?: number | undefined;
@@ -106,6 +106,8 @@ export interface ReceiverSettings {
   /** `undefined` for `"idempotency-key"`. */
   readonly format: Format | undefined;
   readonly verify: Verify | undefined;
+  /** False for AS4 and an Idempotency-Key. */
+  readonly isWebhook: boolean;
   readonly source: string;
   readonly keepFailed: boolean;
   /** `undefined`: a message that waits is never stored. */
@@ -156,7 +158,6 @@ export function receiverSettings<Data>(
   if (isDeclared(options) && typeof verify === "function" && guesses in verify)
     throw invalidOption(`A route cannot use verifiedBy, which guesses what a check meant. ${explicitForms}`);
   warnOfNames("as4.", options.as4, { domain: true, sign: true });
-  const maxBodyBytes = wholeNumber("maxBodyBytes", options.maxBodyBytes, 1_048_576, 1, 1_073_741_824);
   const format = identity === "idempotency-key" ? undefined : toFormat(identity);
   if (format === undefined && typeof principal !== "function") {
     throw invalidOption(
@@ -168,10 +169,11 @@ export function receiverSettings<Data>(
       `identity: "${format.name}" needs the option verify. Otherwise anyone could use up the id of a genuine message. Set verify: false if a proxy in front of the receiver verifies requests.`,
     );
   }
-  const {
-    source = `http:${format?.name ?? "idempotency-key"}`,
-    keepFailed = /\bgithub\b/.test(format?.name ?? ""),
-  } = options;
+  const isGithub = /\bgithub\b/.test(format?.name ?? "");
+  // GitHub sends up to 25 MB, and does not repeat a request that was refused.
+  const usualBodyBytes = (isGithub && isDeclared(options) ? 25 : 1) * 1_048_576;
+  const maxBodyBytes = wholeNumber("maxBodyBytes", options.maxBodyBytes, usualBodyBytes, 1, 1_073_741_824);
+  const { source = `http:${format?.name ?? "idempotency-key"}`, keepFailed = isGithub } = options;
   if (typeof source !== "string" || source === "") throw invalidOption("source must be a name.");
   if (typeof keepFailed !== "boolean") throw invalidOption("keepFailed must be true or false.");
   const isWebhook = format !== undefined && format.name !== "as4";
@@ -188,6 +190,7 @@ export function receiverSettings<Data>(
   inbox.answers.check(!isWebhook);
   return {
     format,
+    isWebhook,
     source,
     keepFailed,
     storeAfterMs:

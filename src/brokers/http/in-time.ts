@@ -5,7 +5,6 @@ import { isRejected, type Message, type Received } from "../../message/message.t
 import { BusyKeys } from "./busy-keys.ts";
 import type { HttpReceiverOptions, ReceiverSettings } from "./http-options.ts";
 import { OtherRoutes } from "./other-routes.ts";
-import { withRequest } from "./stored-request.ts";
 import type { WaitingRequests } from "./waiting-requests.ts";
 
 /** Processes the messages of a request with these options, and resolves with their outcomes. */
@@ -31,17 +30,14 @@ export class InTime<Data> {
     this.#others = new OtherRoutes(options, settings);
     this.#settings = settings;
     this.#waiting = waiting;
-    this.#keys = new BusyKeys((message) =>
-      // If the database is away, the message finds that out itself.
-      inbox.answers.waits(message, settings.source).catch(() => false),
-    );
+    this.#keys = new BusyKeys((message) => waiting.hasReady(message));
   }
 
   /** Processes or stores the messages of a request. Resolves with the outcomes to answer with. */
   async settle(all: readonly Received[], request: Request, process: ProcessAll): Promise<Processed[]> {
     const overdue = new AbortController();
     const outcomes = await this.#process(all, request, overdue, process);
-    const late = overdue.signal.aborted ? await this.#store(all, outcomes, request) : undefined;
+    const late = overdue.signal.aborted ? await this.#store(all, outcomes) : undefined;
     const rest = all.flatMap((one, i) => (late?.has(one) === true ? [] : [[one, outcomes[i]!] as const]));
     const ofRest = await this.#waiting.after(rest, request);
     return all.map((one) => late?.get(one) ?? ofRest.shift()!);
@@ -101,14 +97,12 @@ export class InTime<Data> {
   async #store(
     all: readonly Received[],
     outcomes: readonly Processed[],
-    request: Request,
   ): Promise<ReadonlyMap<Received, Processed>> {
     const late = all.filter((_, i) => outcomes[i]!.outcome === "busy");
     const messages = late.filter(isMessage);
-    const toStore = late.map((one) => (isMessage(one) ? withRequest(one, request) : one));
     const kept = await this.#keys.store(
       messages,
-      this.#inbox.accept(toStore, { source: this.#settings.source }),
+      this.#inbox.accept(late, { source: this.#settings.source }),
     );
     return new Map(late.flatMap((one, i) => (kept[i]!.settle === "ack" ? [[one, kept[i]!] as const] : [])));
   }

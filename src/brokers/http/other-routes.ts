@@ -1,5 +1,6 @@
 import { mostPaths } from "../../inbox/calls/answers.ts";
 import { showValue } from "../../message/show-value.ts";
+import { isDeclared } from "../../options/declared.ts";
 import { within } from "../../util/within.ts";
 import type { HttpReceiverOptions, ReceiverSettings } from "./http-options.ts";
 
@@ -20,7 +21,8 @@ export class OtherRoutes<Data> {
   constructor(options: HttpReceiverOptions<Data>, { source, storeAfterMs }: ReceiverSettings) {
     this.#inbox = options.inbox;
     this.#source = source;
-    this.#patienceMs = (options.source ?? options.storeAfterMs) === undefined ? storeAfterMs : undefined;
+    const isStated = isDeclared(options) || (options.source ?? options.storeAfterMs) !== undefined;
+    this.#patienceMs = isStated ? undefined : storeAfterMs;
   }
 
   get mayExist(): boolean {

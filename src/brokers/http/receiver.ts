@@ -19,13 +19,11 @@ import { problemResponse, Refusal } from "./problem.ts";
 import { publicUrl } from "./public-url.ts";
 import { readBody } from "./read-body.ts";
 import type { SignedRequest } from "./signature-schemes.ts";
+import { noteRequest } from "./stored-request.ts";
 import type { ArrivedRequest } from "./verify.ts";
 import { WaitingRequests } from "./waiting-requests.ts";
 import { tuned } from "../../util/tuning.ts";
 import { warnOfNames } from "../../options/known-options.ts";
-
-// The sender waits until all of them are settled.
-const maxMessagesPerRequest = 1_000;
 
 /** Answers a request. Never rejects. */
 export interface HttpReceiver {
@@ -70,7 +68,7 @@ export function createHttpReceiver<Data>(
 ): HttpReceiver {
   const settings = tuned(options, receiverSettings(options, now));
   const { format } = settings;
-  const items = format && createItemReader(format, maxMessagesPerRequest);
+  const items = format && createItemReader(format);
   const keyed = new KeyedRequests();
   const waiting = new WaitingRequests(options, settings);
   const inTime = new InTime(options, settings, waiting);
@@ -96,8 +94,11 @@ export function createHttpReceiver<Data>(
       now,
       settle: (messages, process) => inTime.settle(messages, request, process),
     };
-    if (items !== undefined)
-      return answerMessages(await decodeAll(await items.readAsync(delivery)), verified);
+    if (items !== undefined) {
+      const messages = await decodeAll(await items.readAsync(delivery));
+      if (settings.isWebhook) noteRequest(messages, request, settings.source);
+      return answerMessages(messages, verified);
+    }
     const key = request.headers.get("idempotency-key");
     return keyed.answer(keyedMessage(key, principal, delivery), verified);
   }

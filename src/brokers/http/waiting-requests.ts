@@ -1,25 +1,34 @@
 import { ignore } from "../../errors.ts";
+import { webhookSources } from "../../inbox/failure/webhook-rules.ts";
 import type { MessageHandler } from "../../inbox/handler.ts";
 import type { Processed } from "../../inbox/outcome.ts";
+import { storedName } from "../../inbox/routing/source-names.ts";
 import type { Work, WorkOptions } from "../../inbox/run/work.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import { isRejected, type Message, type Received } from "../../message/message.ts";
 import { showValue } from "../../message/show-value.ts";
+import { isDeclared } from "../../options/declared.ts";
 import { within } from "../../util/within.ts";
 import type { HttpReceiverOptions, ReceiverSettings } from "./http-options.ts";
 import { Namesakes, ofService, type ServiceWork } from "./namesakes.ts";
-import { requestOf, withRequest } from "./stored-request.ts";
+import { requestOf } from "./stored-request.ts";
 import { isResponse, storedResponse } from "./stored-response.ts";
 import { isThenable } from "../../util/is-thenable.ts";
 
 // GitHub waits 10 seconds for an answer.
 const catchUpMs = 3_000;
 
+const isRunning = (work: Work): boolean => work.health().status !== "ended";
+
 /** Looks after the messages of a receiver that wait in the database: those that failed or could not begin in time, and those that an operator has retried. */
 export class WaitingRequests<Data> {
   readonly #options: HttpReceiverOptions<Data>;
   readonly #settings: ReceiverSettings;
-  readonly #namesakes: Namesakes;
+  /** Unset for a declared receiver, whose name is its own. */
+  readonly #namesakes: Namesakes | undefined;
+  /** The names under which its messages wait. The worker of a declared receiver adds the route's former names. */
+  #sources: readonly string[];
+  #workers: readonly Work[] = [];
   /** The last worker that the program has started, unless with `untilDrained`, which may never come again. */
   #worker: Work | undefined;
   /** Whether the last look found a worker or a schedule for this source, in any process. */
@@ -29,22 +38,33 @@ export class WaitingRequests<Data> {
   constructor(options: HttpReceiverOptions<Data>, settings: ReceiverSettings) {
     this.#options = options;
     this.#settings = settings;
-    this.#namesakes = Namesakes.join(options, settings.source);
+    this.#namesakes = isDeclared(options) ? undefined : Namesakes.join(options, settings.source);
+    this.#sources = [settings.source];
   }
 
   /** See `HttpReceiver.work`. */
   work(options: ServiceWork = {}): Work {
-    this.#namesakes.check(this.#options, options[ofService]);
-    const work = this.#start(options, requestOf);
-    this.#namesakes.addWorker(work, this.#options);
+    this.#namesakes?.check(this.#options, options[ofService]);
+    if (isDeclared(this.#options)) this.#sources = [...new Set(this.#sources.concat(options.sources ?? []))];
+    const work = this.#start(options);
+    this.#namesakes?.addWorker(work, this.#options);
+    this.#workers = [...this.#workers.filter(isRunning), work];
     if (options.untilDrained !== true) this.#worker = work;
     return work;
   }
 
   /** Whether to store a message that cannot begin in time. Its sender then stops, so something must apply it, and with this handler. */
   mayStore(): boolean {
-    if (this.#namesakes.isAmbiguous(this.#options) || this.#namesakes.hasRival(this.#options)) return false;
+    if (this.#namesakes?.isAmbiguous(this.#options) || this.#namesakes?.hasRival(this.#options)) return false;
     return this.#hasOwnWorker() || this.#isServed;
+  }
+
+  /** Whether a stored message with the key of this one is ready for a worker. Never rejects. */
+  async hasReady(message: Message): Promise<boolean> {
+    const { answers } = this.#options.inbox;
+    // If the database is away, the message finds that out itself.
+    for (const source of this.#sources) if (await answers.waits(message, source).catch(ignore)) return true;
+    return false;
   }
 
   /** Finds out for `mayStore` whether another process would apply a stored message. Never rejects. */
@@ -73,61 +93,68 @@ export class WaitingRequests<Data> {
 
   /** With `keepFailed`, stores the messages of a request that were not settled. Returns the outcomes to answer with. */
   async after(all: readonly (readonly [Received, Processed])[], request: Request): Promise<Processed[]> {
-    this.#namesakes.warn(this.#options);
+    this.#namesakes?.warn(this.#options);
     if (!this.#settings.keepFailed) return all.map(([, processed]) => processed);
-    const stored = all.flatMap(([one, { outcome }]) =>
-      outcome === "stored" && !isRejected(one) ? [one] : [],
-    );
-    if (stored.length > 0 && !this.#namesakes.hasWorker(this.#options.inbox))
-      await this.#catchUp(stored, request);
-    const outcomes: Processed[] = [];
-    for (const [message, processed] of all) outcomes.push(await this.#keep(message, processed, request));
-    return outcomes;
+    const having = (fits: (processed: Processed) => boolean): Message[] =>
+      all.flatMap(([one, processed]) => (fits(processed) && !isRejected(one) ? [one] : []));
+    const stored = having(({ outcome }) => outcome === "stored");
+    if (stored.length > 0 && !this.#isWorking()) await this.#catchUp(stored, request);
+    const kept = await this.#keep(having(({ settle }) => settle !== "ack"));
+    return all.map(([one, processed]) => kept.get(one) ?? processed);
   }
 
-  async #keep(message: Received, processed: Processed, request: Request): Promise<Processed> {
-    const { source } = this.#settings;
+  /** Whether a worker for this receiver's messages runs in this process. */
+  #isWorking(): boolean {
+    return this.#namesakes?.hasWorker(this.#options.inbox) ?? this.#workers.some(isRunning);
+  }
+
+  /** Stores messages that failed. Resolves with the outcomes of those that their sender need not see as failed. */
+  async #keep(failed: readonly Message[]): Promise<ReadonlyMap<Received, Processed>> {
+    const settled = new Map<Received, Processed>();
+    if (failed.length === 0) return settled;
     const { inbox } = this.#options;
-    if (processed.settle === "ack" || isRejected(message)) return processed;
-    const kept = await inbox.accept(withRequest(message, request), { source });
-    if (kept.settle !== "ack") {
-      inbox.log.error(
-        `Webhook ${showValue(message.id)} could not be stored: ${errorToLog(kept.error)} Have its sender deliver it again.`,
-      );
-      return processed;
+    const outcomes = await inbox.accept(failed, { source: this.#settings.source });
+    for (const [i, kept] of outcomes.entries()) {
+      const message = failed[i]!;
+      if (kept.settle !== "ack") {
+        inbox.log.error(
+          `Webhook ${showValue(message.id)} could not be stored: ${errorToLog(kept.error)} Have its sender deliver it again.`,
+        );
+      } else if (this.#isWorking()) settled.set(message, kept);
+      // Nothing is known to retry it, so the sender still sees a failure.
+      else this.#askForWorker();
     }
-    if (this.#namesakes.hasWorker(inbox)) return kept;
-    // Nothing is known to retry it, so the sender still sees a failure.
-    this.#askForWorker();
-    return processed;
+    return settled;
   }
 
   /** Without a worker, a copy that is sent by hand would otherwise be answered and never applied. */
   async #catchUp(copies: readonly Message[], request: Request): Promise<void> {
-    this.#namesakes.check(this.#options);
+    this.#namesakes?.check(this.#options);
     const work = this.#start({ untilDrained: true, listen: false }, (message) =>
       copies.some(
         (copy) =>
           message.id === copy.id && message.producer === copy.producer && message.tenant === copy.tenant,
       )
         ? request
-        : requestOf(message),
+        : undefined,
     );
     if (!(await within(work.finished, catchUpMs))) this.#askForWorker();
     await work.stop();
   }
 
-  #start(options: WorkOptions, requestFor: (message: Message) => Request): Work {
+  #start(options: WorkOptions, liveRequest?: (message: Message) => Request | undefined): Work {
     const { inbox, handler } = this.#options;
-    const { source, format, maxAnswerBytes } = this.#settings;
+    const { isWebhook, format, maxAnswerBytes, secretHeaders } = this.#settings;
     // No response is sent, but a 5xx must still roll back.
     const checked = (value: unknown): unknown =>
       isResponse(value) ? storedResponse(value, "", maxAnswerBytes).then(() => undefined) : value;
     const handle: MessageHandler<Data> = (message, context) => {
-      const value = handler(message, { ...context, request: requestFor(message) });
+      const request = liveRequest?.(message) ?? requestOf(message, secretHeaders);
+      const value = handler(message, { ...context, request });
       return isThenable(value) ? Promise.resolve(value).then(checked) : checked(value);
     };
-    return inbox.work(handle, { format, ...options, sources: [source].concat(options.sources ?? []) });
+    if (isWebhook) webhookSources.set(handle, this.#sources.map(storedName));
+    return inbox.work(handle, { format, ...options, sources: this.#sources.concat(options.sources ?? []) });
   }
 
   #askForWorker(): void {

@@ -11,6 +11,7 @@ import { putOff } from "./put-off.ts";
 import { quarantineDoubtful } from "./quarantine-doubtful.ts";
 import { quarantineItem } from "./quarantine-item.ts";
 import { waitInLane } from "./wait-in-lane.ts";
+import { orderAfter } from "./webhook-rules.ts";
 import { spareIfAllFail } from "../breaker/spare.ts";
 
 /** What a worker keeps messages with. */
@@ -45,7 +46,7 @@ export const keepMessages = (keeper: Keeper): FailurePolicy => ({
   },
   async failed(context, item, thrown) {
     const failure = keeper.isEnding?.() === true ? thrown : spareIfAllFail(context, item, thrown);
-    if (context.settings.order === "block" && item.message.key !== undefined)
+    if (orderAfter(context.settings, item) === "block" && item.message.key !== undefined)
       return waitInLane(keeper, context, { item, failure });
     const answer = await putOff(context, item, failure);
     const { error } = failure;

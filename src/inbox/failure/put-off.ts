@@ -1,5 +1,6 @@
 import { errorToStore } from "../../message/error-text.ts";
 import { originText } from "../../message/origin.ts";
+import { headersToStore } from "../../message/stored-webhook.ts";
 import { nextDelay } from "../../queue/retry.ts";
 import { putOffMessage, type PutOffAnswer } from "../../store/queue/put-off.ts";
 import type { StoredMessage } from "../../store/queue/stored-message.ts";
@@ -8,6 +9,7 @@ import type { LaneContext } from "../lane-context.ts";
 import { settle } from "../settle.ts";
 import { leave, leaveFollowers } from "./blocked-keys.ts";
 import type { Failure } from "./failure-policy.ts";
+import { isStoredWebhook, orderAfter, patientDelay, uncountedDelay } from "./webhook-rules.ts";
 import { sparedDelayMs } from "../breaker/spare.ts";
 
 /** An item with its body, as the store keeps it. */
@@ -22,7 +24,7 @@ export const storedMessage = ({ message, ...item }: Item): StoredMessage => ({
   key: message.key,
   type: message.type,
   time: message.time,
-  headers: message.headers,
+  headers: headersToStore(message, item.source),
   payload: message.bytes,
   origin: message.origin && originText(message.origin),
 });
@@ -33,10 +35,11 @@ export const storedMessage = ({ message, ...item }: Item): StoredMessage => ({
  * meanwhile). Rejects if the store does.
  */
 export async function putOff(context: LaneContext, item: Item, failure: Failure): Promise<PutOffAnswer> {
-  const { retry, order } = context.settings;
+  const { retry, limits } = context.settings;
   const { error, code, counts, afterMs } = failure;
   const { pending } = item;
-  const park = order === "park-key" && item.message.key !== undefined;
+  const isWebhook = isStoredWebhook(item);
+  const park = orderAfter(context.settings, item) === "park-key" && item.message.key !== undefined;
   const deferrals =
     counts || code === "handler-deferred" || code === "consumer-failing" ? 0 : (pending?.deferrals ?? 0) + 1;
   const answer = await putOffMessage(context.store, context.name, {
@@ -51,10 +54,12 @@ export async function putOff(context: LaneContext, item: Item, failure: Failure)
     delayAfter(attempts, elapsedMs) {
       if (afterMs !== undefined) return afterMs;
       if (code === "consumer-failing") return sparedDelayMs();
-      return counts
-        ? nextDelay(retry.counted, { attempts, elapsedMs })
+      if (counts) return nextDelay(retry.counted, { attempts, elapsedMs });
+      return isWebhook
+        ? uncountedDelay(retry, deferrals)
         : nextDelay(retry.uncounted, { attempts: deferrals, elapsedMs: 0 });
     },
+    patientDelay: isWebhook && counts && limits.isPatient ? (count) => patientDelay(retry, count) : undefined,
   });
   if (answer.kind === "late") return answer;
   if (park || answer.kind === "gone") leaveFollowers(context, item);

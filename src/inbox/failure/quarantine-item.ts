@@ -1,6 +1,7 @@
 import { InboxError, type ErrorCode } from "../../errors.ts";
 import { errorToStore } from "../../message/error-text.ts";
 import { originText } from "../../message/origin.ts";
+import { headersToStore } from "../../message/stored-webhook.ts";
 import { quarantineMessage } from "../../store/quarantine/quarantine-message.ts";
 import { isStoreAway } from "./classify-error.ts";
 import type { Item } from "../item.ts";
@@ -38,7 +39,7 @@ export async function quarantineItem(
       key: message.key,
       type: message.type,
       time: message.time,
-      headers: message.headers,
+      headers: headersToStore(message, item.source),
       payload: message.bytes,
       origin: message.origin && originText(message.origin),
       fingerprint: item.fingerprint,

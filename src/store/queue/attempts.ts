@@ -20,6 +20,8 @@ export interface AttemptCount {
   readonly attempts: number;
   /** Milliseconds since the first of them. */
   readonly elapsedMs: number;
+  /** Whether the count began when someone retried or repaired the message. */
+  readonly isRetried?: boolean;
 }
 
 const insertAttemptSql = `
@@ -28,13 +30,14 @@ values ($1::text, $2::text, 'failed', $3::text::uuid, $4::text, $5::text, $6::te
 
 /** By the indexes on digests. A decision about a quarantined message begins a new count. */
 const countAttemptsSql = `
-select count(*)::int as attempts,
-       coalesce(extract(epoch from clock_timestamp() - min(a.at)) * 1000, 0)::float8 as "elapsedMs"
-  from inbox.attempt a
- where a.digest = $1::text::uuid
-   and a.at > coalesce((select max(q.decided_at) from inbox.quarantine q
-                         where (q.digest = $1::text::uuid and q.status = 'retried') or q.repaired_digest = $1::text::uuid),
-                       '-infinity')`;
+select c.attempts, c."elapsedMs", d.at is not null as "isRetried"
+  from (select max(q.decided_at) as at from inbox.quarantine q
+         where (q.digest = $1::text::uuid and q.status = 'retried') or q.repaired_digest = $1::text::uuid) d
+ cross join lateral (
+   select count(*)::int as attempts,
+          coalesce(extract(epoch from clock_timestamp() - min(a.at)) * 1000, 0)::float8 as "elapsedMs"
+     from inbox.attempt a
+    where a.digest = $1::text::uuid and a.at > coalesce(d.at, '-infinity')) c`;
 
 /** Failed attempts that count, and the time since the first of them. */
 export async function countAttempts(connection: Connection, digest: string): Promise<AttemptCount> {

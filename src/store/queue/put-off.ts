@@ -4,7 +4,7 @@ import { lockRecord, passRecord } from "../logs/follow.ts";
 import type { RecordPosition } from "../logs/log-position.ts";
 import { errorLimit, safeText } from "../safe-text.ts";
 import type { ConsumerName } from "../store.ts";
-import { countAttempts, insertAttempt } from "./attempts.ts";
+import { countAttempts, insertAttempt, type AttemptCount } from "./attempts.ts";
 import { hold } from "./hold.ts";
 import { insertWaiting } from "./insert-waiting.ts";
 import { parkKeys } from "./parked.ts";
@@ -31,6 +31,8 @@ export interface PutOff {
    * `elapsedMs`: the time since the first of them, or 0 if this one does not count.
    */
   readonly delayAfter: (attempts: number, elapsedMs: number) => number | undefined;
+  /** For a stored webhook: the wait if `delayAfter` gives none. It then waits with the code `webhook-failing`. */
+  readonly patientDelay?: ((count: AttemptCount) => number | undefined) | undefined;
 }
 
 /**
@@ -68,7 +70,7 @@ export async function putOffMessage(
   name: ConsumerName,
   request: PutOff,
 ): Promise<PutOffAnswer> {
-  const { message, pending, position: record, code, counts, deferrals, delayAfter } = request;
+  const { message, pending, position: record, counts, deferrals, delayAfter } = request;
   const { digest } = message;
   const error = await store.sealer.sealText(safeText(request.error, errorLimit));
   // Encrypted first: a key that is not available must not keep a transaction open.
@@ -84,10 +86,13 @@ export async function putOffMessage(
       const now = await onlyValue<number>(connection.rows(attemptsSql, [pending.position]));
       if (now !== pending.attempts) return { kind: "stored", attempts: now, delayMs: 0 };
     }
-    const { attempts, elapsedMs } = counts
-      ? await insertAttempt(connection, name, { ...message, code, error })
+    const count = counts
+      ? await insertAttempt(connection, name, { ...message, code: request.code, error })
       : { attempts: (await countAttempts(connection, digest)).attempts, elapsedMs: 0 };
-    const delayMs = delayAfter(attempts, elapsedMs);
+    const { attempts } = count;
+    const usualMs = delayAfter(attempts, count.elapsedMs);
+    const delayMs = usualMs ?? request.patientDelay?.(count);
+    const code = usualMs === undefined ? "webhook-failing" : request.code;
     if (delayMs === undefined) return { kind: "exhausted", attempts };
 
     let position: string;

@@ -5,6 +5,10 @@ import { sourcesParameter, type Sources } from "./routes.ts";
 const lastPositionSql = `
 select case when is_called then last_value + 1023 else 0 end::text as position from inbox.position`;
 
+/** A webhook that has used up its attempts is retried for days, so nobody waits for its next attempt. */
+const isAwaited =
+  "(w.last_code is distinct from 'webhook-failing' or w.state = 'ready' or w.due_at <= statement_timestamp())";
+
 /**
  * Up to a position, or anywhere. A probe of `waiting_ready` for each slot, of `waiting_scheduled`, of
  * `effect_bundle_pkey`, and of `waiting_line` for each parked key: what waits behind a quarantined message needs a decision.
@@ -15,7 +19,7 @@ select exists (select from generate_series(0, 63) as s (slot)
                                where w.queue = $1::text and w.slot = s.slot and w.state = 'ready'
                                  and w.position <= coalesce($2::text::bigint, 9223372036854775807)))
     or exists (select from inbox.waiting w
-                where w.queue = $1::text and w.state = 'scheduled'
+                where w.queue = $1::text and w.state = 'scheduled' and ${isAwaited}
                   and w.position <= coalesce($2::text::bigint, 9223372036854775807))
     or exists (select from inbox.effect_bundle b
                 where b.queue = $1::text and b.position <= coalesce($2::text::bigint, 9223372036854775807))
@@ -41,7 +45,7 @@ export const waits = (store: StoreCore, consumer: string, upTo?: string): Promis
 const waitsOfSql = `
 select exists (select from inbox.waiting w
                 where w.queue = $1::text and w.source = any ($3::text::text[])
-                  and w.state in ('ready', 'scheduled') and not starts_with(w.queue, '>')
+                  and w.state in ('ready', 'scheduled') and not starts_with(w.queue, '>') and ${isAwaited}
                   and w.position <= coalesce($2::text::bigint, 9223372036854775807))
     or exists (select from inbox.parked_key k
                 where k.queue = $1::text and k.due_at < 'infinity'

@@ -1,0 +1,44 @@
+// Once a receiver has answered 2xx, the inbox owes a webhook what its sender would have done: days of retries, and no wait for later webhooks.
+import { storedRequestOf } from "../../message/stored-webhook.ts";
+import { nextDelay, type RetryPolicies } from "../../queue/retry.ts";
+import type { AttemptCount } from "../../store/queue/attempts.ts";
+import { delayAfter } from "../../util/back-off.ts";
+import type { Item } from "../item.ts";
+import type { InboxSettings, Order } from "../options.ts";
+
+/** The sources of webhooks, by the handler of their receiver's worker. Earlier releases stored some webhooks without their request. */
+export const webhookSources = new WeakMap<object, readonly string[]>();
+
+const hourMs = 3_600_000;
+
+/** Whether a message is a webhook that a receiver has stored. */
+export function isStoredWebhook({ message, handler, source }: Item): boolean {
+  const request = storedRequestOf(message);
+  if (request?.source === source) return true;
+  // Release 0.4.0 did not record whether Pub/Sub had pushed a message in order.
+  if (message.origin !== undefined) return false;
+  return (
+    webhookSources.get(handler)?.includes(source) === true ||
+    (request !== undefined && source.startsWith("http:"))
+  );
+}
+
+/** What happens to later messages with the key if this one fails. A webhook may be waiting for one of them. */
+export const orderAfter = ({ order }: InboxSettings, item: Item): Order =>
+  isStoredWebhook(item) && storedRequestOf(item.message)?.sentInOrder !== true ? "skip" : order;
+
+/**
+ * `nextDelay` for a stored webhook that has used up its attempts. The waits grow with its age, up to an hour. After an operator's retry it
+ * returns to quarantine as soon as any other message.
+ */
+export function patientDelay(
+  { counted, webhookPatienceMs }: RetryPolicies,
+  { attempts, elapsedMs, isRetried }: AttemptCount,
+): number | undefined {
+  if (isRetried === true || elapsedMs >= webhookPatienceMs) return undefined;
+  return Math.max(delayAfter(counted, attempts, Math.random), Math.min(Math.round(elapsedMs / 20), hourMs));
+}
+
+/** `nextDelay` for failures that use no attempt. The usual limit lasts for over a day, so three times as many last for three days. */
+export const uncountedDelay = ({ uncounted }: RetryPolicies, deferrals: number): number | undefined =>
+  nextDelay({ ...uncounted, maxAttempts: 3 * uncounted.maxAttempts }, { attempts: deferrals, elapsedMs: 0 });

@@ -1,0 +1,49 @@
+// Any worker of the consumer may take a stored webhook, so the message itself carries what is left of its request.
+import { notesOf } from "./create-message.ts";
+import { readJson } from "./json-document.ts";
+import type { Message } from "./message.ts";
+import { property, propertyText } from "./property.ts";
+
+/** The header in which a stored webhook keeps its request: the method, the URL, and JSON. No sender may set it. */
+export const requestHeader = "inbox-request";
+
+/** What a stored webhook knows of its request. Release 0.4.0 stored only the method and the URL. */
+export interface StoredRequest {
+  readonly method: string;
+  readonly url: string;
+  /** The request's headers that the message lacks. `undefined`: not known. */
+  readonly dropped: readonly string[] | undefined;
+  /** The receiver that stored it. Under any other source, someone has only forwarded the header. `undefined`: not known. */
+  readonly source: string | undefined;
+  /** See `FormatNotes.sentInOrder`. */
+  readonly sentInOrder: boolean;
+}
+
+/** The headers to store with a message. A webhook gets one more, whichever way it comes to be stored. */
+export function headersToStore(message: Message, source: string): Message["headers"] {
+  const { headers } = message;
+  const { webhook, sentInOrder } = notesOf(message) ?? {};
+  if (webhook?.source !== source) return headers;
+  const { request } = webhook;
+  const dropped = [...request.headers].flatMap(([name, value]) =>
+    headers[name] === value || name === requestHeader ? [] : [name],
+  );
+  const more = JSON.stringify({ source, dropped, sentInOrder });
+  return { ...headers, [requestHeader]: `${request.method} ${request.url} ${more}` };
+}
+
+/** Reads that header. */
+export function storedRequestOf({ headers }: Message): StoredRequest | undefined {
+  const [method = "", url, ...rest] = headers[requestHeader]?.split(" ") ?? [];
+  if (url === undefined) return undefined;
+  const document = readJson(rest.join(" "));
+  const more = typeof document === "string" ? undefined : document.value;
+  const dropped = property(more, "dropped");
+  return {
+    method,
+    url,
+    dropped: Array.isArray(dropped) ? dropped.map(String) : undefined,
+    source: propertyText(more, "source"),
+    sentInOrder: property(more, "sentInOrder") === true,
+  };
+}
