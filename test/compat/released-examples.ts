@@ -89,6 +89,9 @@ const verifying = (before: string): Setting => ({
 });
 const joining = (before: string): Setting => ({ before, applies: 1, untyped: /implicitly has an? 'any/ });
 
+const scheduledParts = `const handler = () => undefined, relay = createRelay({ store, destinations: { email() {} } });
+await inbox.accept([message]);`;
+
 const settings: Readonly<Record<string, Setting>> = {
   "nats 1": { after: "console.log(done);", prints: /^true$/ },
   "pending 1": { before: "const credit = () => sql`update account set balance = balance + 5`;", applies: 1 },
@@ -248,6 +251,57 @@ await inbox.process({ ...message, payload: '{"account":"alice","amount":5}' }, h
   // The compiler's stand-in for Vitest has only `test`.
   "80943bf5 tutorial 2": { isPart: true, untyped: /^Module '"vitest"'/ },
   "80943bf5 tutorial 3": { isPart: true },
+
+  "bdd1d3b9 drivers 7": {
+    isPart: true,
+    before: `declare const receiver: ReturnType<typeof httpReceiver>;
+type Fetch = (request: Request) => Promise<Response>;
+declare const Bun: { serve(options: { fetch: Fetch }): void }, Deno: { serve(fetch: Fetch): void };`,
+  },
+  "bdd1d3b9 drivers 8": {
+    before: 'const amount = 5, account = "a";\nawait inbox.process(message, async (_, { tx }) => {',
+    after: "});",
+    applies: 1,
+  },
+  "bdd1d3b9 drivers 9": {
+    isPart: true,
+    before: "declare const prisma: any;",
+    untyped: /implicitly has an 'any/,
+  },
+  "bdd1d3b9 handlers 6": {
+    after: `cachedBalances.set("a", 0);
+await inbox.process({ ...message, payload: '{"account":"a","amount":5}' }, deposit);
+console.log(cachedBalances.size);`,
+    prints: /^0$/,
+    applies: 1,
+  },
+  "bdd1d3b9 migration-tools 0": { isPart: true, untyped: /implicitly has an 'any/ },
+  "bdd1d3b9 outbox 0": { after: "await receive(message);", applies: 1 },
+  "bdd1d3b9 outbox 6": {
+    after: `for (const type of ["issued", "extended", "paid"])
+  await receive({ ...message, id: type, type, payload: '{"invoice":"in_1","days":14}' });`,
+    applies: 3,
+  },
+  // These need a mail server, Google's servers, or the secrets of a sender.
+  ...Object.fromEntries(
+    ["outbox 2", "pubsub 0", "pubsub 1", "pubsub 2", ...[1, 2, 3, 4, 5].map((i) => `senders ${i}`)].map(
+      (block) => [`bdd1d3b9 ${block}`, { isPart: true }],
+    ),
+  ),
+  "bdd1d3b9 senders 0": { isPart: true, before: "declare const handler: MessageHandler;" },
+  "bdd1d3b9 serverless 0": {
+    before: `import { runDue } from "transactional-inbox";
+${scheduledParts}
+const stripe = httpReceiver({ inbox, identity: "stripe", verify: false, handler });`,
+    applies: 1,
+  },
+  "bdd1d3b9 serverless 1": {
+    after: `await inbox.accept([{ ...message, payload: '{"account":"a","amount":5}' }]);
+await scheduled({}, { getRemainingTimeInMillis: () => 60_000 });`,
+    applies: 1,
+  },
+  "bdd1d3b9 serverless 2": { before: scheduledParts, applies: 1 },
+  "bdd1d3b9 transactions 0": { untyped: /implicitly has an 'any/ },
 };
 
 /** Two alternatives that declare the same name, and use nothing of the package. */
@@ -256,7 +310,7 @@ const notAProgram = "1416288 drivers 5";
 /** The TypeScript and JavaScript blocks of all releases. From 0.2.0 on, only those that a release added or changed. */
 export function releasedExamples(): readonly Example[] {
   const examples = [...examplesOf("1416288"), ...examplesOf("4b8679f")];
-  for (const commit of ["a35947f0", "80943bf5"] as const) {
+  for (const commit of ["a35947f0", "80943bf5", "bdd1d3b9"] as const) {
     const known = new Set(examples.map(({ text }) => text));
     examples.push(...examplesOf(commit).filter(({ text }) => !known.has(text)));
   }

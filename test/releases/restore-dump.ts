@@ -7,13 +7,13 @@ import type { TestDatabase } from "../support/postgres.ts";
 export type Released = "1416288" | "4b8679f" | "a35947f0" | "80943bf5" | "bdd1d3b9";
 
 /** The days on which the dumps were made or an effect is due, and a time at which all of their leases had ended. */
-const timesOfDump = /(?:2026-12-2[56]|2027-03-26) [\d:.]+\+00/g;
+const timesOfDump = /(?:2026-12-2[568]|2027-03-2[68]) [\d:.]+\+00/g;
 const afterDump: Readonly<Record<Released, string>> = {
   "1416288": "2026-12-25T03:00:00Z",
   "4b8679f": "2026-12-25T03:00:00Z",
   a35947f0: "2026-12-25T22:00:00Z",
   "80943bf5": "2026-12-26T16:15:00Z",
-  bdd1d3b9: "2026-12-28T05:00:00Z",
+  bdd1d3b9: "2026-12-28T04:40:00Z",
 };
 
 /** Restores what a release stored into a test's schema. Times move with the clock, so that retention never finds the ids old. */
@@ -23,6 +23,10 @@ export async function restoreDump(release: Released, { url, schema }: TestDataba
     .replace("CREATE SCHEMA inbox;", "")
     .replace(/"inbox"\.|\b(?:inbox|public)\./g, `${schema}.`)
     .replace(timesOfDump, (time) => new Date(Date.parse(time) + passedMs).toISOString())
+    // The counts of a rate limit have their times as numbers.
+    .replace(/^COPY \S+\.rate [^]*?^\\\.$/gm, (table) =>
+      table.replace(/\b\d{13}\b/g, (ms) => String(Number(ms) + passedMs)),
+    )
     .replace(/^COPY (.*) FROM stdin;\n([^]*?)^\\\.$/gm, (_, table: string, rows: string) =>
       inserts(table, rows),
     );

@@ -69,7 +69,13 @@ export function openShop({ pool, schema }: TestDatabase) {
       ).finally(() => run.stop());
       return messages;
     },
-    async request(effect: { destination: string; id: string; tenant?: string; key?: string }): Promise<void> {
+    async request(effect: {
+      destination: string;
+      id: string;
+      tenant?: string;
+      key?: string;
+      json?: string;
+    }): Promise<void> {
       const client = await pool.connect();
       try {
         await client.query("begin");

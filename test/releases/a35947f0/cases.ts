@@ -95,7 +95,9 @@ export const sinceA35947f0: Readonly<Record<string, (shop: Shop) => Promise<void
   },
   async "a replay and a retired consumer"({ store, inbox, outcome }) {
     assert.deepEqual(
-      (await listReplays(store)).map(({ consumer, why }) => [consumer, why]),
+      (await listReplays(store))
+        .filter(({ consumer }) => consumer.startsWith("balances"))
+        .map(({ consumer, why }) => [consumer, why]),
       [["balances@2", "version 2 counts payments"]],
     );
     assert.equal(await outcome("balances@2", payment("h-1")), "duplicate");

@@ -1,0 +1,141 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { httpReceiver, type HttpReceiverOptions } from "../../../src/brokers/http/http.ts";
+import { createAdmin, effectResults, formats, type Message } from "../../../src/index.ts";
+import { createRelay, sent, type Effect } from "../../../src/relay.ts";
+import { replay, replayFile } from "../../../src/replay.ts";
+import { moveHorizon } from "../../support/horizon.ts";
+import { until } from "../../support/wait.ts";
+import { mended, type Shop } from "../shop.ts";
+
+/** The consumer "ledger" applied the first. The second was discarded, the third was repaired, and both entries were purged. */
+const history = [
+  { id: "good", amount: 5 },
+  { id: "fraud", amount: 7_000 },
+  { id: "typo", amount: 120_000 },
+];
+
+/** Replays the history under a name, and returns all that was ever booked under that name. */
+async function rebuild(shop: Shop, of: string, consumer: string): Promise<string[]> {
+  const folder = mkdtempSync(join(tmpdir(), "inbox-release-"));
+  try {
+    const from = join(folder, "history.ndjson");
+    writeFileSync(from, history.map((line) => `${JSON.stringify(line)}\n`).join(""));
+    await replay({
+      store: shop.store,
+      policy: { kind: "rebuild", of, consumer },
+      source: replayFile({ from, identity: formats.json({ idPath: "/id", producer: "shop" }) }),
+      handler: shop.book(consumer),
+      ...mended,
+    }).finished;
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+  return shop.booked(consumer);
+}
+
+/** Applies the stored webhooks of a receiver, and returns the id and the request of each. */
+async function storedWebhooks(
+  { admin, inbox }: Shop,
+  consumer: string,
+  options: Pick<HttpReceiverOptions, "identity" | "source">,
+): Promise<string[]> {
+  const seen: string[] = [];
+  await admin.retryNow({ consumer });
+  const work = httpReceiver({
+    ...options,
+    inbox: inbox(consumer),
+    verify: false,
+    handler: ({ id }, { request }) => void seen.push(`${id} ${request.method} ${request.url}`),
+  }).work();
+  await until(async () => (await admin.countWaiting({ consumer })) === 0).finally(() => work.stop());
+  return seen;
+}
+
+/** What the dumps of bdd1d3b9 and of all later releases also hold. */
+export const sinceBdd1d3b9: Readonly<Record<string, (shop: Shop) => Promise<void>>> = {
+  async "cancelled and replaced effects"({ admin, store, request, send }) {
+    const cancelled = ["cancelled", "by-operator"].map((id) => ({ destination: "reminders", id }));
+    for (const effect of cancelled) await request({ ...effect, json: "first" });
+    const effects = await send("reminders", 2);
+    assert.deepEqual(effects.map((effect) => [effect.id, effect.json()]).sort(), [
+      ["behind-cancelled", "first"],
+      ["replaced", "second"],
+    ]);
+    assert.equal(await admin.countWaiting({ destination: "reminders" }), 0);
+    const results = await effectResults(
+      store,
+      cancelled.map((effect) => ({ ...effect, producer: "shop" })),
+    );
+    assert.deepEqual(
+      results.map((result) => result?.outcome),
+      ["cancelled", "cancelled"],
+    );
+    assert.ok((await admin.decisions(1_000)).some(({ why }) => why === "paid in cash"));
+  },
+  async "a tenant that has used up its rate limit"({ admin, store, request }) {
+    await request({ destination: "texts", id: "text-5", tenant: "acme" });
+    await request({ destination: "texts", id: "text-6", tenant: "other" });
+    const ids: string[] = [];
+    const deliver = ({ id }: Effect) => (ids.push(id), sent());
+    const rateLimit = { max: 100, maxPerTenant: 2, perMs: 6 * 3_600_000 };
+    const relay = createRelay({ store, destinations: { texts: { deliver, rateLimit } } });
+    await relay.start();
+    const waiting = await until(
+      () => admin.listWaiting({ destination: "texts" }),
+      (rows) => ids.length > 0 && rows.every(({ rateLimited }) => rateLimited),
+    ).finally(() => relay.stop());
+    assert.deepEqual(
+      [ids, waiting.map(({ messageId }) => messageId).sort()],
+      [["text-6"], ["text-3", "text-4", "text-5"]],
+    );
+  },
+  async "decisions whose entries were purged, also under the consumer's new name"(shop) {
+    assert.equal(await shop.admin.countQuarantine({ consumer: "ledger", status: "all" }), 0);
+    for (const of of ["ledger", "books"]) {
+      const consumer = `${of}-again`;
+      assert.deepEqual(await rebuild(shop, of, consumer), ["good"]);
+      assert.equal((await shop.entry({ consumer })).messageId, "typo");
+    }
+  },
+  async "what a replay has applied, after its ids are deleted"(shop) {
+    await moveHorizon(shop.store, "ledger-view");
+    await shop.pool.query("delete from message where consumer = 'ledger-view' and message_id = 'good'");
+    assert.deepEqual(await rebuild(shop, "ledger", "ledger-view"), ["good"]);
+    assert.equal(await shop.admin.countQuarantine({ consumer: "ledger-view", messageId: "good" }), 0);
+  },
+  async "the payload of a repair that was applied"({ entry }) {
+    const { repairedBody } = await entry({ consumer: "typos" });
+    assert.equal(Buffer.from(repairedBody?.payload ?? []).toString(), '{"amount":12}');
+  },
+  async "encrypted malformed deliveries, one of which was retried"({ encrypted, inbox }) {
+    const seen: string[] = [];
+    const note = ({ tenant, producer, id, key }: Message): void =>
+      void seen.push([tenant, producer, id, key].join(" "));
+    const format = formats.decoded((body) => body.reverse(), formats.rabbitmq());
+    const drain = (): Promise<unknown> =>
+      inbox("decoded", { store: encrypted }).work(note, { format, untilDrained: true }).finished;
+    await drain();
+    assert.deepEqual(seen, ["acme payments retried k"]);
+    const admin = createAdmin({ store: encrypted });
+    const [open] = await admin.listQuarantine({ consumer: "decoded" });
+    await admin.decide("retry", open!.id, mended);
+    await drain();
+    assert.deepEqual(seen.slice(1), ["acme payments open k"]);
+  },
+  async "webhooks that were stored because they failed or had to wait"(shop) {
+    assert.deepEqual(await storedWebhooks(shop, "builds", { identity: "github" }), [
+      "failed POST http://shop.test/github?team=7",
+    ]);
+    assert.deepEqual(await storedWebhooks(shop, "invoices", { identity: "stripe", source: "stripe" }), [
+      "evt_second POST http://shop.test/stripe?team=7",
+      "evt_third POST http://shop.test/stripe?team=7",
+    ]);
+  },
+  async "the schedule of a consumer"({ admin }) {
+    const nightly = (await admin.status()).find(({ consumer }) => consumer === "nightly");
+    assert.equal(nightly?.calledEveryMs, 6 * 3_600_000);
+  },
+};
