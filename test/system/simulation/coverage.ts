@@ -3,7 +3,7 @@ import { promises, type PromiseName } from "./check/promises.ts";
 import type { Played } from "./failure.ts";
 import { planOf, stepKinds, type Plan } from "./history.ts";
 import type { ReleaseName } from "./release-names.ts";
-import { isKafka, type Setup } from "./setup.ts";
+import { isCall, isKafka, type Setup } from "./setup.ts";
 
 /** Among so many seeds, each value of each field of the setup occurs. */
 const candidateCount = 600;
@@ -30,6 +30,14 @@ function combinationsOf(setup: Setup, kinds: readonly string[]): string[] {
     ...(kinds.includes("freeze") && replicas > 1 && form === "tx"
       ? [`one of two replicas freezes, ${mode}`]
       : []),
+    ...["outage", "retry-after"]
+      .filter((kind) => kinds.includes(kind))
+      .map(
+        (kind) =>
+          `${kind} with ${setup.newInstances ? "a new relay in each scheduled call" : "a relay that is kept"}`,
+      ),
+    ...(kinds.includes("busy-pool") && setup.ways.some(isCall) ? ["a busy pool with callers"] : []),
+    ...(kinds.includes("premature") && order === "park-key" ? ["a premature webhook with park-key"] : []),
     ...(transactions === "shared" && isOrdered ? [`order in shared transactions, as ${form}`] : []),
   ].map((name) => `combination: ${name}`);
 }
@@ -42,6 +50,12 @@ const namesOf = (setup: Setup, kinds: readonly string[]): string[] => [
 const rarePromises: Partial<Record<PromiseName, (setup: Setup, kinds: readonly string[]) => boolean>> = {
   "a paused run takes nothing": (setup, kinds) =>
     setup.mode === "inline" && !isKafka(setup) && setup.queue !== "auto-delete" && kinds.includes("pause"),
+  "a FIFO group keeps its order": ({ broker, tenants, mode }, kinds) =>
+    broker === "sqs" && tenants.length > 0 && mode === "inline" && kinds.includes("backlog"),
+  "no handler begins before the time that it asked for": (_, kinds) => kinds.includes("suspend"),
+  "a stored webhook does not block the event that it needs": (_, kinds) => kinds.includes("premature"),
+  "an outage does not fill the quarantine": (_, kinds) => kinds.includes("outage"),
+  "the next relay waits too": (_, kinds) => kinds.includes("retry-after"),
   "a scheduled call says when work is due": ({ scheduled, relay, ways }) =>
     scheduled && relay === "service" && ways.includes("accept"),
   "a relay waits as long as it is asked to": ({ destinations, relay }, kinds) =>

@@ -24,12 +24,14 @@ export function describeHistory({ plan, journal }: Played, everything = false): 
   const shown = everything || lines.length <= 100 ? lines : [...lines.slice(0, 70), ...lines.slice(-30)];
   const release = plan.release === "src" ? "" : ` --release ${plan.release}`;
   const kills = plan.kills === undefined ? "" : ` --kills ${plan.kills}`;
+  const { changes, kinds } = plan.handMade ?? {};
+  const byHand = `${changes ? ` --setup '${JSON.stringify(changes, (_, value: unknown) => value ?? null)}'` : ""}${kinds ? ` --play ${kinds.join()}` : ""}`;
   return [
     ...broken.map(
       ({ promise, id, detail }) =>
         `seed ${plan.seed} BREAKS "${promise}": ${id === undefined ? "" : `${id}: `}${detail}`,
     ),
-    `  npm run simulate -- --seed ${plan.seed}${release}${kills} --steps ${plan.steps.map(({ number }) => number).join(",")}`,
+    `  npm run simulate -- --seed ${plan.seed}${release}${kills}${byHand} --steps ${plan.steps.map(({ number }) => number).join(",")}`,
     `  ${JSON.stringify(plan.setup)}`,
     ...shown.map(({ atMs, text }) => `  ${(atMs / 1_000).toFixed(3).padStart(8)}  ${text}`),
   ].join("\n");

@@ -35,6 +35,11 @@ const weights = {
   cleanup: 2,
   forget: 4,
   lock: 2,
+  premature: 3,
+  outage: 3,
+  "retry-after": 3,
+  "busy-pool": 2,
+  suspend: 3,
 } as const;
 
 export type StepKind = keyof typeof weights | "send" | "settle" | "migrate" | "deploy";
@@ -44,6 +49,9 @@ export const stepKinds = [...Object.keys(weights), "send", "settle", "migrate", 
 /** The broker deletes an auto-delete queue when its last consumer goes. */
 const mayEnd = ({ queue }: Setup): boolean => queue !== "auto-delete";
 const mayReplay = ({ protect, tenants }: Setup): boolean => protect === "ids" && tenants.length === 0;
+/** A relay job uses up attempts in an outage, and `maxElapsedMs` ends them. */
+const mayWaitOut = ({ relay, maxElapsedMs }: Setup): boolean =>
+  relay === "service" && maxElapsedMs === undefined;
 
 /** The kinds that only some setups have. */
 const needs: Partial<Record<StepKind, (setup: Setup) => boolean>> = {
@@ -62,6 +70,16 @@ const needs: Partial<Record<StepKind, (setup: Setup) => boolean>> = {
   forget: ({ forgets }) => forgets,
   replay: mayReplay,
   "replay-again": mayReplay,
+  premature: ({ storesWebhooks, protect }) => storesWebhooks && protect !== "versions",
+  outage: (setup) => mayEnd(setup) && mayWaitOut(setup),
+  "retry-after": (setup) => mayEnd(setup) && mayWaitOut(setup),
+  suspend: (setup) =>
+    setup.replicas > 1 &&
+    setup.rough &&
+    !setup.scheduled &&
+    setup.form !== "batch" &&
+    setup.maxElapsedMs === undefined &&
+    (setup.mode === "store-first" || setup.ways.includes("accept")),
 };
 
 /** A history that can have these kinds always does. */
@@ -82,6 +100,8 @@ export interface Plan {
   readonly steps: readonly Step[];
   /** Set if it is a history of kills alone. */
   readonly kills?: number;
+  /** Set if someone has changed what the seed chose. */
+  readonly handMade?: { readonly changes: Partial<Setup>; readonly kinds: readonly StepKind[] | undefined };
 }
 
 export function planOf(seed: number, release: ReleaseName): Plan {
@@ -111,6 +131,12 @@ export function killPlanOf(seed: number, release: ReleaseName, kills: number): P
     index % 10 === 4 ? ["kill-server", "decide"] : index % 20 === 9 ? ["kill-broker", "kill"] : ["kill"],
   );
   return { seed, release, setup, kills, steps: stepsOf(kinds.flat(), seed) };
+}
+
+/** The history of a seed, with these changes to its setup, and with these steps if there are any. */
+export function handMade(plan: Plan, changes: Partial<Setup>, kinds?: readonly StepKind[]): Plan {
+  const steps = kinds === undefined ? plan.steps : stepsOf(kinds, plan.seed);
+  return { ...plan, setup: { ...plan.setup, ...changes }, steps, handMade: { changes, kinds } };
 }
 
 function stepsOf(kinds: readonly StepKind[], seed: number): Step[] {

@@ -3,9 +3,10 @@ import { Command, InvalidArgumentError, Option } from "commander";
 import { doubledPromise, lostPromise } from "./check/safety.ts";
 import { candidatesFrom, coverageOf, coveringPlans, gapsIn } from "./coverage.ts";
 import { describeHistory, shrink, type Played } from "./failure.ts";
-import { killPlanOf, planOf, type Plan } from "./history.ts";
+import { handMade, killPlanOf, planOf, stepKinds, type Plan, type StepKind } from "./history.ts";
 import { keptHistories } from "./kept.ts";
 import { releaseNames, type ReleaseName } from "./release-names.ts";
+import { chooseSetup, type Setup } from "./setup.ts";
 import { simulate } from "./simulate.ts";
 import { createStages } from "./stage.ts";
 import type { Journal } from "./world/journal.ts";
@@ -21,6 +22,8 @@ interface Options {
   readonly database?: string;
   readonly patience: number;
   readonly steps?: readonly number[];
+  readonly setup?: Partial<Setup>;
+  readonly play?: readonly StepKind[];
   readonly shrink?: boolean;
   readonly verbose?: boolean;
 }
@@ -28,6 +31,21 @@ interface Options {
 function whole(text: string): number {
   if (!/^[1-9]\d{0,8}$/.test(text)) throw new InvalidArgumentError("It must be a whole number above 0.");
   return Number(text);
+}
+
+function kindsOf(text: string): StepKind[] {
+  const kinds = text.split(",") as StepKind[];
+  if (kinds.every((kind) => stepKinds.includes(kind))) return kinds;
+  throw new InvalidArgumentError(`The steps are: ${stepKinds.join(", ")}.`);
+}
+
+/** `null` stands for a field without a value. */
+function changesOf(text: string): Partial<Setup> {
+  const fields = Object.keys(chooseSetup(1, "src"));
+  const changes = Object.entries(JSON.parse(text) as Record<string, unknown>);
+  if (changes.every(([field]) => fields.includes(field)))
+    return Object.fromEntries(changes.map(([field, value]) => [field, value ?? undefined]));
+  throw new InvalidArgumentError(`The fields are: ${fields.join(", ")}.`);
 }
 
 const options = new Command("npm run simulate --")
@@ -48,7 +66,7 @@ const options = new Command("npm run simulate --")
     new Option(
       "--cover",
       "chooses the seeds by coverage, and fails if a setup, a step or a promise was never exercised",
-    ).conflicts(["kills", "steps"]),
+    ).conflicts(["kills", "steps", "setup", "play"]),
   )
   .option("--parallel <count>", "how many run side by side", whole, 4)
   .addOption(new Option("--release <name>", "what is tested").choices(releaseNames.slice(1)).default("src"))
@@ -58,6 +76,8 @@ const options = new Command("npm run simulate --")
   )
   .option("--patience <seconds>", "how long something may stand still", whole, 150)
   .option("--steps <numbers>", "plays only these steps, such as 1,4,5", (text) => text.split(",").map(whole))
+  .option("--setup <json>", `changes the seed's setup, such as '{"replicas":2}'`, changesOf)
+  .option("--play <kinds>", "plays these steps in place of the seed's, such as send,outage", kindsOf)
   .option("--shrink", "plays a failed history again, to find the steps that it needs")
   .option("--verbose", "shows all events of each history, and the product's log")
   .showHelpAfterError()
@@ -67,13 +87,14 @@ const options = new Command("npm run simulate --")
 
 const killsInHistory = 25;
 
-function plansOf({ seed, seeds, kills, release, steps, only }: Options): Plan[] {
+function plansOf({ seed, seeds, kills, release, steps, only, setup, play }: Options): Plan[] {
   const count = kills === undefined ? (only?.length ?? seeds) : Math.ceil(kills / killsInHistory);
   return Array.from({ length: count }, (_, index) => {
-    const plan =
+    const chosen =
       kills === undefined
         ? planOf(only?.[index] ?? seed + index, release)
         : killPlanOf(seed + index, release, Math.min(killsInHistory, kills - index * killsInHistory));
+    const plan = (setup ?? play) ? handMade(chosen, setup ?? {}, play) : chosen;
     return { ...plan, steps: plan.steps.filter(({ number }) => steps?.includes(number) ?? true) };
   });
 }

@@ -7,3 +7,4 @@ export * as rabbitmq from "transactional-inbox/rabbitmq";
 export * as relay from "transactional-inbox/relay";
 export * as replay from "transactional-inbox/replay";
 export * as retention from "transactional-inbox/retention";
+export * as sqs from "transactional-inbox/sqs";

@@ -6,12 +6,17 @@ export const consumer = "books";
 export const producer = "shop";
 export const destinationNames = ["mail", "bank"] as const;
 export const maxAttempts = 3;
+/** The default of the inbox. */
+export const maxCrashes = 3;
 /** docs/pending.md: a pause reaches all processes within two seconds. A busy machine gets two more. */
 export const pauseReachMs = 4_000;
 export const dayMs = 86_400_000;
 /** Each payload has it. No log may, and with encryption no table. */
 export const cardNumber = "4000-0566-5566-5556";
 export const rateLimit = { max: 10, maxPerTenant: 8 };
+export const hourMs = 3_600_000;
+/** How long a webhook may wait for its handler, if the receiver stores those that wait. */
+export const storeAfterMs = 600;
 export const timing = { workerLeaseMs: 2_000, stopTimeoutMs: 300 };
 
 /** How messages and effects are tried again. With a schedule, a retry is left to a later call. */
@@ -27,9 +32,10 @@ export type DestinationName = (typeof destinationNames)[number];
 /**
  * In each process, `flaky` fails once, `fragile` fails twice at COMMIT, and `hesitant` asks once to come again. `stubborn` always fails.
  * `poison` is refused for good. `deadly` kills its process. The handler of `careless` uses its transaction after its end.
+ * `premature` fails until the message that it `needs` is booked.
  */
 export type Nature =
-  "sound" | "flaky" | "fragile" | "hesitant" | "careless" | "stubborn" | "poison" | "deadly";
+  "sound" | "flaky" | "fragile" | "hesitant" | "careless" | "premature" | "stubborn" | "poison" | "deadly";
 
 /** The payload of a message. */
 export interface Body {
@@ -47,6 +53,10 @@ export interface Body {
   readonly slowMs?: number | undefined;
   /** Its handler does not end before this time. */
   readonly slowUntil?: number | undefined;
+  /** How long it asks to wait, if it is `hesitant`. Default 200. */
+  readonly asksForMs?: number | undefined;
+  /** The id of the message that it needs, if it is `premature`. */
+  readonly needs?: string | undefined;
   /** Set if it is another event under the id of an earlier one. It is booked under this name. */
   readonly event?: string | undefined;
   readonly effects: readonly Wish[];
@@ -90,7 +100,8 @@ export const points = [
   "relay-settled",
 ] as const;
 
-export type Point = (typeof points)[number];
+/** A worker has leased stored messages at the point `taken`. */
+export type Point = (typeof points)[number] | "taken";
 
 /** What a process needs to start. */
 export interface Start {
@@ -115,9 +126,12 @@ export interface Trap {
   readonly victim: number | undefined;
   /** If set, the process freezes instead, unless it comes to the point after this time. */
   readonly freezesUntil?: number;
+  /** Whether the clocks of the process stand still while it is frozen. */
+  readonly stopsClocks?: boolean;
 }
 
-export type Command = { readonly broken: boolean } | Trap;
+/** With `fillsPool`, the application's queries take all connections, and wait for the advisory lock with this name. */
+export type Command = { readonly broken: boolean } | { readonly fillsPool: string } | Trap;
 
 /** What a process reports. Times come from `now`. */
 export type Report =
@@ -137,6 +151,8 @@ export type Report =
       readonly at: number;
     }
   | { readonly kind: "due"; readonly from: number; readonly to: number; readonly inMs: number | undefined }
+  | { readonly kind: "scheduled call" }
+  | { readonly kind: "began"; readonly id: string; readonly at: number }
   | { readonly kind: "unreadable"; readonly id: string }
   | { readonly kind: "called"; readonly destination: string; readonly tenant: string; readonly at: number }
   | {
@@ -156,6 +172,9 @@ export const now = (): number => Number(process.hrtime.bigint() / 1_000n) / 1_00
 /** The schema of a tenant's inbox and business table. */
 export const schemaOf = (name: string, tenant: string): string =>
   tenant === "" ? name : `${name}_${tenant}`;
+
+/** The FIFO group of a key in SQS. It is the same for all tenants, so only the source keeps their messages in order. */
+export const groupOf = (key: string): string => key.replace(/\/\w*\//, "//");
 
 /** The topics that stand for a queue in Kafka. */
 export const topicsOf = (queue: string, { topics }: Setup): string[] =>

@@ -9,13 +9,16 @@ export const isCall = (way: string): boolean => way === "http" || way === "call"
 
 /** How the service is written and deployed. It stays the same for a whole history. */
 export interface Setup {
-  readonly broker: "nats" | "rabbitmq" | "kafkajs" | "confluent" | "pubsub";
+  /** The queues of SQS are FIFO queues, and the tenants share their groups. */
+  readonly broker: "nats" | "rabbitmq" | "kafkajs" | "confluent" | "pubsub" | "sqs";
   /** Only RabbitMQ has other queues than `plain`. */
   readonly queue: "plain" | "quorum" | "auto-delete";
   /** How many of Kafka's topics a run reads. */
   readonly topics: 1 | 2;
   /** Who checks the signature of a webhook. `github` also has its format, and a sender that does not repeat. */
   readonly webhook: "unsigned" | "function" | "vendor" | "github";
+  /** Whether a webhook is stored if it cannot begin soon, although its sender repeats. */
+  readonly storesWebhooks: boolean;
   readonly ways: readonly Way[];
   readonly mode: "inline" | "store-first";
   readonly replicas: number;
@@ -56,6 +59,8 @@ export interface Setup {
   readonly relay: "service" | "job";
   /** Whether calls of `runDue` take the place of its workers and its relay. */
   readonly scheduled: boolean;
+  /** Whether each scheduled call has a new relay, as in a new instance of a function. */
+  readonly newInstances: boolean;
   readonly maxElapsedMs: number | undefined;
   /** Whether the destinations have a rate limit, and one for each tenant. */
   readonly rateLimit: boolean;
@@ -79,18 +84,22 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
   // 4b8679f has neither `byType`, `around`, `afterCommit` nor many schemas.
   const recent = from !== "4b8679f";
   const modern = isSince(from ?? release, "80943bf5");
-  const current = from === undefined && modern;
+  const since040 = isSince(from ?? release, "bdd1d3b9");
+  const current = since040 || (from === undefined && modern);
   const kafka = current ? 1 : 0;
   const broker =
-    chance("pubsub", 0.08) && current && isSince(release, "bdd1d3b9")
+    chance("pubsub", 0.08) && since040
       ? "pubsub"
-      : oneOf("broker", { nats: 5, rabbitmq: 3, kafkajs: kafka, confluent: kafka });
-  const queue = oneOf("queue", { plain: 2, quorum: current ? 3 : 0, "auto-delete": current ? 1 : 0 });
+      : chance("sqs", 0.1) && since040
+        ? "sqs"
+        : oneOf("broker", { nats: 5, rabbitmq: 3, kafkajs: kafka, confluent: kafka });
+  const mayDelete = current && from === undefined;
+  const queue = oneOf("queue", { plain: 2, quorum: current ? 3 : 0, "auto-delete": mayDelete ? 1 : 0 });
   const form = oneOf("form", { tx: 3, statements: 2, batch: 1 });
   const client = oneOf("client", { pg: 6, "postgres.js": 2, drizzle: 1, kysely: 1, knex: 1 });
   const outbox = oneOf("outbox", { context: 2, around: recent ? 1 : 0, own: form === "tx" ? 1 : 0 });
   const protect = oneOf("protect", { ids: 8, versions: 1, idempotent: 1 });
-  const tenants = chance("tenants", 0.12) && recent ? ["a", "b"] : [];
+  const tenants = chance("tenants", broker === "sqs" ? 0.6 : 0.12) && recent ? ["a", "b"] : [];
   const others = (["refunds", "http", "accept", "call"] as const).filter(
     (way) => chance(way, way === "http" ? 0.55 : 0.35) && (modern || way !== "call"),
   );
@@ -98,11 +107,14 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
   // a35947f0 refuses a time without a zone.
   const times = oneOf("times", { none: 7, zoned: 7, zoneless: from === "a35947f0" ? 0 : 1 });
   const relay = chance("relay", 0.15) && current ? "job" : "service";
+  const scheduled = chance("scheduled", 0.2) && since040;
   return {
     broker,
     queue: broker === "rabbitmq" ? queue : "plain",
     topics: isKafka({ broker }) && chance("topics", 0.5) ? 2 : 1,
     webhook: current && others.includes("http") ? webhook : "unsigned",
+    storesWebhooks:
+      chance("storesWebhooks", 0.6) && since040 && others.includes("http") && webhook !== "github",
     ways: ["orders", ...others],
     mode: oneOf("mode", { inline: 2, "store-first": 1 }),
     replicas: chance("replicas", 0.45) ? 2 : 1,
@@ -129,13 +141,14 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
     // A job runs in the simulation's own process. On a busy machine, none of its calls would end in 400 ms.
     callTimeoutMs: chance("callTimeoutMs", 0.5) && relay === "service" ? 400 : 3_600_000,
     archive: chance("archive", 0.3) && tenants.length === 0,
-    sharedKeys: chance("sharedKeys", 0.6) && from === undefined,
+    sharedKeys: chance("sharedKeys", 0.6) && (from === undefined || since040),
     forgets: chance("forgets", 0.6) && times === "zoned" && protect === "ids",
     startService: chance("startService", 0.3),
     relay,
-    scheduled: chance("scheduled", 0.15) && current && isSince(release, "bdd1d3b9"),
+    scheduled,
+    newInstances: chance("newInstances", 0.6) && scheduled && relay === "service",
     maxElapsedMs: chance("maxElapsedMs", 0.2) && current ? 500 : undefined,
-    rateLimit: chance("rateLimit", 0.3) && current && isSince(release, "bdd1d3b9"),
+    rateLimit: chance("rateLimit", 0.3) && since040,
     neighbour: chance("neighbour", 0.2) && client === "pg",
     from,
   };

@@ -7,9 +7,10 @@ import { destinationNames } from "./protocol.ts";
 import type { Stage } from "./stage.ts";
 import type { Journal } from "./world/journal.ts";
 import { decide } from "./world/operator.ts";
+import { setPause } from "./world/pause.ts";
 import { sendOfOneKey, sendSound } from "./world/producer.ts";
 import { leftOver, settle, waitingIds } from "./world/settle.ts";
-import { actions, deploy, setBroken, setPause } from "./world/steps.ts";
+import { actions, deploy, setBroken } from "./world/steps.ts";
 import { GaveUp, World } from "./world/world.ts";
 
 /** In a database that was given, histories with tenants take turns, because each needs the schema `inbox`. */

@@ -9,6 +9,7 @@ import { buildRelease, type Release } from "./release.ts";
 import { isKafka, type Setup } from "./setup.ts";
 import { natsBroker, rabbitmqBroker, type Broker } from "./world/broker.ts";
 import { kafkaBroker } from "./world/kafka.ts";
+import { sqsBroker } from "./world/sqs.ts";
 
 /** Where one history at a time is played. */
 export interface Stage {
@@ -50,6 +51,7 @@ export function createStages(patienceMs: number, databaseUrl?: string): Stages {
   let rabbitmq: Promise<Broker> | undefined;
   let kafka: Promise<Broker> | undefined;
   let pubsub: Promise<Broker> | undefined;
+  let sqs: Promise<Broker> | undefined;
 
   function release(name: ReleaseName): Promise<Release> {
     if (!releases.has(name)) releases.set(name, buildRelease(name, builds));
@@ -78,6 +80,7 @@ export function createStages(patienceMs: number, databaseUrl?: string): Stages {
   }
 
   function sharedBroker(broker: Setup["broker"]): Promise<Broker> {
+    if (broker === "sqs") return (sqs ??= sqsBroker().then(closing));
     if (broker === "pubsub") return (pubsub ??= connectPubsub());
     return isKafka({ broker })
       ? (kafka ??= factsOf("kafka").then(({ brokers }) => kafkaBroker(brokers).then(closing)))

@@ -2,7 +2,7 @@
 import { rateLimit } from "../protocol.ts";
 import { effectName, type Journal } from "../world/journal.ts";
 import { groupBy } from "./group-by.ts";
-import { forgottenCount, lateCalls, lostAttempt, oldProcess } from "./excuses.ts";
+import { forgottenCount, lateCalls, lostAttempt, mistakenRefusal } from "./excuses.ts";
 import type { View } from "./view.ts";
 
 /** Whether the application has cancelled an effect. */
@@ -14,17 +14,14 @@ export function checkCancellations({ journal, owed, setup }: View): void {
   for (const { effect, answer } of journal.changes) {
     const name = effectName(effect);
     const isExpired = owed.some((one) => effectName(one.effect) === name && one.outcome === "expired");
-    if (isExpired && lostAttempt(journal, setup, effect).length > 0) continue;
-    // Old releases take status 500 for proof that nothing has arrived.
     const arrivals = journal.calls.filter(
       (call) =>
-        effectName(call.effect) === name &&
-        call.arrived &&
-        (call.status === 200 || oldProcess(journal, call.process).length === 0),
+        effectName(call.effect) === name && call.arrived && mistakenRefusal(journal, call).length === 0,
     );
+    const known = arrivals.filter((call) => !isExpired || lostAttempt(journal, setup, call).length === 0);
     const isTrue = {
-      cancelled: arrivals.length === 0,
-      replaced: arrivals.every((call) => call.effect.isReplacement),
+      cancelled: known.length === 0,
+      replaced: known.every((call) => call.effect.isReplacement),
       "already-sent": arrivals.some(({ status }) => status === 200),
     }[answer as string];
     if (isTrue !== undefined)

@@ -6,6 +6,7 @@ import type { Booking } from "../world/database.ts";
 import { effectName, type Journal, type Sent } from "../world/journal.ts";
 import {
   cameLate,
+  crashesOfOthers,
   falseCrash,
   forgotten,
   leftOutOfReplay,
@@ -45,7 +46,8 @@ export function checkQuarantined(
     "handler-rejected": nature === "poison",
     "attempts-exhausted": (journal.failed.get(id) ?? 0) + unseen >= (setup.maxElapsedMs ? 1 : maxAttempts),
     crashed:
-      nature === "deadly" || falseCrash(journal, message).length + oldRelease(journal, message).length > 0,
+      nature === "deadly" ||
+      [falseCrash, crashesOfOthers, oldRelease].some((excuse) => excuse(journal, message).length > 0),
     late: forgotten(journal, message).length > 0,
   };
   journal.expect(

@@ -6,6 +6,8 @@ import {
   callsForAttempts,
   callsOnTheirWay,
   effectRetention,
+  lostAttempt,
+  mistakenRefusal,
   oldEffect,
   oldProcess,
   retried,
@@ -42,13 +44,14 @@ function checkIdentities({ journal, setup }: View): void {
         calls[0]!.effect.of,
       );
   }
-  const judged = [...callsByEffect(journal.calls).values()]
-    .filter((calls) => calls.every((call) => unreservedId(journal, setup, call).length === 0))
-    .flat()
-    .sort((one, other) => one.at - other.at);
-  for (const calls of groupBy(judged, ({ effect, key }) => `${effect.destination} ${key}`)) {
+  for (const calls of groupBy(journal.calls, ({ effect, key }) => `${effect.destination} ${key}`)) {
     const { key, effect, at } = calls[0]!;
-    const remembered = calls.filter((call) => effectRetention(journal, at, call.at).length === 0);
+    const remembered = calls.filter(
+      (call) =>
+        effectRetention(journal, at, call.at).length +
+          unreservedId(journal, setup, calls[0]!, call).length ===
+        0,
+    );
     const names = new Set([effect, ...remembered.map((call) => call.effect)].map(effectName));
     journal.expect(
       "two effects have two identities",
@@ -59,7 +62,7 @@ function checkIdentities({ journal, setup }: View): void {
   }
 }
 
-function checkOutcomes({ journal, owed }: View): void {
+function checkOutcomes({ journal, owed, setup }: View): void {
   const callsOf = callsByEffect(journal.calls);
   const names = new Set(owed.map(({ effect }) => effectName(effect)));
   for (const [name, [call]] of callsOf)
@@ -79,10 +82,14 @@ function checkOutcomes({ journal, owed }: View): void {
         name,
         id,
       );
-    if (outcome === "expired" && oldEffect(journal, effect).length === 0)
+    if (outcome === "expired")
       journal.expect(
         "an effect that expired did not arrive",
-        !calls.some(({ arrived }) => arrived),
+        !calls.some(
+          (call) =>
+            call.arrived &&
+            [...lostAttempt(journal, setup, call), ...mistakenRefusal(journal, call)].length === 0,
+        ),
         name,
         id,
       );

@@ -2,7 +2,7 @@
 // that explain it. Margins, and the few that have no event, are at the end. A fault that lasts is not an excuse: the checks wait until it has ended.
 import type { InboxError } from "transactional-inbox";
 import type { ReplayPolicy } from "transactional-inbox/replay";
-import { dayMs, type EffectBody } from "../protocol.ts";
+import { dayMs, maxCrashes, type EffectBody } from "../protocol.ts";
 import { isSince } from "../release-names.ts";
 import type { Setup } from "../setup.ts";
 import type { Booking } from "../world/database.ts";
@@ -41,16 +41,22 @@ const sinceDelivery = ({ firstDeliveredAt }: Sent): [number | undefined, undefin
 export const unseenAttempts = (journal: Journal, message: Sent): Event[] =>
   between(journal, ["cut", "stall", "freeze"], sinceDelivery(message));
 
+/** A kill from outside, or a lease that ends, looks as if the message had killed its process. */
+export const falseCrash = (journal: Journal, message: Sent): Event[] =>
+  between(journal, ["kill", "cut", "stall", "freeze", "busy pool", "days"], sinceDelivery(message));
+
 /**
- * A kill from outside, or a lease that ends, looks as if the message had killed its process. docs/limits.md: so does a deadly message of
- * another run or worker. One of its own run does not.
+ * docs/limits.md: a deadly message of another run or worker counts against a message too. It takes three such crashes, each in a process
+ * that can have had the message: one that got it, or any process once it was stored.
  */
-export const falseCrash = (journal: Journal, message: Sent): Event[] => [
-  ...between(journal, ["kill", "cut", "stall", "freeze", "days"], sinceDelivery(message)),
-  ...between(journal, ["crash"], sinceDelivery(message)).filter(
-    ({ subject = "" }) => (journal.original(subject) ?? message).way !== message.way,
-  ),
-];
+export function crashesOfOthers(journal: Journal, message: Sent): Event[] {
+  const { way, deliveredTo, acknowledgedAt = Infinity } = message;
+  const crashes = between(journal, ["crash"], sinceDelivery(message)).filter(
+    ({ subject = "", process = 0, to }) =>
+      (journal.original(subject)?.way ?? way) !== way && (deliveredTo.has(process) || to > acknowledgedAt),
+  );
+  return crashes.length >= maxCrashes ? crashes : [];
+}
 
 /** A message is late only if it was sent before the time up to which ids could be deleted. */
 export const forgotten = ({ events }: Journal, { body }: Sent): Event[] =>
@@ -126,6 +132,7 @@ export const redelivery = (journal: Journal, { broker }: Setup, message: Sent): 
       "cut",
       "stall",
       "freeze",
+      "busy pool",
       "broker",
       "partitions",
       ...(broker === "nats" ? (["stop"] as const) : []),
@@ -137,7 +144,7 @@ export const redelivery = (journal: Journal, { broker }: Setup, message: Sent): 
 export const unrecordedAttempts = (journal: Journal, calls: readonly Call[]): Event[] =>
   between(
     journal,
-    ["kill", "crash", "stop", "cut", "stall", "freeze"],
+    ["kill", "crash", "stop", "cut", "stall", "freeze", "busy pool"],
     [calls[0]!.at, calls.at(-1)!.at],
     calls.map(({ process }) => process),
   );
@@ -164,7 +171,7 @@ export const copyInHand = (journal: Journal, { body }: Sent, at: number): Event[
 
 /** A scheduled call may not know of a failure if it loses the database or its lease. The times are those of the failure and the next attempt. */
 export const unknownFailure = (journal: Journal, from: number, to: number): Event[] =>
-  between(journal, ["cut", "stall", "freeze"], [from, to]);
+  between(journal, ["cut", "stall", "freeze", "busy pool"], [from, to]);
 
 /** A message has no due time while it waits for the end of a pause, or for a decision about a message of its key. */
 export function heldByOperator(
@@ -207,13 +214,23 @@ export function oldEffect(journal: Journal, { of }: EffectBody): Event[] {
 
 const isBefore030 = ({ from }: Setup): boolean => from !== undefined && !isSince(from, "80943bf5");
 
-/** docs/upgrading.md: before 0.3.0, a relay records an effect as expired although an attempt whose answer was lost may have arrived. */
-export const lostAttempt = (journal: Journal, setup: Setup, effect: EffectBody): Event[] =>
-  isBefore030(setup) ? oldEffect(journal, effect) : [];
+/**
+ * docs/upgrading.md: before 0.3.0, a relay records an effect as expired although an attempt whose answer was lost may have arrived. That
+ * attempt is `call`. It was made while such a relay ran.
+ */
+export const lostAttempt = (journal: Journal, setup: Setup, { at }: Call): Event[] =>
+  isBefore030(setup) ? between(journal, ["old release"], [at, at]) : [];
 
-/** docs/upgrading.md: before 0.3.0, a relay sends an effect under its id without reserving that id. */
-export const unreservedId = (journal: Journal, setup: Setup, { process }: Call): Event[] =>
-  isBefore030(setup) ? oldProcess(journal, process) : [];
+/** Before 0.4.0, a relay takes status 500 for proof that nothing has arrived. */
+export const mistakenRefusal = (journal: Journal, { status, process }: Call): Event[] =>
+  status === 500 ? oldProcess(journal, process) : [];
+
+/**
+ * docs/upgrading.md: before 0.3.0, a relay sends an effect under its id without reserving that id. If another producer names a `later`
+ * effect after the same message, that effect gets the same key.
+ */
+export const unreservedId = (journal: Journal, setup: Setup, first: Call, later: Call): Event[] =>
+  isBefore030(setup) && later.effect.of === first.effect.of ? oldProcess(journal, first.process) : [];
 
 /** The calls and the end of a process are not judged if it ran the release before the upgrade. */
 export const oldProcess = ({ events, oldProcesses }: Journal, process: number): Event[] =>
@@ -232,6 +249,9 @@ export const lostSource = (journal: Journal, { from }: Setup, message: Sent): Ev
 /** docs/pending.md: a handler counts as broken after ten messages. Ten more can be in flight by then, in each process, source and schema. */
 export const lostToOutages = ({ outages }: Journal, { tenants }: Setup): number =>
   20 * outages.size * Math.max(1, tenants.length);
+
+/** docs/outbox.md: an outage is noticed when five different effects have failed. Each relay may give up on four before that. */
+export const lostBeforeOutage = ({ replicas }: Setup): number => 4 * replicas;
 
 /** How many statements that wait for a key a frozen process may have sent before it froze. */
 export const sentBeforeFreeze = 1;

@@ -82,6 +82,16 @@ const faults: readonly (readonly [promise: string, how: string, Change])[] = [
     "a version goes back",
     (history) => [Object.assign(history.setup, { protect: "versions", replicas: 2 }), swap(history)],
   ],
+  [
+    "a FIFO group keeps its order",
+    "the message of another tenant overtakes",
+    ({ setup, bookings, m1, m2 }) => {
+      setup.broker = "sqs";
+      Object.assign(m1, { body: { ...m1.body, tenant: "a", key: "orders/a/k" } });
+      Object.assign(m2, { body: { ...m2.body, tenant: "b", key: "orders/b/k" } });
+      Object.assign(bookings[1]!, { key: m2.body.key, at: 11 });
+    },
+  ],
   ["handlers of one key never overlap", "both see no row", ({ bookings }) => (bookings[1]!.seen = 0)],
   ["each message has its own time", "two have one", ({ bookings }) => (bookings[1]!.stamp = "second 1")],
   [
@@ -286,8 +296,7 @@ test("an event excuses only a message that it can have hit", () => {
     code: "crashed" | "late" | "malformed",
     event: Partial<Event> & Pick<Event, "kind">,
   ): boolean {
-    const { journal, setup, m1, m2 } = madeUp();
-    journal.sent.set("m3", { ...m2, text: "m3", way: "accept", body: { ...m2.body, id: "m3" } });
+    const { journal, setup, m1 } = madeUp();
     journal.record(event);
     const body = { ...m1.body, time: new Date(1_000).toISOString() };
     checkQuarantined({ journal, setup }, { ...m1, body }, { code, error: "" });
@@ -295,12 +304,27 @@ test("an event excuses only a message that it can have hit", () => {
   }
   assert.equal(isAccepted("crashed", { kind: "kill", from: 11, to: 11 }), true);
   assert.equal(isAccepted("crashed", { kind: "kill", from: 9, to: 9 }), false);
-  assert.equal(isAccepted("crashed", { kind: "crash", from: 11, to: 11, subject: "m2" }), false);
-  assert.equal(isAccepted("crashed", { kind: "crash", from: 11, to: 11, subject: "m3" }), true);
   assert.equal(isAccepted("late", { kind: "forget", forgetsBefore: 1_001 }), true);
   assert.equal(isAccepted("late", { kind: "forget", forgetsBefore: 999 }), false);
   assert.equal(isAccepted("malformed", { kind: "unreadable", subject: "m1" }), true);
   assert.equal(isAccepted("malformed", { kind: "unreadable", subject: "m2" }), false);
+});
+
+test("a deadly message excuses another only if it has another run, and has crashed three processes that can have had the other", () => {
+  // m1 is delivered to process 1 at 10, and acknowledged at 15.
+  function isAccepted(count: number, crash: Partial<Event> = {}): boolean {
+    const { journal, setup, m1, m2 } = madeUp();
+    journal.sent.set("m3", { ...m2, text: "m3", way: "accept", body: { ...m2.body, id: "m3" } });
+    for (let n = 0; n < count; n++)
+      journal.record({ kind: "crash", process: 1, from: 11, to: 11, subject: "m3", ...crash });
+    checkQuarantined({ journal, setup }, m1, { code: "crashed", error: "" });
+    return journal.violations.length === 0;
+  }
+  assert.equal(isAccepted(3), true);
+  assert.equal(isAccepted(2), false, "too few crashes");
+  assert.equal(isAccepted(3, { subject: "m2" }), false, "the same run");
+  assert.equal(isAccepted(3, { process: 2 }), false, "a process that did not have it");
+  assert.equal(isAccepted(3, { process: 2, to: 16 }), true, "it was stored by then");
 });
 
 test("two effects may have one id only if 30 days have passed between them", () => {
@@ -316,19 +340,14 @@ test("two effects may have one id only if 30 days have passed between them", () 
 });
 
 test("an upgrade excuses only a message that was sent while the old release ran", () => {
-  const excused = [
-    "a message goes to the handler of its source",
-    "handlers of one key never overlap",
-    "an effect that expired did not arrive",
-  ];
+  const excused = ["a message goes to the handler of its source", "handlers of one key never overlap"];
   // m1 is sent at 1, and m2 at 2.
   const brokenIfOldUntil = (to: number): string[] =>
-    brokenBy(({ setup, journal, bookings, owed }) => {
+    brokenBy(({ setup, journal, bookings }) => {
       setup.from = "4b8679f";
       journal.record({ kind: "old release", from: 0, to });
       journal.oldProcesses.add(1);
       Object.assign(bookings[1]!, { process: 2, way: "http", seen: 0 });
-      Object.assign(owed[1]!, { outcome: "expired", effect: { ...effectOf("m2"), lifetimeMs: 5 } });
     });
   assert.deepEqual(brokenIfOldUntil(2), []);
   assert.deepEqual(brokenIfOldUntil(1), excused);
@@ -348,29 +367,35 @@ test('only with order "block" may a message be overtaken, and only one that went
 });
 
 test("a wrong answer to a cancellation is excused only if a relay before 0.3.0 may have let the effect expire", () => {
-  const brokenIf = (from: "4b8679f" | "80943bf5", outcome: "expired" | "sent"): string[] =>
+  // The call is at 200.
+  const brokenIf = (from: "4b8679f" | "80943bf5", outcome: "expired" | "sent", to = 250): string[] =>
     brokenBy(({ setup, journal, owed }) => {
       setup.from = from;
-      journal.record({ kind: "old release", from: 0, to: 5 });
+      journal.record({ kind: "old release", from: 0, to });
       Object.assign(owed[1]!, { outcome, effect: { ...effectOf("m2"), lifetimeMs: 5 } });
       journal.changes.push({ effect: effectOf("m2"), kind: "cancel", answer: "cancelled" });
     });
   const wrong = ["the answer to a cancellation or a replacement is true"];
   assert.deepEqual(brokenIf("4b8679f", "expired"), []);
   assert.deepEqual(brokenIf("4b8679f", "sent"), wrong);
-  assert.deepEqual(brokenIf("80943bf5", "expired"), wrong);
+  const both = ["an effect that expired did not arrive", ...wrong];
+  assert.deepEqual(brokenIf("80943bf5", "expired"), both);
+  assert.deepEqual(brokenIf("4b8679f", "expired", 150), both, "the old relays had stopped before the call");
 });
 
-test("two effects may have one id if a relay before 0.3.0 has sent one of them", () => {
-  const brokenIf = (from: "a35947f0" | "80943bf5", oldProcess: number): string[] =>
-    brokenBy(({ setup, journal }) => {
+test("two effects may have one key if they have one id, and a relay before 0.3.0 has sent the first", () => {
+  const brokenIf = (from: "a35947f0" | "80943bf5", oldProcess: number, of = "m1"): string[] =>
+    brokenBy(({ setup, journal, owed }) => {
       setup.from = from;
       journal.record({ kind: "old release", from: 0, to: 150 });
       journal.oldProcesses.add(oldProcess);
-      Object.assign(journal.calls[1]!, { key: journal.calls[0]!.key, process: 2 });
+      const effect = effectOf(of, "web");
+      owed.push({ effect, key: undefined });
+      journal.calls.push({ ...callOf("m1", 300), effect, process: 2 });
     });
   assert.deepEqual(brokenIf("a35947f0", 1), []);
-  assert.deepEqual(brokenIf("a35947f0", 3), ["two effects have two identities"]);
+  assert.deepEqual(brokenIf("a35947f0", 2), ["two effects have two identities"]);
+  assert.deepEqual(brokenIf("a35947f0", 1, "m2"), ["two effects have two identities"]);
   assert.deepEqual(brokenIf("80943bf5", 1), ["two effects have two identities"]);
 });
 

@@ -1,5 +1,5 @@
 // What must never happen. These checks read only what was seen from outside, so they hold at any time.
-import { consumer, pauseReachMs } from "../protocol.ts";
+import { consumer, groupOf, pauseReachMs } from "../protocol.ts";
 import { isCall, type Setup } from "../setup.ts";
 import type { Booking } from "../world/database.ts";
 import type { Sent } from "../world/journal.ts";
@@ -42,6 +42,7 @@ export function checkSafety(evidence: Evidence): void {
     checkOrder(evidence, rows, sent);
     checkTurns(evidence, rows, sent);
   }
+  checkGroups(evidence, live);
   checkParked(evidence, live, sent);
   checkPauses(evidence, live);
   checkExhausted(evidence);
@@ -121,6 +122,24 @@ const isAheadInQueue = ({ protect, order, replicas }: Setup, one: Sent, other: S
   ["orders", "refunds"].includes(one.way) &&
   one.way === other.way &&
   one.body.version < other.body.version;
+
+/** No message is booked while an earlier one of its group is neither booked nor acknowledged, even if that has another tenant. */
+function checkGroups({ setup, journal }: Evidence, live: readonly Booking[]): void {
+  if (setup.broker !== "sqs") return;
+  const bookedAt = ({ body }: Sent): number => live.find(({ id }) => id === body.id)?.at ?? Infinity;
+  const queued = journal.originals().filter(({ way }) => way === "orders" || way === "refunds");
+  for (const group of groupBy(queued, ({ way, body }) => `${way} ${groupOf(body.key)}`))
+    for (const [index, later] of group.slice(1).entries()) {
+      const earlier = group[index]!;
+      if (earlier.body.tenant !== later.body.tenant)
+        journal.expect(
+          "a FIFO group keeps its order",
+          Math.min(bookedAt(earlier), earlier.acknowledgedAt ?? Infinity) <= bookedAt(later),
+          `${later.body.id} was applied before it`,
+          earlier.body.id,
+        );
+    }
+}
 
 /** No later message of a key is applied before someone has decided about the one in quarantine. */
 function checkParked(

@@ -45,6 +45,8 @@ export interface Application {
   readonly outboxOf: (schema: string) => Outbox;
   /** Called for each message. It may throw. */
   readonly meet: (body: Body, way: string) => Conduct | undefined;
+  /** Called if a message is premature, and the message that it needs is not booked. It throws. */
+  readonly fail?: (body: Body, way: string) => never;
   /** Runs a statement with the ORM. */
   readonly throughOrm?:
     ((db: unknown, text: string, values: readonly unknown[]) => Promise<unknown>) | undefined;
@@ -118,7 +120,11 @@ export function handlerOf(application: Application, way: string): Handler {
       for (const message of messages) await readThenBook(application, way, message, context);
     });
   }
-  const handle = setup.form === "statements" ? returning : reading;
+  const handle: MessageHandler = (message, context) =>
+    (setup.form === "statements" && bodyOf(message).needs === undefined ? returning : reading)(
+      message,
+      context,
+    );
   return setup.byType ? byType({ paid: handle }, { others: "ignore" }) : handle;
 }
 
@@ -133,7 +139,12 @@ async function readThenBook(
   const { tx, db } = context;
   const schema = schemaOf(name, message.tenant);
   const count = `select count(*)::int as seen from ${schema}.booking where by = $1 and key = $2`;
-  const { rows } = await tx.query<{ seen: number }>(count, [by, message.key]);
+  const { key, needs } = bodyOf(message);
+  const { rows } = await tx.query<{ seen: number }>(count, [by, key]);
+  if (needs !== undefined) {
+    const found = await tx.query(`select from ${schema}.booking where by = $1 and id = $2`, [by, needs]);
+    if (found.rowCount === 0) application.fail?.(bodyOf(message), way);
+  }
   if (slownessOf(application, message) > 0) await sleep(slownessOf(application, message));
   const row = booking(application, way, message, rows[0]!.seen);
   await (throughOrm === undefined ? tx.query(row) : throughOrm(db, row.text, row.values));
@@ -172,7 +183,8 @@ function begin(
   context: HandlerContext,
 ): Conduct {
   const conduct = meet(bodyOf(message), way);
-  if (setup.callbacks) context.afterCommit(() => void cache.set(`${name} ${by} ${message.key}`, message.id));
+  const { key } = bodyOf(message);
+  if (setup.callbacks) context.afterCommit(() => void cache.set(`${name} ${by} ${key}`, message.id));
   // The next message of its key must then wait for another transaction.
   else if (setup.transactions === "shared" && bodyOf(message).version % 4 === 0)
     context.afterCommit(() => undefined);

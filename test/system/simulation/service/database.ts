@@ -1,11 +1,14 @@
 import pg from "pg";
 import type { Start } from "../protocol.ts";
+import type { Setup } from "../setup.ts";
 import type { Application } from "./application.ts";
 import { useBeside } from "./neighbour.ts";
 
 /** The pool of a process, and its ORM if it has one. */
 export interface Database extends Pick<Application, "throughOrm"> {
   readonly pool: unknown;
+  /** Runs a query of the application on the pool. */
+  readonly query: (text: string) => Promise<unknown>;
   readonly orm?: unknown;
 }
 
@@ -14,14 +17,13 @@ export async function openDatabase({ setup, databaseUrl, name }: Start): Promise
   if (setup.client === "postgres.js") {
     const { default: postgres } = await import("postgres");
     const connection = { application_name: name };
-    return {
-      pool: postgres(databaseUrl, {
-        max: setup.poolSize,
-        connection,
-        backoff: () => 0.05,
-        onnotice: () => undefined,
-      }),
-    };
+    const pool = postgres(databaseUrl, {
+      max: setup.poolSize,
+      connection,
+      backoff: () => 0.05,
+      onnotice: () => undefined,
+    });
+    return { pool, query: (text) => pool.unsafe(text) };
   }
   const pool = new pg.Pool({
     connectionString: databaseUrl,
@@ -32,10 +34,18 @@ export async function openDatabase({ setup, databaseUrl, name }: Start): Promise
   });
   // Its connections are cut.
   pool.on("error", () => undefined);
-  switch (setup.client) {
+  if (setup.neighbour) void useBeside(pool);
+  return { pool, query: (text) => pool.query(text), ...(await ormOf(setup.client, pool, databaseUrl)) };
+}
+
+async function ormOf(
+  client: Exclude<Setup["client"], "postgres.js">,
+  pool: pg.Pool,
+  databaseUrl: string,
+): Promise<Pick<Database, "orm" | "throughOrm">> {
+  switch (client) {
     case "pg":
-      if (setup.neighbour) void useBeside(pool);
-      return { pool };
+      return {};
     case "drizzle": {
       const [{ drizzle }, { sql }] = await Promise.all([
         import("drizzle-orm/node-postgres"),
@@ -45,7 +55,6 @@ export async function openDatabase({ setup, databaseUrl, name }: Start): Promise
       const parts = (text: string): TemplateStringsArray =>
         text.split(/\$\d+/) as unknown as TemplateStringsArray;
       return {
-        pool,
         orm,
         throughOrm: async (db, text, values) => (db as typeof orm).execute(sql(parts(text), ...values)),
       };
@@ -54,7 +63,6 @@ export async function openDatabase({ setup, databaseUrl, name }: Start): Promise
       const { CompiledQuery, Kysely, PostgresDialect } = await import("kysely");
       const orm = new Kysely({ dialect: new PostgresDialect({ pool }) });
       return {
-        pool,
         orm,
         throughOrm: (db, text, values) =>
           (db as typeof orm).executeQuery(CompiledQuery.raw(text, [...values])),
@@ -64,7 +72,6 @@ export async function openDatabase({ setup, databaseUrl, name }: Start): Promise
       const { default: knex } = await import("knex");
       const orm = knex({ client: "pg", connection: databaseUrl });
       return {
-        pool,
         orm,
         throughOrm: async (db, text, values) =>
           (await (db as typeof orm).raw(text.replaceAll(/\$\d+/g, "?"), values as string[])) as unknown,

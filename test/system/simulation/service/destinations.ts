@@ -1,4 +1,4 @@
-import { request } from "node:http";
+import { request, type IncomingMessage } from "node:http";
 import type { Answer, Effect, RelayOptions } from "transactional-inbox/relay";
 import { destinationNames, now, rateLimit, retryOf, type Report, type Start } from "../protocol.ts";
 import type { Product } from "../release.ts";
@@ -20,18 +20,19 @@ export function destinationsOf(
   async function deliver(effect: Effect, { signal }: { readonly signal: AbortSignal }): Promise<Answer> {
     const { destination, tenant, digest, payload } = effect;
     report({ kind: "called", destination, tenant, at: now() });
-    const status = await new Promise<number>((resolve, reject) => {
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
       const how = { method: "POST", signal, headers: { ...headers, "idempotency-key": digest } };
-      request(`${destinationUrl}/${destination}`, how, (response) => resolve(response.resume().statusCode!))
+      request(`${destinationUrl}/${destination}`, how, (answer) => resolve(answer.resume()))
         .on("error", reject)
         .end(payload);
     }).catch((error: Error) => error);
-    if (status instanceof Error) return relay.again(status, { ambiguous: true, fault: "destination" });
+    if (response instanceof Error) return relay.again(response, { ambiguous: true, fault: "destination" });
+    const status = response.statusCode!;
     if (status === 200) return relay.sent();
     const error = new Error(`The destination answered ${status}.`);
     if (status === 400) return relay.refused(error);
     if (status !== 429) return relay.again(error, { ambiguous: status >= 500 });
-    const forMs = 1_000;
+    const forMs = 1_000 * Number(response.headers["retry-after"]);
     // By then the relay has read the answer.
     const at = now();
     setImmediate(() => report({ kind: "told to wait", destination, at: now(), forMs: at + forMs - now() }));

@@ -2,6 +2,7 @@ import { Socket } from "node:net";
 import { now, points, type Point, type Trap } from "../protocol.ts";
 import type { Product } from "../release.ts";
 import { report } from "./report.ts";
+import { withClocksStopped } from "./stopped-clocks.ts";
 
 let trap: Trap | undefined;
 
@@ -13,16 +14,18 @@ export function setTrap(next: Trap): void {
 
 export function reached(point: Point): void {
   if (trap?.point !== point) return;
-  const { victim = process.pid, freezesUntil } = trap;
+  const { victim = process.pid, freezesUntil, stopsClocks } = trap;
   trap = undefined;
   if (now() > (freezesUntil ?? Infinity)) return;
   report({ kind: "trapped" });
-  process.kill(victim, freezesUntil === undefined ? "SIGKILL" : "SIGSTOP");
+  const signal = (): void => void process.kill(victim, freezesUntil === undefined ? "SIGKILL" : "SIGSTOP");
+  if (stopsClocks) withClocksStopped(signal);
+  else signal();
 }
 
 /** Most points are events, whose listeners run synchronously. */
 export function watchEvents({ core }: Product): void {
-  for (const point of points)
+  for (const point of [...points, "taken"] as const)
     if (point !== "handler" && point !== "commit-sent") core.subscribe(point, () => reached(point));
 }
 

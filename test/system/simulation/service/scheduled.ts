@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Inbox, Work, WorkOptions } from "transactional-inbox";
+import type { Relay } from "transactional-inbox/relay";
 import { now, timing, type Start } from "../protocol.ts";
 import { handlerOf, type Application } from "./application.ts";
 import { startParts, type Parts, type Running } from "./parts.ts";
@@ -8,11 +9,17 @@ import { report } from "./report.ts";
 const everyMs = 200;
 const timeLimitMs = 4_000;
 
+interface Scheduled {
+  readonly application: Application;
+  readonly inbox: Inbox;
+  readonly newRelay: () => Relay;
+}
+
 /** Starts only the runs. Scheduled calls take the place of workers and relays, and the calls of replicas overlap. */
 export async function startWithSchedule(
-  { application, inbox }: { readonly application: Application; readonly inbox: Inbox },
+  { application, inbox, newRelay }: Scheduled,
   start: Start,
-  { runs, receivers, relays }: Parts,
+  { runs, receivers, relays: kept }: Parts,
 ): Promise<Running> {
   const { product, setup } = application;
   const ways = ["accept", "call"].filter((way) => way in runs);
@@ -28,16 +35,19 @@ export async function startWithSchedule(
     started.add(work);
     return work;
   });
+  let relays = kept;
   let isStopping = false;
 
   async function schedule(): Promise<void> {
     while (!isStopping && workers.length + relays.length > 0) {
       const from = now();
+      if (setup.newInstances) relays = [newRelay()];
       await product.core.runDue({ workers, relays, timeLimitMs, everyMs }).then(
         ({ messages, nextDueInMs: inMs }) =>
           messages.stored > 0 && report({ kind: "due", from, to: now(), inMs }),
         (error: Error) => report({ kind: "log", text: `A scheduled call failed: ${error.message}` }),
       );
+      report({ kind: "scheduled call" });
       started.clear();
       await sleep(everyMs / 2);
     }

@@ -4,6 +4,7 @@ import { text } from "node:stream/consumers";
 import { inspect } from "node:util";
 import type { Handler, Inbox, Logger, MessageHandler } from "transactional-inbox";
 import type { RequestHandler } from "transactional-inbox/http";
+import type { Relay } from "transactional-inbox/relay";
 import * as product from "../product.ts";
 import {
   consumer,
@@ -52,8 +53,14 @@ const protections = {
     core.versions({ entity: (message) => message.key!, version: (message) => bodyOf(message).version }),
 };
 
-function meet({ id, nature, version }: Body, way: string): Conduct {
+function fail({ id }: Body, way: string): never {
+  report({ kind: "failed", id, way: way as Way, broken: false, at: now() });
+  throw new Error("This message needs a later one.");
+}
+
+function meet({ id, nature, version, asksForMs }: Body, way: string): Conduct {
   reached("handler");
+  if (asksForMs !== undefined) report({ kind: "began", id, at: now() });
   if (nature === "deadly") {
     report({ kind: "dying", id });
     process.kill(process.pid, "SIGKILL");
@@ -69,7 +76,7 @@ function meet({ id, nature, version }: Body, way: string): Conduct {
   const failsAtCommit = nature === "fragile" && earlier < 2;
   if (throws || failsAtCommit) report({ kind: "failed", id, way: way as Way, broken, at: now() });
   if (throws) throw new Error(broken ? "The handler is broken." : "This message fails.");
-  if (nature === "hesitant" && mayReturn && earlier === 0) return { verdict: core.retryIn(200) };
+  if (nature === "hesitant" && mayReturn && earlier === 0) return { verdict: core.retryIn(asksForMs ?? 200) };
   return { failsAtCommit, keepsTransaction: nature === "careless" };
 }
 
@@ -99,10 +106,15 @@ function listenerOf(inbox: Inbox, { fetch, troubles }: Running, handler: Handler
 }
 
 async function serve(): Promise<void> {
-  const [{ pool, orm, throughOrm }, sourceOf] = await Promise.all([
+  const [{ pool, query, orm, throughOrm }, sourceOf] = await Promise.all([
     openDatabase(start),
     openBroker(product, start),
   ]);
+  process.on("message", (command: Command) => {
+    if (!("fillsPool" in command)) return;
+    const wait = `select pg_advisory_xact_lock_shared(hashtext('${command.fillsPool}'))`;
+    for (let n = 0; n < setup.poolSize; n++) query(wait).catch(() => undefined);
+  });
   const store = storeOf(product, pool, start);
   const inbox = core.createInbox({
     store,
@@ -129,6 +141,7 @@ async function serve(): Promise<void> {
         producer: consumer,
       }),
     meet,
+    fail,
     throughOrm,
   };
   const sources = Object.entries(start.queues).map(([way, queue]) => [way, sourceOf(queue, way)] as const);
@@ -141,13 +154,15 @@ async function serve(): Promise<void> {
   const destinations = destinationsOf(product, start, report);
   // Eight times as many looks would cost a fifth of a history's time, and find nothing more.
   const pace = { ...timing, ...(isCurrent(product) ? { pollIntervalMs: 200 } : {}) };
+  const newRelay = (): Relay =>
+    relay.createRelay({ store: storeOf(product, pool, start), logger, destinations, ...pace });
   const parts = {
     runs: runsOf(application, start, Object.fromEntries(sources), { inbox, archive }),
     receivers: setup.ways.includes("http") ? { "/http": receiver } : {},
     relays: setup.relay === "job" ? [] : [relay.createRelay({ store, logger, destinations, ...pace })],
   };
   const running = await (setup.scheduled
-    ? startWithSchedule({ application, inbox }, start, parts)
+    ? startWithSchedule({ application, inbox, newRelay }, start, parts)
     : startParts(product, start, parts));
   const server = createServer(listenerOf(inbox, running, handlerOf(application, "call"))).listen(
     start.socket,
@@ -168,7 +183,7 @@ setInterval(() => {
 process.once("disconnect", () => process.exit());
 process.on("message", (command: Command) => {
   if ("broken" in command) broken = command.broken;
-  else setTrap(command);
+  else if ("point" in command) setTrap(command);
 });
 watchEvents(product);
 void serve().then(

@@ -18,6 +18,7 @@ const clients = {
   kafkajs: () => import("./kafka.ts"),
   confluent: () => import("./kafka.ts"),
   pubsub: () => import("./pubsub.ts"),
+  sqs: () => import("./sqs.ts"),
 };
 
 /** Loads only the client that the setup names. */

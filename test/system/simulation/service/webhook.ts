@@ -1,6 +1,6 @@
 import { createHmac } from "node:crypto";
 import type { HttpReceiverOptions } from "transactional-inbox/http";
-import type { Body } from "../protocol.ts";
+import { storeAfterMs, type Body } from "../protocol.ts";
 import type { Product } from "../release.ts";
 import type { Setup } from "../setup.ts";
 import { formatOf, partsOf } from "./application.ts";
@@ -32,8 +32,18 @@ const listOf = ({ core }: Product, setup: Setup): HttpReceiverOptions["identity"
     return id === undefined ? [message] : [message, message];
   });
 
-/** How the receiver reads and verifies a request. */
-export function webhookOf(product: Product, setup: Setup): Pick<HttpReceiverOptions, "identity" | "verify"> {
+type Reading = Pick<HttpReceiverOptions, "identity" | "verify">;
+
+/** How the receiver reads, verifies and stores a request. */
+export const webhookOf = (
+  product: Product,
+  setup: Setup,
+): Reading & Pick<HttpReceiverOptions, "storeAfterMs"> => ({
+  ...readingOf(product, setup),
+  ...(setup.storesWebhooks && { storeAfterMs }),
+});
+
+function readingOf(product: Product, setup: Setup): Reading {
   const identity = formatOf(product, setup);
   // 80943bf5 reads no list, and takes a verdict for a yes.
   const isNew = "runDue" in product.core;

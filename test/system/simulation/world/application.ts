@@ -1,6 +1,6 @@
 // What other parts of the application do, in transactions of their own.
 import type { Random } from "../../../../examples/demo/random.ts";
-import { consumer, producer, schemaOf, type EffectBody } from "../protocol.ts";
+import { consumer, producer, schemaOf, type DestinationName, type EffectBody } from "../protocol.ts";
 import { givenId } from "../service/application.ts";
 import { effectName } from "./journal.ts";
 import type { World } from "./world.ts";
@@ -36,6 +36,38 @@ export async function namesake(world: World, random: Random): Promise<string | u
   } finally {
     await client.query("rollback").finally(() => client.release());
   }
+}
+
+/** Requests many effects without a key in one transaction, as a billing run does. */
+export async function requestMany(
+  world: World,
+  destination: DestinationName,
+  count: number,
+): Promise<EffectBody[]> {
+  const { database, journal, name, release, setup } = world;
+  const [tenant = ""] = setup.tenants;
+  const by = `billing${journal.requested.length}`;
+  const effects = Array.from({ length: count }, (_, n) => ({
+    destination,
+    odd: false,
+    lifetimeMs: undefined,
+    of: `${by}/${n}`,
+    by,
+  }));
+  const outbox = release.product.core.createOutbox({
+    store: world.store(schemaOf(name, tenant)),
+    producer: by,
+  });
+  const client = await database.pool.connect();
+  try {
+    await client.query("begin");
+    for (const json of effects) await outbox.send(client, { id: json.of, tenant, destination, json });
+    await client.query("commit");
+  } finally {
+    client.release(true);
+  }
+  journal.requested.push(...effects);
+  return effects;
 }
 
 /** Requests an effect, and names it after an order, as the consumer does. */

@@ -7,14 +7,15 @@ import type { World } from "./world.ts";
 /** docs/limits.md: five failed messages count as an outage in a process that has applied nothing yet. */
 const few = 4;
 
-/** Whether a running process has failed on a source, and has applied nothing of it. A few more failures would then be five. */
-async function hasOnlyFailed({ database, fleet, journal }: World): Promise<boolean> {
+/** How many messages of the queue `orders` have failed in a running process that has applied none. They count towards the five. */
+async function earlierFailures({ database, fleet, journal }: World): Promise<number> {
   const bookings = await database.bookings();
-  return journal.failures.some(
-    ({ process, way }) =>
-      fleet.members.some(({ start }) => start.process === process) &&
-      !bookings.some((row) => row.process === process && row.way === way),
-  );
+  const counts = fleet.members.map(({ start }) => {
+    const isOwn = ({ process, way }: { process: number; way: string }): boolean =>
+      process === start.process && way === "orders";
+    return bookings.some(isOwn) ? 0 : new Set(journal.failures.filter(isOwn).map(({ id }) => id)).size;
+  });
+  return Math.max(...counts);
 }
 
 /** Sends a few messages that always fail, and nothing else until they are in quarantine. */
@@ -24,12 +25,13 @@ export async function sendBadMessages(world: World, random: Random): Promise<str
   await settle(world);
   await sendSound(world, random);
   await settle(world);
-  if (await hasOnlyFailed(world)) return undefined;
-  const bad = await sendAlike(world, random, few, { nature: "stubborn" });
+  const count = few - (await earlierFailures(world));
+  if (count < 1) return undefined;
+  const bad = await sendAlike(world, random, count, { nature: "stubborn" });
   await world.eventually("a few bad messages are not taken for an outage", async () => {
     const entries = await openEntries(world);
     const { id } = bad.find((one) => !entries.some(({ message }) => message === one))?.body ?? {};
     return id === undefined ? undefined : { id, detail: "it is not in quarantine" };
   });
-  return `${bad[0]!.body.id} and ${few - 1} more`;
+  return `${bad[0]!.body.id} and ${count - 1} more`;
 }

@@ -104,6 +104,17 @@ export class Database {
       );
   }
 
+  /** Holds the advisory lock with this name while `work` runs. */
+  async withLock(name: string, work: () => Promise<void>): Promise<void> {
+    const client = await this.pool.connect();
+    try {
+      await client.query("select pg_advisory_lock(hashtext($1))", [name]);
+      await work();
+    } finally {
+      client.release(true);
+    }
+  }
+
   /** `last` runs when the schemas are gone. */
   async close(last?: () => Promise<void>): Promise<void> {
     try {

@@ -8,11 +8,22 @@ import { effectName, type Journal } from "./journal.ts";
 
 /**
  * `hanging`: carries effects out, and answers only when its mood changes. `silent`: neither carries them out nor answers. `down`: fails
- * all calls. `confused`: carries effects out, and answers 500. `busy`: asks some callers to wait. `dropping`: closes some connections
+ * all calls. `confused`: carries effects out, and answers 500. `busy`: asks some callers to wait for a second. `closed`: asks all to wait for an hour. `dropping`: closes some connections
  * without doing anything. A number: answers odd effects with this status, and accepts the others.
  */
 export type Mood =
-  "well" | "hanging" | "silent" | "down" | "confused" | "busy" | "dropping" | 400 | 403 | 500 | 502;
+  | "well"
+  | "hanging"
+  | "silent"
+  | "down"
+  | "confused"
+  | "busy"
+  | "closed"
+  | "dropping"
+  | 400
+  | 403
+  | 500
+  | 502;
 
 /** Whether no call is confirmed in this mood. */
 export const isOut = (mood: Mood): boolean =>
@@ -62,10 +73,9 @@ export class Destinations {
       `${effectName(effect)} from process ${process}: ${status}, because it is ${mood}`,
       effect.of,
     );
+    const wait = { "retry-after": mood === "closed" ? "3600" : "1" };
     const end = (): void =>
-      void (status === 0
-        ? response.destroy()
-        : response.writeHead(status, status === 429 ? { "retry-after": "1" } : {}).end());
+      void (status === 0 ? response.destroy() : response.writeHead(status, status === 429 ? wait : {}).end());
     if (mood === "hanging" || mood === "silent") this.#unanswered[effect.destination].push(end);
     else setTimeout(end, this.#random.whole(0, 15));
   }
@@ -74,6 +84,6 @@ export class Destinations {
     if (typeof mood === "number") return odd ? mood : 200;
     if (mood === "busy") return this.#random.chance(0.3) ? 429 : 200;
     if (mood === "dropping") return this.#random.chance(0.3) ? 0 : 200;
-    return { well: 200, hanging: 200, silent: 0, down: 500, confused: 500 }[mood];
+    return { well: 200, hanging: 200, silent: 0, down: 500, confused: 500, closed: 429 }[mood];
   }
 }

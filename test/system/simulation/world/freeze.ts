@@ -1,11 +1,13 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import type { WaitingRow } from "transactional-inbox";
 import type { Random } from "../../../../examples/demo/random.ts";
 import { sentBeforeFreeze } from "../check/excuses.ts";
-import { consumer, now, points, timing } from "../protocol.ts";
+import { consumer, hourMs, now, points, timing } from "../protocol.ts";
 import { isSuccess, post, type Member } from "./fleet.ts";
 import type { Sent } from "./journal.ts";
-import { sendBurst, sendFollowers } from "./producer.ts";
-import { stuckNow } from "./settle.ts";
+import { decider } from "./operator.ts";
+import { sendAlike, sendBurst, sendFollowers } from "./producer.ts";
+import { settle, stuckNow, waitingRows } from "./settle.ts";
 import type { World } from "./world.ts";
 
 /** How long a process may take to come to its point. Then it is frozen from outside. */
@@ -35,6 +37,66 @@ export async function freeze(world: World, random: Random): Promise<string | und
     }
     return `process ${member.start.process} ${member.trapped ? `at "${point}"` : "from outside"}, after ${burst}`;
   });
+}
+
+/**
+ * Stops a process and its clocks right after it has leased messages, as when its virtual machine is suspended. The other replica takes the
+ * messages over, and its handler puts them off for an hour. The first process then goes on, and believes that it still has its lease.
+ */
+export async function suspend(world: World, random: Random): Promise<string | undefined> {
+  const { fleet, journal, setup } = world;
+  if (!world.upgraded || world.paused || world.broken) return undefined;
+  await settle(world);
+  await world.ready();
+  const member = random.pick(fleet.members);
+  const way = setup.mode === "store-first" ? "orders" : "accept";
+  const ids: string[] = [];
+  const stored = async (): Promise<WaitingRow[]> =>
+    (await waitingRows(world, { consumer })).filter(({ messageId }) => ids.includes(messageId));
+  const isPutOff = ({ dueAt }: WaitingRow): boolean => Number(dueAt) > world.clock.now() + hourMs / 2;
+  let putOff: WaitingRow[] = [];
+  let seenAt = Infinity;
+
+  await journal.during({ kind: "freeze", process: member.start.process }, async () => {
+    const trap = {
+      point: "taken",
+      victim: undefined,
+      freezesUntil: now() + trapMs,
+      stopsClocks: true,
+    } as const;
+    const sprung = fleet.setTrap(member, trap);
+    while (!member.trapped && now() < trap.freezesUntil) {
+      const sent = await sendAlike(world, random, 4, { way, nature: "hesitant", asksForMs: hourMs });
+      ids.push(...sent.map(({ body }) => body.id));
+      await Promise.race([sprung, sleep(500)]);
+    }
+    member.ready = false;
+    try {
+      // The suspended process may hold the locks of some messages, so the others must do.
+      const until = now() + 4 * timing.workerLeaseMs;
+      while (now() < until && !(await stored()).every(isPutOff)) await sleep(200);
+      putOff = (await stored()).filter(isPutOff);
+      seenAt = now();
+    } finally {
+      await thaw(world, member);
+    }
+  });
+  await sleep(1_000);
+  for (const { messageId: id } of member.trapped ? putOff : [])
+    journal.expect(
+      "no handler begins before the time that it asked for",
+      journal.lastBegun.get(id)! < seenAt,
+      `process ${member.start.process} had lost its lease`,
+      id,
+    );
+  await world.eventually("a wait can be ended", async () => {
+    const open = ids.filter((id) => journal.original(id)!.acknowledgedAt === undefined).length;
+    const rows = await stored();
+    for (const schema of rows.some(isPutOff) ? world.database.schemas : [])
+      await world.admin(schema).retryNow({ consumer }, decider);
+    return open + rows.length === 0 ? undefined : { detail: `${open + rows.length} messages wait` };
+  });
+  return member.trapped ? `process ${member.start.process}, with ${ids[0]} and more` : undefined;
 }
 
 /** The followers have the keys that the frozen process may hold. */

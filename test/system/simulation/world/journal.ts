@@ -44,6 +44,7 @@ export interface Call {
 export interface Event {
   /**
    * `kill` comes from outside, `crash` from a message, and `stop` from SIGTERM. In a `stall`, the machine was too slow for a lease.
+   * With a `busy pool`, no process gets a connection.
    * A message is `unreadable` if the registry lacks its schema, `quarantined` if it went there itself, and `late` if a copy did as late.
    * An operator makes a `decision` about a message in quarantine. A `request` with a message lasts until its answer. After a 500, it counts as never made.
    * A `call` with a message lasts until its answer, whatever that is.
@@ -55,6 +56,7 @@ export interface Event {
     | "stop"
     | "stall"
     | "freeze"
+    | "busy pool"
     | "cut"
     | "broker"
     | "partitions"
@@ -119,6 +121,10 @@ export class Journal {
   readonly failures: { id: string; way: Way; process: number; at: number }[] = [];
   /** The scheduled calls in which a message failed, and when they said that the next work is due. */
   readonly dueTimes: { process: number; from: number; to: number; inMs: number | undefined }[] = [];
+  /** How many scheduled calls have ended. */
+  scheduledCalls = 0;
+  /** When a handler last began, for each message that asks for a long wait. */
+  readonly lastBegun = new Map<string, number>();
   /** The names of delayed effects whose day has come. */
   readonly matured = new Set<string>();
   /** What the product last said about each effect. */
@@ -198,7 +204,7 @@ export class Journal {
 
   acknowledged(text: string, at: number, deliveredAt: number): void {
     const sent = this.sent.get(text)!;
-    sent.acknowledgedAt ??= at;
+    sent.acknowledgedAt = Math.min(at, sent.acknowledgedAt ?? at);
     sent.takenAt ??= deliveredAt;
     this.note(`${sent.role} ${sent.body.id} acknowledged`, sent.body.id);
   }

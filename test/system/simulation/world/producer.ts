@@ -62,19 +62,21 @@ export function sendSound(world: World, random: Random, way: Way = "orders"): Pr
   );
 }
 
-/** Sends messages to the queue `orders` that have these parts in common. Each has its own key. */
+/** Sends messages that have these parts in common, by default to the queue `orders`. Each has its own key. */
 export async function sendAlike(
   world: World,
   random: Random,
   count: number,
-  parts: Pick<Partial<Body>, "nature" | "slowUntil">,
+  { way = "orders", ...parts }: Partial<Body> & { readonly way?: Way },
 ): Promise<Sent[]> {
-  const messages = Array.from({ length: count }, () =>
-    record(world, "orders", "original", { ...newBody(world, random, sound("orders")), ...parts }),
-  );
+  const messages = Array.from({ length: count }, () => prepare(world, random, way, parts));
   await transmitAll(world, messages);
   return messages;
 }
+
+/** Makes a sound message with these parts, and does not send it yet. */
+export const prepare = (world: World, random: Random, way: Way, parts: Partial<Body>): Sent =>
+  record(world, way, "original", { ...newBody(world, random, sound(way)), ...parts });
 
 /** Sends sound messages to the queue `orders` that all have one new key. */
 export function sendOfOneKey(world: World, random: Random, count: number): Promise<void> {
@@ -149,6 +151,7 @@ function naturesOf({ rough, queue }: Setup, { faults, way }: Burst): Record<Natu
     hesitant: 15 * rare,
     careless: 15 * rare,
     stubborn: 7 * rare,
+    premature: 0,
   };
 }
 

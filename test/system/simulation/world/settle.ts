@@ -1,4 +1,4 @@
-import type { Stuck } from "transactional-inbox";
+import type { Stuck, WaitingRow } from "transactional-inbox";
 import { seededRandom } from "../../../../examples/demo/random.ts";
 import { isOurClock } from "../check/excuses.ts";
 import { missingEffect, missingMessage } from "../check/liveness.ts";
@@ -72,13 +72,20 @@ export const stuckNow = async (world: World): Promise<readonly Stuck[]> =>
 /** A backlog at the broker must not pass for the report of another message. */
 const isNotAtBroker = ({ waitsFor }: Stuck): boolean => waitsFor !== "reader";
 
-/** The ids of the consumer's stored messages. */
-export async function waitingIds(world: World): Promise<Set<string>> {
+/** What waits for the consumer or a destination, in all schemas. */
+export async function waitingRows(
+  world: World,
+  queue: { readonly consumer: string } | { readonly destination: string },
+): Promise<WaitingRow[]> {
   const lists = await Promise.all(
-    world.database.schemas.map((schema) => world.admin(schema).listWaiting({ consumer, limit: 10_000 })),
+    world.database.schemas.map((schema) => world.admin(schema).listWaiting({ ...queue, limit: 10_000 })),
   );
-  return new Set(lists.flat().map(({ messageId }) => messageId));
+  return lists.flat();
 }
+
+/** The ids of the consumer's stored messages. */
+export const waitingIds = async (world: World): Promise<Set<string>> =>
+  new Set((await waitingRows(world, { consumer })).map(({ messageId }) => messageId));
 
 async function reportsOf(world: World, afterMs: number, withDoctor: boolean): Promise<Reports> {
   const { schemas } = world.database;

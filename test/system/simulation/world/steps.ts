@@ -2,15 +2,18 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { InboxError } from "transactional-inbox";
 import type { Random } from "../../../../examples/demo/random.ts";
 import type { StepKind } from "../history.ts";
-import { consumer, destinationNames, now, pauseReachMs } from "../protocol.ts";
+import { consumer, destinationNames, pauseReachMs } from "../protocol.ts";
 import { namesake, request } from "./application.ts";
 import { sendBadMessages } from "./bad-messages.ts";
 import { explain, followAdvice, hurry } from "./commands.ts";
 import type { Mood } from "./destinations.ts";
-import { freeze } from "./freeze.ts";
+import { freeze, suspend } from "./freeze.ts";
 import { killBroker, killOvertaken, killProcess, killServer } from "./kills.ts";
 import { decide, decideMany, decider, openEntries } from "./operator.ts";
 import { cancel } from "./cancel.ts";
+import { longOutage, longRetryAfter } from "./outages.ts";
+import { pauseWithBusyPool, setPause } from "./pause.ts";
+import { sendPremature } from "./premature.ts";
 import { redrive, sendBurst } from "./producer.ts";
 import { renameConsumer } from "./rename-consumer.ts";
 import { replayAgain, replayHistory } from "./replay.ts";
@@ -52,6 +55,11 @@ export const actions: Readonly<Record<StepKind, Action>> = {
   forget,
   days: passDays,
   freeze,
+  suspend,
+  premature: sendPremature,
+  outage: longOutage,
+  "retry-after": longRetryAfter,
+  "busy-pool": pauseWithBusyPool,
   advice: followAdvice,
   hurry,
   explain,
@@ -101,7 +109,7 @@ export const actions: Readonly<Record<StepKind, Action>> = {
     const before = random.chance(0.5) ? `after ${await sendBacklog(world, random)}, ` : "";
     await setPause(world, true);
     await sleep(pauseReachMs);
-    if (world.setup.queue !== "auto-delete" && random.chance(0.5)) await restart(world, 0);
+    if (world.setup.queue !== "auto-delete" && random.chance(0.5)) await world.restart(0);
     const sent = await sendBurst(world, random);
     await sleep(300);
     return `${before}begins; ${sent}; ${(random.chance(0.5) && (await setPause(world, false))) || "lasts"}`;
@@ -131,7 +139,7 @@ export const actions: Readonly<Record<StepKind, Action>> = {
   async restart(world, random) {
     const replica = random.whole(0, world.setup.replicas - 1);
     const sent = world.upgraded ? `, after ${await sendBacklog(world, random)}` : "";
-    await restart(world, replica);
+    await world.restart(replica);
     return `replica ${replica}${sent}`;
   },
 
@@ -193,34 +201,6 @@ export function setBroken(world: World, broken: boolean): string {
   return broken ? "breaks" : "heals";
 }
 
-export async function setPause(world: World, paused: boolean): Promise<string | undefined> {
-  if (!world.upgraded || paused === world.paused) return undefined;
-  if (!paused) {
-    world.pauses.at(-1)!.endedAt = now();
-    await world.admin().resume(consumer, decider);
-    return "ends";
-  }
-  // A consumer can be paused once it has used the inbox.
-  await world.eventually("a consumer is listed", async () =>
-    (await world.admin().consumers()).some((state) => state.consumer === consumer)
-      ? undefined
-      : { detail: consumer },
-  );
-  await world.admin().pause(consumer, decider);
-  world.pauses.push({ firstProcess: world.processes + 1, begunAt: now(), endedAt: Infinity });
-  return "begins";
-}
-
-async function restart(world: World, replica: number): Promise<void> {
-  await world.ready();
-  const member = world.fleet.members[replica]!;
-  member.child.kill("SIGTERM");
-  await world.eventually("a process stops", () =>
-    world.fleet.members[replica] === member ? { detail: `process ${member.start.process}` } : undefined,
-  );
-  await world.ready();
-}
-
 export async function migrate(world: World): Promise<string | undefined> {
   if (world.release.name === world.plan.release) return undefined;
   const release = await world.stage.release(world.plan.release);
@@ -235,7 +215,7 @@ export async function deploy(world: World): Promise<string | undefined> {
   const replica = world.deployed.findIndex((release) => release !== world.release);
   if (replica === -1) return undefined;
   world.deployed[replica] = world.release;
-  await restart(world, replica);
+  await world.restart(replica);
   return `replica ${replica}`;
 }
 
@@ -250,7 +230,7 @@ async function rename(world: World): Promise<string | undefined> {
   const old = world.sources["orders"]!;
   world.queues["orders"] = await world.createQueue();
 
-  for (const replica of world.fleet.members.keys()) await restart(world, replica);
+  for (const replica of world.fleet.members.keys()) await world.restart(replica);
   for (const schema of world.database.schemas) {
     await world.eventually("a source that is not read can be retired", () =>
       world
@@ -268,7 +248,7 @@ async function rename(world: World): Promise<string | undefined> {
   if (world.setup.ways.length > 1 || world.retired.length > 0 || isMalformed) {
     // A worker with the old name would keep the source from being retired, so it starts only now.
     world.retired.push(old);
-    for (const replica of world.fleet.members.keys()) await restart(world, replica);
+    for (const replica of world.fleet.members.keys()) await world.restart(replica);
   }
   return `${old} is retired`;
 }

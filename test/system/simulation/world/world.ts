@@ -6,6 +6,7 @@ import { seededRandom } from "../../../../examples/demo/random.ts";
 import { endedWait, failedStart, oldProcess } from "../check/excuses.ts";
 import type { Plan } from "../history.ts";
 import { cardNumber, now, type Report, type Start } from "../protocol.ts";
+import { isSince } from "../release-names.ts";
 import type { Release } from "../release.ts";
 import { encryptionOf } from "../service/application.ts";
 import { isKafka, type Setup } from "../setup.ts";
@@ -93,7 +94,8 @@ export class World {
     this.broker = await this.stage.broker(setup.broker);
     this.#destinationUrl = await this.destinations.listen();
     if (setup.days && this.stage.server !== undefined) await this.clock.install();
-    if (setup.from !== undefined)
+    // 0.4.0 keeps the promises, and needs no excuse.
+    if (setup.from !== undefined && !isSince(setup.from, "bdd1d3b9"))
       this.#oldRelease = this.journal.record({ kind: "old release", to: Infinity });
     await this.database.create(this.release.product);
     const queued = setup.ways.filter((way) => way === "orders" || way === "refunds");
@@ -169,6 +171,17 @@ export class World {
     }
   }
 
+  /** Stops the process of a replica with SIGTERM, and resolves when the next one is ready. */
+  async restart(replica: number): Promise<void> {
+    await this.ready();
+    const member = this.fleet.members[replica]!;
+    member.child.kill("SIGTERM");
+    await this.eventually("a process stops", () =>
+      this.fleet.members[replica] === member ? { detail: `process ${member.start.process}` } : undefined,
+    );
+    await this.ready();
+  }
+
   /** Ends all that changes the tables. */
   async halt(): Promise<void> {
     this.closed = true;
@@ -201,7 +214,8 @@ export class World {
       `process ${process} ended${signal ? ` by ${signal}` : ""}${failure ? `: ${failure.slice(-700)}` : ""}`,
     );
     const isOld = journal.oldProcesses.has(process);
-    if (isOld && this.deployed.every(({ name }) => name === this.plan.release)) this.#oldRelease!.to = now();
+    if (isOld && this.#oldRelease && this.deployed.every(({ name }) => name === this.plan.release))
+      this.#oldRelease.to = now();
     if (failure === undefined) return;
     if (oldProcess(journal, process).length + failedStart(journal, member, failure).length === 0)
       journal.violate("a process ends only when it is told to", `process ${process}`);
@@ -211,12 +225,18 @@ export class World {
     const { name, stage, queues, retired, broken } = this;
     const release = this.deployed[replica]!;
     const process = ++this.processes;
-    if (release.name !== this.plan.release) this.journal.oldProcesses.add(process);
+    const isOld = release.name !== this.plan.release;
+    if (isOld) this.journal.oldProcesses.add(process);
     this.journal.note(`process ${process} starts with ${release.name}`);
     return {
       ...this.addresses(),
-      // Beside a careless neighbour, 4b8679f applies copies again, as docs/upgrading.md says.
-      setup: { ...this.setup, neighbour: this.setup.neighbour && release.name !== "4b8679f" },
+      setup: {
+        ...this.setup,
+        // Beside a careless neighbour, 4b8679f applies copies again, as docs/upgrading.md says.
+        neighbour: this.setup.neighbour && release.name !== "4b8679f",
+        // A new relay of 0.4.0 knows nothing of what the last one has learned.
+        newInstances: this.setup.newInstances && !isOld,
+      },
       process,
       queues,
       retired,
@@ -255,6 +275,13 @@ export class World {
         return void journal.note(`${report.id} failed in process ${process}`, report.id);
       case "due":
         return void journal.dueTimes.push({ ...report, process });
+      case "scheduled call":
+        return void journal.scheduledCalls++;
+      case "began":
+        return void journal.lastBegun.set(
+          report.id,
+          Math.max(report.at, journal.lastBegun.get(report.id) ?? 0),
+        );
       case "unreadable":
         return void journal.record({ kind: "unreadable", process, subject: report.id });
       case "told to wait":
