@@ -1,3 +1,4 @@
+import { invalidOption } from "../errors.ts";
 import { callBefore, hasMethods, type DbWork, type OrmKind, type Queries } from "./orm-kind.ts";
 import { pgClientOn } from "./pg-client-on.ts";
 import { ifConfigured } from "./pg-pool.ts";
@@ -36,7 +37,7 @@ export const drizzle: OrmKind<Database, Database> = {
   isOrm: (given) => isDatabase(given) && !hasMethods(given, "rollback"),
   isTransaction: (given) => isDatabase(given) && hasMethods(given, "rollback"),
   connectionOf: (db) => db._.session.client,
-  driverOf: (db) => (typeof db._.session.client === "function" ? "postgres" : "pg"),
+  driverOf: (db) => driverOf(db._.session),
   // Drizzle changes how a client of postgres.js converts times and JSON, so that one always has settings.
   configured: ({
     _: {
@@ -81,6 +82,26 @@ export const drizzle: OrmKind<Database, Database> = {
   },
   transaction: (db, work) => db.transaction(work),
 };
+
+/** The sessions of Drizzle's drivers whose clients are made from `pg`. */
+const pgSessions = ["NodePgSession", "NeonSession", "VercelPgSession", "NetlifyDbWsSession"];
+const otherDrivers: Readonly<Record<string, string>> = {
+  NeonHttpSession: "the HTTP client of Neon, which cannot keep a transaction open",
+  BunSQLSession: "Bun.SQL, for which the inbox has no driver",
+  PgliteSession: "PGlite, for which the inbox has no driver",
+};
+
+/** Throws `invalid-option` for a driver whose statements the inbox cannot send on its own connection. */
+function driverOf(session: Session): "pg" | "postgres" {
+  const kind = String(Reflect.get(session.constructor, Symbol.for("drizzle:entityKind")));
+  const client = Object(session.client) as object;
+  if (typeof client === "function") {
+    if (kind === "PostgresJsSession" || hasMethods(client, "unsafe", "typed")) return "postgres";
+  } else if (pgSessions.includes(kind) || hasMethods(client, "connect", "query", "on")) return "pg";
+  throw invalidOption(
+    `orm: this Drizzle database uses ${otherDrivers[kind] ?? `a driver that the inbox does not know (${kind})`}. Make it with "drizzle-orm/node-postgres", "drizzle-orm/postgres-js" or "drizzle-orm/neon-serverless".`,
+  );
+}
 
 /** The same session with another client, whatever else the installed version keeps in it. */
 function sessionOn({ _: { session } }: Database, tx: Queries, begun: boolean): Session {

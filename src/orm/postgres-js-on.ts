@@ -114,7 +114,11 @@ function textOf({ strings, args }: Query): string {
 export const postgresJs: OrmKind<PostgresJs, PostgresJs> = {
   name: "postgres.js",
   lazy: true,
-  isOrm: (given) => typeof given === "function" && hasMethods(given, "unsafe", "reserve", "begin"),
+  // Bun.SQL has these methods too.
+  isOrm: (given) =>
+    typeof given === "function" &&
+    hasMethods(given, "unsafe", "reserve", "begin") &&
+    !hasMethods(given, "commitDistributed"),
   // The store knows the transactions of its own drivers.
   isTransaction: () => false,
   connectionOf: (sql) => sql,
