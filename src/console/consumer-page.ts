@@ -1,4 +1,4 @@
-import { hasMoreIds, lastApplied } from "../store/explain/last-applied.ts";
+import { hasMoreIds, lastApplied, mostIdsRead } from "../store/explain/last-applied.ts";
 import { listFailing, mostStuck, type Failing } from "../store/stuck/failing.ts";
 import { entryLink } from "./entries.ts";
 import { html, type Html } from "./html.ts";
@@ -9,8 +9,6 @@ import { table } from "./table.ts";
 import { link, waitingIn, type Visit } from "./visit.ts";
 
 const shown = 15;
-/** No index orders ids by time. So many are read without asking. */
-const mostIdsRead = 200_000;
 
 /** What a consumer failed on, and what it applied last. */
 export async function consumerPage(visit: Visit): Promise<Page> {

@@ -1,18 +1,22 @@
 import type { Found } from "../operate/find.ts";
+import { findNames, mostFound } from "../store/explain/find-traces.ts";
+import { hasMoreIds, mostIdsRead } from "../store/explain/last-applied.ts";
 import { html } from "./html.ts";
 import { messagePath } from "./message.ts";
 import { bar, empty, notice, type Page } from "./page.ts";
-import { short } from "./show.ts";
+import { counted, short } from "./show.ts";
 import { table } from "./table.ts";
 import { link, type Visit } from "./visit.ts";
 
 /** What an id or a text leads to. A single result is shown at once. */
 export async function search(visit: Visit): Promise<Page | string> {
-  const { admin, query } = visit;
+  const { admin, store, query } = visit;
   const text = query.get("q")?.trim() ?? "";
   if (text === "") return notice(400, "What are you looking for?", "Type an id, or a text in a payload.");
-  const everywhere = query.get("everywhere") !== null;
-  const found: readonly Found[] = everywhere ? await admin.explain({ id: text }) : await admin.find(text);
+  const everywhere = query.get("everywhere") !== null || !(await hasMoreIds(store, mostIdsRead));
+  const named = everywhere ? await findNames(store, text, {}) : [];
+  // Last, because these know their entries in quarantine.
+  const found: readonly Found[] = [...named, ...(await admin.find(text))];
   const entry = /^\d{1,19}$/.test(text) ? await admin.show(text) : undefined;
   const all: readonly Found[] =
     entry === undefined ? found : [...found, { ...entry, id: undefined, entry: text }];
@@ -21,18 +25,25 @@ export async function search(visit: Visit): Promise<Page | string> {
     const to = isNamed ? messagePath(visit, one) : link(visit, `entry/${one.entry}`);
     const name = html`<a href="${to}">${isNamed ? short(one.id, 100) : `Entry ${one.entry}`}</a>`;
     const state = one.entry === undefined ? "" : "In quarantine";
-    return { to, cells: [name, one.consumer ?? `→ ${one.destination}`, one.producer ?? "–", state] };
+    const queue = one.consumer ?? `→ ${one.destination}`;
+    return { to, cells: [name, queue, short(one.tenant || "–", 60), one.producer ?? "–", state] };
   });
   // Two payloads of one message are at one address.
   const rows = [...new Map(places.map((place) => [place.to, place])).values()];
-  if (rows.length === 1) return rows[0]!.to;
+  // Tenants often use the same ids, and the quick search finds only their newest stored messages.
+  const mayBeShared = !everywhere && found.some(({ tenant }) => tenant);
+  if (rows.length === 1 && !mayBeShared) return rows[0]!.to;
   const nothing = everywhere
-    ? empty("No table has this id.", "It may have been deleted, or never arrived.")
+    ? empty(
+        "No table has this id, and no recent payload has this text.",
+        "It may have been deleted, or never arrived.",
+      )
     : empty("It is not among the newest messages.");
   return {
     title: text,
-    body: html`<div class="title"><p class="dim">Search</p><h1>${rows.length === 0 ? "Nothing found for" : `${rows.length} results for`} ${short(text, 100)}</h1></div>
-${rows.length === 0 ? nothing : table({ kind: "list", heading: bar("Messages and effects"), columns: { Message: "", For: "", Producer: "", State: "" }, rows })}
-${!everywhere && html`<p>This searched the producers of the last hours, and the last 5,000 stored messages. <a href="${link(visit, "search", { q: text, everywhere: "yes" })}">Search all tables for this id</a>, which can take some seconds.</p>`}`,
+    body: html`<div class="title"><p class="dim">Search</p><h1>${rows.length === 0 ? "Nothing found for" : `${counted(rows.length, "result")} for`} ${short(text, 100)}</h1></div>
+${rows.length === 0 ? nothing : table({ kind: "list", heading: bar("Messages and effects"), columns: { Message: "", For: "", Tenant: "", Producer: "", State: "" }, rows })}
+${rows.length >= mostFound && html`<p>There may be more. To see those of one tenant, run <code>inbox explain</code> with <code>--tenant</code>.</p>`}
+${!everywhere && html`<p>This searched the producers of the last hours, and the last 5,000 stored messages. ${mayBeShared && "Other tenants may have this id too. "}<a href="${link(visit, "search", { q: text, everywhere: "yes" })}">Search all tables for this id</a>, which can take some seconds.</p>`}`,
   };
 }

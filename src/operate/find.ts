@@ -40,7 +40,12 @@ export async function find(store: Store, redaction: Redaction, text: string): Pr
   const found: Found[] = known.map((digest) => byDigest.get(digest)!);
   for (const { payloadHex, named, ...place } of await searchStored(store, text)) {
     const at = found.findIndex(
-      (one) => one.id === place.id && queueOf(one) === queueOf(place) && one.producer === place.producer,
+      (one) =>
+        one.id !== undefined &&
+        one.id === place.id &&
+        queueOf(one) === queueOf(place) &&
+        one.tenant === place.tenant &&
+        one.producer === place.producer,
     );
     if (at >= 0) found[at] = place;
     else if (named || shows(redaction, payloadHex, text)) found.push(place);

@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import { printable } from "../../message/show-value.ts";
+import { mostFound } from "../../store/explain/find-traces.ts";
 import { storeCommand, withStore, type StoreOptions } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { explanationLines } from "../explanation-lines.ts";
@@ -42,6 +43,8 @@ export const explainCommand = (io: Io): Command =>
             io.print(JSON.stringify({ ...one, ...(one.consumer && (await oldFields(store, one))) }));
         else if (known.length > 0)
           io.print(known.map((one) => explanationLines(one, options.schema).join("\n")).join("\n\n"));
+        if (all.length >= mostFound)
+          io.say("There may be more with this id. Add --tenant, --producer, --consumer or --destination.");
         if (known.length === 0) {
           io.say(`inbox: There is no trace of ${printable(id)}.`);
           if (producer !== undefined && tenant === undefined) io.say("If it has a tenant, add --tenant.");

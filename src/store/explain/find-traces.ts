@@ -113,6 +113,9 @@ export interface IdentityFilter extends QueueFilter {
 /** A message or an effect by its name. */
 export interface TraceName extends Identity, QueueFilter {}
 
+/** A search for an id finds no more than so many. */
+export const mostFound = 50;
+
 /** A scan of four tables: an id alone is not a key. */
 const findSql = `
 select ${queueColumns("i.queue")}, i.tenant, i.producer, i.message_id as id
@@ -131,7 +134,7 @@ select ${queueColumns("i.queue")}, i.tenant, i.producer, i.message_id as id
    and ($3::text is null or i.tenant = $3::text)
    and ($4::text is null or i.producer = $4::text)
  order by 1, 2, 3, 4
- limit 50`;
+ limit ${mostFound}`;
 
 /** Records that a log's offset tells apart have no row. By a scan: there is a row for each log of each consumer. */
 const findRecordsSql = `

@@ -8,6 +8,9 @@ export interface AppliedMessage extends Identity {
   readonly handlerVersion: string;
 }
 
+/** No index orders ids by time or by their text. The console reads so many without asking. */
+export const mostIdsRead = 200_000;
+
 /** A scan of the ledger, because every claim would have to write another index. */
 const lastSql = `
 select m.tenant, m.producer, m.message_id as id, m.processed_at as "processedAt", m.handler_version as "handlerVersion"

@@ -2,7 +2,7 @@ import { query, queryByIndex, type StoreCore } from "../connection.ts";
 import { textArray } from "../array.ts";
 import { queueColumns } from "../queue/queue-name.ts";
 import { comparable } from "../safe-text.ts";
-import type { TraceName } from "./find-traces.ts";
+import { mostFound, type TraceName } from "./find-traces.ts";
 
 /** By the first column of its primary key. */
 const producersSql = `
@@ -53,7 +53,7 @@ select ${queueColumns("w.queue")}, w.tenant, w.producer, w.message_id as id, q.i
  where w.message_id = $1::text or w.message_key = $1::text
     or position(convert_to($1::text, 'utf8') in w.searched) > 0
  order by w.position desc
- limit 50`;
+ limit ${mostFound}`;
 
 /** The newest of the last 5,000 stored messages and effects whose id or key is this text, or whose payload holds it. */
 export const searchStored = (store: StoreCore, text: string): Promise<readonly StoredPlace[]> =>
