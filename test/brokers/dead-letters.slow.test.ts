@@ -5,7 +5,7 @@ import test, { type TestContext } from "node:test";
 import { GetQueueAttributesCommand, ReceiveMessageCommand } from "@aws-sdk/client-sqs";
 import { nanos } from "@nats-io/transport-node";
 import ts from "typescript";
-import { createInbox, postgres, sql } from "../../src/index.ts";
+import { createAdmin, createInbox, postgres, quarantine, sql } from "../../src/index.ts";
 import {
   confluentDirectory,
   confluentFor,
@@ -137,6 +137,28 @@ test("docs/dead-letters.md: what a NATS consumer has given up is applied unless 
   const loop = "for await (const advisory";
   const env = { NATS_URL: facts.url, STREAM: at.stream };
   await runExample(t, database, "nats", nats.replace(loop, giveUp + loop), env);
+  await assertBothOnce(database);
+});
+
+test("docs/dead-letters.md: the NATS program applies a dead letter that is retried from quarantine", async (t) => {
+  const facts = await service(t, "nats");
+  if (facts === undefined) return;
+  const database = await databaseWithE1(t);
+  const store = postgres(database.pool, { schema: database.schema });
+  const e2 = { producer: "payments", id: "e2", payload: payment("e2") };
+  const [, source] = /source: "(.*?)"/.exec(nats)!;
+  await createInbox({ store, consumer: "accounting" }).process(e2, () => quarantine("not yet"), { source });
+  const admin = createAdmin({ store });
+  await admin.decide("retry", (await admin.listQuarantine())[0]!.id, { by: "ann", why: "mended" });
+  const at = await streamAt(t, facts, { durable_name: "accounting" });
+  const untilApplied = `
+    while ((await pool.query("select from account where balance = 10")).rowCount === 0)
+      await new Promise((resolve) => setTimeout(resolve, 20));
+    process.kill(process.pid, "SIGTERM");
+    `;
+  const loop = "for await (const advisory";
+  const env = { NATS_URL: facts.url, STREAM: at.stream };
+  await runExample(t, database, "nats-worker", nats.replace(loop, untilApplied + loop), env);
   await assertBothOnce(database);
 });
 
