@@ -27,11 +27,16 @@ const stripe = httpReceiver({
 
 const app = new Hono();
 const server = createServer(toNodeListener(async (request) => app.fetch(request)));
+server.keepAliveTimeout = 620_000; // longer than a load balancer keeps an idle connection
 
 // It also applies webhooks that an operator retries from quarantine. SIGTERM stops it in good order.
 const service = await startService({
   receivers: { "/webhooks/stripe": stripe },
-  close: () => new Promise((closed) => server.close(closed)).then(() => pool.end()),
+  drainMs: 2_000,
+  close() {
+    server.keepAliveTimeout = 1;
+    return new Promise((closed) => server.close(closed)).then(() => pool.end());
+  },
 });
 app.post("/webhooks/stripe", (c) => service.fetch(c.req.raw));
 app.get("/health", (c) => service.fetch(c.req.raw));
