@@ -97,7 +97,10 @@ const queueCells = (row: QueueLine, now: ConsumerState | undefined) => ({
 });
 
 function stateOf({ workers = 0, paused = 0, pausedForMs, calledEveryMs, rateLimited }: QueueLine): string {
-  if (workers === 0) return calledEveryMs === undefined ? "stopped" : `called every ${age(calledEveryMs)}`;
+  if (workers === 0) {
+    const state = calledEveryMs === undefined ? "stopped" : `called every ${age(calledEveryMs)}`;
+    return pausedForMs === undefined ? state : `${state}, paused, ${age(pausedForMs)} left`;
+  }
   if (paused === 0)
     return `${workers === 1 ? "running" : `${workers} running`}${rateLimited ? ", rate limited" : ""}`;
   return `paused${paused < workers ? ` by ${paused} of ${workers}` : ""}, ${age(pausedForMs)} left`;

@@ -83,7 +83,9 @@ function notes(visit: Visit, findings: readonly Finding[]): Html | false {
 
 function destinationRow(visit: Visit, row: QueueStatus): Row {
   const { destination, lastSentMs } = row;
-  const canTry = visit.me.may === "decide" && row.workers > 0 && (row.paused > 0 || row.error !== undefined);
+  const canTry =
+    visit.me.may === "decide" &&
+    (row.pausedForMs !== undefined || (row.workers > 0 && row.error !== undefined));
   return {
     live: `destination ${destination}`,
     cells: [
@@ -101,7 +103,9 @@ function destinationRow(visit: Visit, row: QueueStatus): Row {
 
 function destinationState(row: QueueStatus): Html {
   if (row.workers === 0 && row.calledEveryMs !== undefined)
-    return is("good", `Called every ${duration(row.calledEveryMs)}`);
+    return row.pausedForMs === undefined
+      ? is("good", `Called every ${duration(row.calledEveryMs)}`)
+      : is("wait", `Paused for ${duration(row.pausedForMs)}`);
   if (row.workers === 0) return waitingIn(row) > 0 ? is("bad", "No relay is running") : is("", "Idle");
   if (row.paused > 0) return is("wait", `Paused for ${duration(row.pausedForMs)}`);
   return row.rateLimited === undefined ? is("good", "Sending") : is("wait", "At its rate limit");

@@ -6,7 +6,7 @@ import { short } from "./show.ts";
 import { link, type Visit } from "./visit.ts";
 
 const whatHappens =
-  "Within a few seconds, the relays end their pause and send again, even if the destination asked them to wait. If it still fails, they pause again. Effects with a delay keep waiting.";
+  "Within a few seconds, the relays end their pause and send again, even if the destination asked them to wait. Scheduled calls do so at their next call. If it still fails, they pause again. Effects with a delay keep waiting.";
 
 const noRelay = (destination: string): Page =>
   notice(
@@ -20,7 +20,8 @@ export function tryPage(visit: Visit): Page {
   const { query, queues, me } = visit;
   const destination = query.get("destination") ?? "";
   const queue = queues.find((row) => row.destination === destination);
-  if (queue === undefined || queue.workers === 0) return noRelay(destination);
+  if (queue === undefined || (queue.workers === 0 && queue.pausedForMs === undefined))
+    return noRelay(destination);
   const form = html`<form class="panel alone" method="post" action="${link(visit, "try", { destination })}">
 <label>Reason, recorded with your name (${me.name}) <input name="why" required maxlength="4096" autocomplete="off"></label>
 <div class="row"><button class="main">Try now</button></div></form>`;

@@ -39,7 +39,9 @@ export function createContext(
   const pace = new Pace(settings, limits.slowStart);
   const tally = new OutcomeTally({ store, consumer, everyMs: limits.tallyEveryMs, log });
   const ids = watchIds({ consumer, tally, log });
+  const breakers = new HandlerBreakers(settings.retry.maxOutageMs, { store, queue: consumer, log });
   const upkeep = new Upkeep({
+    breakers: breakers.memory,
     ids,
     store,
     consumer,
@@ -57,7 +59,7 @@ export function createContext(
     settings,
     source: noSource,
     pause: new Pause(store, consumer, log),
-    breakers: new HandlerBreakers(settings.retry.maxOutageMs),
+    breakers,
     payloadSchema: options.payloadSchema,
     identify: createIdentify(
       consumer,

@@ -1,5 +1,6 @@
 import { delayAfter, type Delays } from "../util/back-off.ts";
 import { setTimeout as sleep } from "node:timers/promises";
+import { showValue } from "../message/show-value.ts";
 import { publish } from "../observe/events.ts";
 import { SlotLeases } from "../queue/slot-leases.ts";
 import { Wake } from "../util/wake.ts";
@@ -10,6 +11,7 @@ import { chooseKeys } from "./choose-keys.ts";
 import type { DestinationHealth } from "./destination-health.ts";
 import { sharedCalls, type DestinationSettings } from "./destination-settings.ts";
 import { EffectsInHand } from "./effects-in-hand.ts";
+import { PauseMemory } from "./pause-memory.ts";
 import { firstPauseMs, Pause } from "./pause.ts";
 import { keepProbe, probeCandidates } from "./probe.ts";
 import { RateLimiter } from "./rate-limiter.ts";
@@ -33,6 +35,7 @@ export class DestinationWorker {
   readonly #slots: SlotLeases;
   readonly #pause: Pause;
   readonly #recipients: Recipients;
+  readonly #memory: PauseMemory;
   readonly #record: TrackRecord;
   readonly #settler: Settler;
   readonly #hand: EffectsInHand;
@@ -55,8 +58,16 @@ export class DestinationWorker {
     this.#settings = settings;
     this.#context = context;
     const { pauseAfter } = tuned(settings.destination, limits);
-    this.#pause = new Pause(pauseAfter, longestPauseMs, context.asked?.get(name));
+    const asked = context.asked?.get(name) ?? { until: 0 };
+    this.#pause = new Pause(pauseAfter, longestPauseMs, asked);
     this.#recipients = new Recipients(settings, pauseAfter);
+    this.#memory = new PauseMemory({
+      context,
+      destination: name,
+      pause: this.#pause,
+      asked,
+      recipients: this.#recipients,
+    });
     this.#record = new TrackRecord(name, log, store.schema);
     this.#slots = new SlotLeases({
       store,
@@ -71,12 +82,16 @@ export class DestinationWorker {
       context,
       destination: name,
       slots: this.#slots,
-      onSettled: (count) => this.#hand.settled(count),
+      onSettled: (count) => {
+        this.#hand.settled(count);
+        this.#recipients.settled(this.#hand.size === 0);
+      },
     });
     this.#hand = new EffectsInHand({
       settings,
       slots: this.#slots,
       pause: this.#pause,
+      memory: this.#memory,
       record: this.#record,
       settler: this.#settler,
       onRoom: () => this.#room.wake(),
@@ -104,6 +119,16 @@ export class DestinationWorker {
     return this.#idle;
   }
 
+  /** Whether a pause keeps it from sending anything now, even an effect that has not failed yet. */
+  get isWaitingOutPause(): boolean {
+    return this.#pause.waitMs(performance.now(), true) > 0;
+  }
+
+  /** Whether effects wait only a moment, for the rate limit or for a busy recipient. */
+  get hasTurnSoon(): boolean {
+    return this.#limiter?.hasTurnSoon === true || this.#recipients.hasTurnSoon;
+  }
+
   /** Its rate limit, if it has one. */
   get limiter(): RateLimiter | undefined {
     return this.#limiter;
@@ -129,6 +154,7 @@ export class DestinationWorker {
     this.skipPauses();
     for (const code of ["destination-failed", "destination-unclear"])
       await retryNow(this.#context.store, { destination: this.name, code });
+    await this.#memory.lift();
   }
 
   /** Takes nothing more, and waits for running calls. After `graceMs` it ends them. */
@@ -144,7 +170,7 @@ export class DestinationWorker {
     while (this.#sender.running > 0) await this.#room.wait(20);
     clearTimeout(abort);
     this.#slots.stop();
-    await this.#settler.flushed(graceMs);
+    await Promise.all([this.#settler.flushed(graceMs), this.#memory.close()]);
     await this.#settings.destination.close?.().catch(() => undefined);
   }
 
@@ -153,7 +179,7 @@ export class DestinationWorker {
     const waitMs = Math.max(this.#pause.waitMs(performance.now(), false), isProbing ? firstPauseMs : 0);
     return {
       ...this.#record.health(),
-      state: this.#pause.isOn ? "paused" : this.#record.failing ? "failing" : "open",
+      state: this.#pause.isOn || waitMs > 0 ? "paused" : this.#record.failing ? "failing" : "open",
       inHand: this.#hand.size,
       pausedForMs: waitMs > 0 ? waitMs : undefined,
       pausedRecipients: this.#recipients.paused(),
@@ -164,6 +190,8 @@ export class DestinationWorker {
   async #run(): Promise<void> {
     await this.#open();
     while (!this.#stopping) {
+      await this.#recall();
+      if (this.#stopping) return;
       const pausedMs = Math.max(this.#pause.waitMs(performance.now(), true), this.#limiter?.waitMs() ?? 0);
       const most = this.#limiter?.mostToTake ?? Infinity;
       const room = this.#pause.isOn ? this.#roomForProbe() : Math.min(this.#hand.room(), most);
@@ -171,6 +199,17 @@ export class DestinationWorker {
       else if (room === 0) await this.#room.wait(firstPauseMs);
       else if (!(await this.#take(room))) await this.#waitForWork();
     }
+  }
+
+  /** Reads what other processes have learned about the destination. */
+  async #recall(): Promise<void> {
+    const wasWaiting = this.isWaitingOutPause || this.#hand.size > 0;
+    await this.#memory.refresh();
+    if (wasWaiting || !this.isWaitingOutPause) return;
+    const name = showValue(this.name);
+    const seconds = (this.#pause.waitMs(performance.now(), true) / 1_000).toFixed(1);
+    const text = `${name} is paused for ${seconds} s, because of its answers to another relay or an earlier call.`;
+    this.#context.log.repeated("warn", `${name} still paused`, text);
   }
 
   #roomForProbe(): number {

@@ -5,7 +5,8 @@ import type { TakenMessage } from "../store/queue/take.ts";
 import { isAgain, kindOf, type Answer } from "./answer.ts";
 import type { DestinationSettings } from "./destination-settings.ts";
 import { orderOf } from "./effect.ts";
-import { isFresh, type Pause } from "./pause.ts";
+import type { PauseMemory } from "./pause-memory.ts";
+import { isFresh, type Consequence, type Pause } from "./pause.ts";
 import { withShortPause, type Recipient } from "./recipients.ts";
 import type { Settler } from "./settler.ts";
 import type { TrackRecord } from "./track-record.ts";
@@ -16,6 +17,7 @@ export interface EffectsInHandParts {
   readonly settings: DestinationSettings;
   readonly slots: SlotLeases;
   readonly pause: Pause;
+  readonly memory: PauseMemory;
   readonly record: TrackRecord;
   readonly settler: Settler;
   /** Called when there is room for more. */
@@ -72,7 +74,7 @@ export class EffectsInHand {
   }
 
   answered(taken: TakenMessage, { answer: given, startedAt, now, recipient }: Answered): void {
-    const { settings, record } = this.#parts;
+    const { settings, record, memory } = this.#parts;
     const tookMs = now - startedAt;
     this.#callMs = this.#callMs === undefined ? tookMs : this.#callMs + (tookMs - this.#callMs) / 32;
     recipient?.ended(tookMs, !isAgain(given));
@@ -84,15 +86,21 @@ export class EffectsInHand {
       answer: kindOf(answer),
     });
     publish("relay-answered", { destination: settings.name, id: taken.id, answer: kindOf(answer) });
+    // The memory keeps it for a while, so it has no payload.
+    const tried = { digest: taken.digest, attempts: taken.attempts, deferrals: taken.deferrals };
     if (isAgain(answer)) {
-      const { counts, pausedForMs } = pause.failed(taken, answer, { startedAt, now });
+      const fail = (): Consequence => pause.failed(tried, answer, { startedAt, now });
+      const { counts, pausedForMs } = fail();
+      memory.failed(recipient, answer.pauseMs !== undefined, fail);
       this.conclude(taken, verdictOf(taken, { answer, tookMs, counts }, settings));
       if (pausedForMs !== undefined) record.paused(pausedForMs, answer.error, recipient?.name);
       return;
     }
     this.conclude(taken, verdictOf(taken, { answer, tookMs, counts: true }, settings));
     // A destination that refuses an effect is there.
-    if (pause.answered(taken, now)) record.back(recipient?.name);
+    const succeed = (): boolean => pause.answered(tried, now);
+    if (succeed()) record.back(recipient?.name);
+    memory.answered(recipient, succeed);
   }
 
   /** Writes what became of an effect. Unless it is settled, later effects with its key wait. */

@@ -15,13 +15,13 @@ export class LastLooks {
 
   /** Whether the worker has nothing in hand, and its destination is paused, or at its rate limit for a long time. */
   get isHeldUp(): boolean {
-    const { inHand, pausedForMs } = this.worker.health();
-    return inHand === 0 && (pausedForMs !== undefined || (this.worker.limiter?.closedForMs ?? 0) > 0);
+    const { inHand } = this.worker.health();
+    return inHand === 0 && (this.worker.isWaitingOutPause || (this.worker.limiter?.closedForMs ?? 0) > 0);
   }
 
   /** Whether the worker has nothing in hand, and waits to be woken. */
   get isQuiet(): boolean {
-    return this.worker.idle && this.worker.health().inHand === 0 && this.worker.limiter?.hasTurnSoon !== true;
+    return this.worker.idle && this.worker.health().inHand === 0 && !this.worker.hasTurnSoon;
   }
 
   /** Call it while the worker is quiet although effects are due. Wakes it, and returns true once that has long been in vain. */

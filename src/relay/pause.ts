@@ -1,4 +1,5 @@
-import { Breaker } from "../queue/breaker.ts";
+import type { Learner, Lesson } from "../queue/breaker-memory.ts";
+import { Breaker, type BreakerState, type Recalled } from "../queue/breaker.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
 import { delayAfter, type Delays } from "../util/back-off.ts";
 import type { Again } from "./answer.ts";
@@ -8,8 +9,11 @@ export const firstPauseMs = 1_000;
 /** How long new effects wait at most between two rounds of probes, while the effects themselves may be at fault. */
 const longestBetweenRoundsMs = 3_000;
 
+/** What a pause needs to know about an effect. */
+export type Tried = Pick<TakenMessage, "digest" | "attempts" | "deferrals">;
+
 /** Whether an effect has not failed yet. */
-export const isFresh = ({ attempts, deferrals }: TakenMessage): boolean => attempts + deferrals === 0;
+export const isFresh = ({ attempts, deferrals }: Tried): boolean => attempts + deferrals === 0;
 
 /** What follows from a failed call. */
 export interface Consequence {
@@ -24,6 +28,15 @@ export interface AskedPause {
   until: number;
 }
 
+/** What a pause passes on to the next process. Times count from when it was saved. */
+interface PauseLesson extends Lesson {
+  readonly breaker: BreakerState;
+  readonly beganAt?: number | undefined;
+  readonly until: { readonly fresh: number; readonly failed: number; readonly asked?: number | undefined };
+  readonly pauses: number;
+  readonly round: { readonly size: number; readonly failed: number };
+}
+
 /**
  * Pauses a destination or a recipient when its breaker opens or it asks for a pause. After the pause one effect is sent as a
  * probe. Its answer ends the pause or begins a longer one. Times come from `performance.now()`.
@@ -31,13 +44,15 @@ export interface AskedPause {
  * Failures that are the effects' own fault may be an outage, or a run of bad effects with good ones behind it. So each round of
  * probes tries twice as many new effects as the last: a short outage meets few effects, and 300 bad ones are passed in 8 rounds.
  */
-export class Pause {
+export class Pause implements Learner {
   readonly #breaker = new Breaker(Infinity);
   readonly #pauseAfter: number;
   readonly #delays: Delays;
   /** `undefined` while there is no pause. */
   #beganAt: number | undefined;
   readonly #asked: AskedPause;
+  /** If so, whoever shares `#asked` also saves it. */
+  readonly #sharesAsked: boolean;
   /** Until when nothing is sent: at all, and of what has failed before. */
   #until = { fresh: 0, failed: 0 };
   #pauses = 0;
@@ -45,8 +60,9 @@ export class Pause {
   #round = { size: 1, failed: 0 };
 
   /** `pauseAfter`: how many different effects in a row must fail. */
-  constructor(pauseAfter: number, longestPauseMs: number, asked: AskedPause = { until: 0 }) {
-    this.#asked = asked;
+  constructor(pauseAfter: number, longestPauseMs: number, asked?: AskedPause) {
+    this.#asked = asked ?? { until: 0 };
+    this.#sharesAsked = asked !== undefined;
     this.#pauseAfter = pauseAfter;
     this.#delays = { delayMs: firstPauseMs, factor: 2, maxDelayMs: longestPauseMs, jitter: 0.4 };
   }
@@ -73,7 +89,7 @@ export class Pause {
   }
 
   /** The destination accepted or refused an effect. Returns true if that ends a pause. */
-  answered({ digest }: TakenMessage, now: number): boolean {
+  answered({ digest }: Tried, now: number): boolean {
     this.#breaker.succeeded(digest);
     // Such a call began before the destination asked for the pause.
     if (!this.isOn || now < this.#asked.until) return false;
@@ -85,11 +101,7 @@ export class Pause {
   }
 
   /** A call that began at `startedAt` has failed. */
-  failed(
-    taken: TakenMessage,
-    answer: Again,
-    { startedAt, now }: { startedAt: number; now: number },
-  ): Consequence {
+  failed(taken: Tried, answer: Again, { startedAt, now }: { startedAt: number; now: number }): Consequence {
     const { isNew, followsSuccess } = this.#breaker.failed({
       digest: taken.digest,
       inARow: this.#pauseAfter,
@@ -107,7 +119,36 @@ export class Pause {
     return { counts, pausedForMs: this.#freshFailed(now, answer) };
   }
 
+  pausedForMs(now: number): number {
+    return this.waitMs(now, false);
+  }
+
+  lesson(now: number): PauseLesson {
+    const { fresh, failed } = this.#until;
+    const asked = this.#sharesAsked ? undefined : this.#asked.until - now;
+    return {
+      breaker: this.#breaker.state(now),
+      beganAt: this.#beganAt === undefined ? undefined : this.#beganAt - now,
+      until: { fresh: fresh - now, failed: failed - now, asked },
+      pauses: this.#pauses,
+      round: this.#round,
+    };
+  }
+
+  learn({ breaker, beganAt, until, pauses, round }: PauseLesson, recalled: Recalled): void {
+    const { savedAt, replaces, isPaused } = recalled;
+    const end = (time: number | undefined): number => (isPaused && time !== undefined ? savedAt + time : 0);
+    this.#breaker.learn(breaker, recalled);
+    this.#asked.until = Math.max(this.#asked.until, end(until.asked));
+    if (!replaces) return;
+    this.#beganAt = beganAt === undefined ? undefined : savedAt + beganAt;
+    this.#until = { fresh: end(until.fresh), failed: end(until.failed) };
+    this.#pauses = pauses;
+    this.#round = { ...round };
+  }
+
   #ask(now: number, pauseMs: number): number | undefined {
+    this.#beganAt ??= now;
     if (this.#asked.until >= now + pauseMs) return undefined;
     this.#beganAt = now;
     this.#asked.until = now + pauseMs;

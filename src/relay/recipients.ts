@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import type { TakenMessage } from "../store/queue/take.ts";
 import { isAgain, type Answer } from "./answer.ts";
 import type { DestinationSettings } from "./destination-settings.ts";
@@ -15,6 +16,11 @@ interface Trials {
 const longestPauseMs = 300_000;
 const mostKnown = 10_000;
 const longestName = 300;
+/** A scheduled call waits so long for the turn of an effect. */
+const soonMs = 1_000;
+
+/** A recipient's name may be a URL with a secret, so the database gets only a hash. */
+const rowNameOf = (name: string): string => createHash("sha256").update(name).digest("hex").slice(0, 32);
 
 /** A recipient may ask for a pause, but not for a whole day. */
 export const withShortPause = (answer: Answer): Answer =>
@@ -59,6 +65,8 @@ class TrialLimit {
 /** One of the recipients of a destination. */
 export class Recipient {
   readonly name: string;
+  /** Its pause is saved under this name. */
+  readonly rowName: string;
   readonly pause: Pause;
   readonly #trials: TrialLimit;
   /** How many calls it may have at a time. */
@@ -72,6 +80,7 @@ export class Recipient {
 
   constructor(name: string, pause: Pause, trials: TrialLimit, share: number) {
     this.name = name;
+    this.rowName = rowNameOf(name);
     this.pause = pause;
     this.#trials = trials;
     this.#share = share;
@@ -132,6 +141,10 @@ export class Recipients {
   readonly #trials: TrialLimit;
   /** In the order of their last effects. */
   readonly #known = new Map<string, Recipient>();
+  /** By `rowName`. Some are known only from other processes. */
+  readonly #pauses = new Map<string, Pause>();
+  /** The longest short wait that may not be stored yet, and when the last stored one ends. */
+  readonly #turn = { waitMs: 0, at: 0 };
 
   constructor({ destination, concurrency }: DestinationSettings, pauseAfter: number) {
     this.#destination = destination;
@@ -151,6 +164,28 @@ export class Recipients {
     return one;
   }
 
+  /** The pause that is saved under this name. `undefined` if there is no room for another. */
+  pauseOf(rowName: string): Pause | undefined {
+    return this.#pauses.get(rowName) ?? (this.#pauses.size < mostKnown ? this.#newPause(rowName) : undefined);
+  }
+
+  /** Whether an effect was put off for a moment only, because its recipient was busy. */
+  get hasTurnSoon(): boolean {
+    return performance.now() < this.#turn.at;
+  }
+
+  /** An effect must wait so long for its recipient. */
+  putOff({ pause }: Recipient, waitMs: number): void {
+    if (waitMs <= soonMs && pause.waitMs(performance.now(), false) === 0)
+      this.#turn.waitMs = Math.max(this.#turn.waitMs, waitMs);
+  }
+
+  /** Verdicts are committed, and their waits begin. `areAll`: no other verdict is left. */
+  settled(areAll: boolean): void {
+    this.#turn.at = Math.max(this.#turn.at, performance.now() + this.#turn.waitMs);
+    if (areAll) this.#turn.waitMs = 0;
+  }
+
   /** How many are paused. */
   paused(): number {
     return [...this.#known.values()].filter(({ pause }) => pause.isOn).length;
@@ -159,10 +194,19 @@ export class Recipients {
   /** Lets each paused one have its probe at once. */
   skipPauses(): void {
     for (const one of this.#known.values()) one.skipPause();
+    for (const pause of this.#pauses.values()) pause.skip();
   }
 
   #create(name: string): Recipient {
-    return new Recipient(name, new Pause(this.#pauseAfter, longestPauseMs), this.#trials, this.#share);
+    const rowName = rowNameOf(name);
+    const pause = this.#pauses.get(rowName) ?? this.#newPause(rowName);
+    return new Recipient(name, pause, this.#trials, this.#share);
+  }
+
+  #newPause(rowName: string): Pause {
+    const pause = new Pause(this.#pauseAfter, longestPauseMs);
+    this.#pauses.set(rowName, pause);
+    return pause;
   }
 
   #nameOf(effect: Effect): string {
@@ -175,7 +219,10 @@ export class Recipients {
   }
 
   #forgetOne(): void {
-    for (const { name, running } of this.#known.values())
-      if (running === 0) return void this.#known.delete(name);
+    for (const { name, rowName, running } of this.#known.values()) {
+      if (running > 0) continue;
+      this.#pauses.delete(rowName);
+      return void this.#known.delete(name);
+    }
   }
 }

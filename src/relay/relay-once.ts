@@ -20,7 +20,7 @@ import { readingOf, type Reading } from "./destination-settings.ts";
 import type { Destination } from "./destination.ts";
 import { LastLooks } from "./last-looks.ts";
 import type { RelayLimits } from "./limits.ts";
-import { firstPauseMs } from "./pause.ts";
+import { firstPauseMs, type AskedPause } from "./pause.ts";
 import { pollForWork } from "./poll.ts";
 import { relayParts, type RelayParts } from "./relay-parts.ts";
 import { shareDestination, type SharedDestination } from "./share-destination.ts";
@@ -42,6 +42,8 @@ interface Sending {
   readonly destinations: Readonly<Record<string, Destination>>;
   /** Why a destination could not be opened. */
   readonly unopened: Map<string, string>;
+  /** A pause that a destination asks for holds at once for all schemas. */
+  readonly asked: ReadonlyMap<string, AskedPause>;
   /** One for each schema that had effects. */
   readonly relays: RelayParts[];
 }
@@ -54,8 +56,6 @@ const schemasAtOnce = 4;
  */
 export class RelayOnce {
   readonly #parts: RelayOnceParts;
-  /** A pause that a destination has asked for also holds for the next call of this process. */
-  readonly #asked: ReadonlyMap<string, { until: number }>;
   readonly #reading: Reading;
   #shared: readonly SharedDestination[] = [];
   #calls = 0;
@@ -65,7 +65,6 @@ export class RelayOnce {
   constructor(parts: RelayOnceParts) {
     this.#parts = parts;
     this.#reading = readingOf(parts.options);
-    this.#asked = new Map(Object.keys(parts.options.destinations).map((name) => [name, { until: 0 }]));
   }
 
   /** How each destination did in the last call, if that call had effects. */
@@ -88,7 +87,8 @@ export class RelayOnce {
         shareDestination(name, given, this.#reading),
       );
     const destinations: Record<string, Destination> = {};
-    const sending: Sending = { call, stopping, destinations, unopened: new Map(), relays: [] };
+    const asked = new Map(this.#shared.map(({ name }) => [name, { until: 0 }]));
+    const sending: Sending = { call, stopping, destinations, asked, unopened: new Map(), relays: [] };
     for (const { name, destination } of this.#shared)
       destinations[name] = Object.assign(timed(destination, call.effects), {
         open: () => this.#open(destination, (text) => sending.unopened.set(name, text)),
@@ -122,7 +122,7 @@ export class RelayOnce {
 
   async #serve(sending: Sending, store: Store): Promise<void> {
     const { limits, options, loggerOf } = this.#parts;
-    const { call, stopping, destinations, unopened } = sending;
+    const { call, stopping, destinations, unopened, asked } = sending;
     const queues = Object.keys(destinations).map(destinationQueue);
     const logger = loggerOf?.(store.schema) ?? options.logger;
     const log = createLog(logger);
@@ -134,7 +134,7 @@ export class RelayOnce {
     let healths: ReturnType<RelayParts["health"]> = {};
     let workers: RelayParts["workers"] = [];
     if (backlogs.some(({ dueInMs }) => dueInMs === 0)) {
-      const relay = relayParts(limits, { ...options, logger, destinations }, { store, asked: this.#asked });
+      const relay = relayParts(limits, { ...options, logger, destinations }, { store, asked });
       sending.relays.push(relay);
       await sendDue(sending, relay);
       backlogs = await readBacklogs(store, queues);

@@ -135,7 +135,8 @@ export class Sender {
     const effect = effectOf(settings.name, taken);
     const recipient = recipients.of(effect);
     const waitMs = recipient?.begin(performance.now(), taken) ?? 0;
-    if (waitMs > 0) {
+    if (recipient !== undefined && waitMs > 0) {
+      recipients.putOff(recipient, waitMs);
       hand.conclude(taken, postponed(taken, waitMs));
       return false;
     }

@@ -1,10 +1,19 @@
 import { causes, codeOf } from "../../errors.ts";
-import { Breaker } from "../../queue/breaker.ts";
+import {
+  BreakerMemory,
+  type BreakerMemoryParts,
+  type Learner,
+  type Lesson,
+} from "../../queue/breaker-memory.ts";
+import { Breaker, shortDigest, toSave, type BreakerState, type Recalled } from "../../queue/breaker.ts";
 
 /** So many different messages must fail in a row: usually, if none was applied before, and if SQL does not fit the tables. */
 const inARow = { usual: 10, fromStart: 5, schema: 3 };
 const mostRemembered = 10_000;
 const provenMs = 10_000;
+/** A few misfits are evidence for the next scheduled call, if it comes within this time. */
+const fewMisfitsMs = 300_000;
+const memoryTimes = { trustsItselfMs: 60_000, freshMs: 5_000 };
 
 /** A failure that would use up an attempt. */
 export interface SeenFailure {
@@ -14,15 +23,26 @@ export interface SeenFailure {
   readonly wasSpared: boolean;
 }
 
+/** What a handler's breaker passes on to the next process. Times count from when it was saved. */
+interface HandlerLesson extends Lesson {
+  readonly breaker: BreakerState;
+  readonly misfits?:
+    { readonly digests: readonly string[]; readonly first: number; readonly last: number } | undefined;
+}
+
 /** The breaker of a handler. It also notices SQL that does not fit the tables, even if other messages are applied. */
-export class HandlerBreaker {
+export class HandlerBreaker implements Learner {
   readonly #longestMs: number;
   readonly #now: () => number;
   readonly #breaker: Breaker;
   /** Messages whose SQL did not fit the tables. A bad migration may break only one type of them. */
-  readonly #misfits = new Set<string>();
+  #misfits = new Set<string>();
   #misfitTimes = { first: 0, last: -Infinity };
+  /** Until when the misfits are evidence, unless there is another one. */
+  #misfitsEndAt = -Infinity;
+  /** When the handler was last known to work. */
   #appliedAt = -Infinity;
+  #hasApplied = false;
 
   /** `longestMs`: after so long, failures count although nothing is applied. */
   constructor(longestMs: number, now = (): number => performance.now()) {
@@ -48,14 +68,17 @@ export class HandlerBreaker {
   get #hasManyMisfits(): boolean {
     const { first, last } = this.#misfitTimes;
     return (
-      this.#misfits.size >= inARow.usual && this.#now() - last < provenMs && last - first < this.#longestMs
+      this.#misfits.size >= inARow.usual && this.#now() < this.#misfitsEndAt && last - first < this.#longestMs
     );
   }
 
   applied(digest: string): void {
     this.#appliedAt = this.#now();
+    this.#hasApplied = true;
     this.#breaker.succeeded(digest);
-    if (this.#misfits.size > 0 && this.#misfits.has(digest)) this.#misfits.clear();
+    if (this.#misfits.size === 0 || !this.#misfits.has(shortDigest(digest))) return;
+    this.#misfits.clear();
+    this.#misfitTimes.last = this.#appliedAt;
   }
 
   /** Returns true if this failure must not use up an attempt. */
@@ -63,17 +86,47 @@ export class HandlerBreaker {
     this.#breaker.failed({ digest: failure.digest, inARow: this.#limitFor(failure) });
     if (!isMisfit(failure.error)) return this.isOpen;
     const now = this.#now();
-    if (now - this.#misfitTimes.last >= provenMs) this.#misfits.clear();
+    if (now >= this.#misfitsEndAt) this.#misfits.clear();
     this.#misfitTimes = { first: this.#misfits.size === 0 ? now : this.#misfitTimes.first, last: now };
-    if (this.#misfits.size < mostRemembered) this.#misfits.add(failure.digest);
-    return this.isOpen || this.#hasManyMisfits;
+    this.#misfitsEndAt = now + provenMs;
+    if (this.#misfits.size < mostRemembered) this.#misfits.add(shortDigest(failure.digest));
+    return this.spares(failure.error);
+  }
+
+  /** Whether a failure with this error uses up no attempt now. */
+  spares(error: unknown): boolean {
+    return this.isOpen || (isMisfit(error) && this.#hasManyMisfits);
+  }
+
+  lesson(now: number): HandlerLesson {
+    const { first, last } = this.#misfitTimes;
+    const misfits = { digests: toSave(this.#misfits), first: first - now, last: last - now };
+    return { breaker: this.#breaker.state(now), misfits: last === -Infinity ? undefined : misfits };
+  }
+
+  /** A lasting process would have probed in the meantime. So the time between two processes ends no evidence. */
+  learn({ breaker, misfits }: HandlerLesson, recalled: Recalled): void {
+    const { savedAt, replaces } = recalled;
+    const now = this.#now();
+    this.#breaker.learn(breaker, recalled);
+    if (replaces) this.#appliedAt = breaker.followsSuccess ? now : -Infinity;
+    if (misfits === undefined) return;
+    const times = { first: savedAt + misfits.first, last: savedAt + misfits.last };
+    if (now - times.last > (misfits.digests.length < inARow.usual ? fewMisfitsMs : this.#longestMs)) return;
+    const own = replaces || now >= this.#misfitsEndAt ? undefined : this.#misfits;
+    // One of them was applied here since.
+    if (own?.size === 0 && times.last < this.#misfitTimes.last) return;
+    if (own !== undefined && own.size > 0) times.first = Math.min(times.first, this.#misfitTimes.first);
+    this.#misfits = new Set([...misfits.digests, ...(own ?? [])]);
+    this.#misfitTimes = { first: times.first, last: Math.max(times.last, this.#misfitTimes.last) };
+    this.#misfitsEndAt = now + provenMs;
   }
 
   #limitFor({ error, wasSpared }: SeenFailure): number {
     // Otherwise each restart during the fault would cost the first messages an attempt.
     if (wasSpared && !this.takesAll) return 1;
     if (isMisfit(error)) return inARow.schema;
-    return this.#appliedAt === -Infinity ? inARow.fromStart : inARow.usual;
+    return this.#hasApplied ? inARow.usual : inARow.fromStart;
   }
 }
 
@@ -84,15 +137,36 @@ const isMisfit = (error: unknown): boolean => [...causes(error)].some((link) => 
 export class HandlerBreakers {
   readonly #longestMs: number;
   readonly #bySource = new Map<string, HandlerBreaker>();
+  /** Keeps them for the next process. */
+  readonly memory: BreakerMemory;
+  #recovered = 0;
 
-  constructor(longestMs: number) {
+  constructor(longestMs: number, parts: Pick<BreakerMemoryParts, "store" | "queue" | "log">) {
     this.#longestMs = longestMs;
+    this.memory = new BreakerMemory({ ...parts, ...memoryTimes, learnerOf: (source) => this.of(source) });
   }
 
-  /** Returns true if this failure must not use up an attempt. Sources share their tables, so a quiet one believes a busy one about those. */
-  failed(source: string, failure: SeenFailure): boolean {
-    if (this.of(source).failed(failure)) return true;
-    return isMisfit(failure.error) && this.isAnyOpen;
+  /** How many messages were applied that had waited for the handler to work again. */
+  get recovered(): number {
+    return this.#recovered;
+  }
+
+  applied(source: string, digest: string, wasSpared: boolean): void {
+    const apply = (): void => this.of(source).applied(digest);
+    apply();
+    this.memory.note(source, "succeeded", apply);
+    if (wasSpared) this.#recovered++;
+  }
+
+  failed(source: string, failure: SeenFailure): void {
+    const fail = (): boolean => this.of(source).failed(failure);
+    fail();
+    this.memory.note(source, "failed", fail);
+  }
+
+  /** Whether a failure must not use up an attempt. Sources share their tables, so a quiet one believes a busy one about those. */
+  spares(source: string, error: unknown): boolean {
+    return this.of(source).spares(error) || (isMisfit(error) && this.isAnyOpen);
   }
 
   get isAnyOpen(): boolean {

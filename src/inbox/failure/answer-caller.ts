@@ -4,7 +4,7 @@ import { countFailure, noteUncounted } from "./count-failure.ts";
 import type { FailurePolicy } from "./failure-policy.ts";
 import { noteBusy } from "./note-busy.ts";
 import { quarantineItem } from "./quarantine-item.ts";
-import { spareIfAllFail } from "../breaker/spare.ts";
+import { spareIfAllFailAnywhere } from "../breaker/spare.ts";
 
 /** For `process` and the like: tells the caller when to deliver a failed message again, and keeps nothing. */
 export const answerCaller: FailurePolicy = {
@@ -17,7 +17,7 @@ export const answerCaller: FailurePolicy = {
     else void noted.then(() => settle(context, item, answer));
   },
   async failed(context, item, thrown) {
-    const failure = spareIfAllFail(context, item, thrown);
+    const failure = await spareIfAllFailAnywhere(context, item, thrown);
     const { retry } = context.settings;
     const { error } = failure;
     if (!failure.counts) {

@@ -5,6 +5,7 @@ import { stuckLookMs, StuckWatch } from "../../doctor/stuck-watch.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import type { IdWatch } from "../../observe/id-watch.ts";
 import type { Log } from "../../observe/log.ts";
+import type { BreakerMemory } from "../../queue/breaker-memory.ts";
 import type { ScheduledCall } from "../../queue/scheduled-call.ts";
 import type { StoreCore } from "../../store/connection.ts";
 import { recordFormerName } from "../../store/former-names.ts";
@@ -31,6 +32,7 @@ export interface UpkeepParts {
   readonly log: Log;
   readonly tally: OutcomeTally;
   readonly ids: IdWatch;
+  readonly breakers: BreakerMemory;
   /** Tells someone about problems. */
   readonly alarm: Alarm | undefined;
 }
@@ -88,6 +90,12 @@ export class Upkeep {
 
   /** The same for messages that have another source. */
   used(): Promise<void> | undefined {
+    const recorded = this.#recordUse();
+    const synced = this.#parts.breakers.sync();
+    return synced === undefined ? recorded : synced.then(() => recorded);
+  }
+
+  #recordUse(): Promise<void> | undefined {
     const { pace, lookEveryMs, tally, alarm } = this.#parts;
     const now = performance.now();
     // A process that only lives for a moment does not clean. If there is a run, its timers do it.
@@ -168,6 +176,7 @@ export class Upkeep {
   /** In place of `end`. Never rejects. */
   async save(): Promise<void> {
     await this.#parts.tally.write();
+    await this.#parts.breakers.flush();
     await this.#syncIds();
   }
 

@@ -48,7 +48,8 @@ export function announce(context: LaneContext, item: Item | undefined, announced
   if (listened("outcome")) publish("outcome", { consumer, message, outcome, error });
   if (outcome === "applied") {
     if (message !== undefined && notesOf(message)?.ignored === true) return;
-    if (item !== undefined) context.breakers.of(item.source).applied(item.digest);
+    if (item !== undefined)
+      context.breakers.applied(item.source, item.digest, item.pending?.wasSpared === true);
     succeeded(context, message, outcome);
   } else if (outcome === "duplicate" || outcome === "superseded") logSkipped(context, message, outcome);
   else if (hasFailed) logFailure(context, message, outcome, error);

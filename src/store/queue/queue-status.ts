@@ -31,7 +31,7 @@ export interface QueueStatus {
   readonly calledEveryMs?: number | undefined;
   /** Relays that have paused the destination, because it does not answer. */
   readonly paused: number;
-  /** Until the first of them tries again. */
+  /** Until the first of them tries again. If no relay is running: until a scheduled call or a new relay may try. */
   readonly pausedForMs: number | undefined;
   /** Set while relays report that effects wait for a rate limit: that of the whole `destination`, or those of some `tenants`. */
   readonly rateLimited?: "destination" | "tenants" | undefined;
@@ -85,6 +85,9 @@ with recursive ${Object.entries(lists).map(queuesIn).join(", ")}, workers as (
    group by w.queue
 ), schedules as (
   select w.queue, min(${scheduleEvery("w")}) as every_ms from inbox.worker w where ${isLiveSchedule("w")} group by w.queue
+), pauses as (
+  select p.queue, max(extract(epoch from p.paused_until - statement_timestamp()) * 1000) as paused_for
+    from inbox.breaker p where p.name in ('', 'asked') and p.paused_until > statement_timestamp() group by p.queue
 ), names as (
   ${Object.keys(lists)
     .map((name) => `select queue from ${name} where queue is not null`)
@@ -95,7 +98,7 @@ select ${queueColumns("n.queue")},
        k.n::float8 as "blockedKeys",
        (extract(epoch from clock_timestamp() - least(f.stored_at, b.oldest, s.oldest, l.stored_at)) * 1000)::float8 as "oldestMs",
        (extract(epoch from clock_timestamp() - e.first_failed_at) * 1000)::float8 as "oldestQuarantinedMs",
-       coalesce(w.n, 0)::int as workers, coalesce(w.paused, 0)::int as paused, w.paused_for::float8 as "pausedForMs",
+       coalesce(w.n, 0)::int as workers, coalesce(w.paused, 0)::int as paused, coalesce(w.paused_for, case when coalesce(w.n, 0) = 0 then p.paused_for end)::float8 as "pausedForMs",
        w.last_sent::float8 as "lastSentMs", w.error, c.every_ms as "calledEveryMs",
        case when r.n + b.n + s.n > 0 then w.rate_limited end as "rateLimited"
   from names n
@@ -109,6 +112,7 @@ select ${queueColumns("n.queue")},
   left join inbox.waiting l on l.position = h.first
   left join inbox.quarantine e on e.id = q.first
   left join workers w on w.queue = n.queue
+  left join pauses p on p.queue = n.queue
   left join schedules c on c.queue = n.queue
  order by starts_with(n.queue, '>'), n.queue`;
 

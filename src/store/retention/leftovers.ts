@@ -1,4 +1,5 @@
 import { onlyValue, query, type StoreCore } from "../connection.ts";
+import { forgetOldBreakers } from "../queue/breakers.ts";
 import { forgetOldTally } from "../tally.ts";
 import { pagesIn, pagesOf, type CleanupJob } from "./delete-part.ts";
 
@@ -66,7 +67,7 @@ select count(*)::int as deleted from gone`;
 
 /**
  * What is not deleted together with an applied message: responses and attempts of messages that are not in the ledger, because their
- * generation was deleted or because they were never applied, ids that will never be applied, and old counts.
+ * generation was deleted or because they were never applied, ids that will never be applied, old counts and old breakers.
  */
 export async function leftovers(store: StoreCore): Promise<readonly CleanupJob[]> {
   const [ends] = await query<Record<"responses" | "attempts" | "entries", number>>(store, endsSql);
@@ -82,6 +83,7 @@ export async function leftovers(store: StoreCore): Promise<readonly CleanupJob[]
       ranges: [{ from: 0, to: 1 }],
       async delete(connection) {
         await forgetOldTally(connection);
+        await forgetOldBreakers(connection);
         return 0;
       },
     },

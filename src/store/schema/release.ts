@@ -3,6 +3,7 @@ import { version } from "../version.ts";
 import { baseline } from "./baseline.ts";
 import { managedServers } from "./steps/managed-servers.ts";
 import { restores } from "./steps/restores.ts";
+import { breakers } from "./steps/breakers.ts";
 import { cancellations } from "./steps/cancellations.ts";
 import { rateLimits } from "./steps/rate-limits.ts";
 import { deliveryCount } from "./steps/delivery-count.ts";
@@ -137,6 +138,7 @@ export const thisRelease: Release = {
       sql: (schema) => nameSchema(shardMoves, schema),
     },
     { name: "no-jit", oldestRelease: "0.1.0", alters: [], sql: (schema) => nameSchema(noJit, schema) },
+    { name: "breakers", oldestRelease: "0.1.0", alters: [], sql: (schema) => nameSchema(breakers, schema) },
   ],
 };
 

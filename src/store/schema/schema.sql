@@ -48,6 +48,21 @@ create table inbox.bookmark (
   constraint bookmark_pkey PRIMARY KEY (consumer, source)
 );
 
+-- What processes have learned from failures of a handler or a destination, for the next process. Only a failure creates a row. Deleting a row loses no message and no effect.
+create table inbox.breaker (
+  queue text collate "C" not null,
+  -- For a consumer: the source. For a destination: empty for its outages, "asked" for the pause that it asked for, or a hash of one of its recipients.
+  name text collate "C" not null,
+  -- Counts the writes. A process replaces only the version that it has read.
+  version integer not null,
+  saved_at timestamp with time zone not null,
+  -- When the next probe may go. Null: at once, whatever the state says.
+  paused_until timestamp with time zone,
+  -- Its times are in milliseconds after saved_at.
+  state jsonb not null,
+  constraint breaker_pkey PRIMARY KEY (queue, name)
+) with (fillfactor=50);
+
 -- Cancellations and replacements that leave work for the next relay that takes the slot. That relay deletes the row. The lasting record of a cancellation is an attempt with the code "cancelled".
 create table inbox.cancellation (
   id uuid not null,

@@ -154,7 +154,7 @@ const upToMost = (counts: readonly number[]): number =>
 function causeOf({ waitsFor }: Row, queue: QueueStatus | undefined): Stuck["cause"] {
   if (waitsFor === "sender" || queue === undefined) return undefined;
   if (isUnattended(queue)) return "no-process";
-  return queue.paused > 0 || acceptsNothing(queue) ? "destination-paused" : undefined;
+  return queue.pausedForMs !== undefined || acceptsNothing(queue) ? "destination-paused" : undefined;
 }
 
 /** Relays pause a destination after several failures. With few effects, that takes long. */

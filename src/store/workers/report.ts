@@ -2,6 +2,7 @@ import { randomUUID } from "node:crypto";
 import { textArray } from "../array.ts";
 import { query, transaction, type StoreCore } from "../connection.ts";
 import { insertDecision, type Decider } from "../quarantine/decision.ts";
+import { liftStoredPause } from "../queue/breakers.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
 import { comparable, safeText } from "../safe-text.ts";
 
@@ -44,7 +45,8 @@ export interface ReportAnswer {
 
 /**
  * Makes the running relays of a destination try it within two seconds, even if it asked for its pause. They also make effects that
- * failed due. Effects with a `delayMs` keep waiting. Resolves with false, and records no decision, if no relay is running.
+ * failed due. Effects with a `delayMs` keep waiting. It also ends the pause that is stored for the next relay or
+ * scheduled call. Resolves with false, and records no decision, if no relay is running and no pause is stored.
  */
 export const tryDestinationNow = (
   store: StoreCore,
@@ -57,7 +59,8 @@ export const tryDestinationNow = (
       comparable(queue),
       JSON.stringify({ tryNow: randomUUID() }),
     ]);
-    if (asked.length === 0) return false;
+    const wasStored = await liftStoredPause(connection, destination);
+    if (asked.length === 0 && !wasStored) return false;
     await insertDecision(connection, decider, {
       kind: "retry",
       queue,

@@ -2,6 +2,7 @@ import { createOutbox } from "../../../src/outbox/outbox.ts";
 import { listScheduled } from "../../../src/store/effects/list-scheduled.ts";
 import { ration } from "../../../src/store/effects/ration.ts";
 import { advanceLeastFailed, advanceLines, holdBack } from "../../../src/store/effects/tenant-lines.ts";
+import { readBreakers, saveBreakers } from "../../../src/store/queue/breakers.ts";
 import { countDelayed } from "../../../src/store/queue/list-waiting.ts";
 import { bundle, inTransaction as transactionOf } from "../../outbox/support.ts";
 import { effect, openDestination, settleEffects, takeEffects, until, verdict } from "../../relay/support.ts";
@@ -63,6 +64,15 @@ export const effectOperations: Operations = {
       (await listScheduled(store, "there", { limit: 5 })).map(({ messageId }) => messageId),
       await countDelayed(store, { destination: "there" }),
       await admin.retryNow({ messageId: "corrected" }),
+    ];
+  },
+  "save a breaker once for each version": async ({ store }) => {
+    const save = (version: number) =>
+      saveBreakers(store, ">down", [{ name: "", version, state: "{}", pausedForMs: 60_000 }]);
+    const saved = [await save(1), await save(1), await save(2)];
+    return [
+      saved,
+      (await readBreakers(store, ">down", { withinMs: 0, names: [""] })).map(({ version }) => version),
     ];
   },
   "keep a rate limit": async ({ store, inTransaction }) => {

@@ -1,0 +1,105 @@
+import { BreakerMemory, type Learner, type Lesson } from "../queue/breaker-memory.ts";
+import { transaction, type StoreCore } from "../store/connection.ts";
+import { liftStoredPause } from "../store/queue/breakers.ts";
+import { destinationQueue } from "../store/queue/queue-name.ts";
+import type { AskedPause, Pause } from "./pause.ts";
+import type { Recipient, Recipients } from "./recipients.ts";
+import type { RelayContext } from "./relay-context.ts";
+
+export interface PauseMemoryParts {
+  readonly context: RelayContext;
+  readonly destination: string;
+  readonly pause: Pause;
+  readonly asked: AskedPause;
+  readonly recipients: Recipients;
+}
+
+interface AskedLesson extends Lesson {
+  readonly until: number;
+}
+
+/** The names of a destination's own rows. Its recipients have longer names. */
+const rowNames = { outage: "", asked: "asked" };
+/** Failures that come within this time are saved together. */
+const gatherMs = 100;
+
+/** Keeps the pauses of one destination in PostgreSQL, for the next scheduled call, a restart, and other relays. */
+export class PauseMemory {
+  readonly #parts: PauseMemoryParts;
+  readonly #ofSchema: BreakerMemory;
+  /** Has the pause that the destination asked for. With many schemas, that holds for all. */
+  readonly #ofHome: BreakerMemory;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(parts: PauseMemoryParts) {
+    const { context, destination, pause, recipients } = parts;
+    const { store, home, log } = context;
+    const asked = askedLearner(parts.asked);
+    const memoryOf = (of: StoreCore, learnerOf: (name: string) => Learner | undefined): BreakerMemory =>
+      new BreakerMemory({
+        store: of,
+        queue: destinationQueue(destination),
+        log,
+        learnerOf,
+        trustsItselfMs: Infinity,
+        freshMs: 1_000,
+      });
+    this.#parts = parts;
+    this.#ofSchema = memoryOf(store, (name) => {
+      if (name === rowNames.asked) return asked;
+      return name === rowNames.outage ? pause : recipients.pauseOf(name);
+    });
+    this.#ofHome =
+      home === store
+        ? this.#ofSchema
+        : memoryOf(home, (name) => (name === rowNames.asked ? asked : undefined));
+  }
+
+  /** Call it before each take. */
+  async refresh(): Promise<void> {
+    await this.#ofSchema.refresh();
+    await this.#ofHome.refresh();
+  }
+
+  /** The destination or a recipient has accepted or refused an effect. `repeat` tells its pause of that again. */
+  answered(recipient: Recipient | undefined, repeat: () => void): void {
+    this.#ofSchema.note(recipient?.rowName ?? rowNames.outage, "succeeded", repeat);
+    this.#saveSoon();
+  }
+
+  /** A call has failed. `hasAsked`: the answer asked for a pause. */
+  failed(recipient: Recipient | undefined, hasAsked: boolean, repeat: () => void): void {
+    this.#ofSchema.note(recipient?.rowName ?? rowNames.outage, "failed", repeat);
+    if (hasAsked && recipient === undefined) this.#ofHome.note(rowNames.asked, "failed", () => undefined);
+    this.#saveSoon();
+  }
+
+  /** Someone has ended the pause in this relay's schema. Ends it in the home schema too. */
+  async lift(): Promise<void> {
+    const { context, destination } = this.#parts;
+    if (this.#ofHome !== this.#ofSchema)
+      await transaction(context.home, (connection) => liftStoredPause(connection, destination));
+  }
+
+  /** Call it after the last answer. Never rejects. */
+  async close(): Promise<void> {
+    clearTimeout(this.#timer);
+    await Promise.all([...new Set([this.#ofSchema, this.#ofHome])].map((memory) => memory.flush()));
+  }
+
+  #saveSoon(): void {
+    this.#timer ??= setTimeout(() => {
+      this.#timer = undefined;
+      for (const memory of new Set([this.#ofSchema, this.#ofHome])) void memory.sync();
+    }, gatherMs).unref();
+  }
+}
+
+/** The longest pause that any relay was asked for holds for all. */
+const askedLearner = (asked: AskedPause): Learner => ({
+  lesson: (now): AskedLesson => ({ until: asked.until - now }),
+  learn({ until }: AskedLesson, { savedAt, isPaused }) {
+    if (isPaused) asked.until = Math.max(asked.until, savedAt + until);
+  },
+  pausedForMs: (now) => Math.max(0, asked.until - now),
+});
