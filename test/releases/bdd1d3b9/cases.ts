@@ -79,7 +79,7 @@ export const sinceBdd1d3b9: Readonly<Record<string, (shop: Shop) => Promise<void
     await request({ destination: "texts", id: "text-5", tenant: "acme" });
     await request({ destination: "texts", id: "text-6", tenant: "other" });
     const ids: string[] = [];
-    const deliver = ({ id }: Effect) => (ids.push(id), sent());
+    const deliver = ({ id }: Effect) => (ids.push(id), Promise.resolve(sent()));
     const rateLimit = { max: 100, maxPerTenant: 2, perMs: 6 * 3_600_000 };
     const relay = createRelay({ store, destinations: { texts: { deliver, rateLimit } } });
     await relay.start();
