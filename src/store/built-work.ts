@@ -29,13 +29,16 @@ const watching: Watching = ((globalThis as Record<symbol, Watching | undefined>)
 /** Collects what one call of a handler builds. */
 export class WorkWatch {
   built: BuiltWork[] | undefined;
+  /** Only a quick watch has this list. It collects statements here, and does not see who reads them, which costs a microsecond each. */
+  readonly listed: object[] | undefined;
   isOpen = true;
   readonly #follows: boolean;
 
-  /** `follows`: whether to see what the handler builds after an `await`. Before Node 24, that slows every promise while the watch is open. */
-  constructor(follows: boolean) {
+  /** Only `following` sees what the handler builds after an `await`. Before Node 24, that slows every promise while the watch is open. */
+  constructor(kind: "quick" | "synchronous" | "following") {
+    this.listed = kind === "quick" ? [] : undefined;
     // Otherwise the work of an inner handler would count as that of the handler that called the inbox.
-    this.#follows = follows || openWatch() !== undefined;
+    this.#follows = kind === "following" || openWatch() !== undefined;
     if (this.#follows) watching.followers++;
   }
 

@@ -117,7 +117,10 @@ export class BuiltStatement implements Statement {
 
   constructor(text: string, values: readonly unknown[], expectRows?: number, origin?: Origin) {
     if (origin === undefined) this.text = text;
-    else {
+    else if (origin.watch.listed !== undefined) {
+      this.text = text;
+      origin.watch.listed.push(this);
+    } else {
       const work: BuiltWork = { kind: "statement", place: origin.place, value: this, text, isRead: false };
       Object.defineProperty(this, "text", watchedText);
       Object.defineProperty(this, workOf, { value: work });
@@ -130,7 +133,8 @@ export class BuiltStatement implements Statement {
   /** The same statement, which fails the message unless it changes exactly this many rows. */
   expecting(rows: number): BuiltStatement {
     const watch = openWatch();
-    const place = (this as Partial<Watched>)[workOf]?.place;
+    if (watch?.listed?.at(-1) === this) watch.listed.pop();
+    const place = watch?.listed === undefined ? (this as Partial<Watched>)[workOf]?.place : unknownPlace;
     // eslint-disable-next-line @typescript-eslint/unbound-method -- it only marks where the stack trace begins
     const origin = watch && { watch, place: place ?? placeOfText(this.text, this.expecting) };
     return new BuiltStatement(this.text, this.values, rows, origin);

@@ -120,6 +120,7 @@ export async function callHandler<Subject>(
   const healthy = !(byOrm || sealed.used) || tx.healthy(byOrm || sealed.failed !== undefined);
   if (healthy !== true && !(await healthy)) throw new Blame(swallowedError(sealed.failed), item);
   if (sealed.overlooked !== undefined) throw new Blame(sealed.overlooked, item);
+  if (context.dropped.isInDoubt(watch, returned)) return mustRunAlone;
   const dropped = context.dropped.faultOf(watch, item ?? first);
   if (dropped !== undefined) throw new Blame(dropped, item);
   // An empty list is a result if a query may have found no rows. Otherwise it is a list of no statements.

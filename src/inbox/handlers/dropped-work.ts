@@ -26,6 +26,7 @@ export class DroppedWork {
   readonly #warned = new Set<string>();
   readonly #lookedAt = new WeakSet<object>();
   #followed = 0;
+  #mayBeQuick = true;
 
   constructor(settings: Settings) {
     this.#settings = settings;
@@ -34,11 +35,20 @@ export class DroppedWork {
   /** Opens the watch for one call of a handler. `mayAwait`: false if the call counts only when it returns no promise. */
   watch(mayAwait: boolean): WorkWatch {
     const { isDeclared, orm } = this.#settings;
+    if (!mayAwait) return new WorkWatch(this.#mayBeQuick ? "quick" : "synchronous");
     // With an ORM or a key, the hooks are on anyway.
-    return new WorkWatch(
-      mayAwait &&
-        (isDeclared || orm !== undefined || callingTurn() !== undefined || this.#followed++ < callsToFollow),
-    );
+    const follows =
+      isDeclared || orm !== undefined || callingTurn() !== undefined || this.#followed++ < callsToFollow;
+    return new WorkWatch(follows ? "following" : "synchronous");
+  }
+
+  /** Whether a quick watch has seen a statement that was not returned. The handler must then run again, and no later watch is quick. */
+  isInDoubt({ listed }: WorkWatch, returned: readonly object[] = []): boolean {
+    if (listed === undefined || listed.every((statement, at) => statement === returned[at])) return false;
+    const all = new Set(returned);
+    if (listed.every((statement) => all.has(statement))) return false;
+    this.#mayBeQuick = false;
+    return true;
   }
 
   /**
@@ -72,7 +82,7 @@ function describe({ kind, place, text }: BuiltWork): string {
   if (kind !== "statement")
     return `A handler called ${kind}(…) at ${place()}, but did not return the result. Write: return ${kind}(…).`;
   return (
-    `A handler built a statement at ${place()}, but neither ran nor returned it: "${shortText(text)}". ` +
+    `A handler built a statement at ${place()}, but neither ran nor returned it: "${shortText(String(text))}". ` +
     "Awaiting a statement does not run it. Write await tx.query(sql`…`) or return sql`…`, and build a statement only where you use it."
   );
 }

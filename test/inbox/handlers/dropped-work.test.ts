@@ -101,6 +101,31 @@ test("only the message that drops its work fails, however messages share transac
   assert.deepEqual(await effects(), expected);
 });
 
+test("a statement that is dropped deep in a shared transaction is found, and a fragment is not taken for one", async (t) => {
+  const { inboxWith, effects, logged, pool } = await testInbox(t, { lanes: 1 });
+  const odd: Readonly<Record<string, (id: string) => unknown>> = {
+    dropped: (id) => void book(id),
+    fragment: (id) => statement(book(id).text, [id]),
+  };
+  let applied = 0;
+  for (const options of [{}, strict])
+    for (const [name, handle] of Object.entries(odd)) {
+      const messages = Array.from({ length: 300 }, (_, n) => message(`${applied} ${n}`));
+      const results = await inboxWith(options).processBatch(messages, ({ id }) =>
+        id.endsWith(" 250") ? handle(id) : book(id).expecting(1),
+      );
+      assert.deepEqual(
+        results.flatMap(({ error }) => codeOf(error) ?? []),
+        options === strict && name === "dropped" ? ["dropped-work"] : [],
+      );
+      applied += name === "dropped" ? 299 : 300;
+    }
+  assert.deepEqual(Object.values(await effects()), Array<number>(applied).fill(1));
+  assert.equal(logged.filter((line) => line.includes("count as applied without it")).length, 1);
+  const { rowCount } = await pool.query("select distinct xmin::text from applied");
+  assert.ok(rowCount! < applied / 2, "The messages have shared transactions.");
+});
+
 test("processInTransaction rejects for dropped work, and runs returned statements", async (t) => {
   const { inbox, pool, effects } = await testInbox(t, strict);
   const run = (work: () => unknown) =>

@@ -2,10 +2,12 @@ import { createOutbox } from "../../../src/outbox/outbox.ts";
 import { listScheduled } from "../../../src/store/effects/list-scheduled.ts";
 import { ration } from "../../../src/store/effects/ration.ts";
 import { advanceLeastFailed, advanceLines, holdBack } from "../../../src/store/effects/tenant-lines.ts";
+import { mayHaveArrived } from "../../../src/store/quarantine/may-have-arrived.ts";
 import { readBreakers, saveBreakers } from "../../../src/store/queue/breakers.ts";
 import { countDelayed } from "../../../src/store/queue/list-waiting.ts";
 import { bundle, inTransaction as transactionOf } from "../../outbox/support.ts";
 import { effect, openDestination, settleEffects, takeEffects, until, verdict } from "../../relay/support.ts";
+import { keepLog } from "../../support/log.ts";
 import type { Operations } from "./message-operations.ts";
 
 const target = (id: string) => ({ destination: "there", id });
@@ -74,6 +76,16 @@ export const effectOperations: Operations = {
       saved,
       (await readBreakers(store, ">down", { withinMs: 0, names: [""] })).map(({ version }) => version),
     ];
+  },
+  "look for an unknown effect, and for attempts that may have arrived": async ({ store, inTransaction }) => {
+    const { logger, logged } = keepLog();
+    const outbox = createOutbox({ store, producer: "orders", logger });
+    const name = { destination: "elsewhere", id: "r" };
+    await inTransaction((tx) => outbox.send(tx, { ...name, tenant: "a", json: {}, delayMs: 60_000 }));
+    const answers = [];
+    for (const tenant of ["b", "a"])
+      answers.push(await inTransaction((tx) => outbox.cancel(tx, { ...name, tenant })));
+    return [answers, logged, await mayHaveArrived(store, "0")];
   },
   "keep a rate limit": async ({ store, inTransaction }) => {
     const effects = ["1", "2"].map((id) => effect(id, { destination: "limited", tenant: "a" }));
