@@ -15,6 +15,8 @@ export interface Delivery {
   readonly received: Received;
   /** Whether the source handed the message over before, as far as it knows. Only a hint: ids decide what is new. */
   readonly redelivered: boolean;
+  /** Set if the broker does not tell whether it has delivered the message before. After a crash, `brokerTime` then says whether it may be the reason. */
+  readonly uncounted?: boolean | undefined;
   /**
    * When the broker received the message, in milliseconds since 1970, if it tells. Messages older than all
    * kept ids are `late`.

@@ -31,6 +31,13 @@ interface Identified {
   readonly digest: string;
 }
 
+/** When a process died, by the database's clock, in milliseconds. */
+export interface Death {
+  /** Since 1970. */
+  readonly at: number;
+  readonly agoMs: number;
+}
+
 /** The most suspects that run in a group. */
 export const largestGroup = 20;
 
@@ -66,8 +73,8 @@ export class CrashGuard {
   readonly gate = createGate();
   readonly #parts: CrashGuardParts;
   #decisions: ReturnType<typeof decisionFinisher>;
-  #died = 0;
-  #diedWithSuspects = 0;
+  #death: Death | undefined;
+  #deathWithSuspects: Death | undefined;
   /** How many batches of `runTogether` are running. */
   #together = 0;
   /** Whether it is committed that this process runs suspects. */
@@ -80,14 +87,19 @@ export class CrashGuard {
     this.#decisions = decisionFinisher(parts.store, parts.onError);
   }
 
-  /** Whether another process of the queue died in the last hour. */
+  /** Whether another process of the queue died in the last week. Its messages may take hours to return, or wait for a daily schedule. */
   get othersDied(): boolean {
-    return this.#died > 0;
+    return this.#death !== undefined;
   }
 
-  /** Whether one of them was running messages that yet another process had in hand when it died. */
-  get suspectsKill(): boolean {
-    return this.#diedWithSuspects > 0;
+  /** The last of these deaths. */
+  get death(): Death | undefined {
+    return this.#death;
+  }
+
+  /** The last death of a process that ran messages that yet another process had in hand when it died. */
+  get deathWithSuspects(): Death | undefined {
+    return this.#deathWithSuspects;
   }
 
   /** Registers the process. Rejects if the database is away, or the consumer is retired. */
@@ -149,10 +161,10 @@ export class CrashGuard {
     // A batch that begins while this is on its way needs a heartbeat of its own.
     if (!careful) this.#careful = false;
     const beat = { workerId: this.workerId, queue, leaseMs, careful, health: this.#parts.health?.() };
-    const { died, diedWithSuspects, hasDecisions } = await heartbeat(store, beat);
+    const { now, diedAt, diedWithSuspectsAt, hasDecisions } = await heartbeat(store, beat);
     this.#careful = careful;
-    this.#died = died;
-    this.#diedWithSuspects = diedWithSuspects;
+    this.#death = deathAt(diedAt, now);
+    this.#deathWithSuspects = deathAt(diedWithSuspectsAt, now);
     if (hasDecisions) this.#decisions.run();
   }
 
@@ -196,6 +208,9 @@ export class CrashGuard {
     await clearSuspects(store, this.workerId, known.size === 0 ? [] : digestsOf(settled)).catch(onError);
   }
 }
+
+const deathAt = (at: number | undefined, now: number): Death | undefined =>
+  at === undefined ? undefined : { at, agoMs: now - at };
 
 const digestsOf = (suspects: readonly Identified[]): readonly string[] =>
   suspects.map(({ digest }) => digest);

@@ -28,7 +28,7 @@ const usualDeadlineSeconds = 10;
 const cancelAfterMs = 1_000;
 // A change of permissions takes a while to reach all servers.
 const wrongSetupMs = 60_000;
-// How long after its deadline a message may take to come again.
+// How long after its deadline a message usually takes to come again.
 const redeliveryMs = 60_000;
 
 /** Pulls messages from one subscription until the source is closed. */
@@ -172,7 +172,8 @@ export class PubsubSession {
       pubsubDelivery({ messageId, body, attributes, orderingKey }, { channel, tenant }),
     );
     const brokerTime = millisecondsIn(publishTime);
-    const redelivered = deliveryAttempt ? deliveryAttempt > 1 : this.#mayHaveCrashed();
+    const redelivered = deliveryAttempt ? deliveryAttempt > 1 : this.#hasJustStarted();
+    const uncounted = !deliveryAttempt;
     if (orderingKey && subscription !== undefined && !subscription.enableMessageOrdering)
       intake.warn(unordered);
     return {
@@ -180,18 +181,15 @@ export class PubsubSession {
       handle: ackId!,
       group: orderingKey || undefined,
       bytes: body.length,
-      deliveries: received.map((one) => ({ received: one, redelivered, brokerTime })),
+      deliveries: received.map((one) => ({ received: one, redelivered, uncounted, brokerTime })),
       visibleAt: performance.now() + this.#deadlineMs,
       open: received.length,
       ending: { kind: "ack" },
     };
   }
 
-  /**
-   * Pub/Sub counts deliveries only with a dead-letter policy. A message that crashed the previous process comes again soon
-   * after its deadline, so all messages are suspects until then.
-   */
-  #mayHaveCrashed(): boolean {
+  /** Pub/Sub counts deliveries only with a dead-letter policy. The messages of the previous process usually come again in this time. */
+  #hasJustStarted(): boolean {
     return performance.now() - this.#startedAt < this.#deadlineMs + redeliveryMs;
   }
 

@@ -6,21 +6,22 @@ import { quarantineItem } from "../failure/quarantine-item.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Lane } from "../worker/lanes.ts";
+import { mayHaveKilled } from "./may-have-killed.ts";
 
 /** A slot that was not given back shows that its worker died. A broker can have other reasons to deliver again. */
 const needsCare = (guard: CrashGuard, item: Item): boolean =>
-  item.redelivered && (item.pending !== undefined || guard.othersDied);
+  item.pending === undefined ? mayHaveKilled(item, guard.death) : item.redelivered;
 
 /** Whether the guard runs this message in a group. Its lane then takes many, even if each has a transaction of its own. */
 export const runsInGroup = (guard: CrashGuard, item: Item): boolean =>
-  guard.suspectsKill && needsCare(guard, item);
+  mayHaveKilled(item, guard.deathWithSuspects);
 
 /**
  * Works through messages that a lane took. If two workers died while they had them in hand, they run in groups while nothing else
  * runs, so that a message that ends its process is found.
  */
 export const workGuarded = (guard: CrashGuard, context: LaneContext, taken: Taken): Promise<Batch | void> =>
-  needsCare(guard, taken.batch[0]!)
+  taken.batch.some((item) => needsCare(guard, item))
     ? workWithCare(guard, context, taken)
     : guard.gate.together(() => unlessPaused(context, taken));
 
@@ -40,7 +41,7 @@ async function workWithCare(
 ): Promise<Batch | void> {
   const { gate } = guard;
   const fromQueue = batch[0]?.pending !== undefined;
-  while (!guard.suspectsKill) {
+  while (!batch.some((item) => runsInGroup(guard, item))) {
     try {
       return await guard.runTogether(() => unlessPaused(context, { batch, lane }));
     } catch (error) {
@@ -70,7 +71,7 @@ function handlingOf(context: LaneContext, paused: Item[]): SuspectHandling<Item>
       const inGroup: LaneContext = { ...context, alone: (work) => work(), aside };
       const runPart = async (part: Batch): Promise<void> => {
         if (paused.length > 0 || context.pause.isOn) paused.push(...part);
-        else await workLane(inGroup, part);
+        else paused.push(...(await workLane(inGroup, part)));
       };
       if (context.sharing.wayFor(group)?.shared === true) await runPart(group);
       else {

@@ -20,14 +20,15 @@ values ($1::text::uuid, $2::text, statement_timestamp() + $3::int * interval '1 
 on conflict (id, queue, source) do update
    set lease_until = excluded.lease_until, careful = excluded.careful, closed_at = null, failing = excluded.failing, failures = excluded.failures`;
 
-/** By `worker_open`: unclean deaths of the last hour. By `decision_unfinished`: whether there is one. */
+/** By `worker_open`: the last unclean deaths, for as long as their rows are kept. By `decision_unfinished`: whether there is one. */
 const diedSql = `
-select count(*)::int as died,
-       count(*) filter (where careful or suspects <> '{}')::int as "diedWithSuspects",
+select (extract(epoch from statement_timestamp()) * 1000)::float8 as now,
+       (extract(epoch from max(lease_until)) * 1000)::float8 as "diedAt",
+       (extract(epoch from max(lease_until) filter (where careful or suspects <> '{}')) * 1000)::float8 as "diedWithSuspectsAt",
        exists (select from inbox.decision where finished_at is null) as "hasDecisions"
   from inbox.worker
  where queue = $2::text and source = '' and closed_at is null and id <> $1::text::uuid
-   and lease_until < statement_timestamp() and lease_until > statement_timestamp() - interval '1 hour'`;
+   and lease_until < statement_timestamp() and lease_until > statement_timestamp() - interval '7 days'`;
 
 /** By primary key. */
 const closeSql = `
@@ -40,10 +41,12 @@ export async function forgetOldWorkers(store: StoreCore): Promise<void> {
 
 /** What a process learns when it renews its lease. */
 export interface Heartbeat {
-  /** How many other workers of its queue died without closing. */
-  readonly died: number;
-  /** How many of them were running messages that yet another worker had in hand when it died. */
-  readonly diedWithSuspects: number;
+  /** The database's time, in milliseconds since 1970. */
+  readonly now: number;
+  /** When another worker of its queue last died without closing. `undefined` if none did. */
+  readonly diedAt: number | undefined;
+  /** The same for a worker that was running messages that yet another worker had in hand when it died. */
+  readonly diedWithSuspectsAt: number | undefined;
   /** Whether a decision is not carried out yet: see `finishDecisions`. */
   readonly hasDecisions: boolean;
 }

@@ -45,6 +45,22 @@ describe("a message that kills its process", { concurrency: 2 }, () => {
     });
   }
 
+  test("is put into quarantine although a day passes after each death", async (t) => {
+    const test = await crashTest(t);
+    test.publish([{ id: "poison", amount: 1 }]);
+    const start = (): Consumer =>
+      test.start({
+        poison: { id: "poison", by: "SIGKILL" },
+        run: { workerLeaseMs: leaseMs },
+        inbox: { maxCrashes: 2 },
+      });
+    const { deaths } = await runUntilDrained(test, start, async () => {
+      await test.until(nobodySeemsAlive);
+      await test.pool.query("update worker set lease_until = lease_until - interval '1 day'");
+    });
+    assert.deepEqual([deaths, await test.quarantined()], [4, ["poison: crashed, 2, 1"]]);
+  });
+
   test("leaves no mark on messages that were applied, with other suspects and new messages in other lanes", async (t) => {
     const test = await crashTest(t);
     const { publish, broker, effects, quarantined, pool, until } = test;
