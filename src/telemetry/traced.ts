@@ -16,8 +16,10 @@ import type { Destination } from "../relay/destination.ts";
 
 type Headers = Readonly<Record<string, string>>;
 
-/** Where formats put the trace of a CloudEvent. */
-const prefixes = ["", "ce-", "ce_", "cloudEvents:", "cloudEvents_"];
+/** Where the trace is, in lower case: in plain headers, in those of a CloudEvent, or where Google's Pub/Sub client puts it. */
+const prefixes = ["", "ce-", "ce_", "cloudevents:", "cloudevents_", "googclient_"];
+/** In an unwrapped push request of Pub/Sub, a plain `traceparent` may be from the load balancer. */
+const pushPrefixes = ["googclient_", ...prefixes];
 
 /**
  * Runs a handler in a span that continues the trace of its message. The effects that it asks for continue it too. A span of many
@@ -85,14 +87,18 @@ const operation = (name: "process" | "send", system = "transactional-inbox"): Re
   "messaging.operation.type": name,
 });
 
-const traceOf = (headers: Headers): Context =>
-  propagation.extract<Headers>(ROOT_CONTEXT, headers, {
+function traceOf(headers: Headers): Context {
+  // NATS and Kafka keep the case of names, and Go's clients write `Traceparent`.
+  const lower = new Map(Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value]));
+  const places = lower.has("x-goog-pubsub-message-id") ? pushPrefixes : prefixes;
+  return propagation.extract<Headers>(ROOT_CONTEXT, headers, {
     keys: Object.keys,
-    get(carrier, name) {
-      const prefix = prefixes.find((one) => Object.hasOwn(carrier, one + name));
-      return prefix === undefined ? undefined : carrier[prefix + name];
+    get(_, name) {
+      const names = places.map((prefix) => prefix + name.toLowerCase());
+      return lower.get(names.find((one) => lower.has(one)) ?? name);
     },
   });
+}
 
 function batchSpan(messages: readonly Message[]): SpanOptions {
   const links = messages.flatMap(({ headers }) => {

@@ -7,6 +7,7 @@ import {
   SimpleSpanProcessor,
   type ReadableSpan,
 } from "@opentelemetry/sdk-trace-node";
+import { sqsLambda } from "../../src/brokers/sqs/sqs.ts";
 import { batch, createMessage, createOutbox, PermanentError, type Message } from "../../src/index.ts";
 import { createRelay, sent, type Effect } from "../../src/relay.ts";
 import { traced, tracedDestination, traceHeaders } from "../../src/telemetry/opentelemetry.ts";
@@ -117,4 +118,50 @@ test("a batch has one span, with links to the traces of its messages", async (t)
   assert.equal(Object.keys(await effects()).length, 3);
   const links = spans().flatMap((span) => span.links.map((link) => link.context.traceId));
   assert.deepEqual(links.sort(), traceIds);
+});
+
+const [publishers, others] = ["a", "b"].map((digit) => digit.repeat(32)) as [string, string];
+const parentIn = (traceId: string): string => `00-${traceId}-${"1".repeat(16)}-01`;
+
+for (const [where, headers] of [
+  ["Google's client", { googclient_traceparent: parentIn(publishers) }],
+  ["a client that capitalizes names", { Traceparent: parentIn(publishers) }],
+  ["a CloudEvent of AMQP", { "cloudEvents:traceparent": parentIn(publishers) }],
+  ["a forwarder", { traceparent: parentIn(publishers), googclient_traceparent: parentIn(others) }],
+  [
+    "an unwrapped push behind a load balancer",
+    {
+      "x-goog-pubsub-message-id": "1",
+      traceparent: parentIn(others),
+      googclient_traceparent: parentIn(publishers),
+    },
+  ],
+] as const)
+  test(`a handler continues the trace of ${where}`, async (t) => {
+    const spans = tracing(t);
+    const { inbox } = await testInbox(t);
+    await inbox.process(
+      message("m1", { headers }),
+      traced(() => undefined),
+    );
+    assert.deepEqual(
+      spans().map((span) => span.spanContext().traceId),
+      [publishers],
+    );
+  });
+
+test("the X-Ray trace of an SQS message is where OpenTelemetry's propagator looks for it", async (t) => {
+  const { inbox } = await testInbox(t);
+  const AWSTraceHeader = "Root=1-5759e988-bd862e3fe1be46a994272793;Parent=53995c3f42cd8ad8;Sampled=1";
+  const seen: unknown[] = [];
+  const lambda = sqsLambda(inbox, ({ headers }) => void seen.push(headers["x-amzn-trace-id"]), {
+    producer: "shop",
+  });
+  const eventSourceARN = "arn:aws:sqs:eu-west-1:1:payments";
+  await lambda({
+    Records: [
+      { messageId: "1", body: "{}", eventSourceARN, attributes: { AWSTraceHeader }, messageAttributes: {} },
+    ],
+  });
+  assert.deepEqual(seen, [AWSTraceHeader]);
 });

@@ -28,6 +28,19 @@ export interface ReadContext {
   readonly items: ItemReader;
 }
 
+/** Where OpenTelemetry's propagator for X-Ray looks for the trace. */
+const traceHeader = "x-amzn-trace-id";
+
+/** The message attributes, and the trace that AWS keeps beside them. */
+function headersOf({ MessageAttributes, Attributes }: RawMessage): readonly (readonly [string, unknown])[] {
+  const headers = Object.entries(MessageAttributes ?? {}).map(
+    ([name, value]) => [name, value?.StringValue ?? value?.BinaryValue] as const,
+  );
+  const trace = Attributes?.["AWSTraceHeader"];
+  if (!trace || headers.some(([name]) => name.toLowerCase() === traceHeader)) return headers;
+  return [...headers, [traceHeader, trace]];
+}
+
 /**
  * Reads the inbox messages in an SQS message: usually one, several if it contains a batch, or none if there is nothing to
  * handle.
@@ -41,10 +54,7 @@ export function readRaw(
   const group = fifo ? MessageGroupId : undefined;
   const delivery: RawDelivery = {
     body: raw.Body ?? null,
-    headers: Object.entries(raw.MessageAttributes ?? {}).map(([name, value]) => [
-      name,
-      value?.StringValue ?? value?.BinaryValue,
-    ]),
+    headers: headersOf(raw),
     properties: { MessageId: raw.MessageId, Attributes: fifo ? raw.Attributes : attributes },
     key: group,
     channel: queueName,

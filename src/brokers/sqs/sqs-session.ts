@@ -136,7 +136,12 @@ export class SqsSession {
       return await api.receive({
         count,
         visibilitySeconds: visibilityTimeoutMs / 1_000,
-        systemAttributes: ["ApproximateReceiveCount", "SentTimestamp", ...(fifo ? ["MessageGroupId"] : [])],
+        systemAttributes: [
+          "ApproximateReceiveCount",
+          "SentTimestamp",
+          "AWSTraceHeader",
+          ...(fifo ? ["MessageGroupId"] : []),
+        ],
         attemptId,
         signal,
       });
