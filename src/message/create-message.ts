@@ -84,6 +84,8 @@ export interface FormatNotes {
   readonly ignored?: boolean | undefined;
   /** Whether its sender keeps back the later messages of its key until this one is acknowledged. Quarantine must then keep them back too. */
   readonly sentInOrder?: boolean | undefined;
+  /** How often its sender has delivered it, if that sender gives up after a number of deliveries. `unknown`: the sender may do so. */
+  readonly deliveries?: number | "unknown" | undefined;
   /** The request that brought a webhook, and the stored name of its receiver. */
   readonly webhook?: { readonly request: Request; readonly source: string } | undefined;
 }

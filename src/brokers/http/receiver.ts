@@ -13,6 +13,7 @@ import {
 import { keyedMessage } from "./idempotency-key.ts";
 import { InTime } from "./in-time.ts";
 import { KeyedRequests } from "./keyed-requests.ts";
+import { LastDeliveries } from "./last-deliveries.ts";
 import { answerMessages } from "./answer-messages.ts";
 import { authenticate } from "./authenticate.ts";
 import { problemResponse, Refusal } from "./problem.ts";
@@ -72,6 +73,7 @@ export function createHttpReceiver<Data>(
   const keyed = new KeyedRequests();
   const waiting = new WaitingRequests(options, settings);
   const inTime = new InTime(options, settings, waiting);
+  const lastDeliveries = new LastDeliveries(options, settings, waiting);
 
   async function receive(request: Request): Promise<Response> {
     checkHead(request, settings);
@@ -92,7 +94,8 @@ export function createHttpReceiver<Data>(
       options,
       settings,
       now,
-      settle: (messages, process) => inTime.settle(messages, request, process),
+      settle: (messages, process) =>
+        lastDeliveries.around(messages, () => inTime.settle(messages, request, process)),
     };
     if (items !== undefined) {
       const messages = await decodeAll(await items.readAsync(delivery));

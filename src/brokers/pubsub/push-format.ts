@@ -1,4 +1,4 @@
-import { withOrigin } from "../../message/create-message.ts";
+import { withOrigin, type FormatNotes } from "../../message/create-message.ts";
 import { malformed, type Format, type RawDelivery, type ReadItem } from "../../message/formats/format.ts";
 import { optionalHeader } from "../../message/formats/header-value.ts";
 import { noted } from "../../message/formats/notes.ts";
@@ -7,13 +7,15 @@ import { readJson } from "../../message/json-document.ts";
 import { property, propertyText } from "../../message/property.ts";
 import { pubsubDelivery } from "./pubsub-format.ts";
 
+type Pushed = RawDelivery & Pick<FormatNotes, "deliveries">;
+
 /** Returns a format that finds the message in a push request, and gives it to `format` as if it had been pulled. */
 export function pushFormat(format: Format, unwrapped: boolean): Format {
   const open = unwrapped ? openUnwrapped : openWrapped;
-  const from = ({ origin, key }: RawDelivery, items: readonly ReadItem[]): readonly ReadItem[] =>
+  const from = ({ origin, key, deliveries }: Pushed, items: readonly ReadItem[]): readonly ReadItem[] =>
     noted(
       items.map((item) => mapReceived(item, (received) => withOrigin(received, origin))),
-      { sentInOrder: key !== undefined },
+      { sentInOrder: key !== undefined, deliveries },
     );
   return {
     ...format,
@@ -38,7 +40,7 @@ export function pushFormat(format: Format, unwrapped: boolean): Format {
 const notWrapped =
   "The request is not a wrapped message of Pub/Sub. If the subscription has --push-no-wrapper, set unwrapped: true.";
 
-function openWrapped({ body, tenant }: RawDelivery): RawDelivery | undefined {
+function openWrapped({ body, tenant }: RawDelivery): Pushed | undefined {
   const document = readJson(body);
   if (typeof document === "string") return undefined;
   const message = property(document.value, "message");
@@ -46,7 +48,7 @@ function openWrapped({ body, tenant }: RawDelivery): RawDelivery | undefined {
   const data = property(message, "data") ?? "";
   // Node would skip other characters, and the handler would get other bytes than were sent.
   if (messageId === undefined || typeof data !== "string" || /[^\w+/=-]/.test(data)) return undefined;
-  return pubsubDelivery(
+  const delivery = pubsubDelivery(
     {
       messageId,
       body: Buffer.from(data, "base64"),
@@ -55,15 +57,19 @@ function openWrapped({ body, tenant }: RawDelivery): RawDelivery | undefined {
     },
     { channel: shortName(propertyText(document.value, "subscription")), tenant },
   );
+  // It is missing or 0 if the subscription has no dead-letter topic.
+  return { ...delivery, deliveries: Number(property(document.value, "deliveryAttempt")) || undefined };
 }
 
 /** With `--push-no-wrapper-write-metadata`, the attributes and all else are headers. Without it, there is only the body. */
-function openUnwrapped({ body, headers, tenant }: RawDelivery): RawDelivery {
+function openUnwrapped({ body, headers, tenant }: RawDelivery): Pushed {
   const metadata = (name: string): string | undefined => optionalHeader(headers, `x-goog-pubsub-${name}`);
-  return pubsubDelivery(
+  const delivery = pubsubDelivery(
     { messageId: metadata("message-id"), body, attributes: headers, orderingKey: metadata("ordering-key") },
     { channel: shortName(metadata("subscription-name")), tenant },
   );
+  // Google does not document this header, so a request without it proves nothing.
+  return { ...delivery, deliveries: Number(metadata("delivery-attempt")) || "unknown" };
 }
 
 const shortName = (subscription: string | undefined): string | undefined => subscription?.split("/").at(-1);

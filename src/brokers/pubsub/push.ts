@@ -4,6 +4,7 @@ import { refuseInvisible } from "../../message/check-name.ts";
 import type { SourceIdentity } from "../../message/formats/formats.ts";
 import type { Message } from "../../message/message.ts";
 import { refuseOption } from "../../message/refuse-option.ts";
+import { declared, isDeclared } from "../../options/declared.ts";
 import { warnOfNames } from "../../options/known-options.ts";
 import { httpReceiver, type HttpReceiver } from "../http/receiver.ts";
 import { pubsubFormat } from "./pubsub-format.ts";
@@ -25,7 +26,10 @@ export type PubsubPushOptions<Data = unknown, Db = unknown> = SourceIdentity & {
   readonly unwrapped?: boolean | undefined;
   /** The tenant of all messages. Default: none. */
   readonly tenant?: string | undefined;
-  /** The name under which this receiver's messages wait. Set it if a consumer has two such receivers. Default `http:pubsub`. */
+  /**
+   * The name under which this receiver's messages wait. Give each receiver of a consumer its own. If you set it, the receiver stores messages
+   * before they become dead letters. Default `http:pubsub`.
+   */
   readonly source?: string | undefined;
 };
 
@@ -52,6 +56,7 @@ export function pubsubPush<Data, Db>(options: PubsubPushOptions<Data, Db>): Http
   refuseInvisible("tenant", tenant);
   // The receiver's 204 and 202 are both among the statuses that Pub/Sub takes as an acknowledgement.
   return httpReceiver({
+    ...(isDeclared(options) && { [declared]: true }),
     inbox,
     handler,
     source,

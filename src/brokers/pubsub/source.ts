@@ -31,6 +31,9 @@ export interface PubsubSource extends Source {
 // Pub/Sub counts deliveries, not attempts: each restart, pause and lost answer is one.
 const fewDeliveries = 10;
 
+const unreachable =
+  "Pub/Sub did not answer within 10 seconds. Check the network and the client's apiEndpoint, and start the run again";
+
 /**
  * Takes messages from a pull subscription of Google Pub/Sub. Throws `invalid-option`. The run ends with `missing-package` without
  * `@google-cloud/pubsub`, and with `source-failed` if the subscription does not exist, cannot be reached, or may not be read.
@@ -89,8 +92,8 @@ async function findSubscription(subscriber: Subscriber, { warn }: Intake): Promi
     subscription = await readSubscription(subscriber);
   } catch (cause) {
     if (!hasStatus(cause, "PERMISSION_DENIED")) {
-      const text = `Cannot pull from ${subscriber.name}: ${failureText(cause, permission)}.`;
-      throw new InboxError("source-failed", text, { cause });
+      const why = hasStatus(cause, "DEADLINE_EXCEEDED") ? unreachable : failureText(cause, permission);
+      throw new InboxError("source-failed", `Cannot pull from ${subscriber.name}: ${why}.`, { cause });
     }
     warn(
       `This account lacks ${permission}, so the source cannot check the subscription's retention, ordering and dead-letter ` +

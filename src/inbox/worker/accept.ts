@@ -1,5 +1,6 @@
+import { notesOf } from "../../message/create-message.ts";
 import { acceptRecords, type AcceptedRecord } from "../../store/logs/accept-records.ts";
-import { accept } from "../../store/queue/accept.ts";
+import { accept, acceptHoldingKeys } from "../../store/queue/accept.ts";
 import { answerKnown, judge, type Known } from "../claim/known.ts";
 import { classifyError, isStoreAway } from "../failure/classify-error.ts";
 import { busy, failUncounted } from "../failure/not-at-fault.ts";
@@ -44,7 +45,7 @@ async function acceptBatch(context: LaneContext, batch: Batch): Promise<void> {
     const ready = context.failures.ready(withoutWithdrawn(context, part));
     if (ready.length === 0) continue;
     try {
-      if (ready[0]?.position === undefined) await acceptById(context, ready);
+      if (ready[0]?.position === undefined) next.unshift(await acceptById(context, ready));
       else next.unshift(await acceptByOffset(context, ready));
     } catch (error) {
       next.unshift(...(await notStored(context, ready, error)));
@@ -52,19 +53,28 @@ async function acceptBatch(context: LaneContext, batch: Batch): Promise<void> {
   }
 }
 
-async function acceptById(context: LaneContext, batch: Batch): Promise<void> {
+/** Returns the messages that need another statement. */
+async function acceptById(context: LaneContext, batch: Batch): Promise<Batch> {
   const { store, name, settings } = context;
   const { claimLockTimeoutMs } = settings.transaction;
   if (batch.some(hasFormerIdentity) && (await takeFormerIdentities(context, batch)).merged) {
     for (const item of batch) await acceptById(context, [item]);
-    return;
+    return [];
   }
-  const notNew = await accept(store, name, claimLockTimeoutMs, batch.map(storedMessage));
-  const { fresh, known, doubtful } = judge(batch, notNew);
+  const holdsKeys = isSentInOrder(batch[0]!);
+  const other = batch.findIndex((item) => isSentInOrder(item) !== holdsKeys);
+  const part = other < 0 ? batch : batch.slice(0, other);
+  const storing = holdsKeys ? acceptHoldingKeys : accept;
+  const notNew = await storing(store, name, claimLockTimeoutMs, part.map(storedMessage));
+  const { fresh, known, doubtful } = judge(part, notNew);
   for (const item of fresh) settleStored(context, item);
   answerKnown(context, known);
   for (const one of doubtful) await quarantineDoubtful(context, one);
+  return batch.slice(part.length);
 }
+
+/** Its sender goes on with the next message of the key as soon as this one is stored. That message must not overtake it. */
+const isSentInOrder = ({ message }: Item): boolean => notesOf(message)?.sentInOrder === true;
 
 /**
  * Stores records of logs and moves their offsets. Does that for all or for none; returns those that can be

@@ -1,10 +1,17 @@
-import { timeArray } from "../array.ts";
-import { withDriverConnection, type Connection, type StoreCore, type StoreFacts } from "../connection.ts";
+import { hexArray, timeArray } from "../array.ts";
+import {
+  transaction,
+  withDriverConnection,
+  type Connection,
+  type StoreCore,
+  type StoreFacts,
+} from "../connection.ts";
 import { inSchema } from "../in-schema.ts";
 import { claimedFrom, type NotNew } from "../ledger/claim.ts";
 import { stated } from "../stated-answer.ts";
 import type { Statement } from "../statement.ts";
 import type { ConsumerName } from "../store.ts";
+import { parkKeys } from "./parked.ts";
 import type { StoredMessage } from "./stored-message.ts";
 import { storedParameters } from "./stored-parameters.ts";
 
@@ -58,3 +65,29 @@ export async function acceptIn(
   const statement = await acceptStatement(connection, name, lockTimeoutMs, messages);
   return claimedFrom(statement, await connection.rows(acceptSql, statement.values)).notNew;
 }
+
+/** By `message_pkey` and `waiting_pkey`. */
+const holdKeysSql = `
+update inbox.waiting w set holds_key = true
+ where w.position = any (array(select m.position from inbox.message m where m.digest = any ($1::text::uuid[])))
+   and w.message_key is not null
+returning w.position::text as position`;
+
+/** `accept`, which also parks the keys of the new messages. No later message with such a key is then applied before them, in any process. */
+export const acceptHoldingKeys = (
+  store: StoreCore,
+  name: ConsumerName,
+  lockTimeoutMs: number,
+  messages: readonly StoredMessage[],
+): Promise<readonly NotNew[]> =>
+  transaction(store, async (connection) => {
+    const notNew = await acceptIn(connection, name, lockTimeoutMs, messages);
+    const known = new Set(notNew.map(({ digest }) => digest));
+    const digests = messages.flatMap(({ digest }) => (known.has(digest) ? [] : [digest]));
+    const held = await connection.rows<{ readonly position: string }>(holdKeysSql, [hexArray(digests)]);
+    void parkKeys(
+      connection,
+      held.map(({ position }) => position),
+    );
+    return notNew;
+  });

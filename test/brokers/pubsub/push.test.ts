@@ -7,6 +7,7 @@ import test, { type TestContext } from "node:test";
 import { OAuth2Client } from "google-auth-library";
 import { pubsubMessageId, pubsubPush } from "../../../src/brokers/pubsub/pubsub.ts";
 import { createAdmin, formats, PermanentError, type Message } from "../../../src/index.ts";
+import { declared } from "../../../src/options/declared.ts";
 import { testInbox } from "../../inbox/support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { until } from "../../support/wait.ts";
@@ -160,6 +161,84 @@ for (const [what, options] of [
     await post(wrapped("p4"));
     await until(() => applied.length === 4);
     assert.deepEqual(applied, ["p1", "p2", "p3", "p4"]);
+  });
+
+const ann = { by: "ann", why: "wrong rates" };
+const nth = (deliveryAttempt: number, body: string): string =>
+  JSON.stringify({ ...(JSON.parse(body) as object), deliveryAttempt });
+
+for (const [how, options] of [
+  ["with a source", { source: "payments" }],
+  ["of a declared consumer", { [declared]: true }],
+] as const)
+  test(`a receiver ${how} stores a message that a pause would make a dead letter, and its key keeps its order`, async (t) => {
+    const { post, receiver, store, seen, inboxWith } = await pushCase(t, options);
+    const admin = createAdmin({ store });
+    await inboxWith({}).process({ producer: "shop", id: "before", payload: "" }, () => undefined);
+    await admin.pause("accounting", ann);
+    await receiver.work().stop();
+    assert.equal(await post(wrapped("p1")), 503, "without a dead-letter topic, it can wait in Pub/Sub");
+    for (const id of ["p1", "p2"])
+      assert.deepEqual([await post(nth(2, wrapped(id))), await post(nth(3, wrapped(id)))], [503, 202]);
+
+    await admin.resume("accounting", ann);
+    const replica = pubsubPush({
+      inbox: inboxWith({}),
+      handler: () => assert.fail("It has overtaken the stored messages."),
+      producer: "shop",
+      verify: false,
+      ...options,
+    });
+    const next = new Request(audience, { method: "POST", body: nth(1, wrapped("p3")) });
+    assert.equal((await replica(next)).status, 202);
+    const work = receiver.work();
+    onTestEnd(t, async () => void (await work.stop()));
+    await until(() => seen.length === 3);
+    assert.deepEqual(
+      seen.map(({ id }) => id),
+      ["p1", "p2", "p3"],
+    );
+    let n = 3;
+    await until(async () => (await post(nth(1, wrapped(`p${++n}`)))) === 204);
+  });
+
+test("a broken handler does not use up the deliveries of a message", async (t) => {
+  const { post, receiver, quarantined } = await pushCase(t, { source: "payments" });
+  await receiver.work().stop();
+  const unkeyed = (id: string): string => wrapped(id, "fails").replace(',"orderingKey":"k"', "");
+  assert.equal(await post(nth(3, unkeyed("first"))), 500, "this failure counts towards quarantine");
+  for (let n = 0; n < 10; n++) await post(nth(1, unkeyed(`p${n}`)));
+  assert.equal(await post(nth(3, unkeyed("last"))), 202);
+  assert.deepEqual(await quarantined(), []);
+});
+
+test("a message that has come eight times goes to the worker, which can find a crash", async (t) => {
+  const { post, receiver, seen } = await pushCase(t, { source: "payments" });
+  await receiver.work().stop();
+  assert.deepEqual([await post(nth(7, wrapped("p1"))), await post(nth(8, wrapped("p1")))], [204, 204]);
+  assert.deepEqual([await post(nth(8, wrapped("p2"))), seen.length], [202, 1]);
+  await receiver.work({ untilDrained: true }).finished;
+  assert.equal(seen.length, 2);
+});
+
+for (const [what, options, hasWorker, body, advice] of [
+  ["without a source", {}, true, nth(3, wrapped("p1")), /dead letters.*set the option source/],
+  ["without a worker", { source: "payments" }, false, nth(3, wrapped("p1")), /dead letters.*receiver\.work/],
+  [
+    "of unwrapped requests",
+    { source: "payments", unwrapped: true },
+    true,
+    "paid",
+    /dead letters\. Unwrapped/,
+  ],
+] as const)
+  test(`a paused receiver ${what} stores nothing, and warns of dead letters`, async (t) => {
+    const { post, receiver, store, logged, inboxWith } = await pushCase(t, options);
+    await inboxWith({}).process({ producer: "shop", id: "before", payload: "" }, () => undefined);
+    await createAdmin({ store }).pause("accounting", ann);
+    if (hasWorker) await receiver.work().stop();
+    assert.equal(await post(body, { authorization: `Bearer ${token()}`, id: "p1" }), 503);
+    assert.match(logged.join("\n"), advice);
   });
 
 test("a check of tokens that would let strangers in is refused", async (t) => {

@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
+import { once } from "node:events";
+import { createServer, type AddressInfo } from "node:net";
 import test from "node:test";
 import { pubsub, pubsubMessageId } from "../../../src/brokers/pubsub/pubsub.ts";
 import { formats } from "../../../src/index.ts";
@@ -53,6 +55,57 @@ for (const [what, prefix, change, message] of [
     await assert.rejects(inbox.run(source, () => assert.fail()).finished, { code: "source-failed", message });
     assert.equal(await topic.unacknowledged(), 1);
   });
+
+test("a server that cannot be reached at startup ends the run with a clear error", async (t) => {
+  const { inbox } = await testInbox(t);
+  const server = createServer((socket) => socket.destroy()).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  onTestEnd(t, () => void server.close());
+  const client = localPubsub(`127.0.0.1:${(server.address() as AddressInfo).port}`);
+  const source = pubsub({ client, subscription: "orders", producer: "shop" });
+  await assert.rejects(inbox.run(source, () => assert.fail()).finished, {
+    code: "source-failed",
+    message: /did not answer within 10 seconds/,
+  });
+});
+
+test("the recipe for Cloud Storage applies each event once, whatever its message id", async (t) => {
+  const topic = await testTopic(t);
+  if (topic === undefined) return;
+  const database = await exampleDatabase(t);
+  const event = (eventType: string, metageneration: string) => ({
+    data: Buffer.from(JSON.stringify({ id: "scans/a.pdf/7", metageneration })),
+    attributes: { bucketId: "scans", objectId: "a.pdf", objectGeneration: "7", eventType },
+    orderingKey: "",
+  });
+  const events = [
+    event("OBJECT_FINALIZE", "1"),
+    event("OBJECT_METADATA_UPDATE", "2"),
+    event("OBJECT_METADATA_UPDATE", "3"),
+    event("OBJECT_DELETE", "3"),
+  ];
+  await topic.publish([...events, ...events]);
+  const recipe = examplesOf("docs/pubsub.md")[1]!;
+  const program = `
+    const { PubSub } = await import("@google-cloud/pubsub");
+    const { default: pg } = await import("pg");
+    const { createInbox, postgres, sql } = await import("transactional-inbox");
+    const { pubsub } = await import("transactional-inbox/pubsub");
+    const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
+    const run = createInbox({ store: postgres(pool), consumer: "scans" }).run(
+      pubsub({ client: new PubSub(), subscription: process.env.SUBSCRIPTION, identity: cloudStorage }),
+      () => sql\`update account set balance = balance + 1\`,
+    );
+    while (run.stats().settled < 8) await new Promise((resolve) => setTimeout(resolve, 20));
+    await run.stop();
+    await pool.end();`;
+  await runExample(t, database, "storage", followedBy(recipe, program), {
+    ...topic.env,
+    SUBSCRIPTION: topic.name,
+  });
+  const { rows } = await database.pool.query("select balance::int from account");
+  assert.deepEqual(rows, [{ balance: 4 }]);
+});
 
 test("a push subscription is refused", async (t) => {
   const topic = await testTopic(t, { pushConfig: { pushEndpoint: "http://127.0.0.1:1/" } });

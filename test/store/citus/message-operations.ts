@@ -24,6 +24,7 @@ import { LogNotes } from "../../../src/store/logs/settled-records.ts";
 import { markEnd, takeLog } from "../../../src/store/logs/take-log.ts";
 import { ping } from "../../../src/store/ping.ts";
 import { destinationQueue } from "../../../src/store/queue/queue-name.ts";
+import { acceptHoldingKeys } from "../../../src/store/queue/accept.ts";
 import { readBacklogs } from "../../../src/store/queue/backlog.ts";
 import { openSlots, renew } from "../../../src/store/queue/slots.ts";
 import { take } from "../../../src/store/queue/take.ts";
@@ -124,6 +125,10 @@ export const messageOperations: Operations = {
     inTransaction(
       async (tx) => (await inbox.processInTransaction(tx, payment("11"), async () => undefined)).outcome,
     ),
+  "store a message that holds its key": async ({ store }) => {
+    const message = { ...stored("in order"), key: "k" };
+    return (await acceptHoldingKeys(store, { ...name, consumer: "ordered" }, 1_000, [message])).length;
+  },
   "work on stored messages": work,
   "run a source": async ({ inboxWith, file }) => {
     const records = ["12", "13", "14"].map((id) => ({
