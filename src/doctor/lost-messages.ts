@@ -19,7 +19,7 @@ export const lostMessages = (list: readonly Lost[]): Problem | undefined =>
     })),
     (consumers) => ({
       problem: `Messages may be missing after a restore or a failover of the database: ${consumers}.`,
-      why: "The database may lack the last commits. The messages were acknowledged, so they do not come again.",
+      why: "The database may lack the last commits. The messages were acknowledged, so they do not come again. Nothing is missing if you only ran pg_upgrade or made a planned switchover.",
       fix: "Find out which are missing, and send them again. Those that are not missing are duplicates. Then delete this note:",
       commands: list.flatMap(({ consumer, lost }) => [
         `inbox reconcile --consumer ${shellWord(consumer)} --since ${timeText(lost.from)} --until ${timeText(lost.to)} --file sent.txt`,

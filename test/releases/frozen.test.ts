@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { thisRelease } from "../../src/store/schema/release.ts";
 
@@ -36,6 +37,13 @@ test("released steps of the schema never change", () => {
       `Databases have the step "${name}" already. Add a step in src/store/schema/steps instead.`,
     );
   }
+});
+
+test("docs/upgrading.md has the schema version of this release, and of the last released one", () => {
+  const page = readFileSync(new URL("../../docs/upgrading.md", import.meta.url), "utf8");
+  const [current, ...earlier] = [...page.matchAll(/^\| (\d+) \| (\d+\.\d+\.\d+)/gm)];
+  assert.deepEqual(current?.slice(1), [String(thisRelease.steps.length), thisRelease.version]);
+  assert.ok([current, ...earlier].some((row) => Number(row?.[1]) === released.length));
 });
 
 test("processes of 0.1.0 may run beside every step", () => {

@@ -1,6 +1,7 @@
 import { nameSchema } from "../in-schema.ts";
 import { version } from "../version.ts";
 import { baseline } from "./baseline.ts";
+import { majorUpgrades } from "./steps/major-upgrades.ts";
 import { managedServers } from "./steps/managed-servers.ts";
 import { restores } from "./steps/restores.ts";
 import { breakers } from "./steps/breakers.ts";
@@ -139,6 +140,12 @@ export const thisRelease: Release = {
     },
     { name: "no-jit", oldestRelease: "0.1.0", alters: [], sql: (schema) => nameSchema(noJit, schema) },
     { name: "breakers", oldestRelease: "0.1.0", alters: [], sql: (schema) => nameSchema(breakers, schema) },
+    {
+      name: "major-upgrades",
+      oldestRelease: "0.1.0",
+      alters: [],
+      sql: (schema) => nameSchema(majorUpgrades, schema),
+    },
   ],
 };
 

@@ -986,6 +986,7 @@ AS $function$
 declare
   current_copy text := "inbox".copy_name();
   held record;
+  is_upgraded boolean;
   missing tstzrange;
 begin
   stamp := "inbox".stamp();
@@ -993,9 +994,13 @@ begin
   if stamp <> last_stamp then
     perform "inbox".raise_sequences();
   end if;
-  select s.copy_name, s.since, s.history_at, s.caught_up_at, s.lost into held
+  select s.copy_name, s.since, s.history, s.history_at, s.caught_up_at, s.lost into held
     from "inbox".source s where s.consumer = consumer_name and s.source = '' for update;
-  if held.history_at is not null and held.copy_name <> current_copy then
+  -- A history begins with the identifier of the cluster. A failover or a base backup keeps it. pg_upgrade puts the same files into a new cluster.
+  if from_queue and held.history is not null then
+    is_upgraded := substring(held.history from '^-?[0-9]+/') <> substring("inbox".history() from '^-?[0-9]+/');
+  end if;
+  if held.history_at is not null and (held.copy_name <> current_copy or is_upgraded) then
     -- A copy of a consumer that was running lacks what it did next. Other copies may well be complete.
     if exists (select from "inbox".worker w
                 where w.queue = consumer_name and w.source = '' and w.closed_at is null

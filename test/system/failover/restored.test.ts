@@ -27,6 +27,28 @@ test("a copy that was made while nothing ran raises no alarm, also on another se
   assert.ok((await doctor(store)).every(({ code }) => code !== "messages-lost"));
 });
 
+/** Pretends that the last report went to a cluster with another identifier, or to this cluster on another timeline. */
+const [upgrade, failover] = ["'^-?[0-9]+/', '1/'", "'/[0-9A-F]+/', '/FF/'"].map(
+  (change) => `update source set history = regexp_replace(history, ${change})`,
+);
+
+for (const [name, change, isRunning, isAlarm] of [
+  ["pg_upgrade raises no alarm if the consumer was stopped", upgrade, false, false],
+  ["pg_upgrade of a running consumer's database may hide a restore", upgrade, true, true],
+  ["a failover raises the alarm even if the consumer was stopped", failover, false, true],
+] as const)
+  test(name, async (t) => {
+    const { store, pool } = await testInbox(t);
+    const worker = { workerId: randomUUID(), queue: "accounting", leaseMs: 600_000, careful: false };
+    if (isRunning) await heartbeat(store, worker);
+    await reportUse(store, "accounting", use);
+    await pool.query(change!);
+    await reportUse(store, "accounting", { ...use, fromQueue: false });
+    const { lost, copiedAt } = await reportUse(store, "accounting", use);
+    assert.deepEqual([lost !== undefined, copiedAt !== undefined], [isAlarm, !isAlarm]);
+    assert.equal((await reportUse(store, "accounting", use)).copiedAt, undefined);
+  });
+
 test("a copy that was made while a worker read a queue may lack messages", async (t) => {
   const given = await testInbox(t);
   const { store } = given;
