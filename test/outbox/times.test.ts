@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createOutbox, type MessageHandler } from "../../src/index.ts";
+import { createAdmin, createOutbox, retryIn, type MessageHandler } from "../../src/index.ts";
 import { declared } from "../../src/options/declared.ts";
 import { again } from "../../src/relay/answer.ts";
 import { message, testInbox, type TestInboxOptions } from "../inbox/support.ts";
+import { onTestEnd } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";
+import { until } from "../support/wait.ts";
 import { inTransaction, testOutbox } from "./support.ts";
 
 const mail = { destination: "mail", id: "r", json: {} };
@@ -24,6 +26,23 @@ test("a delay or a lifetime that has passed ends now", async (t) => {
     rows,
     [null, true, null].map((expired) => ({ due: true, expired })),
   );
+});
+
+test("retrying everything now ends a retryIn, but not the delay of an effect", async (t) => {
+  const { inbox, store } = await testInbox(t);
+  const admin = createAdmin({ store });
+  await inbox.process(
+    message("invoice"),
+    (_, { outbox }) => void outbox.send({ ...mail, delayMs: 3_600_000 }),
+  );
+  await inbox.accept([message("put off")]);
+  let calls = 0;
+  const worker = inbox.work(() => (calls++ === 0 ? retryIn(3_600_000) : []));
+  onTestEnd(t, async () => void (await worker.stop()));
+  await until(async () => (await admin.countWaiting({ code: "handler-deferred" })) === 1);
+  assert.equal(await admin.retryNow({}), 1);
+  await until(() => calls === 2);
+  assert.equal(await admin.countWaiting({ destination: "mail", state: "scheduled" }), 1);
 });
 
 test("a destination may ask to wait until a time that has passed", () => {

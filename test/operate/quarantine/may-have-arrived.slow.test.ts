@@ -16,9 +16,9 @@ test("an effect that may have arrived is repaired only after someone says that i
     there: {
       retry: { delayMs: 1, maxDelayMs: 1 },
       deliver({ id }) {
-        if (tried.has(id)) return refused("no");
+        if (tried.has(id)) return Promise.resolve(refused("no"));
         tried.add(id);
-        return again("no answer", { ambiguous: id !== "proven" });
+        return Promise.resolve(again("no answer", { ambiguous: id !== "proven" }));
       },
     },
   });
