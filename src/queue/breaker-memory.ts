@@ -101,13 +101,13 @@ export class BreakerMemory {
 
   /** Reads the database, unless the last answer is fresh. */
   refresh(): Promise<unknown> | undefined {
-    return this.#isStale() ? this.#run() : undefined;
+    return this.#isStale() ? this.#run() : this.#running;
   }
 
   /** Saves a failure, or the success that ends failures, at once. Other outcomes may wait for a later call. */
   sync(): Promise<unknown> | undefined {
     if (this.#isUrgent) return this.#runAgain();
-    return this.#news.size > 0 ? this.refresh() : undefined;
+    return this.#news.size > 0 && this.#isStale() ? this.#run() : undefined;
   }
 
   /** Saves what is left. Call it before the process may end. */

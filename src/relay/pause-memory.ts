@@ -22,6 +22,8 @@ interface AskedLesson extends Lesson {
 const rowNames = { outage: "", asked: "asked" };
 /** Failures that come within this time are saved together. */
 const gatherMs = 100;
+/** The relays of all schemas share one memory of the home schema. If that schema is locked, only one connection waits for it. */
+const homes = new WeakMap<AskedPause, BreakerMemory>();
 
 /** Keeps the pauses of one destination in PostgreSQL, for the next scheduled call, a restart, and other relays. */
 export class PauseMemory {
@@ -52,7 +54,8 @@ export class PauseMemory {
     this.#ofHome =
       home === store
         ? this.#ofSchema
-        : memoryOf(home, (name) => (name === rowNames.asked ? asked : undefined));
+        : (homes.get(parts.asked) ?? memoryOf(home, (name) => (name === rowNames.asked ? asked : undefined)));
+    if (home !== store) homes.set(parts.asked, this.#ofHome);
   }
 
   /** Call it before each take. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { createAdmin, createInbox, postgres, retryIn, runDue, type MessageHandler } from "../../src/index.ts";
-import { createRelay } from "../../src/relay.ts";
+import { again, createRelay } from "../../src/relay.ts";
 import { addTenant, lockTenant, payment, tenantDatabase } from "../inbox/many-schemas/support.ts";
 import type { Scope } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";
@@ -58,4 +58,26 @@ test("a schema that is locked keeps a call from no other schema, and the call sa
   await unlock();
   await call();
   assert.deepEqual(mails, ["a now", "locked now"]);
+});
+
+test("a pause that a destination asked for in one schema holds for the next instance in all", async (t) => {
+  const { store, inbox } = await service(t, ["a", "b"]);
+  let calls = 0;
+  const email = () => (calls++, again("429", { fault: "destination", pauseMs: 3_600_000 }));
+  const call = () =>
+    runDue({
+      relays: [createRelay({ store, logger: keepLog().logger, destinations: { email } })],
+      timeLimitMs: 3_600_000,
+    });
+  for (const tenant of ["a", "b"]) {
+    await inbox.process(
+      payment(tenant, "now"),
+      (_, { outbox }) => void outbox.send({ destination: "email", json: tenant }),
+    );
+    assert.ok((await call()).nextDueInMs! > 3_400_000);
+  }
+  assert.equal(calls, 1);
+  await createAdmin({ store: store.home }).retryNow({ destination: "email" });
+  await call();
+  assert.equal(calls, 2);
 });
