@@ -292,7 +292,7 @@ console.log(cachedBalances.size);`,
   "bdd1d3b9 serverless 0": {
     before: `import { runDue } from "transactional-inbox";
 ${scheduledParts}
-const stripe = httpReceiver({ inbox, identity: "stripe", verify: false, handler });`,
+const stripe = httpReceiver({ inbox: createInbox({ store, consumer: "billing" }), identity: "stripe", verify: false, handler });`,
     applies: 1,
   },
   "bdd1d3b9 serverless 1": {
