@@ -1,6 +1,7 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { checkNames, oneOf, type OptionNames } from "../options/known-options.ts";
 import { isRejected, type Message, type Received } from "../message/message.ts";
+import { placeOf } from "../observe/place-of.ts";
 import type { DbOf } from "../orm/db-of.ts";
 import { onceNames } from "../queue/scheduled-call.ts";
 import { hint } from "../store/queue/hints.ts";
@@ -44,7 +45,7 @@ import {
 import { tuned } from "../util/tuning.ts";
 import { KnownHandlers, namedSource, type CallOptions } from "./routing/known-handlers.ts";
 import { LeftByCalls } from "./routing/left-by-calls.ts";
-import type { Job } from "./routing/router.ts";
+import type { Job } from "./routing/inferring-router.ts";
 import { noSource, storedName } from "./routing/source-names.ts";
 import { loopProgress } from "./calls/loop-progress.ts";
 import { checkRunOptions } from "./run/check-run-options.ts";
@@ -102,7 +103,7 @@ function makeInbox(
   const { store, settings, sharing, upkeep, pause } = context;
   const { consumer } = options;
   const handlers = new KnownHandlers(left);
-  const wakers = createWakers(() => hint(store, consumer));
+  const wakers = createWakers(() => hint(store, consumer), settings.route?.wakersIn(store.schema));
   const share = new PoolShare(store.lanePool ?? store.driver, settings);
   const lanes = createLanes(
     (first) => sharing.planFor(first, share),
@@ -192,9 +193,10 @@ function makeInbox(
       ownLimits === limits ? context : { ...context, settings: { ...settings, limits: ownLimits } };
     const own = withProtection(base, options.protect);
     if (source !== undefined) checkSource(own.settings.protect, source);
-    const job: Job = { handler, isLasting: !("untilDrained" in options && options.untilDrained === true) };
+    const isLasting = !("untilDrained" in options && options.untilDrained === true);
+    const job: Job = { handler, isLasting, place: placeOf(new Error()) };
     return {
-      context: { ...own, source: storedName(source?.name ?? noSource), job },
+      context: { ...own, source: settings.route?.storesAs ?? storedName(source?.name ?? noSource), job },
       handler,
       options: checkRunOptions(options),
       wakers,

@@ -22,6 +22,7 @@ import type { ErrorClassifier } from "./failure/classify-error.ts";
 import type { GatedSettings, OutboxSettings } from "./handlers/handler-outbox.ts";
 import type { Limits } from "./limits.ts";
 import { checkProtection, type Protection } from "./protection.ts";
+import { routeIn, type DeclaredRoute } from "./routing/declared-route.ts";
 import { tuned } from "../util/tuning.ts";
 
 export interface InboxOptions<
@@ -146,6 +147,8 @@ export interface InboxOptions<
 export interface InboxSettings {
   /** Whether the inbox belongs to a declared consumer, which refuses what the lower-level calls only warn of. */
   readonly isDeclared: boolean;
+  /** The route that the inbox serves, in a declared consumer. */
+  readonly route: DeclaredRoute | undefined;
   readonly formerConsumer: string | undefined;
   readonly orm: Orm | undefined;
   readonly around: Around | undefined;
@@ -263,10 +266,12 @@ export function settingsFrom(
   // Its statements run on the store's connections, so its own settings and transforms would be ignored.
   if (orm?.name === "postgres.js" && options.orm !== options.store.driver.pool)
     throw invalidOption("orm must be the same client of postgres.js that you gave to postgres(…).");
+  const route = routeIn(options);
   const fixed = options.lanes !== undefined;
   return {
     ...protectionFrom(options),
     isDeclared: isDeclared(options),
+    route,
     // The inbox of the old name may be made with the same options.
     formerConsumer: formerConsumer === options.consumer ? undefined : formerConsumer,
     orm,
@@ -294,7 +299,8 @@ export function settingsFrom(
     },
     ...tuned(options, { retentionMs: retentionFrom(options.retention) }),
     idTimeOf: options.idTime === undefined ? undefined : idTimeReader(options.idTime),
-    log: createLog(options.logger),
+    // With many schemas, each has a logger that names it.
+    log: route !== undefined && options.logger === route.log ? route.log : createLog(options.logger),
     limits,
   };
 }

@@ -4,7 +4,7 @@ import type { Log } from "../../observe/log.ts";
 import type { beginUntil } from "../calls/begin-limit.ts";
 import { callerSource, checkedSource } from "./source-names.ts";
 import type { LeftByCalls } from "./left-by-calls.ts";
-import type { Siblings } from "./router.ts";
+import type { Siblings } from "./inferring-router.ts";
 
 /** Options of `process`, `accept` and the like. */
 export interface CallOptions {

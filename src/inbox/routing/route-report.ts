@@ -2,7 +2,6 @@ import { unroutedProblem } from "../../doctor/unrouted-problem.ts";
 import { reportTaker, type Taker } from "../../store/queue/routes.ts";
 import { listUnrouted } from "../../store/queue/unrouted.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { showValue } from "../../message/show-value.ts";
 
 /** Long enough for the other runs of a service to start. */
 const everyMs = 15_000;
@@ -17,12 +16,6 @@ export class RouteReport {
   constructor(context: LaneContext, workerId: string) {
     this.#context = context;
     this.#workerId = workerId;
-  }
-
-  /** Logs that `work` handles messages of a source whose own handler may be another one. */
-  standsIn(source: string | undefined): void {
-    const text = `inbox.work handles messages from ${showValue(source, 256)}, whose run is not running. If the sources of this consumer have different handlers, give work its sources.`;
-    this.#context.settings.log.repeated("warn", "stands in", text);
   }
 
   /** Writes if something has changed, and now and then, because a failover may lose the worker's row. */

@@ -25,7 +25,9 @@ import type { Wakers } from "../worker/wakers.ts";
 import type { CreateWorker, Worker, WorkerMode } from "../worker/worker.ts";
 import { changeRoutes, forgetRoute } from "../../store/queue/routes.ts";
 import type { KnownHandlers } from "../routing/known-handlers.ts";
-import { Router } from "../routing/router.ts";
+import { DeclaredRouter } from "../routing/declared-router.ts";
+import { InferringRouter } from "../routing/inferring-router.ts";
+import type { Router } from "../routing/router.ts";
 
 const firstLookMs = 1_000;
 /** A run takes what it can begin within about this time. */
@@ -40,6 +42,13 @@ export interface RunParts {
   readonly wakers: Wakers;
   readonly handlers: KnownHandlers;
   readonly createWorker: CreateWorker;
+}
+
+function routerOf({ context, handler, mode, handlers }: RunParts): Router {
+  const { route, log } = context.settings;
+  if (route !== undefined) return new DeclaredRouter(context, route, true);
+  const sources = mode === "store-only" ? [context.source] : handlers.begins(context.source, handler, log);
+  return new InferringRouter(context, { kind: mode, sources }, handlers.routers);
 }
 
 /** Runs a source: starts it, takes its deliveries until it ends or `stop` is called, and finishes what is in hand. */
@@ -77,9 +86,7 @@ export class SourceRun implements Run {
       deliveries: options.maxInHand ?? settings.lanes * settings.maxBatch * 2,
       bytes: options.maxInHandBytes ?? 64 * 1024 * 1024,
     };
-    const sources =
-      mode === "store-only" ? [context.source] : parts.handlers.begins(context.source, handler, settings.log);
-    this.#router = new Router(context, { kind: mode, sources }, parts.handlers.routers);
+    this.#router = routerOf(parts);
     this.#worker = parts.createWorker({
       context: {
         ...context,
@@ -251,7 +258,7 @@ export class SourceRun implements Run {
    * cuts this short.
    */
   async #finish(error: Error | undefined): Promise<void> {
-    const { source, mode } = this.#parts;
+    const { context, source, mode } = this.#parts;
     const { stopping } = this.#worker;
     this.#leaving.abort();
     // A source that has read everything may wait for room first.
@@ -268,7 +275,7 @@ export class SourceRun implements Run {
     if (error !== undefined)
       throw new InboxError("source-failed", `${source.name} ended: ${error.message}`, { cause: error });
     await this.#progress.stop(atItsEnd);
-    if (atItsEnd && source.temporary === true) await this.#unbind();
+    if (atItsEnd && source.temporary === true && context.settings.route === undefined) await this.#unbind();
     const retired = this.#worker.retired();
     if (retired !== undefined) throw retired;
   }

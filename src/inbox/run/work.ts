@@ -8,7 +8,8 @@ import { OutcomeCounter, type OutcomeCounts } from "../report/outcome-counts.ts"
 import { noteNextDue } from "../worker/join-call.ts";
 import type { Wakers } from "../worker/wakers.ts";
 import type { CreateWorker, WorkerOptions } from "../worker/worker.ts";
-import { Router, type Role } from "../routing/router.ts";
+import { DeclaredRouter } from "../routing/declared-router.ts";
+import { InferringRouter, type Role } from "../routing/inferring-router.ts";
 import { checkedSources } from "../routing/source-names.ts";
 import type { KnownHandlers } from "../routing/known-handlers.ts";
 
@@ -84,7 +85,10 @@ export function workPending({ context, handler, options, wakers, handlers, creat
       ? { kind: "rest", sources: [] }
       : { kind: "named", sources: checkedSources(options.sources) };
   const call = ScheduledCall.of(options);
-  const router = new Router(context, role, handlers.routers);
+  const router =
+    settings.route === undefined
+      ? new InferringRouter(context, role, handlers.routers)
+      : new DeclaredRouter(context, settings.route, false);
   const worker = createWorker({
     context,
     handler,

@@ -208,8 +208,10 @@ export class QueueFeed {
       });
       if (done.length > 0 && router.hasNeighbours) wakeOthers();
       if (messages.length > 0) publish("taken", { consumer: context.name.consumer, size: messages.length });
-      const foreign = messages.find(({ source = "" }) => router.standsInFor(source));
-      if (foreign !== undefined) this.#report.standsIn(foreign.source);
+      for (const source of new Set(messages.map(({ source = "" }) => source))) {
+        const warning = router.standsInFor(source);
+        if (warning !== undefined) context.settings.log.warnOnce(warning);
+      }
       due?.took(
         messages.map(({ position }) => position),
         isPaused || (this.#slots.isEmpty && !more),

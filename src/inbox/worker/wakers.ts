@@ -6,9 +6,8 @@ export interface Wakers {
   wakeAll(): void;
 }
 
-/** `notify` tells other processes. */
-export function createWakers(notify: () => Promise<void>): Wakers {
-  const wakers = new Set<() => void>();
+/** `notify` tells other processes. Inboxes that share `wakers` wake each other's workers. */
+export function createWakers(notify: () => Promise<void>, wakers = new Set<() => void>()): Wakers {
   const hint = createHinter(notify);
   return {
     add(wake) {

@@ -1,0 +1,23 @@
+import type { Log } from "../../observe/log.ts";
+
+/** The key under which a declared consumer gives an inbox its route. The command line may be another copy of this package. */
+export const ofRoute: unique symbol = Symbol.for("transactional-inbox.route") as never;
+
+/** The route that an inbox serves. A declared consumer has one inbox for each route. */
+export interface DeclaredRoute {
+  readonly name: string;
+  /** Its name and its former names, as waiting messages carry them. */
+  readonly names: readonly string[];
+  /** The name under which new messages wait. */
+  readonly storesAs: string;
+  /** The consumer's log. The routes share it, so that a problem of the consumer is logged once. */
+  readonly log: Log;
+  /** Returns the functions that wake the workers of all routes in a schema, because a key's line runs across routes. */
+  readonly wakersIn: (schema: string) => Set<() => void>;
+  /** Throws `invalid-effect` unless the consumer declares the destination, and the body fits it. */
+  readonly checkEffect: (effect: { readonly destination: string; readonly json?: unknown }) => void;
+}
+
+/** The route of an inbox's options, if a declared consumer made them. */
+export const routeIn = (options: object): DeclaredRoute | undefined =>
+  (options as { readonly [ofRoute]?: DeclaredRoute })[ofRoute];
