@@ -1,5 +1,12 @@
 // The public surface.
 export { InboxError, PermanentError, errorCatalogue, type ErrorCode } from "./errors.ts";
+export { defineConsumer, type Consumer } from "./consumer/define-consumer.ts";
+export type { ConsumerChanges, ConsumerDefinition, ConsumerOptions } from "./consumer/definition.ts";
+export type { MadeDestination, OwnDestination, RouteOutbox } from "./consumer/destination-definition.ts";
+export type { RouteContext, RouteDefinition, RouteHandler, Webhook } from "./consumer/route-definition.ts";
+export type { Route } from "./consumer/route.ts";
+export type { Setup } from "./consumer/setup.ts";
+export type { StartOptions } from "./consumer/start-consumer.ts";
 export { createMessage, receiveMessage } from "./message/create-message.ts";
 export { isRejected } from "./message/message.ts";
 export type {

@@ -51,6 +51,7 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
   ],
   "local-postgres": [],
   service: ["brokers", "relay", "inbox", "queue", "message"],
+  consumer: ["service", "brokers", "relay", "inbox", "outbox", "orm", "store", "message", "observe"],
   testing: ["options", "local-postgres", "brokers", "relay", "inbox", "outbox", "orm", "store", "message"],
   nestjs: ["inbox", "orm", "outbox", "message", "observe"],
   compat: ["*"],

@@ -185,7 +185,8 @@ const orders = ["park-key", "block", "skip"] as const;
 const transactionModes = ["auto", "own", "shared"] as const;
 const isolationLevels = ["read committed", "repeatable read", "serializable"] as const;
 
-const names: OptionNames<InboxOptions> = {
+/** The names of the options of an inbox. */
+export const inboxOptionNames: OptionNames<InboxOptions> = {
   store: true,
   consumer: true,
   formerConsumer: true,
@@ -238,7 +239,7 @@ export function settingsFrom(
   options: InboxOptions<StandardSchemaV1 | undefined>,
   limits: Limits,
 ): InboxSettings {
-  checkNames("", options, names);
+  checkNames("", options, inboxOptionNames);
   checkStore(options.store);
   checkConsumer("consumer", options.consumer);
   refuseInvisible("consumer", options.consumer);
@@ -295,6 +296,7 @@ export function settingsFrom(
     outbox: {
       producer: options.outbox?.producer ?? options.consumer,
       headers: options.outbox?.headers,
+      check: route?.checkEffect,
       ...tuned<Pick<GatedSettings, "gate">>(options, { gate: undefined }),
     },
     ...tuned(options, { retentionMs: retentionFrom(options.retention) }),

@@ -44,11 +44,16 @@ function toValidation<Data>(
   input: unknown,
 ): Validation<Data> {
   if (!result.issues) return { ok: true, data: result.value };
-  const issues = result.issues.slice(0, maxIssues).map((issue) => describeIssue(issue, input));
-  const more = result.issues.length - issues.length;
-  if (more > 0) issues.push(`and ${more} more`);
+  const issues = describeIssues(result.issues, input);
   const text = `The payload of message ${showValue(message.id)} of ${showValue(message.producer)} does not fit the schema: ${issues.join("; ")}`;
   return { ok: false, error: new InboxError("invalid-payload", text), issues };
+}
+
+/** Says what a schema has found, shortened and without the values of `input`. */
+export function describeIssues(all: readonly StandardSchemaV1.Issue[], input: unknown): readonly string[] {
+  const issues = all.slice(0, maxIssues).map((issue) => describeIssue(issue, input));
+  const more = all.length - issues.length;
+  return more > 0 ? [...issues, `and ${more} more`] : issues;
 }
 
 /** Removes the value that a schema quotes. It is payload, which errors must not contain. */

@@ -1,5 +1,5 @@
 import { hasCode, InboxError } from "../errors.ts";
-import { checkConsumer, refuseInvisible } from "../message/check-name.ts";
+import { checkConsumer, checkName, refuseInvisible } from "../message/check-name.ts";
 import { computeFingerprint, fingerprintMode, type FingerprintOptions } from "../message/fingerprint.ts";
 import { createIdentityDigest } from "../message/identity.ts";
 import { sentAt } from "../message/sent-at.ts";
@@ -21,6 +21,8 @@ export interface InboxDestinationOptions extends DeliveryOptions {
   readonly store: Store;
   /** The consumer that handles the effects as messages. For several consumers, use several destinations. */
   readonly consumer: string;
+  /** The route of that consumer which handles them, or its first former name. Set it if the consumer is declared. */
+  readonly route?: string | undefined;
   /** How that consumer compares payloads. Default `{ by: "json" }`. */
   readonly fingerprint?: FingerprintOptions | undefined;
 }
@@ -38,18 +40,21 @@ export function inboxDestination(options: InboxDestinationOptions): Destination 
     ...destinationNames,
     store: true,
     consumer: true,
+    route: true,
     fingerprint: true,
   });
   refuseInvisible("consumer", options.consumer);
-  const { store, consumer } = options;
+  const { store, consumer, route } = options;
   const { lockTimeoutMs } = tuned(options, limits);
   checkStore(store);
   checkConsumer("consumer", consumer);
+  if (route !== undefined && route !== "") checkName("route", route, 128);
   const mode = fingerprintMode(options.fingerprint);
   const digestOf = createIdentityDigest(consumer);
 
   const messageOf = (effect: Effect): StoredMessage => ({
     digest: digestOf(effect),
+    source: route,
     tenant: effect.tenant,
     producer: effect.producer,
     id: effect.id,

@@ -41,6 +41,7 @@ export interface DueReport {
 
 /** Handlers request effects, and an effect may be a message for another inbox. */
 const mostRounds = 3;
+const finalOutcomes = ["applied", "duplicate", "superseded", "conflict", "rejected", "late"] as const;
 
 /**
  * Does what is due, and returns: applies waiting messages, sends effects, deletes old ids, and calls `onProblem`. Call it from a schedule
@@ -75,6 +76,20 @@ export async function runDue(options: RunDueOptions): Promise<DueReport> {
     await worker.finished.finally(() => outcomes.addAll(worker.stats().outcomes));
   }
 
+  /** A worker ends when it can take nothing, but another one may then have its slot, or be ahead of it in the line of a key. */
+  async function workInTurns(): Promise<void> {
+    for (let turn = 1, isMoving = true; isMoving; turn++) {
+      const before = outcomes.counts();
+      call.messages.forgetDue();
+      await Promise.all(starts.map((start) => work(start).catch(fail)));
+      const now = outcomes.counts();
+      // Messages that only come back must not keep the call going.
+      const counted = turn === 1 ? [...finalOutcomes, "stored" as const] : finalOutcomes;
+      const mayGoOn = starts.length > 1 && errors.length === 0 && !call.messages.isUsedUp();
+      isMoving = mayGoOn && counted.some((outcome) => now[outcome] > before[outcome]);
+    }
+  }
+
   let due = { messages: true, effects: true };
   for (let round = 1; due.messages || due.effects; round++) {
     if (round > mostRounds || call.messages.leftMs === 0) {
@@ -82,10 +97,9 @@ export async function runDue(options: RunDueOptions): Promise<DueReport> {
       break;
     }
     const before = { applied: outcomes.counts().applied, sent: call.attempts.sent };
-    if (due.messages) call.messages.forgetDue();
     if (due.effects) call.effects.forgetDue();
     await Promise.all([
-      ...(due.messages ? starts : []).map((start) => work(start).catch(fail)),
+      due.messages && workInTurns(),
       ...(due.effects ? relays : []).map((relay) => relay.start(once).catch(fail)),
     ]);
     due = {

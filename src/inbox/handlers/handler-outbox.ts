@@ -54,9 +54,17 @@ export interface OutboxSettings {
   readonly headers: (() => Readonly<Record<string, string>>) | undefined;
 }
 
+/** Throws `invalid-effect` unless a consumer declares the destination, and the body fits it. */
+export interface EffectCheck {
+  destination(name: string): void;
+  body(effect: Pick<EffectInput, "destination" | "json">): void;
+}
+
 /** The same, and the gate of a replay that stores no effects. */
 export interface GatedSettings extends OutboxSettings {
   readonly gate?: EffectGate | undefined;
+  /** Set for a declared consumer, which knows its destinations and their bodies. */
+  readonly check?: EffectCheck | undefined;
 }
 
 /** The outbox of one handler. It works until it is sealed. */
@@ -113,7 +121,7 @@ const bundleFrom = 16;
 const bundleTo = 1_024;
 const bundleBytes = 4 * 1024 * 1024;
 
-export function collectEffects({ producer, headers, gate }: GatedSettings): CollectedEffects {
+export function collectEffects({ producer, headers, gate, check }: GatedSettings): CollectedEffects {
   let asked: Asked[] = [];
   /** Effects that were asked for again. One takes the place of the first if that is dropped. */
   let copies: Asked[] | undefined;
@@ -192,11 +200,13 @@ export function collectEffects({ producer, headers, gate }: GatedSettings): Coll
         seal,
         cancel: (target: EffectTarget): Promise<CancelAnswer> => {
           const checked = checkTarget(producer, target);
+          check?.destination(target.destination);
           const effect = inheritTenant(own.call!, checked, { named: target.tenant, called: own.cancel });
           return change(own, withAddress(effect), cancelEffect);
         },
         replace: (given: EffectInput): Promise<ReplaceAnswer> => {
           const checked = checkEffect(producer, given, headers?.());
+          check?.body(given);
           const effect = inCall(own.call, checked, { named: given.tenant, called: own.replace });
           return change(own, withAddress(effect), replaceEffect);
         },
@@ -212,6 +222,7 @@ export function collectEffects({ producer, headers, gate }: GatedSettings): Coll
             return id;
           }
           const checked = readEffect(producer, id, given, headers?.());
+          check?.body(given);
           const effect = inCall(own.call, checked, { named: given.tenant, called: own.send });
           const derived = givenId === undefined || givenId === null;
           add({ index, position: own.asked, effect, derived, call: own.call });

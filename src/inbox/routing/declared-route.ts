@@ -1,4 +1,5 @@
 import type { Log } from "../../observe/log.ts";
+import type { EffectCheck } from "../handlers/handler-outbox.ts";
 
 /** The key under which a declared consumer gives an inbox its route. The command line may be another copy of this package. */
 export const ofRoute: unique symbol = Symbol.for("transactional-inbox.route") as never;
@@ -14,8 +15,7 @@ export interface DeclaredRoute {
   readonly log: Log;
   /** Returns the functions that wake the workers of all routes in a schema, because a key's line runs across routes. */
   readonly wakersIn: (schema: string) => Set<() => void>;
-  /** Throws `invalid-effect` unless the consumer declares the destination, and the body fits it. */
-  readonly checkEffect: (effect: { readonly destination: string; readonly json?: unknown }) => void;
+  readonly checkEffect: EffectCheck;
 }
 
 /** The route of an inbox's options, if a declared consumer made them. */

@@ -1,0 +1,201 @@
+import { ignore, invalidOption } from "../errors.ts";
+import { showValue } from "../message/show-value.ts";
+import { createLog, type Log } from "../observe/log.ts";
+import { checkNames } from "../options/known-options.ts";
+import type { Relay } from "../relay/create-relay.ts";
+import { runDue, type DueReport, type RunDueOptions } from "../service/run-due.ts";
+import type { Service } from "../service/service.ts";
+import type { SchemaStores } from "../store/many-schemas/schema-stores.ts";
+import type { Store } from "../store/store.ts";
+import { checkDefinition, makesPool } from "./check-definition.ts";
+import type { ConsumerChanges, ConsumerDefinition, PoolOption } from "./definition.ts";
+import { openConsumer, type OpenConsumer } from "./open-consumer.ts";
+import { createRoute, opening, type Route } from "./route.ts";
+import { atFirstUse } from "./setup.ts";
+import { reportStrays, startConsumer, type StartOptions } from "./start-consumer.ts";
+
+/** A declared consumer. It makes its pool at the first call that needs it. `Name`: the names of its routes. */
+export interface Consumer<Name extends string = string> extends AsyncDisposable {
+  /** The consumer's name. */
+  readonly name: string;
+  /**
+   * Starts all that it declares: sources, webhooks, a worker for each route, the relay and the cleanup. SIGTERM stops them, and closes the
+   * consumer. Rejects for wrong options, and if the database is away or has not been migrated. Await the service's `finished`.
+   */
+  start(options?: StartOptions): Promise<Service>;
+  /**
+   * Does what is due, and returns: applies stored messages, sends effects, deletes old ids, and calls `onProblem`. It reads no broker. Call
+   * it from a schedule where no process keeps running.
+   */
+  runDue(options: Pick<RunDueOptions, "timeLimitMs" | "everyMs">): Promise<DueReport>;
+  /** Returns a route, to give it requests or messages from your own code. Throws `invalid-option` for an unknown name. */
+  route(name: Name): Route;
+  /** Returns its store, for `createAdmin`, `createOutbox` and `doctor`. With a function as `schema`, name the schema that you mean. */
+  store(schema?: string): Promise<Store>;
+  /** Returns a second consumer with some options replaced, such as `{ url }` or `{ pool }`. This one stays as it is. */
+  with(changes: ConsumerChanges): Consumer<Name>;
+  /** Stops its service, and ends the pool that it has made. A later call opens it again. */
+  close(): Promise<void>;
+}
+
+const defining: unique symbol = Symbol.for("transactional-inbox.definition") as never;
+
+interface Insides {
+  readonly [opening]: () => Promise<OpenConsumer>;
+  readonly [defining]: ConsumerDefinition;
+}
+
+/** Whether `defineConsumer` has made this value, in any copy of this package. */
+export const isConsumer = (value: unknown): value is Consumer =>
+  typeof value === "object" && value !== null && defining in value;
+
+/** Returns what a consumer declares, without opening it. */
+export const definitionOf = (consumer: Consumer): ConsumerDefinition =>
+  (consumer as Consumer & Insides)[defining];
+
+/** Returns the parts behind a consumer, and opens it if necessary. */
+export const openPartsOf = (consumer: Consumer): Promise<OpenConsumer> =>
+  (consumer as Consumer & Insides)[opening]();
+
+/**
+ * Declares a consumer: its database, its routes and its destinations. Export it from a module, which your service, your tests and the
+ * commands all load. It connects to nothing. Throws `invalid-option`.
+ */
+export function defineConsumer<
+  Pool extends PoolOption,
+  Payloads,
+  Orm = never,
+  Bodies = object,
+  Routes extends string = never,
+  Destinations extends string = never,
+  Given extends keyof ConsumerDefinition = never,
+>(
+  definition: ConsumerDefinition<
+    Pool,
+    Orm,
+    Complete<Payloads, Routes>,
+    Complete<Bodies, Destinations>,
+    NoInfer<"orm" extends Given ? Orm : undefined>
+  > &
+    Partial<Record<Given, unknown>> & {
+      readonly routes: Record<Routes, unknown> & Validating<Payloads>;
+      readonly destinations?: Record<Destinations, unknown> & Validating<Bodies>;
+    },
+): Consumer<Routes> {
+  return createConsumer(definition as unknown as ConsumerDefinition, undefined);
+}
+
+// TypeScript checks a definition twice: first without the functions whose parameters have no types, and then whole. `Orm` is still
+// `never` in the first check, so that a handler from another file passes it. `Given` tells whether there is an ORM at all.
+
+type Validating<Schemas> = {
+  readonly [Name in keyof Schemas]: { readonly validate?: Schemas[Name] } | object;
+};
+
+/** TypeScript finds no schemas in an object that has only functions, so the names are inferred apart from the schemas. */
+type Complete<Schemas, Names extends string> = NoInfer<{
+  [Name in Names]: Name extends keyof Schemas ? Schemas[Name] : unknown;
+}>;
+
+/** An open consumer, and what has been started on it. */
+interface Session {
+  readonly open: () => Promise<OpenConsumer>;
+  /** Prepares the calls of `runDue`, and returns their relay. */
+  readonly forCalls: () => Promise<Relay | undefined>;
+  service?: Promise<Service>;
+}
+
+function createConsumer(definition: ConsumerDefinition, url: string | undefined): Consumer & Insides {
+  checkDefinition(definition);
+  let session: Session | undefined;
+  let log: Log | undefined;
+
+  function current(): Session {
+    if (session !== undefined) return session;
+    const open = atFirstUse(() => openConsumer(definition, url));
+    const forCalls = atFirstUse(async () => {
+      const opened = await open();
+      // Not awaited, because the call has a time limit. If the database is away, the call says so.
+      reportStrays(opened).catch(ignore);
+      return opened.createRelay();
+    });
+    return (session = { open, forCalls });
+  }
+
+  async function end(ending: Session): Promise<void> {
+    if (session === ending) session = undefined;
+    await (await ending.open().catch(ignore))?.close();
+  }
+
+  async function close(): Promise<void> {
+    const ending = session;
+    if (ending === undefined) return;
+    await (await ending.service?.catch(ignore))?.stop();
+    await end(ending);
+  }
+
+  const open = (): Promise<OpenConsumer> => current().open();
+  const routes = new Map(
+    Object.keys(definition.routes).map((name) => [
+      name,
+      createRoute(
+        name,
+        async () => (await open()).routes.get(name)!,
+        () => (log ??= createLog(definition.logger)),
+      ),
+    ]),
+  );
+
+  return {
+    name: definition.name,
+    [defining]: definition,
+    [opening]: open,
+    async start(options = {}) {
+      const own = current();
+      if (own.service !== undefined)
+        throw invalidOption(`The consumer ${showValue(definition.name)} has been started already.`);
+      const ending = { onStopped: () => void delete own.service, close: () => end(own) };
+      return (own.service = startConsumer(own.open(), options, ending));
+    },
+    async runDue(options) {
+      checkNames("", options, { timeLimitMs: true, everyMs: true });
+      const own = current();
+      const workers = [...(await own.open()).routes.values()].map((route) => route.work.bind(route));
+      const relay = await own.forCalls();
+      return runDue({ ...options, workers, relays: relay === undefined ? [] : [relay] });
+    },
+    route(name) {
+      const route = routes.get(name);
+      if (route !== undefined) return route;
+      throw invalidOption(
+        `There is no route ${showValue(name)}. The routes are: ${[...routes.keys()].join(", ")}.`,
+      );
+    },
+    store: async (schema) => storeIn((await open()).store, schema),
+    with({ url: other, pool, orm, ...changes }) {
+      if (other !== undefined && pool === undefined && !makesPool(definition.pool))
+        throw invalidOption(
+          `The consumer ${showValue(definition.name)} has a fixed pool, so it cannot use another database. Make pool a function: (url) => new pg.Pool({ connectionString: url }).`,
+        );
+      const changed = {
+        ...definition,
+        ...changes,
+        pool: pool ?? definition.pool,
+        orm: orm === undefined ? definition.orm : () => orm,
+      };
+      return createConsumer(changed as ConsumerDefinition, other ?? url);
+    },
+    close,
+    [Symbol.asyncDispose]: close,
+  };
+}
+
+async function storeIn(store: Store | SchemaStores, schema: string | undefined): Promise<Store> {
+  if (!("storeOf" in store)) {
+    if (schema === undefined || schema === store.schema) return store;
+  } else if (schema === store.home.schema) return store.home;
+  else if (schema === undefined)
+    throw invalidOption("The consumer has many schemas. Name one: store(schema).");
+  else if (await store.has(schema)) return store.storeOf(schema);
+  throw invalidOption(`The consumer has no schema ${showValue(schema)}.`);
+}

@@ -1,0 +1,59 @@
+import type { StandardSchemaV1 } from "@standard-schema/spec";
+import type { HandlerEffect } from "../inbox/handlers/handler-outbox.ts";
+import type { EffectInput, EffectTarget } from "../outbox/effect.ts";
+import type { DeliveryContext, DeliveryOptions, Destination } from "../relay/destination.ts";
+import type { Effect } from "../relay/effect.ts";
+import type { DeclaredResult } from "../relay/result.ts";
+import type { CancelAnswer, ReplaceAnswer } from "../store/effects/cancel.ts";
+import type { Setup } from "./setup.ts";
+
+type JsonOf<Schema> = Schema extends StandardSchemaV1 ? StandardSchemaV1.InferInput<Schema> : unknown;
+
+/** Sends one effect. It returns nothing if the effect was sent, and throws if it was not. Or it returns `sent(…)`, `again(…)` or `refused(…)`. */
+export type Deliver<Schema = unknown> = (
+  effect: Effect<JsonOf<Schema>>,
+  context: DeliveryContext,
+) => DeclaredResult;
+
+/** A destination to which a function of yours sends. */
+export interface OwnDestination<Schema = unknown> extends Omit<DeliveryOptions, "maxBatch"> {
+  /** A Standard Schema for the `json` of its effects. It gives them their type, and `outbox.send` checks them. */
+  readonly validate?: Schema;
+  /** Sends one effect. */
+  readonly deliver: Deliver<Schema>;
+  /** Names the recipient of an effect, if the destination has many. A recipient that does not answer is paused alone. */
+  readonly recipientOf?: ((effect: Effect<JsonOf<Schema>>) => string) | undefined;
+}
+
+/** A built-in destination, or another object with `deliver` or `deliverBatch`. */
+export interface MadeDestination<Schema = unknown> {
+  /** A Standard Schema for the `json` of its effects. It gives them their type, and `outbox.send` checks them. */
+  readonly validate?: Schema;
+  /** Makes the destination when the relay starts: `() => httpDestination({ url })`. Give options such as `rateLimit` there. */
+  readonly via: (setup: Setup) => Destination | Promise<Destination>;
+}
+
+/** Where the effects of one name go. */
+export type DestinationDefinition<Schema = unknown> =
+  Deliver | OwnDestination<Schema> | MadeDestination<Schema>;
+
+type Body<Schema> = Schema extends StandardSchemaV1
+  ? { readonly json: JsonOf<Schema>; readonly payload?: undefined }
+  : Pick<EffectInput, "json" | "payload">;
+
+/** The destination and the body of each effect that a consumer can request. */
+export type EffectsOf<Bodies> = {
+  [Name in keyof Bodies & string]: { readonly destination: Name } & Body<Bodies[Name]>;
+}[keyof Bodies & string];
+
+export type Addressed = Pick<EffectInput, "destination" | "json" | "payload">;
+
+/** The outbox in a route's handler. It takes only the consumer's destinations. Effects have the message's tenant, unless they name one. */
+export interface RouteOutbox<Effects extends Addressed> {
+  /** Requests an effect, and returns its id. Throws `invalid-effect`. */
+  send(effect: Omit<HandlerEffect, keyof Addressed> & Effects): string;
+  /** Cancels an effect that has not been sent, and says whether that came in time. Await it, like a query. */
+  cancel(effect: EffectTarget & Pick<Effects, "destination">): Promise<CancelAnswer>;
+  /** Gives the effect with this id another body and delay, unless it may have been sent. Await it, like a query. */
+  replace(effect: Omit<EffectInput, keyof Addressed> & Effects): Promise<ReplaceAnswer>;
+}

@@ -1,0 +1,107 @@
+import { ignore, invalidOption } from "../errors.ts";
+import { showValue } from "../message/show-value.ts";
+import { createLog, type Log } from "../observe/log.ts";
+import { declared } from "../options/declared.ts";
+import { createRelay, type Relay } from "../relay/create-relay.ts";
+import type { SchemaStores } from "../store/many-schemas/schema-stores.ts";
+import { postgres, type PostgresOptions } from "../store/postgres.ts";
+import type { Store } from "../store/store.ts";
+import { makesPool } from "./check-definition.ts";
+import type { AnyPool, ConsumerDefinition } from "./definition.ts";
+import { effectCheck, openDestinations } from "./open-destinations.ts";
+import { OpenRoute, type RouteParts } from "./open-route.ts";
+import { Closers, type Setup } from "./setup.ts";
+
+/** A consumer with its pool, and an inbox for each route. Nothing runs, and no connection is open yet. */
+export interface OpenConsumer {
+  readonly definition: ConsumerDefinition;
+  readonly pool: AnyPool;
+  readonly orm: unknown;
+  readonly store: Store | SchemaStores;
+  readonly log: Log;
+  readonly routes: ReadonlyMap<string, OpenRoute>;
+  /** Returns the route whose messages wait under a name, if there is one. */
+  routeOf(source: string): OpenRoute | undefined;
+  /** Makes a relay for its destinations, if it has any. Rejects with `invalid-option`. */
+  createRelay(): Promise<Relay | undefined>;
+  /** Ends what it has made. */
+  close(): Promise<void>;
+}
+
+/** Makes the parts of a consumer. `url` replaces `DATABASE_URL`. Rejects with `invalid-option`. */
+export async function openConsumer(
+  definition: ConsumerDefinition,
+  url: string | undefined = process.env["DATABASE_URL"] || undefined,
+): Promise<OpenConsumer> {
+  const closers = new Closers();
+  try {
+    return { ...(await makeParts(definition, { url, onClose: closers.add })), close: () => closers.close() };
+  } catch (error) {
+    await closers.close().catch(ignore);
+    throw error;
+  }
+}
+
+async function makeParts(definition: ConsumerDefinition, setup: Setup): Promise<Omit<OpenConsumer, "close">> {
+  const { name, routes: defined, destinations = {}, pool: _, orm: makeOrm, ...rest } = definition;
+  const {
+    schema,
+    schemas,
+    payloadKeys,
+    prepare,
+    stopTimeoutMs,
+    workerLeaseMs,
+    stalledAfterMs,
+    listen,
+    ...options
+  } = rest;
+  if (schemas !== undefined && typeof schema !== "function")
+    throw invalidOption("schemas is for a consumer whose schema is a function.");
+  const pool = await poolOf(definition, setup);
+  const { connectTimeoutMs, maxCrashes, logger, onProblem } = options;
+  const store: Store | SchemaStores = postgres(pool, {
+    schema,
+    schemas,
+    payloadKeys,
+    prepare,
+    connectTimeoutMs,
+  } as PostgresOptions);
+  const orm = await makeOrm?.(pool as never, setup);
+  const log = createLog(logger);
+  const wakers = new Map<string, Set<() => void>>();
+  const parts: RouteParts = {
+    inbox: { ...options, around: options.around as undefined, store, consumer: name, orm },
+    worker: { stopTimeoutMs, workerLeaseMs, stalledAfterMs, listen },
+    setup,
+    log,
+    wakersIn: (own) => wakers.get(own) ?? wakers.set(own, new Set()).get(own)!,
+    checkEffect: effectCheck(definition),
+  };
+  const routes = new Map(
+    Object.entries(defined).map(([own, route]) => [own, new OpenRoute(own, route, parts)]),
+  );
+  const ofRelay = { store, stopTimeoutMs, workerLeaseMs, maxCrashes, logger, onProblem, [declared]: true };
+  return {
+    definition,
+    pool,
+    orm,
+    store,
+    log,
+    routes,
+    routeOf: (source) => [...routes.values()].find(({ names }) => names.includes(source)),
+    createRelay: async () =>
+      Object.keys(destinations).length === 0
+        ? undefined
+        : createRelay({ ...ofRelay, destinations: await openDestinations(definition, setup) }),
+  };
+}
+
+async function poolOf({ name, pool }: ConsumerDefinition, { url, onClose }: Setup): Promise<AnyPool> {
+  if (!makesPool(pool)) return pool;
+  // A driver that gets no URL tries a server on this machine, which may be the wrong one.
+  if (url === undefined && pool.length > 0)
+    throw invalidOption(`The consumer ${showValue(name)} needs the URL of its database. Set DATABASE_URL.`);
+  const made = await pool(url!);
+  if (typeof made?.end === "function") onClose(() => made.end());
+  return made;
+}

@@ -1,0 +1,61 @@
+import type { StandardSchemaV1 } from "@standard-schema/spec";
+import { ignore, InboxError } from "../errors.ts";
+import type { EffectCheck } from "../inbox/handlers/handler-outbox.ts";
+import { describeIssues } from "../message/schema.ts";
+import { showValue } from "../message/show-value.ts";
+import type { RelayOptions } from "../relay/create-relay.ts";
+import { named } from "./check-definition.ts";
+import type { ConsumerDefinition } from "./definition.ts";
+import type { DestinationDefinition } from "./destination-definition.ts";
+import type { Setup } from "./setup.ts";
+
+type Destinations = RelayOptions["destinations"];
+
+/** Makes the destinations for a relay. Throws `invalid-option`. */
+export async function openDestinations(
+  { destinations = {} }: ConsumerDefinition,
+  setup: Setup,
+): Promise<Destinations> {
+  const made: Record<string, Destinations[string]> = {};
+  for (const [name, one] of Object.entries(destinations)) {
+    try {
+      made[name] = await destinationOf(one, setup);
+    } catch (error) {
+      throw named(`destinations.${name}`, error);
+    }
+  }
+  return made;
+}
+
+async function destinationOf(given: DestinationDefinition, setup: Setup): Promise<Destinations[string]> {
+  if (typeof given === "function") return given;
+  // A declared relay reads the result of `deliver` as it reads that of a bare function.
+  return "via" in given ? given.via(setup) : (given as Destinations[string]);
+}
+
+/** Makes the check of each effect that a handler requests or cancels. */
+export function effectCheck({ destinations = {} }: ConsumerDefinition): EffectCheck {
+  function destination(name: string): void {
+    if (Object.hasOwn(destinations, name)) return;
+    const names = Object.keys(destinations).join(", ") || "none";
+    throw invalidEffect(`The consumer has no destination ${showValue(name)}. It declares: ${names}.`);
+  }
+
+  return {
+    destination,
+    body({ destination: name, json }) {
+      destination(name);
+      const schema = (destinations[name] as { readonly validate?: StandardSchemaV1 }).validate;
+      const result = schema?.["~standard"].validate(json);
+      if (result !== undefined && "then" in result) {
+        result.then(ignore, ignore);
+        throw invalidEffect(`The schema of the destination ${showValue(name)} must not be asynchronous.`);
+      }
+      if (!result?.issues) return;
+      const issues = describeIssues(result.issues, json).join("; ");
+      throw invalidEffect(`The json of an effect does not fit the schema of ${showValue(name)}: ${issues}`);
+    },
+  };
+}
+
+const invalidEffect = (text: string): InboxError => new InboxError("invalid-effect", text);

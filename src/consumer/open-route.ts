@@ -1,0 +1,165 @@
+import { httpReceiver, type HttpReceiver } from "../brokers/http/receiver.ts";
+import { invalidOption } from "../errors.ts";
+import { createInbox } from "../inbox/create-inbox.ts";
+import type { Handler } from "../inbox/handler.ts";
+import type { Inbox } from "../inbox/inbox.ts";
+import type { InboxOptions } from "../inbox/options.ts";
+import { ofRoute, type DeclaredRoute } from "../inbox/routing/declared-route.ts";
+import { storedName } from "../inbox/routing/source-names.ts";
+import type { Run, RunOptions } from "../inbox/run/run.ts";
+import type { Work, WorkOptions } from "../inbox/run/work.ts";
+import type { Source } from "../inbox/source.ts";
+import type { Format } from "../message/formats/format.ts";
+import { toFormat } from "../message/formats/formats.ts";
+import { declared } from "../options/declared.ts";
+import { named, pathOf, type AnyRoute } from "./check-definition.ts";
+import type { ForReceiver, ForSource, MakeSource } from "./route-definition.ts";
+import type { Setup } from "./setup.ts";
+
+/** What the routes of an open consumer share. */
+export interface RouteParts extends Pick<DeclaredRoute, "log" | "wakersIn" | "checkEffect"> {
+  readonly inbox: InboxOptions;
+  readonly worker: Pick<RunOptions, "stopTimeoutMs" | "workerLeaseMs" | "stalledAfterMs" | "listen">;
+  readonly setup: Setup;
+}
+
+/** Returns the names that the waiting messages of a route carry. New messages get the first. */
+export function namesOf(name: string, { formerNames = [], webhook }: AnyRoute): readonly string[] {
+  const names = [...new Set([...formerNames, name].map(storedName))];
+  // A receiver's source cannot be empty.
+  return webhook === undefined ? names : names.toSorted((a, b) => Number(a === "") - Number(b === ""));
+}
+
+/** A route of an open consumer: an ordinary inbox, and the one handler that it is ever given. */
+export class OpenRoute {
+  readonly name: string;
+  readonly definition: AnyRoute;
+  /** See `namesOf`. */
+  readonly names: readonly string[];
+  readonly storesAs: string;
+  readonly format: Format | undefined;
+  readonly handler: Handler;
+  /** The options of `inbox`. A replay makes its own inbox from them. */
+  readonly options: InboxOptions;
+  readonly inbox: Inbox;
+  readonly #parts: RouteParts;
+  readonly #ofRun: RunOptions;
+  #receiver: HttpReceiver | undefined;
+
+  /** Throws `invalid-option`. */
+  constructor(name: string, definition: AnyRoute, parts: RouteParts) {
+    const { format, validate, handler, transactions, mode, maxInHand, maxInHandBytes, kept, ...rest } =
+      definition;
+    const { source: _1, webhook: _2, tenant: _3, formerNames: _4, ...overrides } = rest;
+    const { log, wakersIn, checkEffect } = parts;
+    this.name = name;
+    this.definition = definition;
+    this.names = namesOf(name, definition);
+    this.storesAs = this.names[0]!;
+    this.format = format === undefined || format === "idempotency-key" ? undefined : toFormat(format);
+    this.handler = handler as Handler;
+    this.#parts = parts;
+    this.#ofRun = { ...parts.worker, mode, maxInHand, maxInHandBytes, kept };
+    const route: DeclaredRoute = {
+      name,
+      names: this.names,
+      storesAs: this.storesAs,
+      log,
+      wakersIn,
+      checkEffect,
+    };
+    const options = {
+      ...parts.inbox,
+      ...Object.fromEntries(Object.entries(overrides).filter(([, value]) => value !== undefined)),
+      payloadSchema: validate as undefined,
+      transactions: transactions ?? (typeof handler === "function" ? "own" : "shared"),
+      logger: log,
+      [declared]: true,
+      [ofRoute]: route,
+    } as const;
+    this.options = options;
+    this.inbox = this.#checked(() => createInbox(options));
+  }
+
+  /** Where it takes webhooks, if it does. */
+  get path(): string | undefined {
+    const { webhook } = this.definition;
+    return webhook && pathOf(this.name, webhook);
+  }
+
+  /** Makes its receiver at the first use, because only that needs the webhook's secret. Throws `invalid-option`. */
+  receiver(): HttpReceiver {
+    return (this.#receiver ??= this.#checked(() => this.#createReceiver()));
+  }
+
+  /** Starts a worker for its stored messages. Throws `invalid-option`. */
+  work(options: WorkOptions = {}): Work {
+    const own = { ...this.#parts.worker, ...options, sources: this.names };
+    if (this.definition.webhook !== undefined) return this.receiver().work(own);
+    return this.#checked(() => this.inbox.work(this.handler, { format: this.format, ...own }));
+  }
+
+  /** Makes a source that reads with the route's format. Rejects with `invalid-option`. */
+  async makeSource(make: MakeSource): Promise<Source> {
+    const { format, definition } = this;
+    const unread = new Set(definition.tenant === undefined ? ["identity"] : ["identity", "tenant"]);
+    const given: ForSource = {
+      get identity() {
+        unread.delete("identity");
+        return format!;
+      },
+      get tenant() {
+        unread.delete("tenant");
+        return definition.tenant;
+      },
+    };
+    try {
+      const source = await make(given, this.#parts.setup);
+      if (typeof source?.start !== "function") throw invalidOption("source must return a source.");
+      // A source of the user's own may make its messages without a format.
+      const hasOwnFormat =
+        source.format !== undefined && (unread.has("identity") || source.format.name !== format?.name);
+      if (hasOwnFormat || unread.has("tenant"))
+        throw invalidOption(
+          "The source must have the route's format and tenant, by which replays and commands go too. State them in the route, and pass them on: (route) => rabbitmq({ ...route, client, queue }).",
+        );
+      return source;
+    } catch (error) {
+      throw named(`routes.${this.name}`, error);
+    }
+  }
+
+  /** Handles the messages of a source, and the route's stored messages. Throws `invalid-option`. */
+  run(source: Source, options: RunOptions = {}): Run {
+    return this.#checked(() => this.inbox.run(source, this.handler, { ...this.#ofRun, ...options }));
+  }
+
+  #createReceiver(): HttpReceiver {
+    const { webhook, tenant } = this.definition;
+    if (webhook === undefined) throw invalidOption("The route has no webhook.");
+    const { path: _, receiver, principal, ...options } = webhook;
+    const handler = this.handler as ForReceiver["handler"];
+    const own = { inbox: this.inbox, handler, source: this.storesAs, [declared]: true };
+    if (receiver !== undefined) return receiver({ ...own, identity: this.format!, tenant });
+    if (tenant !== undefined && principal !== undefined)
+      throw invalidOption(
+        "Give either tenant or webhook.principal, which returns the tenant of each request.",
+      );
+    if (tenant !== undefined && this.format === undefined)
+      throw invalidOption('The format "idempotency-key" needs webhook.principal, in place of tenant.');
+    return httpReceiver({
+      ...options,
+      ...own,
+      identity: this.format ?? "idempotency-key",
+      principal: tenant === undefined ? principal : () => ({ tenant }),
+    });
+  }
+
+  #checked<Value>(make: () => Value): Value {
+    try {
+      return make();
+    } catch (error) {
+      throw named(`routes.${this.name}`, error);
+    }
+  }
+}

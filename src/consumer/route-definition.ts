@@ -1,0 +1,112 @@
+import type { HttpReceiverOptions } from "../brokers/http/http-options.ts";
+import type { HttpReceiver } from "../brokers/http/receiver.ts";
+import type { VerifyOption } from "../brokers/http/verify.ts";
+import type { HandlerContext, MessageHandler } from "../inbox/handler.ts";
+import type { DataOf, Inbox } from "../inbox/inbox.ts";
+import type { InboxOptions } from "../inbox/options.ts";
+import type { RunOptions } from "../inbox/run/run.ts";
+import type { Source } from "../inbox/source.ts";
+import type { Format } from "../message/formats/format.ts";
+import type { FormatChoice } from "../message/formats/formats.ts";
+import type { Message } from "../message/message.ts";
+import type { DbOf } from "../orm/db-of.ts";
+import type { Addressed, EffectsOf, RouteOutbox } from "./destination-definition.ts";
+import type { Setup } from "./setup.ts";
+
+/** What a route's handler gets besides its message. `Orm`: the type of your ORM. `Bodies`: the schema of each destination, by its name. */
+export type RouteContext<Orm = undefined, Bodies = object> = ContextOfRoute<DbOf<Orm>, EffectsOf<Bodies>>;
+
+/** The same by the effects themselves, so that a handler which knows only some of the destinations fits. */
+export interface ContextOfRoute<Db, Effects extends Addressed> extends Omit<HandlerContext<Db>, "outbox"> {
+  /** Requests effects for the consumer's destinations. They are sent once the transaction has committed. */
+  readonly outbox: RouteOutbox<Effects>;
+  /** The request, if the message came by webhook. Its body has been read. */
+  readonly request?: Request;
+}
+
+/** Handles one message of a route: `RouteHandler<typeof Payment, typeof db, { email: typeof Mail }>`. Only a handler in another file needs it. */
+export type RouteHandler<Schema = unknown, Orm = undefined, Bodies = object> = (
+  message: Message<DataOf<Schema>>,
+  context: RouteContext<Orm, Bodies>,
+) => unknown;
+
+/** The options that a route gives to its source. Pass them on: `rabbitmq({ ...route, client, queue })`. */
+export interface ForSource {
+  /** The route's `format`. */
+  readonly identity: Format;
+  /** The route's `tenant`. */
+  readonly tenant: string | undefined;
+}
+
+/** Makes the source of a route. It is called when the route starts, and never by an import or by a command that reads no broker. */
+export type MakeSource = (route: ForSource, setup: Setup) => Source | Promise<Source>;
+
+/** The options that a route gives to a receiver. Pass them on: `pubsubPush({ ...route, verify })`. */
+export interface ForReceiver extends ForSource {
+  /** The route's inbox. */
+  readonly inbox: Inbox;
+  /** The route's handler. */
+  readonly handler: MessageHandler<unknown, never>;
+  /** The name under which the route's messages wait. */
+  readonly source: string;
+}
+
+/** How a route takes HTTP requests. */
+export interface Webhook extends Omit<HttpReceiverOptions, "inbox" | "handler" | "identity" | "source"> {
+  /** Where `start` serves it. Default: `/webhooks/` and the route's name. */
+  readonly path?: string | undefined;
+  /** How to check that a request is genuine. `false`: a proxy in front has checked it. Required, unless you give `principal` or `receiver`. */
+  readonly verify?: VerifyOption | undefined;
+  /** Makes another kind of receiver, such as `(route) => pubsubPush({ ...route, verify })`. Give no other option than `path` then. */
+  readonly receiver?: ((route: ForReceiver) => HttpReceiver) | undefined;
+}
+
+/** The options of a consumer that a route can replace for itself. */
+export type RouteOverrides = Pick<
+  InboxOptions,
+  | "handlerVersion"
+  | "protect"
+  | "keepResults"
+  | "retry"
+  | "order"
+  | "isolation"
+  | "handlerTimeoutMs"
+  | "lanes"
+>;
+
+/** One way by which messages reach a handler. Without a `source` or a `webhook`, it gets its messages from files or from your code. */
+export interface RouteDefinition<Schema = unknown, Orm = undefined, Bodies = object>
+  extends RouteOverrides, Pick<RunOptions, "mode" | "maxInHand" | "maxInHandBytes" | "kept"> {
+  /** Makes the source that reads a broker: `(route) => rabbitmq({ ...route, client, queue })`. */
+  readonly source?: MakeSource | undefined;
+  /** Takes the messages as HTTP requests. */
+  readonly webhook?: Webhook | undefined;
+  /**
+   * Says where each message has its id, which decides what a duplicate is, and where it has its key, type and tenant. Required for a
+   * webhook and for the built-in sources. `"idempotency-key"` is for requests to your own API.
+   */
+  readonly format?: FormatChoice | "idempotency-key" | undefined;
+  /** The tenant of all its messages. If it differs between messages, give the format `tenantFrom` instead. Default: none. */
+  readonly tenant?: string | undefined;
+  /** A Standard Schema (Zod, Valibot, ArkType, …) for the payload's JSON. `message.data` is the result. Other payloads go to quarantine. */
+  readonly validate?: Schema;
+  /** Applies a new message, in the transaction that stores its id. `{ handleBatch }` gets several messages at once. */
+  readonly handler:
+    | ((message: Message<DataOf<Schema>>, context: RouteContext<Orm, Bodies>) => unknown)
+    | {
+        readonly handleBatch: (
+          messages: readonly Message<DataOf<Schema>>[],
+          context: RouteContext<Orm, Bodies>,
+        ) => unknown;
+      };
+  /**
+   * `own`: each message has a transaction of its own. `shared`: messages that wait share one, which is faster. `auto`: they share one
+   * where the inbox finds that this cannot be seen. See docs/transactions.md. Default `own`, or `shared` for `handleBatch`.
+   */
+  readonly transactions?: "own" | "shared" | "auto" | undefined;
+  /**
+   * The names under which earlier versions of your program stored this route's messages, oldest first, such as `rabbitmq:payments`. The
+   * route handles those messages too. It goes on storing under the first name, so that you can roll back.
+   */
+  readonly formerNames?: readonly string[] | undefined;
+}

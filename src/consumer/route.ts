@@ -1,0 +1,91 @@
+import { problemResponse } from "../brokers/http/problem.ts";
+import type { DryRun, DryRunOptions } from "../inbox/calls/dry-run.ts";
+import type { JoinedResult } from "../inbox/calls/joined-result.ts";
+import type { Given } from "../inbox/inbox.ts";
+import type { Processed } from "../inbox/outcome.ts";
+import type { Run } from "../inbox/run/run.ts";
+import { errorToLog } from "../message/error-text.ts";
+import type { Log } from "../observe/log.ts";
+import type { OpenRoute } from "./open-route.ts";
+import type { MakeSource } from "./route-definition.ts";
+
+/** Gives messages to one route from your own code. Each call rejects with `invalid-option` if the consumer cannot be opened. */
+export interface Route {
+  /** The route's name. */
+  readonly name: string;
+  /** Answers a request to the route's webhook, whatever its path: `export const POST = billing.route("stripe").fetch`. Never rejects. */
+  readonly fetch: (request: Request) => Promise<Response>;
+  /** Applies a message, unless it is a duplicate. Acknowledge it only if `settle` is `"ack"`, and otherwise deliver it again. */
+  process(message: Given): Promise<Processed<unknown>>;
+  /** `process` for many messages, several transactions at a time. The outcomes are in the order of the messages. */
+  processBatch(messages: readonly Given[]): Promise<Processed<unknown>[]>;
+  /** Stores a message, for a running service or `runDue` to apply. Acknowledge it only if `settle` is `"ack"`. */
+  accept(message: Given): Promise<Processed<never>>;
+  /** `accept` inside your own transaction. The message is applied after you commit. */
+  acceptInTransaction(tx: unknown, message: Given): Promise<JoinedResult<never>>;
+  /** Starts to read another source through this route, such as a file: `run((route) => ndjson({ ...route, from }))`. Await its `finished`. */
+  run(source: MakeSource): Promise<Run>;
+  /** Runs the handler in a transaction that is always rolled back, and returns how it would have ended. */
+  dryRun(message: Given, options?: DryRunOptions): Promise<DryRun>;
+}
+
+/** The key of the function that opens a consumer or a route. Commands may be another copy of this package. */
+export const opening: unique symbol = Symbol.for("transactional-inbox.opening") as never;
+
+interface Opens {
+  readonly [opening]: () => Promise<OpenRoute>;
+}
+
+/** Returns the parts behind a route, and opens its consumer if necessary. */
+export const openRouteOf = (route: Route): Promise<OpenRoute> => (route as Route & Opens)[opening]();
+
+/** Makes the public side of a route. `log` takes the errors of `fetch`. */
+export function createRoute(name: string, open: () => Promise<OpenRoute>, log: () => Log): Route & Opens {
+  return {
+    name,
+    [opening]: open,
+    async fetch(request) {
+      try {
+        return await (await open()).receiver()(request);
+      } catch (error) {
+        const text = errorToLog(error);
+        log().repeated("error", text, `A request could not be answered: ${text}`);
+        const title = "The request cannot be answered now.";
+        return problemResponse({ status: 503, code: "try-again", title, retryAfterMs: 1_000 });
+      }
+    },
+    async process(message) {
+      const route = await open();
+      const { inbox, handler, storesAs: source } = route;
+      if (typeof handler === "function") return inbox.process(forRoute(route, message), handler, { source });
+      return (await inbox.processBatch([forRoute(route, message)], handler, { source }))[0]!;
+    },
+    async processBatch(messages) {
+      const route = await open();
+      const all = messages.map((message) => forRoute(route, message));
+      return route.inbox.processBatch(all, route.handler, { source: route.storesAs });
+    },
+    async accept(message) {
+      const route = await open();
+      return route.inbox.accept(forRoute(route, message), { source: route.storesAs });
+    },
+    async acceptInTransaction(tx, message) {
+      const route = await open();
+      return route.inbox.acceptInTransaction(tx, forRoute(route, message), { source: route.storesAs });
+    },
+    async run(make) {
+      const route = await open();
+      return route.run(await route.makeSource(make));
+    },
+    async dryRun(message, options) {
+      const route = await open();
+      return route.inbox.dryRun(forRoute(route, message), route.handler, options);
+    },
+  };
+}
+
+/** The tenant is part of the id, so a message from your code must have the same as its copy from the route's source. */
+function forRoute({ definition: { tenant } }: OpenRoute, message: Given): Given {
+  if (tenant === undefined || "rejected" in message || "bytes" in message) return message;
+  return { ...message, tenant: message.tenant ?? tenant };
+}

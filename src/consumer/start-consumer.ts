@@ -1,0 +1,105 @@
+import type { HttpReceiver } from "../brokers/http/receiver.ts";
+import { ignore, invalidOption } from "../errors.ts";
+import type { Run } from "../inbox/run/run.ts";
+import type { Work } from "../inbox/run/work.ts";
+import { showValue } from "../message/show-value.ts";
+import { checkNames } from "../options/known-options.ts";
+import { startService, type Service, type ServiceOptions } from "../service/service.ts";
+import { isSchemaStores } from "../store/many-schemas/schema-stores.ts";
+import { ping } from "../store/ping.ts";
+import { storedSources } from "../store/queue/stored-sources.ts";
+import type { OpenConsumer } from "./open-consumer.ts";
+import type { OpenRoute } from "./open-route.ts";
+
+/** How `start` runs a consumer. */
+export interface StartOptions extends Pick<ServiceOptions, "host" | "drainMs" | "signals"> {
+  /**
+   * Serves the webhooks and `/health` on this port. 0 takes a free one. `false`: no server, and you pass requests to `service.fetch`.
+   * Default: the variable `PORT`. Without it, 8080 if a route has a webhook, and otherwise no server.
+   */
+  readonly port?: number | false | undefined;
+  /** Called when all parts have stopped, before the consumer ends its pool. Close your own server here. */
+  readonly close?: (() => unknown) | undefined;
+}
+
+/** What a service calls at its end, before and after the user's `close`. It also calls them after a failed start. */
+export interface Ending {
+  readonly onStopped: () => void;
+  readonly close: () => Promise<void>;
+}
+
+/** Starts all that a consumer declares. */
+export async function startConsumer(
+  opening: Promise<OpenConsumer>,
+  options: StartOptions,
+  { onStopped, close }: Ending,
+): Promise<Service> {
+  let closing: Promise<unknown> | undefined;
+  const closeAll = (): Promise<unknown> =>
+    (closing ??= Promise.resolve().then(onStopped).then(options?.close).finally(close));
+  try {
+    const opened = await opening;
+    checkNames("", options, { port: true, host: true, drainMs: true, signals: true, close: true });
+    const parts = await partsOf(opened);
+    const port = options.port ?? usualPort(Object.keys(parts.receivers ?? {}).length > 0);
+    return await startService({
+      ...options,
+      ...parts,
+      port: port === false ? undefined : port,
+      close: closeAll,
+    });
+  } catch (error) {
+    await closeAll().catch(ignore);
+    throw error;
+  }
+}
+
+function usualPort(hasWebhooks: boolean): number | false {
+  const given = process.env["PORT"];
+  return given ? Number(given) : hasWebhooks && 8080;
+}
+
+async function partsOf(opened: OpenConsumer): Promise<ServiceOptions> {
+  const receivers: Record<string, HttpReceiver> = {};
+  const runs: Record<string, () => Run | Work> = {};
+  for (const route of opened.routes.values()) {
+    if (route.path === undefined) runs[route.name] = await starterOf(route);
+    else receivers[route.path] = receiverOf(route);
+  }
+  const relay = await opened.createRelay();
+  await ping(isSchemaStores(opened.store) ? opened.store.home : opened.store);
+  await reportStrays(opened);
+  return { receivers, runs, relays: relay === undefined ? [] : [relay] };
+}
+
+/** The service starts the worker of a receiver, which must have the route's options. */
+function receiverOf(route: OpenRoute): HttpReceiver {
+  const receiver = route.receiver();
+  return Object.assign((request: Request) => receiver(request), {
+    work: route.work.bind(route),
+    ignored: receiver.ignored,
+  });
+}
+
+async function starterOf(route: OpenRoute): Promise<() => Run | Work> {
+  const make = route.definition.source;
+  if (make === undefined) return () => route.work();
+  const source = await route.makeSource(make);
+  if (source.temporary === true)
+    throw invalidOption(
+      `routes.${route.name}: The service would stop at the end of this source. Leave source out, and read a file with route("${route.name}").run(…) or inbox run.`,
+    );
+  return () => route.run(source);
+}
+
+/** Logs an error if messages are stored under a name that no route has. A running worker reports them only once they are due. */
+export async function reportStrays(opened: OpenConsumer): Promise<void> {
+  const { store, definition, log } = opened;
+  const stored = await storedSources(isSchemaStores(store) ? store.home : store, definition.name);
+  const strays = stored.filter((source) => opened.routeOf(source) === undefined);
+  if (strays.length === 0) return;
+  log.error(
+    `Messages of ${showValue(definition.name)} wait or are in quarantine under names that no route has: ${strays.map((name) => showValue(name, 256)).join(", ")}. ` +
+      "This process does not handle them, and later messages with their keys wait too. Add each name to the formerNames of its route.",
+  );
+}

@@ -1,0 +1,125 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { drizzle } from "drizzle-orm/node-postgres";
+import pg from "pg";
+import { batch, defineConsumer, formats, ndjson } from "../../src/index.ts";
+import { rabbitmq } from "../../src/brokers/rabbitmq/rabbitmq.ts";
+import { httpDestination } from "../../src/relay.ts";
+import { testSchema } from "../support/postgres.ts";
+import { books, quietly, shop } from "./support.ts";
+
+const handler = books("any");
+const unused = (): never => assert.fail("It must not be called.");
+const base = { name: "shop", pool: unused, routes: { one: { handler } } };
+const withRoute = (one: object) => ({ ...base, routes: { one: { handler, ...one } } });
+const stripe = { format: "stripe", webhook: { verify: false } };
+const crm = httpDestination({ url: "http://127.0.0.1:1/" });
+
+test("a definition calls none of its functions, and needs no secret", () => {
+  const consumer = defineConsumer({
+    name: "shop",
+    pool: unused,
+    orm: unused,
+    routes: {
+      orders: { source: unused, handler },
+      stripe: { webhook: { verify: { scheme: "stripe", secret: undefined! } }, format: "stripe", handler },
+    },
+    destinations: { crm: { via: unused } },
+  });
+  assert.equal(consumer.route("orders").name, "orders");
+  assert.throws(() => consumer.route("order" as never), /no route "order". The routes are: orders, stripe/);
+});
+
+const mistakes: readonly (readonly [string, object, RegExp])[] = [
+  ["a misspelt option", { ...base, retension: "90d" }, /Did you mean retention/],
+  ["a URL as the pool", { ...base, pool: "postgres://ann:secret@db" }, /^(?!.*secret).*pool must be a pool/],
+  ["an ORM in place of its function", { ...base, orm: drizzle(new pg.Pool()) }, /orm must be a function/],
+  ["no route", { ...base, routes: {} }, /at least one route/],
+  ["a route named like a source", { ...base, routes: { "kafka:a": { handler } } }, /name of a route/],
+  ["no handler", withRoute({ handler: undefined }), /routes.one: handler must be/],
+  ["a misspelt option of a route", withRoute({ formerName: ["a"] }), /routes.one: .*formerNames/],
+  ["a function as the schema", withRoute({ validate: () => true }), /Standard Schema/],
+  ["a source that is made at the import", withRoute({ source: {} }), /source must be a function/],
+  ["a source and a webhook", withRoute({ ...stripe, source: unused }), /a source or a webhook/],
+  ["a webhook without a format", withRoute({ webhook: { verify: false } }), /needs a format/],
+  ["a webhook without a check", withRoute({ format: "cloudevents", webhook: {} }), /needs verify/],
+  ["a webhook for batches", withRoute({ ...stripe, handler: batch(unused) }), /one message/],
+  [
+    "one former name in two routes",
+    { ...base, routes: { a: { handler }, b: { handler, formerNames: ["a"] } } },
+    /routes a and b both have the name "a"/,
+  ],
+  [
+    "one path in two routes",
+    {
+      ...base,
+      routes: {
+        a: { ...stripe, handler },
+        b: { ...stripe, handler, webhook: { verify: false, path: "/webhooks/a" } },
+      },
+    },
+    /both have the path/,
+  ],
+  ["a built-in destination without via", { ...base, destinations: { crm } }, /destinations.crm: .*via/],
+  [
+    "an option beside via",
+    { ...base, destinations: { crm: { via: unused, rateLimit: { max: 1 } } } },
+    /rateLimit/,
+  ],
+];
+
+for (const [name, definition, text] of mistakes)
+  test(`the import refuses ${name}`, () => {
+    assert.throws(() => defineConsumer(definition as never), { code: "invalid-option", message: text });
+  });
+
+test("the start refuses what the import could not see, and ends the pool", async (t) => {
+  const { options, url } = await shop(t);
+  const format = formats.rabbitmq({ producer: "shop" });
+  const queue = { client: unused, queue: "orders" };
+  const cases: readonly (readonly [object, RegExp])[] = [
+    [
+      withRoute({ format, source: () => rabbitmq({ ...queue, producer: "other" }) }),
+      /routes.one: The source must have the route's format/,
+    ],
+    [
+      withRoute({
+        format,
+        tenant: "acme",
+        source: ({ identity }: { identity: never }) => rabbitmq({ ...queue, identity }),
+      }),
+      /format and tenant/,
+    ],
+    [
+      withRoute({
+        format,
+        source: (route: never) => ndjson({ ...(route as { identity: never }), from: "a.ndjson" }),
+      }),
+      /would stop at the end/,
+    ],
+    [
+      withRoute({ ...stripe, webhook: { verify: { scheme: "stripe", secret: undefined } } }),
+      /routes.one: verify.secret/,
+    ],
+    [withRoute({ retry: { maxAttempts: 0 } }), /routes.one: .*maxAttempts/],
+    [
+      { ...base, destinations: { crm: { via: () => httpDestination({ url: undefined! }) } } },
+      /destinations.crm: /,
+    ],
+    [{ ...base, schema: await testSchema(t) }, /migrate/],
+  ];
+  for (const [definition, text] of cases) {
+    const pool = new pg.Pool({ connectionString: url });
+    const consumer = defineConsumer({ ...definition, ...options, pool: () => pool } as never);
+    await assert.rejects(consumer.start(quietly), text);
+    assert.equal(pool.ended, true);
+  }
+});
+
+test("a consumer with a fixed pool refuses another URL, and never ends that pool", async (t) => {
+  const { options, pool, bookings } = await shop(t);
+  const consumer = defineConsumer({ ...options, pool, routes: { one: { handler } } });
+  assert.throws(() => consumer.with({ url: "postgres://other" }), /fixed pool/);
+  await (await consumer.start(quietly)).stop();
+  assert.deepEqual(await bookings(), []);
+});
