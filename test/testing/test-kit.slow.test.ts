@@ -144,6 +144,18 @@ for (const scheme of ["standard-webhooks", "stripe", "github", "shopify"] as con
   });
 }
 
+test("drain quarantines a stored webhook that keeps failing, without waiting for days", async () => {
+  const receiver = httpReceiver({
+    inbox: inboxWith(),
+    identity: "github",
+    verify: false,
+    handler: failing(Infinity),
+  });
+  await kit.webhook(receiver, { scheme: "github", secret, id: "evt_1", json: {} });
+  await kit.drain();
+  assert.deepEqual(await rows("select code from inbox.quarantine"), [{ code: "attempts-exhausted" }]);
+});
+
 test("the library of Standard Webhooks accepts the kit's signature, and the request has the given path and headers", async () => {
   const read = async (request: Request): Promise<Response> => {
     const json = new Webhook(secret).verify(await request.text(), Object.fromEntries(request.headers));
