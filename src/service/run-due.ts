@@ -76,18 +76,27 @@ export async function runDue(options: RunDueOptions): Promise<DueReport> {
     await worker.finished.finally(() => outcomes.addAll(worker.stats().outcomes));
   }
 
-  /** A worker ends when it can take nothing, but another one may then have its slot, or be ahead of it in the line of a key. */
-  async function workInTurns(): Promise<void> {
-    for (let turn = 1, isMoving = true; isMoving; turn++) {
-      const before = outcomes.counts();
+  const settled = (): number => finalOutcomes.reduce((sum, outcome) => sum + outcomes.counts()[outcome], 0);
+
+  /**
+   * A worker ends when it can take nothing. But another worker of this call may then have its slot, or be ahead of it in the line of a key.
+   * So they go on one after another, while that settles messages.
+   */
+  async function workAll(): Promise<void> {
+    let before = settled();
+    call.messages.forgetDue();
+    await Promise.all(starts.map((start) => work(start).catch(fail)));
+    let mayBeMore = starts.length > 1 && (settled() > before || call.messages.dueInMs === 0);
+    while (mayBeMore && errors.length === 0 && !call.messages.isUsedUp()) {
+      before = settled();
       call.messages.forgetDue();
-      await Promise.all(starts.map((start) => work(start).catch(fail)));
-      const now = outcomes.counts();
-      // Messages that only come back must not keep the call going.
-      const counted = turn === 1 ? [...finalOutcomes, "stored" as const] : finalOutcomes;
-      const mayGoOn = starts.length > 1 && errors.length === 0 && !call.messages.isUsedUp();
-      isMoving = mayGoOn && counted.some((outcome) => now[outcome] > before[outcome]);
+      for (const start of starts) {
+        if (call.messages.isUsedUp()) call.messages.noteDue(0);
+        else await work(start).catch(fail);
+      }
+      mayBeMore = settled() > before;
     }
+    if (mayBeMore) call.messages.noteDue(0);
   }
 
   let due = { messages: true, effects: true };
@@ -99,7 +108,7 @@ export async function runDue(options: RunDueOptions): Promise<DueReport> {
     const before = { applied: outcomes.counts().applied, sent: call.attempts.sent };
     if (due.effects) call.effects.forgetDue();
     await Promise.all([
-      due.messages && workInTurns(),
+      due.messages && workAll(),
       ...(due.effects ? relays : []).map((relay) => relay.start(once).catch(fail)),
     ]);
     due = {

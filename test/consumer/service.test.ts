@@ -77,7 +77,8 @@ test("one call starts the sources, the webhooks, the workers and the relay, and 
 
 const hosts = {
   "a lasting service": async (consumer: Consumer) => void (await consumer.start(quietly)),
-  runDue: async (consumer: Consumer) => void (await consumer.runDue({ timeLimitMs: 120_000 })),
+  runDue: async (consumer: Consumer) =>
+    assert.equal((await consumer.runDue({ timeLimitMs: 120_000 })).nextDueInMs, undefined),
 };
 
 for (const [host, serve] of Object.entries(hosts))
