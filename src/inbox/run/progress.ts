@@ -7,6 +7,7 @@ import { answerWithin } from "../../util/within.ts";
 import { isStoreAway } from "../failure/classify-error.ts";
 import type { BacklogPart, Source } from "../source.ts";
 import { BacklogWatch, wholeQueue } from "./backlog-watch.ts";
+import { lookEveryMs } from "./stall-watch.ts";
 
 /** What a run has done with its deliveries. */
 export interface DeliveryCounts {
@@ -53,6 +54,8 @@ export interface ProgressParts {
   /** Stores how far the source's logs are settled. */
   readonly noteLogs: () => Promise<void>;
   readonly counts: () => DeliveryCounts;
+  /** Gets each answer about the lag, at least three times within `stalledAfterMs`. Resolves with whether the run is working. Never rejects. */
+  readonly onLag?: (lag: number | undefined) => Promise<boolean>;
   readonly log: Log;
 }
 
@@ -83,7 +86,9 @@ export function createProgress(parts: ProgressParts): Progress {
   const startedAt = performance.now();
   const watch = new BacklogWatch(parts.stalledAfterMs);
   let lastLag: number | undefined;
-  let hasBacklogReport = false;
+  let backlogReport: BacklogReport | undefined;
+  let quickTimer: NodeJS.Timeout | undefined;
+  let looking: Promise<void> | undefined;
   let marks: Mark[] = [];
   let reachedAt: number | undefined;
   let reportedReachedAt: number | undefined;
@@ -163,15 +168,25 @@ export function createProgress(parts: ProgressParts): Progress {
 
   async function reportBacklog(): Promise<void> {
     if (isStopping) return;
+    const isWorking = await parts.onLag?.(lastLag);
     const backlog = await askBacklog();
     if (backlog === undefined) return withdrawBacklog();
-    hasBacklogReport = true;
-    await records.reportBacklog(watch.look(backlog, counts(), performance.now()));
+    backlogReport = watch.look(backlog, counts(), performance.now());
+    if (isWorking !== undefined) backlogReport = { ...backlogReport, isWorking };
+    await records.reportBacklog(backlogReport);
+  }
+
+  /** With a short `stalledAfterMs`, the other processes must learn between two reports whether this one is working. */
+  async function lookQuickly(): Promise<void> {
+    const isWorking = await parts.onLag?.(await askLag(source));
+    if (isWorking === undefined || backlogReport === undefined || isWorking === backlogReport.isWorking)
+      return;
+    await records.reportBacklog((backlogReport = { ...backlogReport, isWorking }));
   }
 
   async function withdrawBacklog(): Promise<void> {
-    if (hasBacklogReport) await records.withdrawBacklog();
-    hasBacklogReport = false;
+    if (backlogReport !== undefined) await records.withdrawBacklog();
+    backlogReport = undefined;
   }
 
   const tick = (): void => {
@@ -197,13 +212,22 @@ export function createProgress(parts: ProgressParts): Progress {
       // Soon, so that a source does not look abandoned after a restart.
       first = setTimeout(tick, everyMs / 15);
       first.unref();
+      const quickMs = lookEveryMs(parts.stalledAfterMs);
+      if (quickMs >= everyMs) return;
+      quickTimer = setInterval(() => {
+        // The next report says why this has failed.
+        looking ??= lookQuickly()
+          .catch(() => undefined)
+          .finally(() => (looking = undefined));
+      }, quickMs).unref();
     },
     retried: () => void (marks = []),
     async stop(atItsEnd) {
       isStopping = true;
       clearInterval(timer);
       clearTimeout(first);
-      await reporting;
+      clearInterval(quickTimer);
+      await Promise.all([reporting, looking]);
       if (!stopped) {
         if (source.lag !== undefined) publish("lag", { consumer, source: source.name, messages: undefined });
         await noteLogs().catch(() => undefined);

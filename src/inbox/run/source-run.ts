@@ -3,8 +3,8 @@ import { ignore, InboxError } from "../../errors.ts";
 import { showValue } from "../../message/show-value.ts";
 import { LogNotes } from "../../store/logs/settled-records.ts";
 import { isStoreAway } from "../../store/outage.ts";
-import { reportBacklog, withdrawBacklog } from "../../store/sources/backlog.ts";
-import { leaveSource, reportProgress } from "../../store/sources/progress.ts";
+import { othersWork, reportBacklog, withdrawBacklog } from "../../store/sources/backlog.ts";
+import { leaveSource, reportProgress, type SourceReader } from "../../store/sources/progress.ts";
 import { endSource } from "../../store/sources/retire-source.ts";
 import { within } from "../../util/within.ts";
 import { Acknowledgements } from "./acknowledgements.ts";
@@ -20,6 +20,7 @@ import { OutcomeCounter } from "../report/outcome-counts.ts";
 import { askLag, createProgress, type Progress } from "./progress.ts";
 import { RunIntake } from "./run-intake.ts";
 import type { Run, RunHealth, RunOptions, RunStats } from "./run.ts";
+import { StallWatch } from "./stall-watch.ts";
 import type { Kept, Source } from "../source.ts";
 import type { Wakers } from "../worker/wakers.ts";
 import type { CreateWorker, Worker, WorkerMode } from "../worker/worker.ts";
@@ -64,6 +65,7 @@ export class SourceRun implements Run {
   readonly #intake: RunIntake;
   readonly #pending = new OutcomeCounter();
   readonly #progress: Progress;
+  readonly #stalls: StallWatch;
   readonly #startedAt = performance.now();
   readonly #sourceEnded: Promise<Error | undefined>;
   readonly #ending: Ending<RunStats>;
@@ -127,7 +129,14 @@ export class SourceRun implements Run {
       begin: (item) => this.#worker.submit(item),
       onRetried: () => this.#progress.retried(),
     });
-    this.#progress = this.#createProgress();
+    const reader = { consumer: name.consumer, source: source.name, workerId: randomUUID() };
+    // The lag of a source with partitions is this member's own, so the work of others does not excuse it.
+    const isOneQueue = source.backlog === undefined;
+    this.#stalls = new StallWatch(
+      options.stalledAfterMs,
+      isOneQueue ? () => othersWork(context.store, reader) : undefined,
+    );
+    this.#progress = this.#createProgress(reader);
     const what = `The run of ${source.name} for consumer ${showValue(name.consumer)}`;
     this.#ending = createEnding(what, this.#run(), settings.log);
   }
@@ -158,13 +167,14 @@ export class SourceRun implements Run {
   async health(): Promise<RunHealth> {
     const { context, options } = this.#parts;
     const lag = this.#over ? undefined : await this.#lag();
+    if (!this.#over) await this.#lookForStall(lag);
     const { idleMs, inHand, pending } = this.stats();
     const open = inHand + pending.inHand;
     const health = healthOf(context, {
       over: this.#over,
       endedWith: this.#ending.error(),
       trouble: this.#worker.trouble(),
-      waits: open > 0 || (lag !== undefined && lag > 0),
+      waits: this.#stalls.isOverdue,
       stalledAfterMs: options.stalledAfterMs,
       idleMs,
       inHand: open,
@@ -174,6 +184,13 @@ export class SourceRun implements Run {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.stop();
+  }
+
+  /** Resolves with whether the run is working. Never rejects. */
+  #lookForStall(lag: number | undefined): Promise<boolean> {
+    const { idleMs, inHand, pending, settled } = this.stats();
+    const isPaused = this.#parts.context.pause.isOn;
+    return this.#stalls.look({ inHand, pending: pending.inHand, settled, lag, isPaused, idleMs });
   }
 
   async #lag(): Promise<number | undefined> {
@@ -301,12 +318,11 @@ export class SourceRun implements Run {
     this.#endSource();
   }
 
-  #createProgress(): Progress {
+  #createProgress(reader: SourceReader): Progress {
     const { context, source, options } = this.#parts;
     const { consumer } = context.name;
     const everyMs = context.settings.limits.progressEveryMs;
     const tell: Worker["tellStores"] = (what) => this.#worker.tellStores(what);
-    const reader = { consumer, source: source.name, workerId: randomUUID() };
     return createProgress({
       consumer,
       source,
@@ -322,6 +338,7 @@ export class SourceRun implements Run {
       everyMs,
       stalledAfterMs: options.stalledAfterMs,
       noteLogs: () => this.#look(),
+      onLag: (lag) => this.#lookForStall(lag),
       counts: () => ({
         taken: this.#inHand.taken,
         acknowledged: this.#acknowledgements.acknowledged,

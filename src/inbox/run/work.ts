@@ -6,6 +6,7 @@ import { healthOf, type Health } from "../report/health.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { OutcomeCounter, type OutcomeCounts } from "../report/outcome-counts.ts";
 import { noteNextDue } from "../worker/join-call.ts";
+import { lookEveryMs, StallWatch } from "./stall-watch.ts";
 import type { Wakers } from "../worker/wakers.ts";
 import type { CreateWorker, WorkerOptions } from "../worker/worker.ts";
 import { DeclaredRouter } from "../routing/declared-router.ts";
@@ -108,6 +109,13 @@ export function workPending({ context, handler, options, wakers, handlers, creat
     durationMs: performance.now() - startedAt,
   });
 
+  const stalls = new StallWatch(options.stalledAfterMs, undefined);
+  function lookForStall(): void {
+    const { inHand: pending, idleMs } = stats();
+    // Without a lag, this asks nobody, and is done when it returns.
+    void stalls.look({ inHand: 0, pending, settled: 0, lag: 0, isPaused: context.pause.isOn, idleMs });
+  }
+
   function untilDone(): Promise<void> {
     if (call === undefined)
       return options.untilDrained === true ? worker.drained() : aborted(worker.stopping);
@@ -116,6 +124,7 @@ export function workPending({ context, handler, options, wakers, handlers, creat
   }
 
   async function main(): Promise<WorkStats> {
+    const looking = setInterval(lookForStall, lookEveryMs(options.stalledAfterMs)).unref();
     try {
       await worker.start();
       await upkeep.record();
@@ -131,6 +140,7 @@ export function workPending({ context, handler, options, wakers, handlers, creat
       return stats();
     } finally {
       over = true;
+      clearInterval(looking);
       router.end();
       await worker.close();
     }
@@ -150,12 +160,13 @@ export function workPending({ context, handler, options, wakers, handlers, creat
     stop,
     stats,
     health() {
+      lookForStall();
       const { inHand, idleMs } = stats();
       const health = healthOf(context, {
         over,
         endedWith: ending.error(),
         trouble: worker.trouble(),
-        waits: inHand > 0,
+        waits: stalls.isOverdue,
         stalledAfterMs: options.stalledAfterMs,
         idleMs,
         inHand,

@@ -18,6 +18,8 @@ export interface BacklogReport {
   readonly isSettling: boolean;
   /** Whether the same delivery has been the oldest in its hand for too long. */
   readonly isHeldUp: boolean;
+  /** Whether it has deliveries in hand, or has settled one within its `stalledAfterMs`. Releases before 0.5.0 do not say. */
+  readonly isWorking?: boolean;
 }
 
 /** What all workers of a source see together. */
@@ -61,6 +63,20 @@ export async function withdrawBacklog(
 ): Promise<void> {
   await query(store, withdrawSql, [workerId, consumer, rowOf(source)]);
 }
+
+/** By `worker_open`. */
+const othersWorkSql = `
+select 1 as found from inbox.worker w
+ where w.queue = $2::text and w.source = $3::text and w.id <> $1::text::uuid
+   and w.closed_at is null and w.lease_until > statement_timestamp()
+   and coalesce(w.report -> 'backlog' ->> 'isWorking', w.report -> 'backlog' ->> 'isSettling') = 'true'
+ limit 1`;
+
+/** Whether another running worker has deliveries of the source in hand, or settles them. */
+export const othersWork = async (
+  store: StoreCore,
+  { consumer, source, workerId }: SourceReader,
+): Promise<boolean> => (await query(store, othersWorkSql, [workerId, consumer, rowOf(source)])).length > 0;
 
 /** By `worker_open`. A running worker has a row for its progress, for its backlog, or both. */
 const readersSql = `

@@ -22,7 +22,7 @@ import { listReplays, noteReplay, startReplay } from "../../../src/store/replay/
 import { giveTask, takeTask } from "../../../src/store/retention/task-lease.ts";
 import { measureLedger } from "../../../src/store/retention/measure-ledger.ts";
 import { loadBookmark } from "../../../src/store/sources/bookmark.ts";
-import { reportBacklog, withdrawBacklog } from "../../../src/store/sources/backlog.ts";
+import { othersWork, reportBacklog, withdrawBacklog } from "../../../src/store/sources/backlog.ts";
 import { reportProgress, leaveSource } from "../../../src/store/sources/progress.ts";
 import { endSource } from "../../../src/store/sources/retire-source.ts";
 import { activityHistory, addToTally, recentActivity } from "../../../src/store/tally.ts";
@@ -228,6 +228,7 @@ export const peopleOperations: Operations = {
     for (let i = 0; i < 2; i++)
       await reportBacklog(store, reader, { standing, isSettling: false, isHeldUp: false, everyMs: 15_000 });
     await admin.stuck();
+    await othersWork(store, reader);
     await withdrawBacklog(store, reader);
     await leaveSource(store, reader);
     const ended = await endSource(store, "stock", "s");
