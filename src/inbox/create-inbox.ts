@@ -9,7 +9,8 @@ import { isSchemaStores } from "../store/many-schemas/schema-stores.ts";
 import { acceptInTransaction } from "./calls/accept-in-transaction.ts";
 import { createAcceptLanes } from "./worker/accept.ts";
 import { createAnswers } from "./calls/answers.ts";
-import { BeginLimit, beginSignalOf, notInTime } from "./calls/begin-limit.ts";
+import { BeginLimit, beginSignalOf } from "./calls/begin-limit.ts";
+import { OpenCalls } from "./calls/open-calls.ts";
 import { workLane } from "./attempt/work-lane.ts";
 import { keyHeld } from "./failure/not-at-fault.ts";
 import { NestedCall } from "./calls/nested-call.ts";
@@ -111,6 +112,7 @@ function makeInbox(
     share,
   );
   const acceptLanes = createAcceptLanes(context, wakers.wakeAll);
+  const calls = new OpenCalls(pause);
 
   /** Takes in one message of a caller, and resolves with its outcome. `begin` puts it into a lane. */
   function enter(
@@ -119,7 +121,7 @@ function makeInbox(
     begin: (item: Item) => void,
   ): Promise<Processed> {
     if (isRejected(message)) return quarantineReceived({ ...context, source }, message);
-    if (limit?.isOver === true) return Promise.resolve(notInTime());
+    if (limit?.isOver === true) return Promise.resolve(limit.refusal);
     return new Promise((resolve) => {
       const onSettled = (processed: Processed, item: Item): void => {
         limit?.delete(item);
@@ -135,8 +137,8 @@ function makeInbox(
       });
       // The item stays where it waits, and is dropped when its turn comes. No copy may wait for that.
       limit?.add(item, () => {
-        resolve(notInTime());
-        context.inFlight.leave(context, item, notInTime());
+        resolve(limit.refusal);
+        context.inFlight.leave(context, item, limit.refusal);
       });
       if (item.caller === undefined) context.inFlight.enter(item, begin);
       else if (handler === neverCalled) enterNested(item, begin);
@@ -161,22 +163,21 @@ function makeInbox(
   }
 
   /** Checks the handler and the options of a call. */
-  function callOf(handler: Handler, callOptions: CallOptions | undefined): Call {
+  function callOf(handler: Handler, callOptions: CallOptions | undefined): LimitedCall {
     checkHandler(handler);
     const signal = beginSignalOf(callOptions);
     const source = namedSource(callOptions) ?? handlers.called(handler);
-    return { handler, source, limit: signal && new BeginLimit(signal) };
+    return { handler, source, limit: new BeginLimit(signal) };
   }
 
   /** Handles the messages of a call, unless the consumer is paused. */
-  async function handle(
+  function handle(
     messages: readonly Received[],
-    call: Call,
+    call: LimitedCall,
     begin: (item: Item) => void,
   ): Promise<Processed[]> {
-    await pause.refresh();
-    if (pause.isOn) return messages.map(() => pause.answer);
-    return used(Promise.all(messages.map((message) => enter(message, call, begin))), call.limit);
+    const outcomes = calls.run(messages, call.limit, (message) => enter(message, call, begin));
+    return used(outcomes, call.limit);
   }
 
   /** Checks a message that a caller passes to `caller`. */
@@ -283,6 +284,8 @@ function makeInbox(
 }
 
 type Call = Pick<Item, "handler" | "source"> & Pick<ItemOrigin, "limit">;
+
+type LimitedCall = Call & { readonly limit: BeginLimit };
 
 const neverCalled: Handler = () => undefined;
 

@@ -32,6 +32,8 @@ import { KeyTurn, shortWaitMs } from "./key-turn.ts";
 import { mayBegin } from "../calls/begin-limit.ts";
 import { KeyWait } from "./key-wait.ts";
 import { withFreeKeys } from "./put-back.ts";
+import { PauseLocked, renewPause } from "./renew-pause.ts";
+import { busy } from "../failure/not-at-fault.ts";
 import { answerKnown } from "../claim/known.ts";
 
 /** How and where a batch is tried. `lane`: `undefined` if nothing follows on the same connection. */
@@ -86,7 +88,8 @@ export async function attempt(context: LaneContext, given: Batch, trial: Trial):
     const fresh = noteClaim(context, batch, { claimed, begunAt });
     if (handles && fresh > 0 && !tx.hasKeys())
       await (reached.wait ??= new KeyWait(context, turn!)).lock(tx, false);
-    if (open.length === 0 || (fresh > 0 && !handles) || !mayBegin(open)) {
+    if (handles && fresh > 0 && context.pause.isOutdated) await renewPause(context, tx);
+    if (open.length === 0 || (fresh > 0 && !handles) || context.pause.isOn || !mayBegin(open)) {
       await tx.rollback();
       context.pace.ended(batch.length, { ran: 0, workMs: 0 });
       return [open];
@@ -175,6 +178,10 @@ async function afterError(
   turn?.end();
   if (tx === undefined) return storeAway(context, batch, error);
   if (claimed === undefined) return afterFailedClaim(context, batch, error);
+  if (error instanceof PauseLocked) {
+    for (const item of claimed.open) busy(context, item, error.cause);
+    return [];
+  }
   return afterRollback(context, claimed.open, {
     error: (await missedWriteLock) ?? error,
     conflictsBefore: conflicts,

@@ -3,8 +3,7 @@ import { withoutWithdrawn } from "../outage/withdrawn.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Lane } from "../worker/lanes.ts";
-import { notInTime } from "../calls/begin-limit.ts";
-import { settle } from "../settle.ts";
+import { answer, settle } from "../settle.ts";
 import { attempt, type Trial } from "./attempt.ts";
 import { KeyWait } from "./key-wait.ts";
 import { mayPutBack, putBack } from "./put-back.ts";
@@ -15,7 +14,7 @@ const none: readonly Item[] = [];
  * Works through messages until each has its outcome. It tries them in one transaction if they may share one. If that fails, it tries
  * smaller batches, in order, so that the messages of a key stay in order. No two messages may have the same id. Never rejects.
  *
- * In a `lane`, it resolves early with the messages that the lanes should spread again. Without one, it resolves with none.
+ * In a `lane`, it resolves early with the messages that the lanes should spread again. Without one, it does so only if a worker meets a pause.
  */
 export async function workLane(context: LaneContext, batch: Batch, lane?: Lane): Promise<Batch> {
   const { sharing, pace } = context;
@@ -30,7 +29,8 @@ export async function workLane(context: LaneContext, batch: Batch, lane?: Lane):
     if (lane?.resting !== undefined) ready = putBack(lane, ready, () => false);
     if (ready.length === 0) continue;
     const way = sharing.wayFor(ready);
-    if (lane !== undefined && (way === undefined || pace.conflicts !== conflicts)) {
+    // A pause has ended the limits of all calls, so only the messages of a worker are left then.
+    if (context.pause.isOn || (lane !== undefined && (way === undefined || pace.conflicts !== conflicts))) {
       next.unshift(ready);
       break;
     }
@@ -77,11 +77,16 @@ function afterWait(
 
 const isOver = ({ limit }: Item): boolean => limit?.isOver === true;
 
-/** Drops the messages that their source reads again, or whose callers no longer wait for them to begin. Returns the others. */
+/** Drops the messages that their source reads again, and the calls that may no longer begin. Returns the others. */
 function stillWanted(context: LaneContext, batch: Batch): Batch {
   const wanted = withoutWithdrawn(context, batch);
   if (!wanted.some(isOver)) return wanted;
   const inTime = wanted.filter((item) => !isOver(item));
-  for (const item of wanted.filter(isOver)) settle(context, item, notInTime());
+  for (const item of wanted.filter(isOver)) {
+    const { refusal, isPaused } = item.limit!;
+    // A pause is not a failure, so it is neither logged nor counted.
+    if (isPaused) answer(context, item, (item.processed = refusal));
+    else settle(context, item, refusal);
+  }
   return inTime;
 }

@@ -1,4 +1,5 @@
 import { InboxError } from "../../errors.ts";
+import type { TryLater } from "../failure/failure-policy.ts";
 
 /**
  * An option of `process` and `processBatch` for the inbox's own receivers, with an `AbortSignal`. When it fires, each message that is still
@@ -19,35 +20,59 @@ export const notInTime = () =>
     error: new InboxError("busy", "The message could not begin in time, so its handler was not called."),
   }) as const;
 
-/** Limits how long the messages of one call wait to begin. */
+/** Limits how long the messages of one call may begin: until its signal fires, or the consumer is paused. */
 export class BeginLimit {
-  readonly #signal: AbortSignal;
+  readonly #signal: AbortSignal | undefined;
   /** What answers each message that has no outcome yet. */
   readonly #answers = new Map<object, () => void>();
   readonly #running = new Set<object>();
   readonly #giveUp = (): void => {
     for (const [item, answer] of this.#answers) if (!this.#running.has(item)) answer();
   };
+  #paused: TryLater | undefined;
+  #onEmpty: (() => void) | undefined;
 
-  constructor(signal: AbortSignal) {
+  constructor(signal: AbortSignal | undefined) {
     this.#signal = signal;
   }
 
   /** Whether no handler may begin any more. The caller may have its answer already. */
   get isOver(): boolean {
-    return this.#signal.aborted;
+    return this.isPaused || this.#signal?.aborted === true;
   }
 
-  /** Calls `answer` if the time ends while this message waits. */
+  /** Whether a pause has ended it. A later resume does not change that. */
+  get isPaused(): boolean {
+    return this.#paused !== undefined;
+  }
+
+  /** The answer for its messages that have not begun when it is over. */
+  get refusal(): TryLater {
+    return this.#paused ?? notInTime();
+  }
+
+  /** Gives this answer to the messages that wait. Resolves when they have left their lanes and transactions. */
+  pause(answer: TryLater): Promise<void> {
+    if (this.isOver) return Promise.resolve();
+    this.#paused = answer;
+    const hasWaiting = [...this.#answers.keys()].some((item) => !this.#running.has(item));
+    const left = new Promise<void>((resolve) => (hasWaiting ? (this.#onEmpty = resolve) : resolve()));
+    this.#giveUp();
+    return left;
+  }
+
+  /** Calls `answer` if it ends while this message waits. */
   add(item: object, answer: () => void): void {
-    this.#signal.addEventListener("abort", this.#giveUp);
+    this.#signal?.addEventListener("abort", this.#giveUp);
     this.#answers.set(item, answer);
   }
 
   /** Called when the message has its outcome. */
   delete(item: object): void {
     this.#answers.delete(item);
-    if (this.#answers.size === 0) this.#signal.removeEventListener("abort", this.#giveUp);
+    if (this.#answers.size > 0) return;
+    this.#signal?.removeEventListener("abort", this.#giveUp);
+    this.#onEmpty?.();
   }
 
   /** Called before the handler of a transaction, unless `isOver`. */

@@ -20,8 +20,40 @@ export const isPaused = async (store: StoreCore, consumer: string): Promise<bool
   saysPause(await query(store, lastSql, [consumer]));
 
 /** The same, in an open transaction. */
-export const isPausedIn = async (connection: Connection, consumer: string): Promise<boolean> =>
+const isPausedIn = async (connection: Connection, consumer: string): Promise<boolean> =>
   saysPause(await connection.rows(lastSql, [consumer]));
+
+/** What a transaction sees of a pause. */
+export interface PauseSeen {
+  readonly isOn: boolean;
+  /** Above `read committed`, a transaction does not see what was decided after it began. */
+  readonly ageMs: number;
+}
+
+const seenSql = `
+select (${lastSql}) as kind,
+       case when current_setting('transaction_isolation') = 'read committed' then 0
+            else extract(epoch from statement_timestamp() - transaction_timestamp()) * 1000 end::float8 as age`;
+
+/** Reads the pause in the transaction of a handler. */
+export async function readPauseIn(connection: Connection, consumer: string): Promise<PauseSeen> {
+  const rows = await connection.rows<{ readonly kind: string; readonly age: number }>(seenSql, [consumer]);
+  return { isOn: saysPause(rows), ageMs: Number(rows[0]!.age) };
+}
+
+/** The same, but a table that is missing, forbidden or locked gives its error, and leaves the transaction as it was. */
+export async function tryReadPauseIn(
+  connection: Connection,
+  consumer: string,
+  lockTimeoutMs: number,
+): Promise<PauseSeen | { readonly error: unknown }> {
+  void connection.rows("savepoint inbox_pause");
+  void connection.rows("select set_config('lock_timeout', $1::text, true)", [String(lockTimeoutMs)]);
+  const seen = await readPauseIn(connection, consumer).catch((error: unknown) => ({ error }));
+  void connection.rows("rollback to savepoint inbox_pause");
+  await connection.rows("release savepoint inbox_pause");
+  return seen;
+}
 
 /** By `decision_pause`. */
 const listSql = `

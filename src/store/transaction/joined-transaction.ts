@@ -20,7 +20,7 @@ import type { ClaimTransaction } from "./lane-transaction.ts";
 import { aborted, notATransaction, openTransaction } from "./check-transaction.ts";
 import { returnRoleSql, roleColumn, roleIn, takeRoleSql } from "./own-role.ts";
 import { findResults, keepResults } from "../ledger/results.ts";
-import { isPausedIn } from "../queue/pauses.ts";
+import { readPauseIn, type PauseSeen } from "../queue/pauses.ts";
 
 /** What is needed to join a transaction. */
 export interface JoinRequest {
@@ -40,7 +40,7 @@ export interface JoinedTransaction extends ClaimTransaction {
   /** Resolves with those of the digests that are in the ledger. */
   findKnown(digests: readonly string[]): Promise<ReadonlySet<string>>;
   /** Whether someone has paused the consumer in a schema. */
-  isPaused(schema: string): Promise<boolean>;
+  isPaused(schema: string): Promise<PauseSeen>;
   /** Stores messages, no two with the same digest. Resolves with those that were not new. */
   accept(messages: readonly StoredMessage[]): Promise<readonly NotNew[]>;
 }
@@ -100,7 +100,7 @@ export function joinedTransaction(
       role ??= await currentRole();
     },
     isPaused: (schema) =>
-      isPausedIn(
+      readPauseIn(
         connectionOver({ ...store, schema }, (text, values) => tx.query(text, values)),
         name.consumer,
       ).catch((error: unknown) => {

@@ -17,6 +17,7 @@ import {
 import type { LogPosition } from "../logs/log-position.ts";
 import { finishStatement, goneFrom, holdStatement } from "../queue/hold.ts";
 import { findParked, storeBehind } from "../queue/parked.ts";
+import { tryReadPauseIn, type PauseSeen } from "../queue/pauses.ts";
 import type { InHand, StoredMessage } from "../queue/stored-message.ts";
 import { reviewStatements, stillPlain, type Plain, type Review } from "../sharing/review.ts";
 import type { QueryResult, Statement } from "../statement.ts";
@@ -77,6 +78,8 @@ export interface LaneTransaction {
    * fails, as after `waitMs`. They then fail too.
    */
   queueBehind(lock: string, waitMs: number): Promise<unknown>;
+  /** Reads the consumer's pause in a schema, or why it cannot be read. The transaction can go on either way. */
+  readPause(schema: string): Promise<PauseSeen | { readonly error: unknown }>;
   /** Finds out whether statements of a handler may share a transaction. */
   review(texts: ReadonlySet<string>): Promise<Review>;
   /** Whether that still holds. */
@@ -301,6 +304,12 @@ export function laneTransaction(
     },
     queueBehind: (lock, waitMs) =>
       lockWithin(connection, lock, waitMs).then(ignore, (error: unknown) => error),
+    readPause: (other) =>
+      tryReadPauseIn(
+        connectionOver({ ...store, schema: other }, (text, values) => connection.query(text, values)),
+        consumer,
+        options.claimLockTimeoutMs,
+      ),
     review: (texts) => reviewStatements(own, texts),
     stillPlain: (plain) => stillPlain(connection, plain),
     async unclaim(claims) {
