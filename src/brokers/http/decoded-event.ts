@@ -6,35 +6,52 @@ import { dataOf, fieldsOf, isError, refusesRequest, type Field } from "./verdict
 
 const namesSomething = /(?:id|ref|reference|^jti|^iat|amount|order|payment|invoice|transaction)$/i;
 const namesCall = /^(?:request|trace|correlation|debug|key|k)_?id$/i;
+/** An unsigned request must not make us decode without end. */
+const mostParts = 32;
 
 /**
- * Whether a result of `verifiedBy`'s check that reads like a no is a decoded event, such as `{ id, status: "failed" }`. A verdict names
- * nothing, or speaks of the signature, or adds its no to fields that it has copied from the body.
+ * Whether a result of `verifiedBy`'s check that reads like a no is a decoded event. It is one if it is all that the body says. A part of
+ * an event looks like a refusal with an id, which anyone could copy into a body. So in a part, only a payment's `status` may say no.
  */
 export function isDecodedEvent(result: unknown, body: Uint8Array): boolean {
   if (!isObject(result) || isError(result) || isResponse(result)) return false;
-  const document = readJson(body);
-  const sent =
-    typeof document === "string"
-      ? Object.fromEntries(new URLSearchParams(Buffer.from(body).toString()))
-      : document.value;
-  const words = new Set(wordsOf(sent));
-  const isWholeBody = isDeepStrictEqual(result, sent);
-  const isSent = (value: unknown): boolean => wordsOf(value).every((word) => words.has(word));
+  const events = Array.isArray(result) ? (result as unknown[]).filter((one) => one !== null) : [result];
+  if (!events.every(mayBeEvent)) return false;
+  const text = Buffer.from(body).toString();
+  const json = jsonOf(body);
+  const sent = json ?? Object.fromEntries(new URLSearchParams(text));
+  if (isDeepStrictEqual(result, sent)) return true;
 
-  const isEvent = (one: unknown): boolean => {
-    if (!isObject(one) || isError(one)) return false;
-    const fields = fieldsOf(one);
-    const [data, noes] = [dataOf(fields), fields.filter(fieldSaysNo)];
-    if (data.length === 0 || fields.some(refusesRequest)) return false;
-    if (noes.some(([, value]) => /signature|hmac/i.test(wordsOf(value).join()))) return false;
-    if (isWholeBody) return true;
-    const isAdded = ([name, value]: Field): boolean => !isSent(typeof value === "boolean" ? name : value);
-    return data.some(hasName) && !(data.every(([, value]) => isSent(value)) && noes.some(isAdded));
-  };
-  if (Array.isArray(result)) return result.every((one) => one === null || isEvent(one));
+  const inClear = new Set(wordsOf(sent));
+  const parts = [text, ...inClear].flatMap((word) => word.match(/^[[{].*|(?:ey|W3)[\w+/-]{6,}/gs) ?? []);
+  const decoded = parts
+    .slice(0, mostParts)
+    .map((part) => jsonOf(part) ?? jsonOf(Buffer.from(part, "base64")));
+  const fields = events.flatMap((one) => fieldsOf(one as object));
+  const repeatsBody = fields.some((field) => hasName(field) && inClear.has(String(field[1])));
+  if (!repeatsBody && decoded.some((part) => isDeepStrictEqual(result, part))) return true;
+
+  const noes = fields.filter(fieldSaysNo);
   // Without a field that says no, it is an HTTP client's answer with a refusal in its body.
-  return fieldsOf(result).some(fieldSaysNo) && isEvent(result);
+  if (noes.length === 0 || !fields.some(hasName)) return false;
+  const words = new Set([...inClear, ...wordsOf(decoded)]);
+  const mayBeEncrypted = json === undefined && !repeatsBody;
+  return noes.every(
+    ([name, value]) =>
+      /^status$/i.test(name) && typeof value === "string" && (words.has(value) || mayBeEncrypted),
+  );
+}
+
+function mayBeEvent(one: unknown): boolean {
+  if (!isObject(one) || isError(one)) return false;
+  const fields = fieldsOf(one);
+  if (dataOf(fields).length === 0 || fields.some(refusesRequest)) return false;
+  return !fields.filter(fieldSaysNo).some(([, value]) => /signature|hmac/i.test(wordsOf(value).join()));
+}
+
+function jsonOf(source: Uint8Array | string): unknown {
+  const document = readJson(source);
+  return typeof document === "string" ? undefined : document.value;
 }
 
 const isObject = (value: unknown): value is object => typeof value === "object" && value !== null;

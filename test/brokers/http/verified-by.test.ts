@@ -185,3 +185,19 @@ test("a principal that says no, in any way, gets 401", async (t) => {
   for (found of [{}, true, { tenant: "acme", verified: false }])
     assert.equal((await send({ body: '{"id":"evt_2"}' })).status, 204, inspect(found));
 });
+
+test("a refusal with an id is final, also if the id is not from the body, or a larger body repeats the refusal", async () => {
+  for (const no of [{ success: false }, { authorized: false }, { error: "unauthorized" }]) {
+    const refusal = { ...no, id: "evt_1" };
+    const encoded = Buffer.from(JSON.stringify(refusal)).toString("base64url");
+    for (const body of [{ cents: 5 }, { ...refusal, cents: 5 }, { id: "evt_1", cents: 5, encoded }])
+      assert.equal(await verifiedBy(() => refusal)(requestWith(body)), false, inspect([refusal, body]));
+  }
+  assert.equal(await verifiedBy(() => ({ status: "failed", id: "evt_1" }))(requestWith({ cents: 5 })), false);
+});
+
+test("a payment's status does not decide in a part of an event, or in an event that was encrypted", async () => {
+  const check = verifiedBy(() => ({ id: "pay_1", status: "failed" }));
+  assert.equal(await check(requestWith({ type: "charge", data: { id: "pay_1", status: "failed" } })), true);
+  assert.equal(await check({ headers: new Headers(), body: Buffer.from("8f3a61c09be2d47755", "hex") }), true);
+});
