@@ -1,20 +1,21 @@
 import { Command, Option } from "commander";
 import { userInfo } from "node:os";
-import type { Pool } from "pg";
+import type { ConsumerChanges } from "../consumer/definition.ts";
+import type { OpenConsumer } from "../consumer/open-consumer.ts";
 import { createAdmin, type Admin } from "../operate/admin.ts";
 import { postgres } from "../store/postgres.ts";
 import type { Decider } from "../store/quarantine/decision.ts";
-import type { SchemaStores } from "../store/many-schemas/schema-stores.ts";
+import { isSchemaStores, type SchemaStores } from "../store/many-schemas/schema-stores.ts";
 import type { Store } from "../store/store.ts";
 import { loadConfig, type Config } from "./config.ts";
-import { openDatabase, type OpenOptions } from "./database.ts";
+import { openPool, type OpenOptions } from "./database.ts";
 import { isSeveral } from "./each-schema.ts";
 import { UsageError } from "./exit-codes.ts";
 import type { HttpAddress, HttpServer } from "./health-server.ts";
 import type { Io } from "./io.ts";
 import { refuseIfLocked } from "./lock-notice.ts";
 import { serveMetrics } from "./metrics-server.ts";
-import { schemaOption } from "./options.ts";
+import { moduleOption, schemaOption } from "./options.ts";
 import { warnOfUnknownConsumers, warnOfUnknownDestination } from "./typed-values.ts";
 
 /** A command with the options that all have. `notes` stand below its options, in lines of at most 80 characters. */
@@ -36,6 +37,7 @@ export interface StoreOptions {
 /** A command that works with the inbox's tables: see `withStore`. */
 export const storeCommand = (name: string, description: string, notes?: string): Command =>
   command(name, description, notes)
+    .addOption(moduleOption())
     .addOption(schemaOption())
     .addOption(
       new Option(
@@ -62,10 +64,13 @@ export const decisionCommand = (name: string, description: string, notes?: strin
 export interface Opened {
   /** With several schemas, `inbox`. */
   readonly store: Store;
-  /** The schemas, if `--schema` names several. Only `relay` and `console` see them: other commands run once for each. */
+  /** The schemas, if `--schema` or the module names several. Only `relay` and `console` see them: other commands run once for each. */
   readonly stores: SchemaStores | undefined;
   readonly admin: Admin;
-  readonly pool: Pool;
+  /** A pool of `pg`, or the pool of the declared consumer. */
+  readonly pool: unknown;
+  /** The declared consumer, if the command line names its module. */
+  readonly parts: OpenConsumer | undefined;
   readonly config: Config;
   /** The database for people, without secrets. */
   readonly description: string;
@@ -79,27 +84,29 @@ interface NamedQueues {
   readonly successor?: string | undefined;
 }
 
+/** What a command replaces in a declared consumer. */
+interface Changing {
+  readonly changes?: ConsumerChanges;
+}
+
 /** Connects, runs `use`, disconnects, and resolves with what `use` did. */
 export async function withStore<Result>(
   io: Io,
-  options: Omit<StoreOptions, "json"> & Partial<OpenOptions> & NamedQueues,
+  options: Omit<StoreOptions, "json"> & Partial<OpenOptions> & NamedQueues & Changing,
   use: (opened: Opened) => Promise<Result>,
 ): Promise<Result> {
   const { schema, local = "existing", maxConnections = 1, answerMs, metrics } = options;
   const config = await loadConfig(io, options.config);
   const forMetrics = metrics === undefined ? 0 : 1;
-  const { pool, description, close } = await openDatabase(io, {
-    local,
-    maxConnections: maxConnections + forMetrics,
-    answerMs,
-  });
+  const opening = { local, maxConnections: maxConnections + forMetrics, answerMs };
+  const { pool, description, parts, close } = await openPool(io, opening, options.changes);
   let server: HttpServer | undefined;
   try {
     const { payloadKeys } = config;
     const stores = isSeveral(schema)
       ? postgres(pool, { schema: () => "inbox", schemas: schema, payloadKeys })
       : undefined;
-    const store = stores?.home ?? postgres(pool, { schema, payloadKeys });
+    const store = stores?.home ?? postgres(pool, { schema, payloadKeys, prepare: parts?.definition.prepare });
     if (metrics !== undefined)
       server = await serveMetrics(io, metrics, stores === undefined ? store : undefined);
     await warnOfUnknownConsumers(io, store, [options.consumer, options.of, options.successor]);
@@ -107,9 +114,10 @@ export async function withStore<Result>(
     const { redact, redactHeaders } = config;
     return await use({
       store,
-      stores,
+      stores: isSchemaStores(parts?.store) ? parts.store : stores,
       admin: createAdmin({ store, redact, redactHeaders }),
       pool,
+      parts,
       config,
       description,
     });

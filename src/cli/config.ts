@@ -1,3 +1,4 @@
+import { resolve } from "node:path";
 import type { RedactionOptions } from "../operate/redact.ts";
 import type { PayloadKeys } from "../store/sealer.ts";
 import { importModule } from "./import-module.ts";
@@ -7,7 +8,7 @@ import { UsageError } from "./exit-codes.ts";
 /** What the module of `--config`, or of INBOX_CONFIG, may export. */
 export interface Config extends RedactionOptions {
   /** As given to `postgres(pool, { payloadKeys })`. */
-  readonly payloadKeys?: PayloadKeys;
+  readonly payloadKeys?: PayloadKeys | undefined;
   /** What `inbox relay` sends to. */
   readonly destinations?: unknown;
   /** How `inbox relay` works. */
@@ -22,8 +23,21 @@ const names = ["payloadKeys", "redact", "redactHeaders", "destinations", "relay"
  */
 export async function loadConfig(io: Io, path: string | undefined): Promise<Config> {
   const file = path ?? io.env["INBOX_CONFIG"];
-  if (file === undefined || file === "") return {};
-  const module = await importModule(file);
+  const { declared } = io;
+  const isOwn = !file || (declared !== undefined && resolve(file) === resolve(declared.path));
+  const config = isOwn ? {} : configIn(file, await importModule(file));
+  if (declared === undefined) return config;
+  const { payloadKeys } = declared.definition;
+  if (
+    (config.payloadKeys ?? payloadKeys) !== payloadKeys ||
+    (config.destinations ?? config.relay) !== undefined
+  )
+    throw new UsageError(`${file} contradicts ${declared.path}, which states the keys and the destinations.`);
+  const { redact, redactHeaders } = declared.exports;
+  return { ...configIn(declared.path, { redact, redactHeaders }), ...config, payloadKeys };
+}
+
+function configIn(file: string, module: Readonly<Record<string, unknown>>): Config {
   const given = Object.keys(module).filter((name) => names.includes(name));
   if (given.length === 0) throw new UsageError(`${file} exports none of ${names.join(", ")}.`);
   const { payloadKeys, redact, redactHeaders } = module;

@@ -1,6 +1,8 @@
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type * as Pg from "pg";
+import type { ConsumerChanges } from "../consumer/definition.ts";
+import type { OpenConsumer } from "../consumer/open-consumer.ts";
 import { importPackage } from "../util/import-package.ts";
 import { joinLocalPostgres } from "../local-postgres/local-postgres.ts";
 import type { Io } from "./io.ts";
@@ -50,27 +52,54 @@ export async function openDatabase(io: Io, options: OpenOptions): Promise<Databa
     query_timeout: options.answerMs,
     Client,
   };
-  const open = (config: Pg.PoolConfig, afterwards: () => Promise<void>, where?: string): Database => {
-    const pool = new pg.Pool({ ...common, ...config });
-    // An idle connection that the server closes is the pool's to replace; without a listener it ends the process.
-    pool.on("error", () => undefined);
-    let closing: Promise<void> | undefined;
-    const close = (): Promise<void> => (closing ??= pool.end().then(afterwards));
-    return { pool, description: where ?? describe(config, io.env), close };
-  };
+  const { url, description, leave } = await findDatabase(io, options.local);
+  const pool = new pg.Pool(url === undefined ? common : { ...common, connectionString: url });
+  // An idle connection that the server closes is the pool's to replace; without a listener it ends the process.
+  pool.on("error", () => undefined);
+  let closing: Promise<void> | undefined;
+  return { pool, description, close: () => (closing ??= pool.end().then(leave)) };
+}
 
+/** `openDatabase`, unless the command has a declared consumer. Its pool stays open until the program ends. */
+export async function openPool(
+  io: Io,
+  options: OpenOptions,
+  changes?: ConsumerChanges,
+): Promise<Omit<Database, "pool"> & { readonly pool: unknown; readonly parts?: OpenConsumer }> {
+  if (io.declared === undefined) return openDatabase(io, options);
+  const { parts, description } = await io.declared.connect(io, options.local, changes);
+  return { pool: parts.pool, parts, description, close: () => Promise.resolve() };
+}
+
+/** Where the database is. */
+export interface Place {
+  /** `undefined` if libpq's variables name it. */
+  readonly url: string | undefined;
+  readonly description: string;
+  /** Leaves the local server, if that is what it is. */
+  readonly leave: () => Promise<void>;
+}
+
+/** Finds the database that the environment names, or joins the local server. */
+export async function findDatabase(io: Io, local: OpenOptions["local"]): Promise<Place> {
+  const named = (url?: string): Place => ({
+    url,
+    description: describe({ connectionString: url }, io.env),
+    leave: () => Promise.resolve(),
+  });
   const url = io.env["DATABASE_URL"]?.trim();
-  if (url) return open({ connectionString: checkedUrl(url) }, async () => undefined);
-  if (libpqVariables.some((name) => io.env[name])) return open({}, async () => undefined);
-  if (options.local === "existing" && !existsSync(localDirectory)) {
+  if (url) return named(checkedUrl(url));
+  if (libpqVariables.some((name) => io.env[name])) return named();
+  if (local === "existing" && !existsSync(localDirectory)) {
     throw new UsageError(
       "No database is named. Set DATABASE_URL (postgres://host:5432/name), or PGHOST and the other variables of libpq.",
     );
   }
   io.say(`No DATABASE_URL: using the PostgreSQL that npm ships, in ${localDirectory}.`);
   keepOutOfGit();
+  const { default: pg } = await importPackage<{ readonly default: typeof Pg }>("pg");
   const server = await joinLocalPostgres(localDirectory, pg);
-  return open({ connectionString: server.url }, () => server.leave(), `127.0.0.1:${server.port}/postgres`);
+  return { url: server.url, description: `127.0.0.1:${server.port}/postgres`, leave: () => server.leave() };
 }
 
 /** The directory holds data and a password. */

@@ -1,8 +1,7 @@
-import type * as Pg from "pg";
 import { driverFor } from "../store/drivers/detect.ts";
 import { quoteSchema } from "../store/schema/schema-name.ts";
 import { findSchemas } from "../store/many-schemas/find-schemas.ts";
-import { openDatabase } from "./database.ts";
+import { openPool } from "./database.ts";
 import { exitCodes, UsageError, type ExitCode } from "./exit-codes.ts";
 import type { Io } from "./io.ts";
 import { reportError } from "./report-error.ts";
@@ -43,9 +42,9 @@ async function schemasIn(given: string, io: Io): Promise<readonly string[]> {
   const parts = given.split(",").map((part) => part.trim());
   for (const part of parts) quoteSchema(part.replaceAll("*", "_"));
   if (!given.includes("*")) return [...new Set(parts)];
-  const { pool, close } = await openDatabase(io, { local: "existing", maxConnections: 1 });
+  const { pool, close } = await openPool(io, { local: "existing", maxConnections: 1 });
   try {
-    const driver = driverFor(pool satisfies Pg.Pool);
+    const driver = driverFor(pool);
     const found = await Promise.all(
       parts.map((part) => (part.includes("*") ? findSchemas(driver, part) : Promise.resolve([part]))),
     );

@@ -15,6 +15,7 @@ import type { IdRule } from "../message/formats/header-value.ts";
 import type { PartOptions } from "../message/formats/parts.ts";
 import { UsageError } from "./exit-codes.ts";
 import { importModule } from "./import-module.ts";
+import { routeOption } from "./options.ts";
 
 /** A format that `--identity` takes. */
 export type IdentityName = FormatName | DocumentFormatName;
@@ -38,11 +39,15 @@ export interface IdentityOptions extends Omit<PartOptions, "tenantFrom"> {
   readonly tenantHeader?: string;
   /** The function of the module that `--decoder` names. */
   readonly decode?: Decoder;
+  readonly route?: string;
+  /** The format of a declared route, in place of all other options. */
+  readonly routeFormat?: Format;
 }
 
 /** The same options for all commands that read messages. */
 export const addIdentityOptions = (command: Command): Command =>
   command
+    .addOption(routeOption())
     .addOption(
       new Option(
         "--identity <name>",
@@ -76,8 +81,8 @@ async function loadDecoder(command: Command): Promise<void> {
 /** Whether `--producer` must be given. With `--identity` or `--id-header`, the topic, queue or file stands in, with a warning. */
 export const lacksProducer = (
   name: IdentityName,
-  { producer, identity, idHeader }: IdentityOptions,
-): boolean => (producer ?? identity ?? idHeader) === undefined && needsProducer(name);
+  { producer, identity, idHeader, routeFormat }: IdentityOptions,
+): boolean => (routeFormat ?? producer ?? identity ?? idHeader) === undefined && needsProducer(name);
 
 export const producerMissing =
   "The messages do not say who produced them: give --producer NAME. It is part of every identity, so give the same name " +
@@ -91,7 +96,8 @@ export interface NamedFormat {
 
 /** The format that the options name; `undefined` if they name none. Throws a usage error if they do not fit together. */
 export function givenFormat(options: IdentityOptions): NamedFormat | undefined {
-  const { identity, idPath, idHeader, idRule } = options;
+  const { identity, idPath, idHeader, idRule, routeFormat } = options;
+  if (routeFormat !== undefined) return { name: routeFormat.name as IdentityName, format: routeFormat };
   if (identity === "json" && idPath === undefined)
     throw new UsageError("--identity json needs --id-path, such as --id-path /id.");
   if (identity === "header" && idHeader === undefined)
@@ -107,7 +113,7 @@ export function givenFormat(options: IdentityOptions): NamedFormat | undefined {
   return { name, format: decoded(decode, makeFormat(name, options)) };
 }
 
-type Flag = Exclude<keyof IdentityOptions, "identity" | "decode" | "usualProducer">;
+type Flag = Exclude<keyof IdentityOptions, "identity" | "decode" | "usualProducer" | "route" | "routeFormat">;
 
 const allFormats: readonly IdentityName[] = [...formatNames, ...documentFormatNames];
 

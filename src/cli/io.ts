@@ -3,6 +3,7 @@ import { createInterface } from "node:readline/promises";
 import { printable } from "../message/show-value.ts";
 import type { Logger } from "../observe/log.ts";
 import { exitCodes, type ExitCode } from "./exit-codes.ts";
+import type { DeclaredModule } from "./load-consumer.ts";
 import type { Redact } from "./redact.ts";
 
 /**
@@ -33,6 +34,8 @@ export interface Io {
   readonly redact: Redact;
   /** All the schemas, if the command runs for several, one after another. */
   readonly manySchemas?: readonly string[];
+  /** The declared consumer, if the command line names its module. */
+  readonly declared?: DeclaredModule;
   /** Sets the exit code. Without a call it is `fine`. */
   end(code: ExitCode): void;
   exitCode(): ExitCode;

@@ -1,6 +1,5 @@
 import { isHandler, type Handler } from "../inbox/handler.ts";
 import type { InboxOptions } from "../inbox/options.ts";
-import type { Tx } from "../store/statement.ts";
 import { importModule } from "./import-module.ts";
 import { UsageError } from "./exit-codes.ts";
 import { inboxOptions } from "../compat/inbox.ts";
@@ -11,7 +10,7 @@ export interface LoadedHandler {
   /** `export const options`: options of `createInbox`, without the store. */
   readonly options: Partial<Omit<InboxOptions, "store">>;
   /** `export async function prepare(db)`: run once before the first message, to create the handler's own tables. */
-  readonly prepare: ((db: Tx) => unknown) | undefined;
+  readonly prepare: ((db: unknown) => unknown) | undefined;
 }
 
 /**
@@ -26,12 +25,20 @@ export async function loadHandler(path: string): Promise<LoadedHandler> {
       `${path} exports no handler. Write: export default async (message, { tx }) => { ... }, or batch(...).`,
     );
   }
-  const { options, prepare } = module;
+  const { options } = module;
   if (options !== undefined && (typeof options !== "object" || options === null || "store" in options)) {
     throw new UsageError(`${path}: "options" must be an object of inbox options, without a store.`);
   }
+  return { handler, options: inboxOptions(options ?? {}), prepare: prepareIn(path, module) };
+}
+
+/** Returns the export `prepare` of a module. Throws a usage error unless it is a function. */
+export function prepareIn(
+  path: string,
+  { prepare }: Readonly<Record<string, unknown>>,
+): LoadedHandler["prepare"] {
   if (prepare !== undefined && typeof prepare !== "function") {
     throw new UsageError(`${path}: "prepare" must be a function that takes the database.`);
   }
-  return { handler, options: inboxOptions(options ?? {}), prepare: prepare as LoadedHandler["prepare"] };
+  return prepare as LoadedHandler["prepare"];
 }

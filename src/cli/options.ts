@@ -11,6 +11,14 @@ export const schemaOption = (): Option =>
     "the schema that holds the inbox's tables, or several: a,b or 'tenant_*'",
   ).default("inbox");
 
+/** `--module`, the same for every command that takes something from a declared consumer. */
+export const moduleOption = (): Option =>
+  new Option("--module <file>", "the module whose default export defineConsumer has made");
+
+/** `--route`, for commands that need a format or a tenant. */
+export const routeOption = (): Option =>
+  new Option("--route <name>", "the route of a declared consumer, if it has several");
+
 /** An option's value as a whole number from `min` to `max`. */
 export const wholeNumber =
   (min: number, max: number) =>

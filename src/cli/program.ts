@@ -1,5 +1,6 @@
 import { Command, Help, type Option } from "commander";
 import { readFileSync } from "node:fs";
+import { ignore } from "../errors.ts";
 import { cancelCommand } from "./commands/cancel.ts";
 import { certifyCommand } from "./commands/certify.ts";
 import { consoleCommand } from "./commands/console.ts";
@@ -28,6 +29,7 @@ import { retentionSetCommand } from "./commands/retention-set.ts";
 import { runCommand } from "./commands/run.ts";
 import { statusCommand } from "./commands/status.ts";
 import { waitingCommand } from "./commands/waiting.ts";
+import { declaredIn, readCall, withDeclaredFlags } from "./declared-flags.ts";
 import { runForEachSchema } from "./each-schema.ts";
 import { UsageError, type ExitCode } from "./exit-codes.ts";
 import type { Io } from "./io.ts";
@@ -96,8 +98,24 @@ Exit codes: 0 fine, 1 failed, 2 wrong usage, 3 found something that needs your
 attention, 130 stopped at once by a second Ctrl-C.`;
 
 /** Runs the command line and resolves with the exit code. Never rejects. */
-export const runProgram = (args: readonly string[], io: Io): Promise<ExitCode> =>
-  runForEachSchema(args, io, runOnce);
+export async function runProgram(args: readonly string[], io: Io): Promise<ExitCode> {
+  try {
+    const call = readCall(createProgram({ ...io, print: ignore, say: ignore }), args);
+    const declared = call && (await declaredIn(call, io.env));
+    if (call === undefined || declared === undefined) {
+      if (call?.values["route"] !== undefined && call.words[0] !== "certify")
+        throw new UsageError("--route needs the module of a declared consumer.");
+      return await runForEachSchema(args, io, runOnce);
+    }
+    try {
+      return await runForEachSchema(withDeclaredFlags(call, declared), { ...io, declared }, runOnce);
+    } finally {
+      await declared.close();
+    }
+  } catch (error) {
+    return reportError(error, io);
+  }
+}
 
 /** Builds the command `inbox` with all commands below it. */
 export function createProgram(io: Io): Command {
@@ -161,7 +179,17 @@ function quietly(command: Command, io: Io): void {
   for (const inner of command.commands) quietly(inner, io);
 }
 
-const common = ["--dry-run", "--why", "--by", "--schema", "--config", "--json", "--help"];
+const common = [
+  "--dry-run",
+  "--why",
+  "--by",
+  "--module",
+  "--route",
+  "--schema",
+  "--config",
+  "--json",
+  "--help",
+];
 
 /** Options that all commands share come last, in the same order. */
 function commonLast(options: readonly Option[]): Option[] {

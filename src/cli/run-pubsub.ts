@@ -20,9 +20,12 @@ export async function planPubsub(
   const { source: from, tenant, identity, idPath, idHeader } = options;
   if (!from.startsWith(prefix) || existsSync(from)) return undefined;
   const named =
-    (identity ?? idPath ?? idHeader) === undefined ? { ...options, idHeader: idAttribute } : options;
+    (options.routeFormat ?? identity ?? idPath ?? idHeader) === undefined
+      ? { ...options, idHeader: idAttribute }
+      : options;
   const { name, format } = givenFormat(named)!;
-  if (options.producer === undefined && needsProducer(name)) throw new UsageError(producerMissing);
+  if ((options.producer ?? options.routeFormat) === undefined && needsProducer(name))
+    throw new UsageError(producerMissing);
   if (tenant !== undefined && options.tenantPath !== undefined)
     throw new UsageError("Give either --tenant or --tenant-path.");
   for (const warning of ignoredFlags(name, named)) say(warning);

@@ -26,7 +26,7 @@ import { wholeNumber } from "./options.ts";
 
 export interface RunSourceOptions extends IdentityOptions {
   readonly source: string;
-  readonly tenant?: string;
+  readonly tenant?: string | undefined;
   readonly maxLineBytes?: number;
   readonly maxFileBytes?: number;
 }
@@ -97,7 +97,8 @@ export async function planSource(
 
   function openLines(checkpoints: CheckpointStore, onNotice: (text: string) => void): RunSource {
     // By its name, which lets the source read structured events without looking for a capture.
-    const identity = name === "cloudevents" && options.decode === undefined ? name : format;
+    const identity =
+      name === "cloudevents" && (options.decode ?? options.routeFormat) === undefined ? name : format;
     const source = ndjson({ from: stdin ?? from, identity, tenant, maxLineBytes, checkpoints, onNotice });
     const size = from === "-" ? undefined : statSync(from, { throwIfNoEntry: false })?.size;
     const progress = (): RunProgress => {
