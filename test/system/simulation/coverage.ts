@@ -21,6 +21,9 @@ const stepName = (kind: string): string => `step: ${kind}`;
 /** Some code runs only if several traits and steps meet. A source has unsettled messages in hand only if its run handles them. */
 function combinationsOf(setup: Setup, kinds: readonly string[]): string[] {
   const { broker, mode, from, form, transactions, protect, order, replicas } = setup;
+  const how = setup.scheduled ? "scheduled" : "lasting";
+  if (setup.declared && kinds.includes("move-back") && setup.ways.length > 2)
+    return [`combination: a move from 0.4.0 to several declared routes, ${how}, and back`];
   if (from !== undefined) return [];
   const ends = mode === "inline" ? ["kill-overtaken", "restart"].filter((end) => kinds.includes(end)) : [];
   const isOrdered = protect !== "versions" && order !== "skip";
@@ -38,6 +41,9 @@ function combinationsOf(setup: Setup, kinds: readonly string[]): string[] {
       ),
     ...(kinds.includes("busy-pool") && setup.ways.some(isCall) ? ["a busy pool with callers"] : []),
     ...(kinds.includes("premature") && order === "park-key" ? ["a premature webhook with park-key"] : []),
+    ...(setup.declared && setup.tenants.length > 0 && form !== "batch" && setup.outbox !== "own"
+      ? ["effects that inherit their tenant"]
+      : []),
     ...(transactions === "shared" && isOrdered ? [`order in shared transactions, as ${form}`] : []),
   ].map((name) => `combination: ${name}`);
 }
@@ -55,6 +61,7 @@ const rarePromises: Partial<Record<PromiseName, (setup: Setup, kinds: readonly s
   "no handler begins before the time that it asked for": (_, kinds) => kinds.includes("suspend"),
   "a stored webhook does not block the event that it needs": (_, kinds) => kinds.includes("premature"),
   "an outage does not fill the quarantine": (_, kinds) => kinds.includes("outage"),
+  "an effect that may have arrived is not repaired": (_, kinds) => kinds.includes("repair-effect"),
   "the next relay waits too": (_, kinds) => kinds.includes("retry-after"),
   "a scheduled call says when work is due": ({ scheduled, relay, ways }) =>
     scheduled && relay === "service" && ways.includes("accept"),

@@ -40,11 +40,14 @@ const weights = {
   "retry-after": 3,
   "busy-pool": 2,
   suspend: 3,
+  "repair-effect": 1,
 } as const;
 
-export type StepKind = keyof typeof weights | "send" | "settle" | "migrate" | "deploy";
+const placed = ["send", "settle", "migrate", "deploy", "move", "move-back"] as const;
 
-export const stepKinds = [...Object.keys(weights), "send", "settle", "migrate", "deploy"] as StepKind[];
+export type StepKind = keyof typeof weights | (typeof placed)[number];
+
+export const stepKinds = [...Object.keys(weights), ...placed] as StepKind[];
 
 /** The broker deletes an auto-delete queue when its last consumer goes. */
 const mayEnd = ({ queue }: Setup): boolean => queue !== "auto-delete";
@@ -60,7 +63,9 @@ const needs: Partial<Record<StepKind, (setup: Setup) => boolean>> = {
   "bad-messages": ({ rough }) => rough,
   "kill-server": mayEnd,
   restart: mayEnd,
-  rename: mayEnd,
+  // A route's former names are those of the first queues.
+  rename: (setup) => mayEnd(setup) && setup.from !== "bdd1d3b9",
+  "repair-effect": ({ relay }) => relay === "service",
   "rename-consumer": ({ tenants }) => tenants.length === 0,
   "kill-broker": ({ broker }) => broker === "nats",
   partitions: isKafka,
@@ -112,7 +117,10 @@ export function planOf(seed: number, release: ReleaseName): Plan {
     return { seed, release, setup: { ...setup, ...kept.setup }, steps };
   }
   const kinds = chooseKinds(seed, setup);
-  if (setup.from !== undefined) {
+  if (setup.from === "bdd1d3b9") {
+    kinds.splice(Math.ceil((2 * kinds.length) / 3), 0, "move-back", "send", "move");
+    kinds.splice(1, 0, "migrate", "move");
+  } else if (setup.from !== undefined) {
     const random = randomFor(seed, "upgrade");
     let at = random.whole(1, kinds.length >> 2);
     for (const kind of ["migrate", ...Array<StepKind>(setup.replicas).fill("deploy")] as const) {

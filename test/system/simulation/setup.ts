@@ -54,12 +54,14 @@ export interface Setup {
   readonly sharedKeys: boolean;
   /** Whether ids are deleted during the history. Each message then has a time. */
   readonly forgets: boolean;
+  /** Whether the service is written with `defineConsumer`. The release before an upgrade uses the older calls. */
+  readonly declared: boolean;
   readonly startService: boolean;
   /** `job`: the service has no relay, and one is started with `untilDrained` now and then. */
   readonly relay: "service" | "job";
   /** Whether calls of `runDue` take the place of its workers and its relay. */
   readonly scheduled: boolean;
-  /** Whether each scheduled call has a new relay, as in a new instance of a function. */
+  /** Whether each scheduled call has a new relay, or a new declared consumer, as in a new instance of a function. */
   readonly newInstances: boolean;
   readonly maxElapsedMs: number | undefined;
   /** Whether the destinations have a rate limit, and one for each tenant. */
@@ -79,7 +81,7 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
     weightedFor(seed, field, weights);
   const chance = (field: string, probability: number): boolean => randomFor(seed, field).chance(probability);
 
-  const older = oneOf("from", { none: 14, "4b8679f": 1, a35947f0: 1, "80943bf5": 1, bdd1d3b9: 2 });
+  const older = oneOf("from", { none: 14, "4b8679f": 1, a35947f0: 1, "80943bf5": 1, bdd1d3b9: 3 });
   const from = older === "none" || isSince(older, release) ? undefined : older;
   // 4b8679f has neither `byType`, `around`, `afterCommit` nor many schemas.
   const recent = from !== "4b8679f";
@@ -103,11 +105,13 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
   const others = (["refunds", "http", "accept", "call"] as const).filter(
     (way) => chance(way, way === "http" ? 0.55 : 0.35) && (modern || way !== "call"),
   );
-  const webhook = oneOf("webhook", { function: 1, vendor: 1, github: 2 });
+  const declared = chance("declared", from === undefined ? 0.4 : 0.8) && since040 && release === "src";
+  const scheduled = chance("scheduled", 0.25) && since040;
+  // docs/serverless.md: without a running worker, GitHub is shown each failure.
+  const webhook = oneOf("webhook", { function: 1, vendor: 1, github: declared && scheduled ? 0 : 2 });
   // a35947f0 refuses a time without a zone.
   const times = oneOf("times", { none: 7, zoned: 7, zoneless: from === "a35947f0" ? 0 : 1 });
-  const relay = chance("relay", 0.15) && current ? "job" : "service";
-  const scheduled = chance("scheduled", 0.2) && since040;
+  const relay = chance("relay", 0.2) && current && !declared ? "job" : "service";
   return {
     broker,
     queue: broker === "rabbitmq" ? queue : "plain",
@@ -143,6 +147,7 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
     archive: chance("archive", 0.3) && tenants.length === 0,
     sharedKeys: chance("sharedKeys", 0.6) && (from === undefined || since040),
     forgets: chance("forgets", 0.6) && times === "zoned" && protect === "ids",
+    declared,
     startService: chance("startService", 0.3),
     relay,
     scheduled,

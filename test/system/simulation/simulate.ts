@@ -10,7 +10,8 @@ import { decide } from "./world/operator.ts";
 import { setPause } from "./world/pause.ts";
 import { sendOfOneKey, sendSound } from "./world/producer.ts";
 import { leftOver, settle, waitingIds } from "./world/settle.ts";
-import { actions, deploy, setBroken } from "./world/steps.ts";
+import { actions, setBroken } from "./world/steps.ts";
+import { deploy } from "./world/upgrade.ts";
 import { GaveUp, World } from "./world/world.ts";
 
 /** In a database that was given, histories with tenants take turns, because each needs the schema `inbox`. */

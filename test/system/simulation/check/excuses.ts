@@ -150,8 +150,16 @@ export const unrecordedAttempts = (journal: Journal, calls: readonly Call[]): Ev
   );
 
 /** The wait that a destination asked for is over if days pass, or if an operator ends it. */
-export const endedWait = (journal: Journal, from: number, to: number): Event[] =>
+export const endedWait = ({ journal }: Pick<View, "journal">, from: number, to: number): Event[] =>
   between(journal, ["days", "hurry"], [from, to]);
+
+/** A new instance does not know of a wait if the last one could not write it to the database. */
+export const forgottenWait = (
+  { journal, setup }: Pick<View, "journal" | "setup">,
+  from: number,
+  to: number,
+): Event[] =>
+  setup.newInstances ? between(journal, ["cut", "stall", "freeze", "busy pool"], [from, to]) : [];
 
 /** The count of a rate limit begins again when the database crashes or its clock jumps. `at` is the time of one call. */
 export const forgottenCount = (journal: Journal, at: number): Event[] =>
@@ -186,15 +194,9 @@ export function heldByOperator(
   ];
 }
 
-/** A process learns of a pause late if it stands still, or has no database. */
+/** A handler may go on in a pause if its process stood still after it had begun. The times are those of the pause and of its booking. */
 export const missedPause = (journal: Journal, process: number, from: number, to: number): Event[] =>
-  between(journal, ["cut", "stall", "freeze"], [from, to], [process]);
-
-/** docs/pending.md: a call that was waiting for its key or a connection when a pause reached its process may still be handled. */
-export const earlierCall = (journal: Journal, { id, process, at }: Booking, reachedAt: number): Event[] =>
-  about(journal, "call", id).filter(
-    (call) => call.process === process && call.from < reachedAt && call.to >= at,
-  );
+  between(journal, ["stall", "freeze"], [from, to], [process]);
 
 /** A run that cannot connect at its start ends its process. So does postgres.js, if it loses a connection that it is opening. */
 export const failedStart = (journal: Journal, { start, startedAt }: Member, failure: string): Event[] =>

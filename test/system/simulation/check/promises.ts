@@ -45,6 +45,7 @@ export const promises = [
   "decisions hold",
   "the first decision counts",
   "a decision about many needs their number",
+  "an effect that may have arrived is not repaired",
   "a paused run takes nothing",
   "a paused consumer applies nothing",
   "a printed command works",

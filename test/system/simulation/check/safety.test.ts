@@ -399,16 +399,15 @@ test("two effects may have one key if they have one id, and a relay before 0.3.0
   assert.deepEqual(brokenIf("80943bf5", 1), ["two effects have two identities"]);
 });
 
-test("a pause excuses only a call that its process had when the pause came", () => {
+test("a booking in a pause is excused only if its own process stood still", () => {
   // m1 is booked at 12, and m2 at 22. The pause reaches the process at 15.
-  const isExcused = (call: Partial<Event>): boolean =>
+  const isExcused = (event: Partial<Event>): boolean =>
     brokenBy((history) => {
       history.pauses = [{ firstProcess: 2, begunAt: 15 - pauseReachMs, endedAt: 100 }];
-      history.journal.record({ kind: "call", process: 1, subject: "m2", from: 11, to: 25, ...call });
+      history.journal.record({ kind: "freeze", process: 1, from: 13, to: 20, ...event });
     }).length === 0;
   assert.equal(isExcused({}), true);
-  assert.equal(isExcused({ from: 16 }), false, "it came in the pause");
-  assert.equal(isExcused({ to: 14 }), false, "it had its answer");
-  assert.equal(isExcused({ process: 2 }), false, "another process had it");
-  assert.equal(isExcused({ subject: "m1" }), false, "it had another message");
+  assert.equal(isExcused({ process: 2 }), false);
+  assert.equal(isExcused({ kind: "cut" }), false);
+  assert.equal(isExcused({ kind: "busy pool" }), false);
 });

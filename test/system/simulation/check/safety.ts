@@ -7,7 +7,6 @@ import { checkDueTimes } from "./due-times.ts";
 import { checkEffects } from "./effect-safety.ts";
 import {
   cameLate,
-  earlierCall,
   leftItsKey,
   lostSource,
   lostToOutages,
@@ -204,8 +203,7 @@ function checkPauses({ setup, journal, pauses }: Evidence, live: readonly Bookin
       (one) =>
         one.at > begunAt + pauseReachMs &&
         one.at < endedAt &&
-        missedPause(journal, one.process, begunAt, one.at).length === 0 &&
-        earlierCall(journal, one, begunAt + pauseReachMs).length === 0,
+        missedPause(journal, one.process, begunAt, one.at).length === 0,
     );
     journal.expect(
       "a paused consumer applies nothing",

@@ -35,6 +35,8 @@ export function openMessages(view: View): Sent[] {
   const parks = setup.order !== "skip" && setup.protect !== "versions";
   const heldKeys = entries
     .filter(({ message, row }) => parks && message?.role === "original" && row.code !== "payload-conflict")
+    // Since 0.5.0, a webhook that fails holds up nothing.
+    .filter(({ message }) => message!.way !== "http" || setup.from !== undefined)
     .map(({ message }) => message!.body.key);
   return [...journal.sent.values()].filter(
     (sent) => !heldKeys.includes(sent.body.key) && (sent.acknowledgedAt === undefined || !isDone(view, sent)),

@@ -6,6 +6,7 @@ import type {
   Handler,
   HandlerContext,
   InboxOptions,
+  ManySchemasOptions,
   Message,
   MessageHandler,
   Outbox,
@@ -83,18 +84,18 @@ export const formatOf = ({ core }: Product, setup: Setup): ReturnType<typeof for
 export const encryptionOf = ({ encrypted }: Setup): { readonly payloadKeys?: PayloadKeys } =>
   encrypted ? { payloadKeys } : {};
 
-export const storeOf = (
-  { core }: Product,
-  pool: unknown,
-  { setup, name }: Pick<Start, "setup" | "name">,
-): InboxOptions["store"] =>
+type Named = Pick<Start, "setup" | "name">;
+
+/** Says in which schema each tenant has its inbox. */
+export const schemasOf = (name: string): Pick<ManySchemasOptions, "schema" | "schemas"> => ({
+  schema: ({ tenant }) => schemaOf(name, tenant),
+  schemas: `${name}_*`,
+});
+
+export const storeOf = ({ core }: Product, pool: unknown, { setup, name }: Named): InboxOptions["store"] =>
   setup.tenants.length === 0
     ? core.postgres(pool, { schema: name, ...encryptionOf(setup) })
-    : core.postgres(pool, {
-        schema: ({ tenant }) => schemaOf(name, tenant),
-        schemas: `${name}_*`,
-        ...encryptionOf(setup),
-      });
+    : core.postgres(pool, { ...schemasOf(name), ...encryptionOf(setup) });
 
 export const aroundOf = ({ outbox }: Setup): Pick<InboxOptions, "around"> =>
   outbox === "around" ? { around: (context, next) => contexts.run(context, next) } : {};
@@ -106,13 +107,14 @@ export function handlerOf(application: Application, way: string): Handler {
   const returning: MessageHandler = (message, context) => {
     const { failsAtCommit, verdict } = begin(application, way, message, context);
     for (const effect of effectsOf(application, message)) outboxIn(setup, context).send(effect);
+    if (verdict !== undefined) return verdict;
     const slowMs = slownessOf(application, message);
     const row = booking(application, way, message, null);
     const more = [
       ...(slowMs > 0 ? [product.core.statement("select pg_sleep($1)", [slowMs / 1_000])] : []),
       ...(failsAtCommit ? [breach(application, message)] : []),
     ];
-    return verdict ?? (more.length === 0 ? row : [row, ...more]);
+    return more.length === 0 ? row : [row, ...more];
   };
   const reading: MessageHandler = (message, context) => readThenBook(application, way, message, context);
   if (setup.form === "batch" && !isCall(way) && application.by === consumer) {
@@ -213,10 +215,11 @@ function effectsOf(
   message: Message,
 ): Parameters<HandlerContext["outbox"]["send"]>[0][] {
   const { id, key, effects } = bodyOf(message);
+  const inheritsTenant = setup.declared && setup.form !== "batch" && setup.outbox !== "own";
   return effects.map((wish) => ({
     ...(hasGivenIds(setup) ? { id: givenId(id, by) } : {}),
     destination: wish.destination,
-    tenant: message.tenant,
+    ...(inheritsTenant ? {} : { tenant: message.tenant }),
     key: isForLater(wish) ? undefined : key,
     lifetimeMs: wish.lifetimeMs,
     delayMs: wish.delayMs,

@@ -20,9 +20,9 @@ async function clientOf({ kafka }: Product, { setup, brokerUrl }: Start): Promis
 }
 
 /** All runs of a consumer have one group, as docs/kafka.md says. The archive is another consumer. */
-export const open: OpenBroker = async (product, start, identity) => {
+export const open: OpenBroker = async (product, start) => {
   const client = await clientOf(product, start);
-  return (queue, way) =>
+  return (queue, way, identity) =>
     product.kafka.kafka({
       client: client(),
       topics: topicsOf(queue, start.setup),

@@ -2,7 +2,8 @@ import { jetstream } from "@nats-io/jetstream";
 import { connect } from "@nats-io/transport-node";
 import type { OpenBroker } from "./sources.ts";
 
-export const open: OpenBroker = async (product, { brokerUrl: url }, identity) => {
+export const open: OpenBroker = async (product, { brokerUrl: url }) => {
   const client = jetstream(await connect({ servers: url, maxReconnectAttempts: -1, reconnectTimeWait: 100 }));
-  return (stream) => product.nats.nats({ jetstream: client, stream, consumer: "service", identity });
+  return (stream, _way, identity) =>
+    product.nats.nats({ jetstream: client, stream, consumer: "service", identity });
 };

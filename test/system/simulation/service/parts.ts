@@ -1,10 +1,46 @@
-import type { Inbox, Run, Source, Work } from "transactional-inbox";
+import type {
+  Inbox,
+  InboxOptions,
+  Logger,
+  MessageInput,
+  Processed,
+  Run,
+  Source,
+  Work,
+} from "transactional-inbox";
 import type { HttpReceiver } from "transactional-inbox/http";
 import type { Relay } from "transactional-inbox/relay";
 import { timing, type Start } from "../protocol.ts";
 import type { Product } from "../release.ts";
-import { handlerOf, type Application } from "./application.ts";
-import { watched } from "./sources.ts";
+import { handlerOf, storeOf, type Application } from "./application.ts";
+import { watched, type SourceOf } from "./sources.ts";
+
+/** What both ways to write the service are made of. */
+export interface Materials {
+  readonly start: Start;
+  readonly application: Application;
+  readonly pool: unknown;
+  readonly orm: unknown;
+  readonly options: Omit<InboxOptions, "store" | "consumer"> & { readonly logger: Logger };
+  /** The source of each queue, by its way. */
+  readonly sources: Readonly<Record<string, Source>>;
+  readonly sourceOf: SourceOf;
+}
+
+/** A service that has started. */
+export interface Served extends Running {
+  readonly accept: (message: MessageInput) => Promise<Processed<unknown>>;
+  readonly call: (message: MessageInput) => Promise<Processed<unknown>>;
+}
+
+/** The run of the archive, if there is one. It is another consumer. */
+export function archiveOf({ start, application, pool, options, sources }: Materials): Parts["runs"] {
+  const { product } = application;
+  const source = sources["archive"];
+  if (source === undefined) return {};
+  const inbox = { store: storeOf(product, pool, start), consumer: "archive", logger: options.logger };
+  return { archive: () => product.core.createInbox(inbox).acceptFrom(source, timing) };
+}
 
 /** What a process runs, before any of it is started. */
 export interface Parts {
@@ -21,23 +57,20 @@ export interface Running {
   readonly finished: Promise<unknown>;
 }
 
+/** Ids are deleted only as far as each source has reported its progress. The source of a killed process can be retired after four reports. */
+export const progressOf = ({ forgets }: Start["setup"]): { readonly progressEveryMs: number } => ({
+  progressEveryMs: forgets ? 250 : 1_500,
+});
+
 /** A run for each queue, and workers for what is stored. */
-export function runsOf(
-  application: Application,
-  { setup, retired }: Start,
-  sources: Readonly<Record<string, Source>>,
-  { inbox, archive }: { readonly inbox: Inbox; readonly archive: () => Inbox },
-): Parts["runs"] {
-  // Ids are deleted only as far as each source has reported its progress. The source of a killed process can be retired after four reports.
-  const progress = { progressEveryMs: setup.forgets ? 250 : 1_500 };
-  const options = { ...timing, ...(isCurrent(application.product) ? progress : {}) };
-  const runs: Record<string, () => Run | Work> = {};
-  for (const [way, source] of Object.entries(sources)) {
-    runs[way] =
-      way === "archive"
-        ? () => archive().acceptFrom(source, timing)
-        : () => inbox.run(watched(source), handlerOf(application, way), { ...options, mode: setup.mode });
-  }
+export function runsOf(materials: Materials, inbox: Inbox): Parts["runs"] {
+  const { application, sources } = materials;
+  const { setup, retired } = materials.start;
+  const options = { ...timing, ...(isCurrent(application.product) ? progressOf(setup) : {}) };
+  const runs: Record<string, () => Run | Work> = { ...archiveOf(materials) };
+  for (const [way, source] of Object.entries(sources))
+    runs[way] ??= () =>
+      inbox.run(watched(source), handlerOf(application, way), { ...options, mode: setup.mode });
   if (retired.length > 0)
     runs["retired"] = () =>
       inbox.work(handlerOf(application, "orders"), {
@@ -66,7 +99,8 @@ async function asService({ core }: Product, parts: Parts): Promise<Running> {
   return { fetch, finished, troubles: async () => troublesOf(Object.entries((await health()).runs)) };
 }
 
-async function byHand(product: Product, { runs, receivers, relays }: Parts): Promise<Running> {
+/** Starts the parts without `startService`. */
+export async function byHand(product: Product, { runs, receivers, relays }: Parts): Promise<Running> {
   const running = Object.entries(runs).map(([name, run]) => [name, run()] as const);
   const receiver = receivers["/http"];
   if (receiver !== undefined && hasSources(product)) running.push(["/http", receiver.work(timing)]);
@@ -82,7 +116,8 @@ async function byHand(product: Product, { runs, receivers, relays }: Parts): Pro
   };
 }
 
-const troublesOf = (states: readonly (readonly [string, { readonly status: string }])[]): string[] =>
+/** Names the parts whose health is not `ok`. */
+export const troublesOf = (states: readonly (readonly [string, { readonly status: string }])[]): string[] =>
   states.filter(([, { status }]) => status !== "ok").map(([name, { status }]) => `${name} is ${status}`);
 
 /** Whether it is newer than a35947f0. */

@@ -3,7 +3,7 @@ import { pubsub } from "transactional-inbox/pubsub";
 import { localPubsub } from "../../../support/pubsub-client.ts";
 import type { OpenBroker } from "./sources.ts";
 
-export const open: OpenBroker = async (_product, { brokerUrl }, identity) => {
+export const open: OpenBroker = async (_product, { brokerUrl }) => {
   const client = localPubsub(brokerUrl);
-  return (subscription) => pubsub({ client, subscription, identity });
+  return (subscription, _way, identity) => pubsub({ client, subscription, identity });
 };

@@ -2,8 +2,8 @@ import { connect } from "amqplib";
 import type { OpenBroker } from "./sources.ts";
 
 export const open: OpenBroker =
-  async (product, { brokerUrl, setup }, identity) =>
-  (queue) =>
+  async (product, { brokerUrl, setup }) =>
+  (queue, _way, identity) =>
     product.rabbitmq.rabbitmq({
       client: () => connect(brokerUrl),
       queue,

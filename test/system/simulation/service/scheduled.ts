@@ -1,13 +1,29 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Inbox, Work, WorkOptions } from "transactional-inbox";
+import type { DueReport, Inbox, Work, WorkOptions } from "transactional-inbox";
 import type { Relay } from "transactional-inbox/relay";
 import { now, timing, type Start } from "../protocol.ts";
 import { handlerOf, type Application } from "./application.ts";
 import { startParts, type Parts, type Running } from "./parts.ts";
 import { report } from "./report.ts";
 
-const everyMs = 200;
-const timeLimitMs = 4_000;
+const times = { everyMs: 200, timeLimitMs: 4_000 };
+type Times = typeof times;
+
+/** Makes one call after another until SIGTERM, and reports what they say. */
+export async function schedule(runDue: (times: Times) => Promise<DueReport>): Promise<void> {
+  let isStopping = false;
+  process.once("SIGTERM", () => (isStopping = true));
+  while (!isStopping) {
+    const from = now();
+    await runDue(times).then(
+      ({ messages, nextDueInMs: inMs }) =>
+        messages.stored > 0 && report({ kind: "due", from, to: now(), inMs }),
+      (error: Error) => report({ kind: "log", text: `A scheduled call failed: ${error.message}` }),
+    );
+    report({ kind: "scheduled call" });
+    await sleep(times.everyMs / 2);
+  }
+}
 
 interface Scheduled {
   readonly application: Application;
@@ -36,21 +52,11 @@ export async function startWithSchedule(
     return work;
   });
   let relays = kept;
-  let isStopping = false;
 
-  async function schedule(): Promise<void> {
-    while (!isStopping && workers.length + relays.length > 0) {
-      const from = now();
-      if (setup.newInstances) relays = [newRelay()];
-      await product.core.runDue({ workers, relays, timeLimitMs, everyMs }).then(
-        ({ messages, nextDueInMs: inMs }) =>
-          messages.stored > 0 && report({ kind: "due", from, to: now(), inMs }),
-        (error: Error) => report({ kind: "log", text: `A scheduled call failed: ${error.message}` }),
-      );
-      report({ kind: "scheduled call" });
-      started.clear();
-      await sleep(everyMs / 2);
-    }
+  function runDue(times: Times): Promise<DueReport> {
+    started.clear();
+    if (setup.newInstances) relays = [newRelay()];
+    return product.core.runDue({ workers, relays, ...times });
   }
 
   const running = await startParts(product, start, {
@@ -58,10 +64,7 @@ export async function startWithSchedule(
     receivers: receiver === undefined ? receivers : {},
     relays: [],
   });
-  process.once("SIGTERM", () => {
-    isStopping = true;
-    void Promise.allSettled([...started, ...relays].map((one) => one.stop()));
-  });
-  const finished = Promise.all([running.finished, schedule()]);
+  process.once("SIGTERM", () => void Promise.allSettled([...started, ...relays].map((one) => one.stop())));
+  const finished = Promise.all([running.finished, workers.length + relays.length > 0 && schedule(runDue)]);
   return { ...running, fetch: receiver ?? running.fetch, finished };
 }

@@ -2,9 +2,7 @@
 import { createServer, type RequestListener } from "node:http";
 import { text } from "node:stream/consumers";
 import { inspect } from "node:util";
-import type { Handler, Inbox, Logger, MessageHandler } from "transactional-inbox";
-import type { RequestHandler } from "transactional-inbox/http";
-import type { Relay } from "transactional-inbox/relay";
+import type { Logger } from "transactional-inbox";
 import * as product from "../product.ts";
 import {
   consumer,
@@ -17,25 +15,16 @@ import {
   type Start,
 } from "../protocol.ts";
 import { isCall, type Way } from "../setup.ts";
-import {
-  aroundOf,
-  bodyOf,
-  encryptionOf,
-  handlerOf,
-  storeOf,
-  type Application,
-  type Conduct,
-} from "./application.ts";
+import { aroundOf, bodyOf, encryptionOf, type Application, type Conduct } from "./application.ts";
 import { openDatabase } from "./database.ts";
-import { destinationsOf } from "./destinations.ts";
-import { isCurrent, runsOf, startParts, type Running } from "./parts.ts";
+import { serveDeclared } from "./declared.ts";
+import type { Served } from "./parts.ts";
 import { reached, setTrap, watchEvents } from "./points.ts";
 import { report } from "./report.ts";
-import { startWithSchedule } from "./scheduled.ts";
-import { openBroker } from "./sources.ts";
-import { webhookOf } from "./webhook.ts";
+import { openBroker, queueFormatOf } from "./sources.ts";
+import { serveWithCalls } from "./with-calls.ts";
 
-const { core, http, relay } = product;
+const { core, http } = product;
 const start = JSON.parse(process.argv[2]!) as Start;
 const { setup, name } = start;
 let { broken } = start;
@@ -80,18 +69,14 @@ function meet({ id, nature, version, asksForMs }: Body, way: string): Conduct {
   return { failsAtCommit, keepsTransaction: nature === "careless" };
 }
 
-/** Gives a payload to `process` if there is a handler, and otherwise to `accept`. */
-async function take(inbox: Inbox, payload: string, handler: Handler | undefined): Promise<boolean> {
+/** Gives a payload to `process` or to `accept`, and resolves with whether it was taken. */
+async function take(payload: string, give: Served["accept"]): Promise<boolean> {
   const { id, tenant, key, type, time } = JSON.parse(payload) as Body;
   const sentAt = setup.forgets ? { time: new Date(time!) } : {};
-  const message = { producer, tenant, id, key, type, payload, ...sentAt };
-  const { settle } = await (handler === undefined
-    ? inbox.accept(message, { source: "accept" })
-    : inbox.process(message, handler as MessageHandler, { source: "call" }));
-  return settle === "ack";
+  return (await give({ producer, tenant, id, key, type, payload, ...sentAt })).settle === "ack";
 }
 
-function listenerOf(inbox: Inbox, { fetch, troubles }: Running, handler: Handler): RequestListener {
+function listenerOf({ fetch, troubles, accept, call }: Served): RequestListener {
   const receive = http.toNodeListener(fetch);
   return (request, response) => {
     const answer = (status: number, body = ""): void => void response.writeHead(status).end(body);
@@ -100,7 +85,7 @@ function listenerOf(inbox: Inbox, { fetch, troubles }: Running, handler: Handler
     else if (request.url === "/health") troubles().then((found) => answer(200, found.join(", ")), fail);
     else
       text(request)
-        .then((payload) => take(inbox, payload, request.url === "/call" ? handler : undefined))
+        .then((payload) => take(payload, request.url === "/call" ? call : accept))
         .then((taken) => answer(taken ? 200 : 503), fail);
   };
 }
@@ -114,20 +99,6 @@ async function serve(): Promise<void> {
     if (!("fillsPool" in command)) return;
     const wait = `select pg_advisory_xact_lock_shared(hashtext('${command.fillsPool}'))`;
     for (let n = 0; n < setup.poolSize; n++) query(wait).catch(() => undefined);
-  });
-  const store = storeOf(product, pool, start);
-  const inbox = core.createInbox({
-    store,
-    consumer,
-    logger,
-    orm,
-    protect: protections[setup.protect](),
-    retry: retryOf(setup),
-    ...(setup.protect === "versions" ? {} : { order: setup.order }),
-    ...aroundOf(setup),
-    // The time is so short that slow handlers use it up.
-    ...(setup.transactions === "auto" ? {} : { transactions: setup.transactions, maxTransactionMs: 50 }),
-    ...(setup.isolation === "read committed" ? {} : { isolation: setup.isolation }),
   });
   const application: Application = {
     product,
@@ -144,33 +115,28 @@ async function serve(): Promise<void> {
     fail,
     throughOrm,
   };
-  const sources = Object.entries(start.queues).map(([way, queue]) => [way, sourceOf(queue, way)] as const);
-  const archive = (): Inbox => core.createInbox({ store, consumer: "archive", logger });
-  const receiver = http.httpReceiver({
-    inbox,
-    ...webhookOf(product, setup),
-    handler: handlerOf(application, "http") as RequestHandler,
-  });
-  const destinations = destinationsOf(product, start, report);
-  // Eight times as many looks would cost a fifth of a history's time, and find nothing more.
-  const pace = { ...timing, ...(isCurrent(product) ? { pollIntervalMs: 200 } : {}) };
-  const newRelay = (): Relay =>
-    relay.createRelay({ store: storeOf(product, pool, start), logger, destinations, ...pace });
-  const parts = {
-    runs: runsOf(application, start, Object.fromEntries(sources), { inbox, archive }),
-    receivers: setup.ways.includes("http") ? { "/http": receiver } : {},
-    relays: setup.relay === "job" ? [] : [relay.createRelay({ store, logger, destinations, ...pace })],
+  const options = {
+    logger,
+    protect: protections[setup.protect](),
+    retry: retryOf(setup),
+    ...(setup.protect === "versions" ? {} : { order: setup.order }),
+    ...aroundOf(setup),
+    // The time is so short that slow handlers use it up.
+    ...(setup.transactions === "auto" ? {} : { maxTransactionMs: 50 }),
+    ...(setup.isolation === "read committed" ? {} : { isolation: setup.isolation }),
   };
-  const running = await (setup.scheduled
-    ? startWithSchedule({ application, inbox, newRelay }, start, parts)
-    : startParts(product, start, parts));
-  const server = createServer(listenerOf(inbox, running, handlerOf(application, "call"))).listen(
-    start.socket,
-    () =>
-      report({ kind: "ready", sources: Object.fromEntries(sources.map(([way, { name }]) => [way, name])) }),
+  const format = queueFormatOf(product, start);
+  const sources = Object.fromEntries(
+    Object.entries(start.queues).map(([way, queue]) => [way, sourceOf(queue, way, format)]),
+  );
+  const given = { start, application, pool, orm, options, sources, sourceOf };
+  const served = await (setup.declared ? serveDeclared(given) : serveWithCalls(given));
+  const names = Object.fromEntries(Object.entries(sources).map(([way, source]) => [way, source.name]));
+  const server = createServer(listenerOf(served)).listen(start.socket, () =>
+    report({ kind: "ready", sources: names }),
   );
   process.once("SIGTERM", () => server.close());
-  await running.finished;
+  await served.finished;
 }
 
 // On a machine that is this slow, a lease may end although nothing has died.

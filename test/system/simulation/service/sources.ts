@@ -5,12 +5,15 @@ import { formatOf } from "./application.ts";
 import { withRegistry } from "./registry.ts";
 import { report } from "./report.ts";
 
-/** Connects to a broker, and resolves with a function that makes the source of a queue. */
-export type OpenBroker = (
-  product: Product,
-  start: Start,
-  identity: ReturnType<typeof formatOf>,
-) => Promise<(queue: string, way: string) => Source>;
+/** Makes the source of a queue. */
+export type SourceOf = (queue: string, way: string, identity: ReturnType<typeof formatOf>) => Source;
+
+/** Connects to a broker. */
+export type OpenBroker = (product: Product, start: Start) => Promise<SourceOf>;
+
+/** The format of all queues. */
+export const queueFormatOf = (product: Product, { setup }: Start): ReturnType<typeof formatOf> =>
+  withRegistry(product, formatOf(product, setup));
 
 const clients = {
   nats: () => import("./nats.ts"),
@@ -24,7 +27,7 @@ const clients = {
 /** Loads only the client that the setup names. */
 export async function openBroker(product: Product, start: Start): ReturnType<OpenBroker> {
   const { open } = await clients[start.setup.broker]();
-  return open(product, start, withRegistry(product, formatOf(product, start.setup)));
+  return open(product, start);
 }
 
 /** Reports what a source delivers and what it is told to acknowledge. It changes nothing. */

@@ -16,6 +16,10 @@ export const signatureOf = (body: string | Uint8Array): string =>
 const isGenuine = ({ headers, body }: { readonly headers: Headers; readonly body: Uint8Array }): boolean =>
   headers.get(signatureHeader) === signatureOf(body);
 
+function assertGenuine(request: Parameters<typeof isGenuine>[0]): void {
+  if (!isGenuine(request)) throw new Error("The signature is wrong.");
+}
+
 /** Reads each request as a list that holds its message twice. */
 const listOf = ({ core }: Product, setup: Setup): HttpReceiverOptions["identity"] =>
   core.formats.custom(({ body: payload }) => {
@@ -56,6 +60,7 @@ function readingOf(product: Product, setup: Setup): Reading {
         verify: isGenuine,
       };
     case "vendor":
+      if (setup.declared) return { identity, verify: product.http.unlessThrows(assertGenuine) };
       return {
         identity,
         // Some libraries throw for a missing signature, and return a verdict for a wrong one.

@@ -47,7 +47,6 @@ export interface Event {
    * With a `busy pool`, no process gets a connection.
    * A message is `unreadable` if the registry lacks its schema, `quarantined` if it went there itself, and `late` if a copy did as late.
    * An operator makes a `decision` about a message in quarantine. A `request` with a message lasts until its answer. After a 500, it counts as never made.
-   * A `call` with a message lasts until its answer, whatever that is.
    * An effect gets a `retry` or a replacement, or its `removal` by a discard or a cancellation. A replay has `outlived` its retention.
    */
   readonly kind:
@@ -69,7 +68,6 @@ export interface Event {
     | "late"
     | "decision"
     | "request"
-    | "call"
     | "retry"
     | "removal"
     | "outlived";

@@ -1,11 +1,11 @@
-// Faults of a destination that last longer than a relay, or than many scheduled calls.
+// Faults of a destination that last longer than the attempts of an effect, a relay, or many scheduled calls.
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Random } from "../../../../examples/demo/random.ts";
 import { lostBeforeOutage } from "../check/excuses.ts";
 import { destinationNames, type DestinationName, type EffectBody } from "../protocol.ts";
 import { requestMany } from "./application.ts";
 import type { Call } from "./journal.ts";
-import { decider, openEntries } from "./operator.ts";
+import { decider, openEntries, refusalOf, type Entry } from "./operator.ts";
 import { settle, waitingRows } from "./settle.ts";
 import type { World } from "./world.ts";
 
@@ -55,8 +55,38 @@ export async function longRetryAfter(world: World, random: Random): Promise<stri
     early.length === 0,
     `process ${early[0]?.process} called ${destination} in the hour that it had asked for`,
   );
-  await endFault(world, destination);
+  await endFault(world, destination, { restarts: !world.setup.scheduled });
   return `${destination} asks for an hour`;
+}
+
+/** A destination carries an effect out, and answers 500 until the effect is in quarantine. An operator then tries to change its payload. */
+export async function repairArrived(world: World, random: Random): Promise<string | undefined> {
+  if (!world.upgraded) return undefined;
+  const name = await calmDestination(world, random);
+  // After a success, one failing effect is not taken for an outage.
+  const [first] = await requestMany(world, name, 1);
+  await settle(world);
+  world.destinations.become(name, "confused");
+  const effects = await requestMany(world, name, 1);
+  const entryOf = async (): Promise<Entry | undefined> =>
+    (await openEntries(world)).find(({ effect }) => effect?.of === effects[0]!.of);
+  await world.eventually("an effect that fails while others succeed uses up its attempts", async () =>
+    (await entryOf()) === undefined
+      ? { detail: `the effect after ${first!.of} is not in quarantine` }
+      : undefined,
+  );
+  world.destinations.become(name, "well");
+  if (callsOf(world, effects).length === 0) return undefined;
+  const { schema, row, effect } = (await entryOf())!;
+  const payload = JSON.stringify({ ...effect, isReplacement: true });
+  const refusal = await refusalOf(world, world.admin(schema).repair(row.id, { payload }, decider));
+  world.journal.expect(
+    "an effect that may have arrived is not repaired",
+    refusal?.message.includes("arrived") === true,
+    refusal?.message ?? "it was",
+    effect!.of,
+  );
+  return effect!.of;
 }
 
 /** Chooses a destination, and waits until it is well and has nothing to do. */
@@ -78,19 +108,17 @@ async function letTimePass(world: World, ms: number): Promise<void> {
   );
 }
 
-/** Heals the destination, and ends the wait as docs/outbox.md advises. An answer that was on its way can begin another wait. */
-async function endFault(world: World, destination: DestinationName): Promise<void> {
-  const { database, destinations, journal } = world;
+/** Heals the destination, and ends the wait as docs/destinations.md advises. A running relay keeps a long wait until it `restarts`. */
+async function endFault(
+  world: World,
+  destination: DestinationName,
+  { restarts = false } = {},
+): Promise<void> {
+  const { database, destinations, fleet, journal } = world;
   destinations.become(destination, "well");
-  await journal.during({ kind: "hurry" }, () =>
-    world.eventually("a wait can be ended", async () => {
-      const rows = await waitingRows(world, { destination });
-      const left = rows.filter(
-        ({ producer, error }) => producer.startsWith("billing") || error?.includes("429"),
-      );
-      if (left.length === 0) return undefined;
-      for (const schema of database.schemas) await world.admin(schema).retryNow({ destination }, decider);
-      return { detail: `${left.length} effects wait for ${destination}` };
-    }),
-  );
+  await journal.during({ kind: "hurry" }, async () => {
+    for (const schema of database.schemas) await world.admin(schema).retryNow({ destination }, decider);
+    for (const replica of restarts ? fleet.members.keys() : []) await world.restart(replica);
+  });
+  await settle(world);
 }

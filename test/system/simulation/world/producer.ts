@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { seededRandom, type Random } from "../../../../examples/demo/random.ts";
 import { weighted } from "../chance.ts";
 import { cardNumber, dayMs, destinationNames, now, type Body, type Nature, type Wish } from "../protocol.ts";
@@ -49,6 +50,28 @@ export async function sendBurst(
   await transmitAll(world, messages);
   if (burst.way === "http" && world.setup.webhook !== "unsigned") void forge(world, messages[0]!);
   return `${messages[0]!.body.id} and ${messages.length - 1} more by ${burst.way}, ${burst.keys} keys`;
+}
+
+/** Fills the queue with more than its reader takes at once, and resolves when the work is under way. */
+export async function sendBacklog(world: World, random: Random): Promise<string> {
+  await world.ready();
+  const burst = {
+    count: world.setup.broker === "rabbitmq" ? 150 : 50,
+    way: "orders",
+    keys: "few",
+    slowMs: 50,
+    viewed: 0,
+    faults: random.chance(0.3),
+  } as const;
+  const taken = (): number =>
+    world.journal.originals().filter(({ acknowledgedAt }) => acknowledgedAt !== undefined).length;
+  // Shared transactions grow with quick messages, and then run out of time.
+  const quick = 40;
+  const goal = taken() + quick + burst.count / 4;
+  await sendBurst(world, random, { ...burst, count: quick, keys: "many", slowMs: 0, faults: false });
+  const sent = await sendBurst(world, random, burst);
+  for (let naps = 0; naps < 200 && taken() < goal && !world.paused && !world.broken; naps++) await sleep(50);
+  return sent;
 }
 
 const sound = (way: Way): Burst => ({ way, keys: "many", faults: false, odd: 0, viewed: 0 });

@@ -59,10 +59,7 @@ async function callUntilTaken(world: World, message: Sent, turn: number): Promis
     if (member.ready) {
       const at = now();
       journal.delivered(message.text, at, member.start.process);
-      const { process } = member.start;
-      const call = journal.record({ kind: "call", process, subject: message.body.id, to: Infinity });
       const answer = await (repeats ? request(member, message) : tryOnce(world, member, message, at));
-      call.to = now();
       if (isSuccess(answer)) return journal.acknowledged(message.text, now(), at);
       if (!repeats) return void (message.isAbandoned = true);
     }

@@ -11,15 +11,16 @@ import { freeze, suspend } from "./freeze.ts";
 import { killBroker, killOvertaken, killProcess, killServer } from "./kills.ts";
 import { decide, decideMany, decider, openEntries } from "./operator.ts";
 import { cancel } from "./cancel.ts";
-import { longOutage, longRetryAfter } from "./outages.ts";
+import { longOutage, longRetryAfter, repairArrived } from "./outages.ts";
 import { pauseWithBusyPool, setPause } from "./pause.ts";
 import { sendPremature } from "./premature.ts";
-import { redrive, sendBurst } from "./producer.ts";
+import { redrive, sendBacklog, sendBurst } from "./producer.ts";
 import { renameConsumer } from "./rename-consumer.ts";
 import { replayAgain, replayHistory } from "./replay.ts";
 import { cleanUp, forget, passDays } from "./retention.ts";
 import { transmitAll } from "./senders.ts";
 import { settle } from "./settle.ts";
+import { deploy, migrate, move, moveBack } from "./upgrade.ts";
 import type { World } from "./world.ts";
 
 /** Resolves with what it did, or with `undefined` if it cannot be done now. */
@@ -72,7 +73,10 @@ export const actions: Readonly<Record<StepKind, Action>> = {
   rename,
   migrate,
   deploy,
-  backlog: (world, random) => sendBacklog(world, random),
+  move,
+  "move-back": moveBack,
+  backlog: sendBacklog,
+  "repair-effect": repairArrived,
 
   /** Often the same payloads come again right after the decisions, and the operator decides once more. */
   async decide(world, random) {
@@ -172,51 +176,11 @@ export const actions: Readonly<Record<StepKind, Action>> = {
   },
 };
 
-/** Fills the queue with more than its reader takes at once, and resolves when the work is under way. */
-async function sendBacklog(world: World, random: Random): Promise<string> {
-  await world.ready();
-  const burst = {
-    count: world.setup.broker === "rabbitmq" ? 150 : 50,
-    way: "orders",
-    keys: "few",
-    slowMs: 50,
-    viewed: 0,
-    faults: random.chance(0.3),
-  } as const;
-  const taken = (): number =>
-    world.journal.originals().filter(({ acknowledgedAt }) => acknowledgedAt !== undefined).length;
-  // Shared transactions grow with quick messages, and then run out of time.
-  const quick = 40;
-  const goal = taken() + quick + burst.count / 4;
-  await sendBurst(world, random, { ...burst, count: quick, keys: "many", slowMs: 0, faults: false });
-  const sent = await sendBurst(world, random, burst);
-  for (let naps = 0; naps < 200 && taken() < goal && !world.paused && !world.broken; naps++) await sleep(50);
-  return sent;
-}
-
 export function setBroken(world: World, broken: boolean): string {
   world.broken = broken;
   if (broken) world.breaks++;
   world.fleet.tell({ broken });
   return broken ? "breaks" : "heals";
-}
-
-export async function migrate(world: World): Promise<string | undefined> {
-  if (world.release.name === world.plan.release) return undefined;
-  const release = await world.stage.release(world.plan.release);
-  await world.database.migrate(release.product);
-  world.release = release;
-  return `to ${release.name}`;
-}
-
-/** Replaces one process of the old release. */
-export async function deploy(world: World): Promise<string | undefined> {
-  await migrate(world);
-  const replica = world.deployed.findIndex((release) => release !== world.release);
-  if (replica === -1) return undefined;
-  world.deployed[replica] = world.release;
-  await world.restart(replica);
-  return `replica ${replica}`;
 }
 
 /** Drains the queue `orders`, replaces it, and retires its source, as docs/pending.md says. */
@@ -245,7 +209,8 @@ async function rename(world: World): Promise<string | undefined> {
   }
   // A run takes what a replaced queue has left only if it is the only handler, and never reads its malformed deliveries again.
   const isMalformed = (await openEntries(world)).some(({ row }) => row.code === "malformed");
-  if (world.setup.ways.length > 1 || world.retired.length > 0 || isMalformed) {
+  // A route keeps its name, and needs none of this.
+  if (!world.setup.declared && (world.setup.ways.length > 1 || world.retired.length > 0 || isMalformed)) {
     // A worker with the old name would keep the source from being retired, so it starts only now.
     world.retired.push(old);
     for (const replica of world.fleet.members.keys()) await world.restart(replica);

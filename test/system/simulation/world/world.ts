@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Admin, Logger, Store } from "transactional-inbox";
 import { seededRandom } from "../../../../examples/demo/random.ts";
-import { endedWait, failedStart, oldProcess } from "../check/excuses.ts";
+import { endedWait, failedStart, forgottenWait, oldProcess } from "../check/excuses.ts";
 import type { Plan } from "../history.ts";
 import { cardNumber, now, type Report, type Start } from "../protocol.ts";
 import { isSince } from "../release-names.ts";
@@ -234,6 +234,7 @@ export class World {
         ...this.setup,
         // Beside a careless neighbour, 4b8679f applies copies again, as docs/upgrading.md says.
         neighbour: this.setup.neighbour && release.name !== "4b8679f",
+        declared: this.setup.declared && !isOld,
         // A new relay of 0.4.0 knows nothing of what the last one has learned.
         newInstances: this.setup.newInstances && !isOld,
       },
@@ -295,7 +296,8 @@ export class World {
         if (to > 0 && from < report.at && oldProcess(journal, process).length === 0)
           journal.expect(
             "a relay waits as long as it is asked to",
-            report.at >= to - 10 || endedWait(journal, from, report.at).length > 0,
+            report.at >= to - 10 ||
+              [endedWait, forgottenWait].some((excuse) => excuse(this, from, report.at).length > 0),
             `process ${process} called ${report.destination} ${Math.round(to - report.at)} ms early`,
           );
         return;
