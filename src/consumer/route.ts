@@ -36,24 +36,30 @@ interface Opens {
   readonly [opening]: () => Promise<OpenRoute>;
 }
 
+/** Whether a value belongs to a declared consumer: a route, its `fetch`, or the consumer itself. */
+export const isOfConsumer = (value: unknown): boolean => opening in Object(value);
+
 /** Returns the parts behind a route, and opens its consumer if necessary. */
 export const openRouteOf = (route: Route): Promise<OpenRoute> => (route as Route & Opens)[opening]();
 
 /** Makes the public side of a route. `log` takes the errors of `fetch`. */
 export function createRoute(name: string, open: () => Promise<OpenRoute>, log: () => Log): Route & Opens {
+  async function fetch(request: Request): Promise<Response> {
+    try {
+      return await (await open()).receiver()(request);
+    } catch (error) {
+      const text = errorToLog(error);
+      log().repeated("error", text, `A request could not be answered: ${text}`);
+      const title = "The request cannot be answered now.";
+      return problemResponse({ status: 503, code: "try-again", title, retryAfterMs: 1_000 });
+    }
+  }
+
   return {
     name,
     [opening]: open,
-    async fetch(request) {
-      try {
-        return await (await open()).receiver()(request);
-      } catch (error) {
-        const text = errorToLog(error);
-        log().repeated("error", text, `A request could not be answered: ${text}`);
-        const title = "The request cannot be answered now.";
-        return problemResponse({ status: 503, code: "try-again", title, retryAfterMs: 1_000 });
-      }
-    },
+    // Marked, so that the test kit can refuse it if it leads to the real database.
+    fetch: Object.assign(fetch, { [opening]: open }),
     async process(message) {
       const route = await open();
       const { inbox, handler, storesAs: source } = route;

@@ -72,15 +72,50 @@ const mostHandlerMs = 10_000;
 /** Two messages that conflict must meet, wherever they are in the list. */
 const fullBatches: Limits = { ...limits, slowStart: false };
 
+/** A pool on the database of a case, and the options for an inbox there. */
+export interface Place {
+  readonly pool: unknown;
+  readonly own: HandlerOptions;
+}
+
+/** Keeps places between deliveries: new connections take most of the time of a case. */
+export interface Places {
+  /** Returns at least `count` places, each with a connection that is open. Otherwise one list would be done before the next one starts. */
+  open(url: string, count: number): Promise<readonly Place[]>;
+  close(): Promise<unknown>;
+}
+
 /** A consumer in this process. */
 export function consumerHere({ handler, options, prepare }: CertifiedHandler): Consumer {
   refuseOwnDatabase(options);
+  let open: { readonly pool: Pg.Pool; readonly own: HandlerOptions } | undefined;
+  return consumerOn(handler, prepare, {
+    async open(url, count) {
+      open ??= {
+        pool: await openPool(url),
+        own: typeof options === "function" ? await options(url) : options,
+      };
+      const places = new Array<typeof open>(count).fill(open);
+      if (count > 1) await Promise.all(places.map(({ pool }) => pool.query("select pg_sleep(0.05)")));
+      return places;
+    },
+    async close() {
+      const left = open;
+      open = undefined;
+      if (left === undefined) return;
+      if (typeof options === "function") await closeOrm(left.own.orm);
+      // A handler that never ends may keep a connection.
+      await within(left.pool.end(), 2_000);
+    },
+  });
+}
+
+/** A consumer in this process that delivers each list of messages at one of `places`. */
+export function consumerOn(handler: Handler, prepare: CertifiedHandler["prepare"], places: Places): Consumer {
   const calls = createOutsideCalls();
   const watched = calls.watched(handler);
-  /** Kept between deliveries: new connections take most of the time of a case. */
-  let open: { readonly pool: Pg.Pool; readonly own: HandlerOptions } | undefined;
 
-  function inboxOn(pool: Pg.Pool, options: HandlerOptions): Inbox {
+  function inboxOn({ pool, own: options }: Place): Inbox {
     const store = postgres(pool);
     return createInboxWith(tuned(options, fullBatches), {
       consumer: "certified",
@@ -109,31 +144,18 @@ export function consumerHere({ handler, options, prepare }: CertifiedHandler): C
       }
     },
     async deliver({ url, lists, together = false }) {
-      open ??= {
-        pool: await openPool(url),
-        own: typeof options === "function" ? await options(url) : options,
-      };
-      const { pool, own } = open;
-      // Each list begins with a connection that is open, or one would be done before the next one starts.
-      if (lists.length > 1) await Promise.all(lists.map(() => pool.query("select pg_sleep(0.05)")));
+      const open = await places.open(url, lists.length);
       const applied: string[] = [];
       let answers: readonly (readonly Answer[])[] = [];
       const outside = await calls.during(new URL(url).host, async () => {
         const deliver = together ? inOneTransaction : inTurn;
         answers = await Promise.all(
-          lists.map((list) => deliver(inboxOn(pool, own), watched, { list, applied })),
+          lists.map((list, at) => deliver(inboxOn(open[at]!), watched, { list, applied })),
         );
       });
       return { answers, applied, outside };
     },
-    async leave() {
-      const left = open;
-      open = undefined;
-      if (left === undefined) return;
-      if (typeof options === "function") await closeOrm(left.own.orm);
-      // A handler that never ends may keep a connection.
-      await within(left.pool.end(), 2_000);
-    },
+    leave: async () => void (await places.close()),
     kill: ignore,
   };
 }
@@ -148,9 +170,9 @@ function refuseOwnDatabase(options: CertifiedHandler["options"]): void {
   );
 }
 
-const silent = { debug: ignore, info: ignore, warn: ignore, error: ignore };
+export const silent = { debug: ignore, info: ignore, warn: ignore, error: ignore };
 
-async function openPool(url: string): Promise<Pg.Pool> {
+export async function openPool(url: string): Promise<Pg.Pool> {
   const { default: pg } = await importPackage<{ readonly default: typeof Pg }>("pg");
   const pool = new pg.Pool({ connectionString: url, max: 50 });
   // Connections are cut on purpose.

@@ -1,3 +1,4 @@
+import type { Consumer } from "../consumer/define-consumer.ts";
 import { ignore } from "../errors.ts";
 import type { Work, WorkOptions } from "../inbox/run/work.ts";
 import { errorToLog } from "../message/error-text.ts";
@@ -5,7 +6,7 @@ import { showValue } from "../message/show-value.ts";
 import type { Relay } from "../relay/create-relay.ts";
 import { skipPauses } from "../relay/skip-pauses.ts";
 import { textArray } from "../store/array.ts";
-import { onlyValue, query, transaction, type StoreCore } from "../store/connection.ts";
+import { query, transaction, type StoreCore } from "../store/connection.ts";
 import { hint } from "../store/queue/hints.ts";
 import { lookAgain } from "../store/queue/parked.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
@@ -27,16 +28,26 @@ export interface Unsettled {
 export interface DrainOptions {
   /** Starts a worker for messages that you stored yourself: `(options) => inbox.work(handler, options)`. */
   readonly work?: ((options: WorkOptions) => Work) | undefined;
-  /** A new relay with all destinations. It is started when all messages are done, and stopped when their effects are. */
-  readonly relay?: Relay | undefined;
+  /** A consumer from `kit.use`, or a new relay with all destinations. It sends the effects when all messages are done. */
+  readonly relay?: Relay | Consumer | undefined;
+}
+
+export type StartWorker = (options: WorkOptions) => Work;
+
+/** Where messages and effects wait. */
+export interface Storage {
+  /** Returns a store for each schema. */
+  stores(): Promise<readonly StoreCore[]>;
+  /** Returns the workers that the stored messages of declared consumers need. */
+  workers(): Promise<readonly StartWorker[]>;
 }
 
 const mostTries = 100;
 const hurryEveryMs = 5;
 
 const waitsSql = `
-select exists (select from inbox.waiting
-                where not starts_with(queue, '>') and state = any ($1::text::text[])) as waits`;
+select position::text from inbox.waiting
+ where not starts_with(queue, '>') and state = any ($1::text::text[]) order by position`;
 
 const destinationsSql = `
 select substr(queue, 2) as name from inbox.waiting where starts_with(queue, '>') and state in ('ready', 'scheduled')
@@ -62,12 +73,12 @@ interface Hurried {
 
 /** Stands in for the brokers and senders of a test, and for the time that passes between attempts. */
 export class Retries {
-  readonly #store: StoreCore;
+  readonly #storage: Storage;
   #unsettled: Unsettled[] = [];
   readonly #workers = new Map<object | string, (options: WorkOptions) => Work>();
 
-  constructor(store: StoreCore) {
-    this.#store = store;
+  constructor(storage: Storage) {
+    this.#storage = storage;
   }
 
   /** Keeps a delivery for `drain`. */
@@ -86,7 +97,7 @@ export class Retries {
   }
 
   /** See `TestKit.drain`. */
-  async drain({ work, relay }: DrainOptions): Promise<void> {
+  async drain(work: DrainOptions["work"], relay: Relay | undefined): Promise<void> {
     await this.#drainMessages(work);
     if (relay === undefined) return;
     try {
@@ -97,25 +108,42 @@ export class Retries {
     }
     // A destination may have delivered to the kit.
     await this.#drainMessages(work);
-    const waitedFor = await query<{ name: string }>(this.#store, destinationsSql);
+    const waitedFor = await this.#inEach((store) => query<{ name: string }>(store, destinationsSql));
     const unknown = waitedFor.map(({ name }) => name).filter((name) => !Object.hasOwn(relay.health(), name));
     if (unknown.length > 0) throw noDestination(unknown);
     if (waitedFor.length > 0) throw new Error(laterEffects);
   }
 
   async #drainMessages(work: DrainOptions["work"]): Promise<void> {
-    const waits = (states: readonly string[]): Promise<boolean> =>
-      onlyValue<boolean>(query(this.#store, waitsSql, [textArray(states)]));
+    const waiting = async (states: readonly string[]): Promise<string> =>
+      (await this.#inEach((store) => query<{ position: string }>(store, waitsSql, [textArray(states)])))
+        .map(({ position }) => position)
+        .join();
     await this.#redeliver();
-    if (!(await waits(["ready", "scheduled", "behind"]))) return;
-    const running: Work[] = [];
-    try {
-      for (const start of [...this.#workers.values(), ...(work ? [work] : [])]) running.push(start(draining));
-      await this.#hurryUntil(Promise.all(running.map(({ finished }) => finished)));
-    } finally {
-      await Promise.allSettled(running.map((one) => one.stop()));
+    let before = await waiting(["ready", "scheduled", "behind"]);
+    // A worker may end while its next message is still behind that of another route.
+    for (let round = 1; before !== ""; round++) {
+      const running: Work[] = [];
+      try {
+        const starts = [
+          ...this.#workers.values(),
+          ...(await this.#storage.workers()),
+          ...(work ? [work] : []),
+        ];
+        for (const start of starts) running.push(start(draining));
+        await this.#hurryUntil(Promise.all(running.map(({ finished }) => finished)));
+      } finally {
+        await Promise.allSettled(running.map((one) => one.stop()));
+      }
+      if ((await waiting(["ready", "scheduled"])) === "") return;
+      const after = await waiting(["ready", "scheduled", "behind"]);
+      if (after === before || round === mostTries) throw new Error(noWorker);
+      before = after;
     }
-    if (await waits(["ready", "scheduled"])) throw new Error(noWorker);
+  }
+
+  async #inEach<Row>(read: (store: StoreCore) => Promise<readonly Row[]>): Promise<Row[]> {
+    return (await Promise.all((await this.#storage.stores()).map(read))).flat();
   }
 
   async #hurryUntil(done: Promise<unknown>, relay?: Relay): Promise<void> {
@@ -127,9 +155,9 @@ export class Retries {
     let probes = 0;
     do {
       if (relay !== undefined) skipPauses(relay);
-      for (const { position, queue, attempts, failedAt, why } of await this.#hurry(
-        Object.keys(relay?.health() ?? {}),
-      )) {
+      const destinations = Object.keys(relay?.health() ?? {});
+      const hurried = await this.#inEach((store) => this.#hurry(store, destinations));
+      for (const { position, queue, attempts, failedAt, why } of hurried) {
         if (failedAt === null) continue;
         const times = failures.get(position) ?? new Set<string>();
         if (times.has(failedAt)) continue;
@@ -161,8 +189,8 @@ export class Retries {
   }
 
   /** Makes all messages due now, and the effects of these destinations. */
-  async #hurry(destinations: readonly string[]): Promise<readonly Hurried[]> {
-    const hurried = await transaction(this.#store, async (connection) => {
+  async #hurry(store: StoreCore, destinations: readonly string[]): Promise<readonly Hurried[]> {
+    const hurried = await transaction(store, async (connection) => {
       const rows = await connection.rows<Hurried>(hurrySql, [textArray(destinations.map(destinationQueue))]);
       if (rows.length > 0)
         await lookAgain(
@@ -171,8 +199,8 @@ export class Retries {
         );
       return rows;
     });
-    for (const queue of new Set(hurried.map((row) => row.queue))) await hint(this.#store, queue);
-    return hurried;
+    for (const queue of new Set(hurried.map((row) => row.queue))) await hint(store, queue);
+    return hurried.map((row) => ({ ...row, position: `${store.schema} ${row.position}` }));
   }
 }
 
@@ -192,5 +220,5 @@ const endless = (why: string, queue = ""): Error =>
     `drain gave up: something is neither done nor in quarantine after ${mostTries} tries. ${why} ` +
       (queue.startsWith(destinationQueue(""))
         ? "If all effects of a destination fail, they use up no attempts, as in an outage. Let one succeed, or throw a PermanentError."
-        : "If all messages of a test fail, they use up no attempts, as after a bad deployment. Give that inbox retry: { maxOutageMs: 0 }."),
+        : "If all messages of a test fail, they use up no attempts, as after a bad deployment. Give that inbox or consumer retry: { maxOutageMs: 0 }."),
   );

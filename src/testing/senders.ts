@@ -1,13 +1,14 @@
 import type { HttpReceiver } from "../brokers/http/receiver.ts";
+import type { OpenRoute } from "../consumer/open-route.ts";
+import type { Route } from "../consumer/route.ts";
 import { receive } from "../inbox/calls/receive.ts";
 import type { MessageHandler } from "../inbox/handler.ts";
-import type { Given, Inbox } from "../inbox/inbox.ts";
+import type { Given, Inbox, JsonMessageInput } from "../inbox/inbox.ts";
 import type { Processed } from "../inbox/outcome.ts";
 import { errorToLog } from "../message/error-text.ts";
-import { isRejected } from "../message/message.ts";
-import type { StoreCore } from "../store/connection.ts";
-import { Retries } from "./retries.ts";
-import { signedRequests, type TestWebhook } from "./signed-request.ts";
+import { isRejected, type MessageInput, type Received } from "../message/message.ts";
+import { Retries, type Storage } from "./retries.ts";
+import { signedRequests, type RouteWebhook } from "./signed-request.ts";
 
 type Receiver = ((request: Request) => Response | Promise<Response>) & Partial<Pick<HttpReceiver, "work">>;
 
@@ -17,8 +18,8 @@ export class Senders {
   /** Each handler has a source, so that a stored message comes back to it. */
   readonly #sources = new Map<object, string>();
 
-  constructor(store: StoreCore) {
-    this.retries = new Retries(store);
+  constructor(storage: Storage) {
+    this.retries = new Retries(storage);
   }
 
   /** See `TestKit.deliver`. */
@@ -33,11 +34,28 @@ export class Senders {
     this.retries.addWorker(`${source} ${inbox.consumer}`, (options) =>
       inbox.work(handler, { ...options, sources: [source] }),
     );
+    return this.#send(inbox.consumer, message, () => inbox.process(message, handler, { source }));
+  }
+
+  /** The same for a route. */
+  async deliverTo(
+    route: Route,
+    parts: OpenRoute,
+    given: MessageInput | JsonMessageInput,
+  ): Promise<Processed<unknown>> {
+    const message = receive({ ...given, tenant: given.tenant ?? parts.definition.tenant });
+    return this.#send(parts.inbox.consumer, message, () => route.process(message));
+  }
+
+  async #send<Result>(
+    consumer: string,
+    message: Received,
+    send: () => Promise<Processed<Result>>,
+  ): Promise<Processed<Result>> {
     const line =
       isRejected(message) || message.key === undefined
         ? undefined
-        : JSON.stringify([inbox.consumer, message.tenant, message.key]);
-    const send = (): Promise<Processed<Result>> => inbox.process(message, handler, { source });
+        : JSON.stringify([consumer, message.tenant, message.key]);
     const first: Processed<Result> = this.retries.holds(line)
       ? { outcome: "busy", settle: "retry" }
       : await send();
@@ -46,9 +64,22 @@ export class Senders {
   }
 
   /** See `TestKit.webhook`. */
-  async webhook(receiver: Receiver, webhook: TestWebhook): Promise<Response> {
+  async webhook(receiver: Receiver, webhook: RouteWebhook): Promise<Response> {
     const request = signedRequests(webhook);
     if (receiver.work !== undefined) this.retries.addWorker(receiver, receiver.work);
+    return this.#post(receiver, request);
+  }
+
+  /** The same for a route. */
+  async webhookTo(parts: OpenRoute, webhook: RouteWebhook): Promise<Response> {
+    const receiver = parts.receiver();
+    const { verify } = parts.definition.webhook!;
+    const own = typeof verify === "object" ? verify : undefined;
+    const { scheme = own?.scheme, secret = [own?.secret].flat()[0]?.trim(), url = parts.path } = webhook;
+    return this.#post(receiver, signedRequests({ ...webhook, scheme, secret, url } as RouteWebhook, false));
+  }
+
+  async #post(receiver: Receiver, request: () => Request): Promise<Response> {
     const first = await receiver(request());
     if (first.status >= 500) this.retries.hold({ again: async () => whyRefused(await receiver(request())) });
     return first;

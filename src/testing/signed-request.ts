@@ -22,6 +22,9 @@ export interface TestWebhook {
   readonly url?: string | undefined;
 }
 
+/** A webhook for a route. `scheme` and `secret` are those of its `verify`, unless you give others. Without a scheme, it is not signed. */
+export type RouteWebhook = Partial<TestWebhook>;
+
 interface Signing {
   readonly id: string;
   readonly seconds: number;
@@ -45,7 +48,7 @@ const headersOf: Readonly<Record<SchemeName, (signing: Signing) => Record<string
 };
 
 /** Returns a function that makes the request of each attempt, signed at that time. Throws `invalid-option`. */
-export function signedRequests(webhook: TestWebhook): () => Request {
+export function signedRequests(webhook: RouteWebhook, mustSign = true): () => Request {
   checkNames("", webhook, {
     scheme: true,
     secret: true,
@@ -55,24 +58,34 @@ export function signedRequests(webhook: TestWebhook): () => Request {
     headers: true,
     url: true,
   });
-  const { scheme, secret, id, json, payload, url = "/" } = webhook;
-  oneOf<string>("scheme", scheme ?? "", ["standard-webhooks", "stripe", "github", "shopify"]);
+  const { json, payload, url = "/" } = webhook;
+  const isSigned = mustSign || (webhook.scheme ?? webhook.secret ?? webhook.id) !== undefined;
+  const signature = isSigned ? signatureOf(webhook) : () => ({});
+  if ((json === undefined) === (payload === undefined))
+    throw invalidOption("Give either payload or json, not both.");
+  const body = Buffer.from(payload ?? jsonText(json));
+
+  return () => {
+    const headers = new Headers({ "content-type": "application/json", ...signature(body) });
+    for (const [name, value] of Object.entries(webhook.headers ?? {})) headers.set(name, value);
+    return new Request(new URL(url, "http://localhost"), { method: "POST", headers, body });
+  };
+}
+
+function signatureOf({ scheme: given, secret, id }: RouteWebhook): (body: Buffer) => Record<string, string> {
+  oneOf<string>("scheme", given ?? "", ["standard-webhooks", "stripe", "github", "shopify"]);
+  const scheme = given!;
   const key = typeof secret === "string" && secret !== "" ? schemes[scheme].key(secret) : undefined;
   if (key === undefined)
     throw invalidOption(`secret must be a secret of ${scheme}. A public key cannot sign.`);
   if (scheme === "stripe" && id !== undefined)
     throw invalidOption("The id of a Stripe event belongs in its body.");
   if (scheme !== "stripe" && id === undefined) throw invalidOption(`A webhook of ${scheme} needs an id.`);
-  if ((json === undefined) === (payload === undefined))
-    throw invalidOption("Give either payload or json, not both.");
-  const body = Buffer.from(payload ?? jsonText(json));
-  const sign: Signing["sign"] = (prefix, encoding) =>
-    createHmac("sha256", key).update(prefix, "latin1").update(body).digest(encoding);
-
-  return () => {
-    const signed = headersOf[scheme]({ id: id ?? "", seconds: Math.floor(Date.now() / 1_000), sign });
-    const headers = new Headers({ "content-type": "application/json", ...signed });
-    for (const [name, value] of Object.entries(webhook.headers ?? {})) headers.set(name, value);
-    return new Request(new URL(url, "http://localhost"), { method: "POST", headers, body });
-  };
+  return (body) =>
+    headersOf[scheme]({
+      id: id ?? "",
+      seconds: Math.floor(Date.now() / 1_000),
+      sign: (prefix, encoding) =>
+        createHmac("sha256", key).update(prefix, "latin1").update(body).digest(encoding),
+    });
 }

@@ -10,6 +10,7 @@ select c.oid::text, format('%I.%I', n.nspname, c.relname) as name, c.relkind = '
  where c.relkind in ('r', 'S') and n.nspname <> 'information_schema' and not starts_with(n.nspname, 'pg_')
    -- An inbox takes a sequence of its own that went back for a restored backup.
    and not (c.relkind = 'S' and n.nspname = 'inbox')
+   and ($1::text is null or n.nspname = $1 and c.relkind = 'r' and to_regclass('inbox_snapshot.copy_' || c.oid) is null)
    and not exists (select from pg_depend d
                     where d.classid = 'pg_class'::regclass and d.objid = c.oid and d.deptype = 'e')`;
 
@@ -20,10 +21,10 @@ interface Relation {
   readonly columns: string;
 }
 
-/** Copies all rows and sequences of a database. Returns a function that puts them back, in one transaction. */
-export async function takeSnapshot(pool: Pool): Promise<() => Promise<void>> {
-  const { rows: relations } = await pool.query<Relation>(relationsSql);
-  const save = ["create schema inbox_snapshot"];
+/** Copies all rows and sequences of a database. Returns a function that puts them back, in one transaction. With `schema`, it copies only the tables there that have no copy yet. */
+export async function takeSnapshot(pool: Pool, schema?: string): Promise<() => Promise<void>> {
+  const { rows: relations } = await pool.query<Relation>(relationsSql, [schema ?? null]);
+  const save = ["create schema if not exists inbox_snapshot"];
   // As a replica, PostgreSQL checks no foreign keys and runs no triggers, such as one that forbids deleting bookings.
   const restore = ["set local session_replication_role = replica", "set local lock_timeout = '5s'"];
   for (const { oid, name, isSequence, columns } of relations) {

@@ -1,4 +1,6 @@
 import type { Pool } from "pg";
+import { isConsumer, type Consumer } from "../consumer/define-consumer.ts";
+import { isOfConsumer, type Route } from "../consumer/route.ts";
 import { ignore, invalidOption } from "../errors.ts";
 import type { MessageHandler } from "../inbox/handler.ts";
 import type { Inbox, JsonMessageInput } from "../inbox/inbox.ts";
@@ -13,8 +15,9 @@ import { testServer } from "./databases.ts";
 import { requestedEffects, type RequestedEffect } from "./requested-effects.ts";
 import type { DrainOptions } from "./retries.ts";
 import { Senders } from "./senders.ts";
-import type { TestWebhook } from "./signed-request.ts";
+import type { RouteWebhook, TestWebhook } from "./signed-request.ts";
 import { takeSnapshot } from "./snapshot.ts";
+import { UsedConsumers } from "./used-consumers.ts";
 
 /** The options of `createTestKit`. */
 export interface TestKitOptions {
@@ -38,22 +41,30 @@ export interface TestKit extends AsyncDisposable {
   readonly pool: Pool;
   /** The kit's database, for an ORM that has connections of its own. */
   readonly url: string;
+  /**
+   * Returns a declared consumer on the kit's database, with its schema migrated. It lasts until `close`. Rejects with `invalid-option` if
+   * its function `pool` or `orm` leads to another database.
+   */
+  readonly use: <Name extends string>(consumer: Consumer<Name>) => Promise<Consumer<Name>>;
   /** Puts all rows and your sequences back to how `prepare` left them, and forgets failed deliveries. Stop runs, workers and relays first. */
   readonly reset: () => Promise<void>;
   /**
-   * Delivers a message once, with `inbox.process`. If it fails, the kit keeps it for `drain`. Later messages with its key are `busy` until
+   * Delivers a message once, to a route or with `inbox.process`. If it fails, the kit keeps it for `drain`. Later messages with its key are `busy` until
    * then.
    */
-  readonly deliver: <Data, Db, Result = undefined>(
-    inbox: Inbox<Data, Db>,
-    handler: MessageHandler<Data, Result, Db>,
-    message: TestMessage,
-  ) => Promise<Processed<Result>>;
-  /** Signs a webhook and sends it once, to a receiver or to your app's `fetch`. If the answer is 5xx, the kit keeps it for `drain`. */
-  readonly webhook: (
-    receiver: (request: Request) => Response | Promise<Response>,
-    webhook: TestWebhook,
-  ) => Promise<Response>;
+  readonly deliver: {
+    (route: Route, message: TestMessage): Promise<Processed<unknown>>;
+    <Data, Db, Result = undefined>(
+      inbox: Inbox<Data, Db>,
+      handler: MessageHandler<Data, Result, Db>,
+      message: TestMessage,
+    ): Promise<Processed<Result>>;
+  };
+  /** Signs a webhook and sends it once, to a route, a receiver or your app's `fetch`. If the answer is 5xx, the kit keeps it for `drain`. */
+  readonly webhook: {
+    (route: Route, webhook: RouteWebhook): Promise<Response>;
+    (receiver: (request: Request) => Response | Promise<Response>, webhook: TestWebhook): Promise<Response>;
+  };
   /**
    * Retries what has failed, without delays, until it is applied or in quarantine. Then `relay` sends the effects, without delays,
    * pauses or rate limits. Rejects after 100 tries of one message or effect, and if an effect's destination is not one of `relay`.
@@ -88,24 +99,42 @@ export async function createTestKit(options: TestKitOptions = {}): Promise<TestK
     await migrate(pool);
     await options.prepare?.(pool, url);
     const restore = await takeSnapshot(pool);
-    const store = postgres(pool, { payloadKeys: options.payloadKeys });
-    let senders = new Senders(store);
+    const used = new UsedConsumers(pool, url, postgres(pool, { payloadKeys: options.payloadKeys }));
+    let senders = new Senders(used);
     let closed: Promise<void> | undefined;
-    const close = (): Promise<void> => (closed ??= drop());
+    const close = (): Promise<void> => (closed ??= used.close().then(drop));
+
+    async function deliver(
+      to: Route | Inbox,
+      second: TestMessage | MessageHandler,
+      third?: TestMessage,
+    ): Promise<Processed<unknown>> {
+      if (!isOfConsumer(to))
+        return senders.deliver(to as Inbox, second as MessageHandler, { producer: "test", ...third! });
+      const { route, parts } = await used.open(to);
+      return senders.deliverTo(route, parts, { producer: "test", ...(second as TestMessage) });
+    }
+
     return {
       pool,
       url,
-      reset() {
-        senders = new Senders(store);
-        return restore();
+      use: (consumer) => used.use(consumer),
+      async reset() {
+        senders = new Senders(used);
+        await used.reset();
+        await restore();
       },
-      deliver: (inbox, handler, message) => senders.deliver(inbox, handler, { producer: "test", ...message }),
-      webhook: (receiver, webhook) => senders.webhook(receiver, webhook),
+      deliver: deliver as TestKit["deliver"],
+      webhook: async (to: Route | Parameters<Senders["webhook"]>[0], webhook: RouteWebhook) =>
+        typeof to === "function" && !isOfConsumer(to)
+          ? senders.webhook(to, webhook)
+          : senders.webhookTo((await used.open(to)).parts, webhook),
       async drain(others = {}) {
         checkNames("", others, { work: true, relay: true });
-        await senders.retries.drain(others);
+        const { work, relay } = others;
+        await senders.retries.drain(work, isConsumer(relay) ? await used.relayOf(relay) : relay);
       },
-      effects: () => requestedEffects(store),
+      effects: async () => (await Promise.all((await used.stores()).map(requestedEffects))).flat(),
       close,
       [Symbol.asyncDispose]: close,
     };

@@ -1,5 +1,6 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import type { Pool } from "pg";
+import type { Consumer } from "../consumer/define-consumer.ts";
 import { invalidOption } from "../errors.ts";
 import { checkHandler, type Handler } from "../inbox/handler.ts";
 import type { DataOf } from "../inbox/inbox.ts";
@@ -9,13 +10,14 @@ import { createMessage } from "../message/create-message.ts";
 import type { MessageInput } from "../message/message.ts";
 import type { DbOf } from "../orm/db-of.ts";
 import { certify } from "./certify.ts";
-import { consumerHere, type CertifiedHandler } from "./consumer.ts";
+import { consumerHere, type CertifiedHandler, type Consumer as Certified } from "./consumer.ts";
 import { textOfProblem } from "./problem-text.ts";
+import { routeHere } from "./route-here.ts";
 
 export { createTestKit, type TestKit, type TestKitOptions, type TestMessage } from "./test-kit.ts";
 export type { RequestedEffect } from "./requested-effects.ts";
 export type { DrainOptions } from "./retries.ts";
-export type { TestWebhook } from "./signed-request.ts";
+export type { RouteWebhook, TestWebhook } from "./signed-request.ts";
 
 /** A message to try the handler with. */
 export interface SampleMessage extends Partial<Omit<MessageInput, "payload">> {
@@ -52,6 +54,17 @@ export interface CertificationOptions<
   readonly url?: string | undefined;
 }
 
+/** The options of a certification for a route. Its handler, ORM and options are those that the consumer declares. */
+export interface RouteCertificationOptions<Name extends string = string> extends Omit<
+  CertificationOptions,
+  "handler" | "options"
+> {
+  /** What `defineConsumer` returns. */
+  readonly consumer: Consumer<Name>;
+  /** The name of the route. */
+  readonly route: NoInfer<Name>;
+}
+
 /** A test for any runner. */
 export interface CertificationCase {
   /** What must hold, such as `a message that is delivered again changes nothing`. */
@@ -64,31 +77,20 @@ export interface CertificationCase {
  * Makes tests that show whether a handler is safe: messages come twice, at once and in another order, and the connection breaks at the
  * worst moment. After each case all of your tables must hold what they hold when each message comes once.
  */
+export function certification<Name extends string>(
+  given: RouteCertificationOptions<Name>,
+): readonly CertificationCase[];
+/** The same for a handler of the lower level. */
 export function certification<Schema extends StandardSchemaV1 | undefined = undefined, Orm = undefined>(
   given: CertificationOptions<Schema, Orm>,
+): readonly CertificationCase[];
+export function certification(
+  given: RouteCertificationOptions | CertificationOptions,
 ): readonly CertificationCase[] {
-  checkNames("", given, {
-    handler: true,
-    prepare: true,
-    messages: true,
-    options: true,
-    ignore: true,
-    url: true,
-  });
-  const {
-    handler,
-    prepare,
-    options = {},
-    ignore = [],
-    url = process.env["DATABASE_URL"] || undefined,
-  } = given;
-  checkHandler(handler);
+  const consumer = certifiedIn(given);
+  const { ignore = [], url = process.env["DATABASE_URL"] || undefined } = given;
   const { cases } = certify({
-    consumer: consumerHere({
-      handler: handler as Handler,
-      options: options as CertifiedHandler["options"],
-      prepare,
-    }),
+    consumer,
     messages: samplesFrom(given.messages),
     ignore: new Set(ignore),
     url,
@@ -104,6 +106,22 @@ export function certification<Schema extends StandardSchemaV1 | undefined = unde
       throw error;
     },
   }));
+}
+
+function certifiedIn(given: RouteCertificationOptions | CertificationOptions): Certified {
+  const common = { prepare: true, messages: true, ignore: true, url: true } as const;
+  if (typeof given === "object" && given !== null && "route" in given) {
+    checkNames("", given, { ...common, consumer: true, route: true });
+    return routeHere(given);
+  }
+  checkNames("", given, { handler: true, options: true, ...common });
+  const { handler, prepare, options = {} } = given;
+  checkHandler(handler);
+  return consumerHere({
+    handler: handler as Handler,
+    options: options as CertifiedHandler["options"],
+    prepare,
+  });
 }
 
 const ignoring = (names: readonly string[]): string =>

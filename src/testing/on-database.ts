@@ -1,0 +1,75 @@
+import type { Pool } from "pg";
+import { makesPool } from "../consumer/check-definition.ts";
+import { definitionOf, isConsumer, type Consumer } from "../consumer/define-consumer.ts";
+import type { AnyPool } from "../consumer/definition.ts";
+import { Closers } from "../consumer/setup.ts";
+import { ignore, InboxError, invalidOption } from "../errors.ts";
+import { showValue } from "../message/show-value.ts";
+import { kindOf } from "../orm/orm.ts";
+import { shapeOf } from "../store/drivers/shapes.ts";
+import { within } from "../util/within.ts";
+
+/** A declared consumer on the database of a test. Its pool and its ORM stay open until `close`. */
+export interface OnDatabase<Name extends string = string> {
+  readonly consumer: Consumer<Name>;
+  readonly close: () => Promise<unknown>;
+}
+
+/** Throws `invalid-option` unless `defineConsumer` has made the value. */
+export function checkDeclared(consumer: unknown): void {
+  if (!isConsumer(consumer)) throw invalidOption("consumer must be what defineConsumer returns.");
+}
+
+/** Moves a consumer to the database at `url`, and proves that it is there. `spare` replaces a fixed pool of `pg`. Rejects with `invalid-option`. */
+export async function onDatabase<Name extends string>(
+  given: Consumer<Name>,
+  url: string,
+  spare: Pool,
+): Promise<OnDatabase<Name>> {
+  const { name, pool: makePool, orm: makeOrm } = definitionOf(given);
+  const closers = new Closers();
+  // A handler that never ends may keep a connection.
+  const close = (): Promise<unknown> => within(closers.close().catch(ignore), 2_000);
+  const prove = (client: unknown, advice: string): Promise<unknown> =>
+    reaches(client, new URL(url).pathname.slice(1)).catch((cause: unknown) => {
+      const text = `The consumer ${showValue(name)} does not reach the database of the test, and could change your own. ${advice}`;
+      throw new InboxError("invalid-option", text, { cause });
+    });
+  try {
+    let pool: AnyPool = spare;
+    if (makesPool(makePool)) {
+      pool = await makePool(url);
+      closers.add(() => pool.end());
+      if (shapeOf(pool) === "pg pool") (pool as Pool).on("error", ignore);
+      await prove(
+        pool,
+        "Its function pool must use the URL that it gets: (url) => new pg.Pool({ connectionString: url }).",
+      );
+    } else if (shapeOf(makePool) !== "pg pool")
+      throw invalidOption(
+        `The consumer ${showValue(name)} has a fixed client of postgres.js, so a test would change your own database. Make pool a function: (url) => postgres(url).`,
+      );
+    const orm = await makeOrm?.(pool as never, { url, onClose: closers.add });
+    if (orm !== undefined)
+      await prove(orm, "Its function orm must use the pool or the URL that it gets: (pool, { url }) => ….");
+    const consumer = given.with({ url, pool, orm });
+    closers.add(() => consumer.close());
+    return { consumer, close };
+  } catch (error) {
+    await close();
+    throw error;
+  }
+}
+
+/** Rejects unless a pool or an ORM is connected to this database. The statement fails elsewhere, because each client returns rows in its own way. */
+async function reaches(client: unknown, database: string): Promise<unknown> {
+  const text = `select 1 / (current_database() = '${database}')::int as reached`;
+  const ask = async (connection: unknown): Promise<void> =>
+    void (await (typeof connection === "function"
+      ? (connection as unknown as { unsafe(text: string): Promise<unknown> }).unsafe(text)
+      : (connection as Pool).query(text, [])));
+  const kind = kindOf(client);
+  if (kind === undefined) return ask(client);
+  const connecting = { connectTimeoutMs: 30_000, shared: false };
+  return kind.transaction(client as object, (db) => ask(kind.connectionOf(db)), connecting);
+}

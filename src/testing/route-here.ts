@@ -1,0 +1,62 @@
+import { definitionOf, type Consumer as Declared } from "../consumer/define-consumer.ts";
+import { openRouteOf } from "../consumer/route.ts";
+import type { Handler } from "../inbox/handler.ts";
+import { within } from "../util/within.ts";
+import {
+  consumerOn,
+  openPool,
+  silent,
+  type CertifiedHandler,
+  type Consumer,
+  type Place,
+} from "./consumer.ts";
+import { checkDeclared, onDatabase } from "./on-database.ts";
+
+/** A route of a declared consumer, to be certified. */
+export interface CertifiedRoute extends Pick<CertifiedHandler, "prepare"> {
+  readonly consumer: Declared;
+  readonly route: string;
+}
+
+type OwnPlace = Place & { readonly close: () => Promise<unknown> };
+
+/** A route in this process. Each list of messages gets a pool of its own, so that a small pool hides no race. Throws `invalid-option`. */
+export function routeHere({ consumer, route, prepare }: CertifiedRoute): Consumer {
+  checkDeclared(consumer);
+  consumer.route(route);
+  const { handler, tenant } = definitionOf(consumer).routes[route]!;
+  // The comparison reads effects from the schema `inbox`, and leaves only that schema out.
+  const plain = { schema: "inbox", schemas: undefined, payloadKeys: undefined, onProblem: undefined };
+  const certified = consumer.with({ ...plain, logger: silent });
+
+  async function open(url: string): Promise<OwnPlace> {
+    const spare = await openPool(url);
+    const moved = await onDatabase(certified, url, spare);
+    const close = (): Promise<unknown> => Promise.all([moved.close(), within(spare.end(), 2_000)]);
+    try {
+      if (definitionOf(moved.consumer).pool === spare) await spare.query("select");
+      const { options } = await openRouteOf(moved.consumer.route(route));
+      return { pool: definitionOf(moved.consumer).pool, own: options, close };
+    } catch (error) {
+      await close();
+      throw error;
+    }
+  }
+
+  const places: OwnPlace[] = [];
+  const here = consumerOn(handler as Handler, prepare, {
+    async open(url, count) {
+      while (places.length < count) places.push(await open(url));
+      return places;
+    },
+    close: () => Promise.all(places.splice(0).map(({ close }) => close())),
+  });
+  return {
+    ...here,
+    deliver: ({ lists, ...rest }) =>
+      here.deliver({
+        ...rest,
+        lists: lists.map((list) => list.map((message) => ({ ...message, tenant: message.tenant ?? tenant }))),
+      }),
+  };
+}
