@@ -8,7 +8,7 @@ import { compileErrors } from "../support/compile-examples.ts";
 import { testDatabase, testUrl } from "../support/postgres.ts";
 import { examplesOf, runExample } from "../support/run-example.ts";
 
-const [handler = "", tests = "", orm = ""] = examplesOf("docs/testing.md");
+const [consumer = "", kit = "", tests = "", handler = "", orm = ""] = examplesOf("docs/testing.md");
 /** The page asks for the same handler as a default export, and `prepare`. */
 const module = `${handler}
 export default credit;
@@ -19,10 +19,12 @@ const typed = `
 import { certification } from "transactional-inbox/testing";
 certification({ options, messages: [], prepare: () => undefined, handler: (_, { db }) => db.increment("account", {}, "balance", 1) });`;
 /** Both files in one. */
-const program = `${handler}\n${tests.replace(/^import .* "\.\/credit\.js";\n/m, "")}`;
+const withConsumer = (file: string): string =>
+  `${consumer}\n${file.replace(/^import .* "\.\/accounting\.js";\n/m, "")}`;
+const program = withConsumer(tests);
 
 test("the examples of docs/testing.md compile under strict", () => {
-  assert.deepEqual(compileErrors([program, orm + typed, module]), []);
+  assert.deepEqual(compileErrors([withConsumer(kit), program, orm + typed, module]), []);
 });
 
 test("the test of docs/testing.md certifies its handler", async (t) => {
