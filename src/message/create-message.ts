@@ -86,8 +86,9 @@ export interface FormatNotes {
   readonly sentInOrder?: boolean | undefined;
   /** How often its sender has delivered it, if that sender gives up after a number of deliveries. `unknown`: the sender may do so. */
   readonly deliveries?: number | "unknown" | undefined;
-  /** The request that brought a webhook, and the stored name of its receiver. */
-  readonly webhook?: { readonly request: Request; readonly source: string } | undefined;
+  /** The request that brought a webhook, and the stored name of its receiver. See `StoredRequest` for `keepsOrder`. */
+  readonly webhook?:
+    { readonly request: Request; readonly source: string; readonly keepsOrder: boolean } | undefined;
 }
 
 /** Adds notes to a message and to its copies from `withData` and `withKey`. */

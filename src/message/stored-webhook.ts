@@ -17,6 +17,8 @@ export interface StoredRequest {
   readonly source: string | undefined;
   /** See `FormatNotes.sentInOrder`. */
   readonly sentInOrder: boolean;
+  /** Set for `keepFailed` of the lower-level calls, which promises that later messages wait for a retry. */
+  readonly keepsOrder: boolean;
 }
 
 /** The headers to store with a message. A webhook gets one more, whichever way it comes to be stored. */
@@ -24,11 +26,11 @@ export function headersToStore(message: Message, source: string): Message["heade
   const { headers } = message;
   const { webhook, sentInOrder } = notesOf(message) ?? {};
   if (webhook?.source !== source) return headers;
-  const { request } = webhook;
+  const { request, keepsOrder } = webhook;
   const dropped = [...request.headers].flatMap(([name, value]) =>
     headers[name] === value || name === requestHeader ? [] : [name],
   );
-  const more = JSON.stringify({ source, dropped, sentInOrder });
+  const more = JSON.stringify({ source, dropped, sentInOrder, keepsOrder });
   return { ...headers, [requestHeader]: `${request.method} ${request.url} ${more}` };
 }
 
@@ -45,5 +47,6 @@ export function storedRequestOf({ headers }: Message): StoredRequest | undefined
     dropped: Array.isArray(dropped) ? dropped.map(String) : undefined,
     source: propertyText(more, "source"),
     sentInOrder: property(more, "sentInOrder") === true,
+    keepsOrder: property(more, "keepsOrder") === true,
   };
 }

@@ -24,6 +24,7 @@ import { noteRequest } from "./stored-request.ts";
 import type { ArrivedRequest } from "./verify.ts";
 import { WaitingRequests } from "./waiting-requests.ts";
 import { tuned } from "../../util/tuning.ts";
+import { isDeclared } from "../../options/declared.ts";
 import { warnOfNames } from "../../options/known-options.ts";
 
 /** Answers a request. Never rejects. */
@@ -70,6 +71,7 @@ export function createHttpReceiver<Data>(
   const settings = tuned(options, receiverSettings(options, now));
   const { format } = settings;
   const items = format && createItemReader(format);
+  const keepsOrder = settings.keepFailed && !isDeclared(options);
   const keyed = new KeyedRequests();
   const waiting = new WaitingRequests(options, settings);
   const inTime = new InTime(options, settings, waiting);
@@ -99,7 +101,7 @@ export function createHttpReceiver<Data>(
     };
     if (items !== undefined) {
       const messages = await decodeAll(await items.readAsync(delivery));
-      if (settings.isWebhook) noteRequest(messages, request, settings.source);
+      if (settings.isWebhook) noteRequest(messages, request, { source: settings.source, keepsOrder });
       return answerMessages(messages, verified);
     }
     const key = request.headers.get("idempotency-key");

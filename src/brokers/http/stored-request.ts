@@ -6,8 +6,12 @@ import { showValue } from "../../message/show-value.ts";
 import { requestHeader, storedRequestOf } from "../../message/stored-webhook.ts";
 
 /** Notes the request of webhooks, so that it is stored with any of them that has to wait. */
-export function noteRequest(webhooks: readonly Received[], request: Request, source: string): void {
-  const webhook = { request, source: storedName(source) };
+export function noteRequest(
+  webhooks: readonly Received[],
+  request: Request,
+  { source, keepsOrder }: { readonly source: string; readonly keepsOrder: boolean },
+): void {
+  const webhook = { request, source: storedName(source), keepsOrder };
   for (const message of webhooks) addNotes(message, { webhook });
 }
 

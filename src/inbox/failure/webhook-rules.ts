@@ -24,8 +24,12 @@ export function isStoredWebhook({ message, handler, source }: Item): boolean {
 }
 
 /** What happens to later messages with the key if this one fails. A webhook may be waiting for one of them. */
-export const orderAfter = ({ order }: InboxSettings, item: Item): Order =>
-  isStoredWebhook(item) && storedRequestOf(item.message)?.sentInOrder !== true ? "skip" : order;
+export function orderAfter({ order, retry }: InboxSettings, item: Item): Order {
+  if (!isStoredWebhook(item)) return order;
+  const { sentInOrder, keepsOrder } = storedRequestOf(item.message) ?? {};
+  const hasAttemptsLeft = (item.pending?.attempts ?? 0) + 1 < retry.counted.maxAttempts;
+  return sentInOrder === true || (keepsOrder === true && hasAttemptsLeft) ? order : "skip";
+}
 
 /**
  * `nextDelay` for a stored webhook that has used up its attempts. The waits grow with its age, up to an hour. After an operator's retry it

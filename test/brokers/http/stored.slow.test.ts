@@ -29,7 +29,12 @@ for (const order of ["park-key", "block"] as const) {
   test(`with ${order}, a stored webhook outlasts its attempts, is seen, and lets its cause pass`, async (t) => {
     const { inbox, store, effects, quarantined } = await testInbox(t, { order });
     const admin = createAdmin({ store });
-    const receiver = httpReceiver({ ...stripe, inbox, handler: billing });
+    const receiver = httpReceiver({
+      ...stripe,
+      ...{ [declared]: order === "block" },
+      inbox,
+      handler: billing,
+    });
     await post(receiver, "paid");
     await receiver.work({ untilDrained: true }).finished;
     const failing = await listFailing(store);
@@ -38,12 +43,27 @@ for (const order of ["park-key", "block"] as const) {
       [["paid", "webhook-failing"]],
     );
     assert.equal((await admin.stuck({ afterMs: 1 }))[0]?.waitsFor, "attempt");
-    assert.equal(await post(receiver, "created"), 204);
     await using _work = receiver.work();
+    assert.ok((await post(receiver, "created")) < 300);
     await until(async () => (await effects())["paid"] === 1);
     assert.deepEqual(await quarantined(), []);
   });
 }
+
+test("with keepFailed, later webhooks wait while a failed one has attempts left, and then pass it", async (t) => {
+  const { inbox, inboxWith, store, pool, effects } = await testInbox(t);
+  const admin = createAdmin({ store });
+  const tried: string[] = [];
+  const handler: RequestHandler = (message, context) => (tried.push(message.id), billing(message, context));
+  await inboxWith({}).work(() => undefined, { untilDrained: true }).finished;
+  await admin.pause(inbox.consumer, decision);
+  for (const id of ["paid", "created"]) await post(httpReceiver({ ...stripe, inbox, handler }), id);
+  await admin.resume(inbox.consumer, decision);
+  await using _work = httpReceiver({ ...stripe, inbox: inboxWith({}), handler }).work();
+  await until(async () => (await effects())["paid"] === 1);
+  assert.equal(tried.indexOf("created"), 5);
+  await until(async () => (await pool.query("select from parked_key")).rowCount === 0);
+});
 
 test("webhooks that were stored during a pause do not block their cause under runDue", async (t) => {
   const { inbox, inboxWith, store, effects } = await testInbox(t);
@@ -82,12 +102,14 @@ test("after three days it goes to quarantine, holds up nothing, and returns ther
 });
 
 test("a stated limit of attempts holds for a stored webhook too", async (t) => {
-  const { inbox, quarantined } = await testInbox(t, { retry: { delayMs: 10, maxAttempts: 3 } });
+  const { inbox, quarantined, effects } = await testInbox(t, { retry: { delayMs: 10, maxAttempts: 3 } });
   const receiver = httpReceiver({ ...stripe, inbox, handler: billing });
   await post(receiver, "paid");
   await receiver.work({ untilDrained: true }).finished;
   assert.equal((await quarantined())[0]?.attempts, 3);
-  assert.equal(await post(receiver, "created"), 204);
+  await post(receiver, "created");
+  await receiver.work({ untilDrained: true }).finished;
+  assert.deepEqual(await effects(), { created: 1 });
 });
 
 test("webhooks as 0.4.0 stored them, with or without their request, do not block their cause", async (t) => {
