@@ -7,6 +7,7 @@ export type { RouteContext, RouteDefinition, RouteHandler, Webhook } from "./con
 export type { Route } from "./consumer/route.ts";
 export type { Setup } from "./consumer/setup.ts";
 export type { StartOptions } from "./consumer/start-consumer.ts";
+export { again, refused, sent } from "./relay/answer.ts";
 export { createMessage, receiveMessage } from "./message/create-message.ts";
 export { isRejected } from "./message/message.ts";
 export type {

@@ -9,7 +9,7 @@ import type { Setup } from "./setup.ts";
 
 type JsonOf<Schema> = Schema extends StandardSchemaV1 ? StandardSchemaV1.InferInput<Schema> : unknown;
 
-/** Sends one effect. It returns nothing if the effect was sent, and throws if it was not. Or it returns `sent(…)`, `again(…)` or `refused(…)`. */
+/** Sends one effect. It returns `sent()` once the other side has confirmed it. Otherwise it throws, or returns `again(…)` or `refused(…)`. */
 export type Deliver<Schema = unknown> = (
   effect: Effect<JsonOf<Schema>>,
   context: DeliveryContext,

@@ -1,5 +1,6 @@
 import type { HttpReceiver } from "../brokers/http/receiver.ts";
 import { ignore, invalidOption } from "../errors.ts";
+import { storedName } from "../inbox/routing/source-names.ts";
 import type { Run } from "../inbox/run/run.ts";
 import type { Work } from "../inbox/run/work.ts";
 import { showValue } from "../message/show-value.ts";
@@ -62,8 +63,9 @@ function usualPort(hasWebhooks: boolean): number | false {
 async function partsOf(opened: OpenConsumer): Promise<ServiceOptions> {
   const receivers: Record<string, HttpReceiver> = {};
   const runs: Record<string, () => Run | Work> = {};
+  const readers = new Map<string, OpenRoute>();
   for (const route of opened.routes.values()) {
-    if (route.path === undefined) runs[route.name] = await starterOf(route);
+    if (route.path === undefined) runs[route.name] = await starterOf(opened, route, readers);
     else receivers[route.path] = receiverOf(route);
   }
   const relay = await opened.createRelay();
@@ -81,7 +83,12 @@ function receiverOf(route: OpenRoute): HttpReceiver {
   });
 }
 
-async function starterOf(route: OpenRoute): Promise<() => Run | Work> {
+/** `readers`: the routes by the names of their sources. It adds this one. */
+async function starterOf(
+  opened: OpenConsumer,
+  route: OpenRoute,
+  readers: Map<string, OpenRoute>,
+): Promise<() => Run | Work> {
   const make = route.definition.source;
   if (make === undefined) return () => route.work();
   const source = await route.makeSource(make);
@@ -89,6 +96,18 @@ async function starterOf(route: OpenRoute): Promise<() => Run | Work> {
     throw invalidOption(
       `routes.${route.name}: The service would stop at the end of this source. Leave source out, and read a file with route("${route.name}").run(…) or inbox run.`,
     );
+  const shown = showValue(source.name, 256);
+  const other = readers.get(source.name);
+  if (other !== undefined)
+    throw invalidOption(
+      `The routes ${other.name} and ${route.name} both read ${shown}, so chance would decide which handler gets a message. If these are two brokers, rename one source: { ...source, name }.`,
+    );
+  const former = opened.routeOf(storedName(source.name)) ?? route;
+  if (former !== route)
+    throw invalidOption(
+      `The route ${route.name} reads ${shown}, but that is a name of the route ${former.name}, which would get its stored messages.`,
+    );
+  readers.set(source.name, route);
   return () => route.run(source);
 }
 

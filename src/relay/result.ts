@@ -4,18 +4,16 @@ import type { Log } from "../observe/log.ts";
 import { again, doubtful, isAnswer, sent, unproven, type Answer } from "./answer.ts";
 
 /**
- * What a destination's function may return in a declared consumer: nothing if the effect was sent, or `sent(…)`, `again(…)` or
- * `refused(…)`. A client's own result does not fit, because it may report a failure.
+ * What a destination's function returns in a declared consumer: `sent(…)`, `again(…)` or `refused(…)`. A client's own result does not fit,
+ * because it may report a failure. Nor does `void`, because the function may then have ignored that result.
  */
-// Keep `void` inside the union. As a return type by itself, it would accept any value.
-export type DeclaredResult = Answer | void | Promise<Answer | void>;
+export type DeclaredResult = Answer | Promise<Answer>;
 
 const whatToReturn =
-  "Throw if the call failed. Otherwise return nothing, or return sent(result) to keep the result.";
+  "Throw if the call failed. Otherwise return sent(), or return sent(result) to keep the result.";
 
 /** Reads the result of a function in a declared relay. The error never quotes the value, which may hold a secret. */
 export function declaredAnswer(value: unknown): Answer {
-  if (value === undefined) return sent();
   if (isAnswer(value)) return value;
   if (value instanceof Response) void value.body?.cancel().catch(ignore);
   return doubtful(`The function returned ${kindOfValue(value)}, which is not an answer. ${whatToReturn}`);
@@ -55,6 +53,7 @@ const isErrorStatus = (status: unknown): boolean =>
   Number.isInteger(status) && Number(status) >= 400 && Number(status) <= 599;
 
 function kindOfValue(value: unknown): string {
+  if (value === undefined) return "nothing";
   if (value === null) return "null";
   if (value instanceof Response) return `a Response with the status ${value.status}`;
   return typeof value === "object" ? "an object" : `a ${typeof value}`;

@@ -77,7 +77,17 @@ test("the start refuses what the import could not see, and ends the pool", async
   const { options, url } = await shop(t);
   const format = formats.rabbitmq({ producer: "shop" });
   const queue = { client: unused, queue: "orders" };
+  const reading = {
+    format,
+    handler,
+    source: (route: object) => rabbitmq({ ...queue, identity: format, ...route }),
+  };
   const cases: readonly (readonly [object, RegExp])[] = [
+    [{ ...base, routes: { a: reading, b: reading } }, /routes a and b both read "rabbitmq:orders"/],
+    [
+      { ...base, routes: { a: reading, b: { handler, formerNames: ["rabbitmq:orders"] } } },
+      /a name of the route b/,
+    ],
     [
       withRoute({ format, source: () => rabbitmq({ ...queue, producer: "other" }) }),
       /routes.one: The source must have the route's format/,

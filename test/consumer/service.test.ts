@@ -11,7 +11,7 @@ import {
   sql,
   type Consumer,
 } from "../../src/index.ts";
-import { inboxDestination } from "../../src/relay.ts";
+import { inboxDestination, sent } from "../../src/relay.ts";
 import { signedRequests } from "../../src/testing/signed-request.ts";
 import { memoryBroker } from "../inbox/many-schemas/support.ts";
 import { until } from "../support/wait.ts";
@@ -55,7 +55,7 @@ test("one call starts the sources, the webhooks, the workers and the relay, and 
       destinations: {
         mail: {
           validate: z.object({ to: z.string() }),
-          deliver: (effect) => void mails.push(effect.json().to),
+          deliver: (effect) => sent(mails.push(effect.json().to)),
         },
       },
     }),
@@ -197,7 +197,7 @@ test("an effect that no destination takes sends its message to quarantine, and b
           },
         },
       },
-      destinations: { mail: { validate: z.object({ to: z.email() }), deliver: () => undefined } },
+      destinations: { mail: { validate: z.object({ to: z.email() }), deliver: () => sent() } },
     }),
   );
   const send = (id: string, json: object) => consumer.route("sales").process({ producer: "shop", id, json });

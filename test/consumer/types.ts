@@ -94,7 +94,7 @@ const billing = defineConsumer({
   destinations: {
     email: { validate: Mail, rateLimit: { max: 1 }, deliver: (effect) => sent(effect.json().to.length) },
     crm: { validate: Payment, via: () => httpDestination({ url: "http://localhost" }) },
-    log: (effect) => console.log(effect.id),
+    log: (effect) => sent(effect.id),
   },
 });
 billing.route("stripe");
@@ -114,7 +114,7 @@ const onlyFunctions = defineConsumer({
       },
     },
   },
-  destinations: { log: (effect) => console.log(effect.id) },
+  destinations: { log: (effect) => sent(effect.id) },
 });
 onlyFunctions.route("one");
 
@@ -134,6 +134,8 @@ defineConsumer({
   destinations: {
     // @ts-expect-error -- a client's own result may report a failure
     bare: () => resend(),
+    // @ts-expect-error -- the function ignores that result
+    ignoring: async () => void (await resend()),
     // @ts-expect-error -- also beside a rate limit
     limited: { rateLimit: { max: 1 }, deliver: () => resend() },
   },

@@ -46,14 +46,20 @@ for (const [form, there] of Object.entries(forms))
       "answer: sent",
       "client: ambiguous",
       "later: failed",
-      "nothing: sent",
+      "nothing: ambiguous",
       "null: ambiguous",
       "response: ambiguous",
       "thrown: ambiguous",
       "yes: ambiguous",
     ]);
     const entries = await createAdmin({ store: place.store }).listQuarantine();
-    assert.deepEqual(entries.map(({ messageId }) => messageId).sort(), ["client", "null", "response", "yes"]);
+    assert.deepEqual(entries.map(({ messageId }) => messageId).sort(), [
+      "client",
+      "nothing",
+      "null",
+      "response",
+      "yes",
+    ]);
     for (const { code, error } of entries) {
       assert.equal(code, "destination-unclear");
       assert.match(
@@ -65,12 +71,14 @@ for (const [form, there] of Object.entries(forms))
   });
 
 test("a client's own result does not compile as a declared result", () => {
-  const fit: (() => DeclaredResult)[] = [() => {}, () => Promise.resolve(), () => Promise.resolve(sent())];
+  const fit: (() => DeclaredResult)[] = [() => sent(), () => Promise.resolve(sent())];
+  // @ts-expect-error It may have ignored a failure.
+  const silent: () => DeclaredResult = () => Promise.resolve();
   // @ts-expect-error It may report a failure.
   const later: () => DeclaredResult = () => Promise.resolve(failure);
   // @ts-expect-error So may this.
   const now: () => DeclaredResult = () => false;
-  assert.equal([...fit, later, now].length, 5);
+  assert.equal([...fit, silent, later, now].length, 5);
 });
 
 test("outside a declared relay, only a plain report of a failure keeps a value from counting as sent", () => {

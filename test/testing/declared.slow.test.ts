@@ -5,7 +5,7 @@ import pg from "pg";
 import postgresJs from "postgres";
 import { DataSource } from "typeorm";
 import { z } from "zod";
-import { createAdmin, defineConsumer, formats, migrate, sql } from "../../src/index.ts";
+import { createAdmin, defineConsumer, sent, formats, migrate, sql } from "../../src/index.ts";
 import { certification, createTestKit } from "../../src/testing/testing.ts";
 import { keepLog } from "../support/log.ts";
 import { testUrl } from "../support/postgres.ts";
@@ -63,7 +63,7 @@ const declared = defineConsumer({
       },
     },
   },
-  destinations: { email: { deliver: (effect) => void mails.push(effect.json()) } },
+  destinations: { email: { deliver: (effect) => sent(mails.push(effect.json())) } },
 });
 const billing = await kit.use(declared);
 const admin = createAdmin({ store: await billing.store() });
