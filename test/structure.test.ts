@@ -220,6 +220,8 @@ test("optional packages are imported where they are asked for, never when the li
   assert.ok(optional.has("pg"));
   // Only who imports `transactional-inbox/nestjs` or `transactional-inbox/opentelemetry` loads these.
   const integration = [
+    "nestjs/consumer-module",
+    "nestjs/consumer-service",
     "nestjs/inbox-handler",
     "nestjs/inbox-module",
     "nestjs/inboxes",

@@ -1,22 +1,22 @@
 // Applies payments from an SQS queue. SQS delivers some messages twice, and every message again if the function dies.
 import pg from "pg";
-import { createInbox, formats, postgres, sql } from "transactional-inbox";
+import { defineConsumer, formats, sql } from "transactional-inbox";
 import { sqsLambda } from "transactional-inbox/sqs";
+import { z } from "zod";
 
-interface Payment {
-  readonly account: string;
-  readonly amount: number;
-}
-
-// Lambda keeps the process for many calls. Each process handles one call at a time, and needs few connections.
-const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL, max: 2 });
-const inbox = createInbox({ store: postgres(pool), consumer: "accounting" });
-
-export const handler = sqsLambda(
-  inbox,
-  (message) => {
-    const { account, amount } = message.json() as Payment;
-    return sql`update account set balance = balance + ${amount} where id = ${account}`.expecting(1);
+const accounting = defineConsumer({
+  name: "accounting",
+  // Lambda keeps the process for many calls. Each process handles one call at a time, and needs few connections.
+  pool: (url) => new pg.Pool({ connectionString: url, max: 2 }),
+  routes: {
+    payments: {
+      format: formats.sqs({ idPath: "/paymentId", producer: "payments" }),
+      validate: z.object({ account: z.string(), amount: z.int() }),
+      handler: ({ data }) =>
+        sql`update account set balance = balance + ${data.amount} where id = ${data.account}`.expecting(1),
+    },
   },
-  { identity: formats.sqs({ idPath: "/paymentId", producer: "payments" }) },
-);
+});
+
+export default accounting;
+export const handler = sqsLambda(accounting.route("payments"));

@@ -1,6 +1,8 @@
 import * as lambda from "../brokers/sqs/lambda.ts";
 import * as current from "../brokers/sqs/source.ts";
 import type { SqsSourceOptions as CurrentOptions } from "../brokers/sqs/sqs-options.ts";
+import { routeLambda, type RouteLambdaOptions } from "../consumer/route-lambda.ts";
+import { isOfConsumer, type Route } from "../consumer/route.ts";
 import type { Handler } from "../inbox/handler.ts";
 import type { Inbox } from "../inbox/inbox.ts";
 import { withFormat, type WithNames } from "./named-formats.ts";
@@ -29,12 +31,25 @@ export const sqs = (options: SqsSourceOptions): current.SqsSource =>
   current.sqs(withFormat<CurrentOptions>(adapt(options, rules)));
 
 /**
- * Returns a Lambda function that handles the messages of an SQS event. It answers with the messages that are not done, so
+ * Returns a Lambda function that gives the messages of an SQS event to a route. It answers with the messages that are not done, so
  * that SQS delivers exactly those again. Throws `invalid-option`.
  */
-export const sqsLambda = <Data, Db = unknown>(
+export function sqsLambda(route: Route, options?: RouteLambdaOptions): lambda.SqsLambda;
+/** The same for an inbox and a handler. */
+export function sqsLambda<Data, Db = unknown>(
   inbox: Inbox<Data, Db>,
   handler: Handler<Data, unknown, Db>,
+  options?: SqsLambdaOptions,
+): lambda.SqsLambda;
+export function sqsLambda(
+  to: Route | Inbox,
+  second?: RouteLambdaOptions | Handler,
   options: SqsLambdaOptions = {},
-): lambda.SqsLambda =>
-  lambda.sqsLambda(inbox, handler, withFormat<lambda.SqsLambdaOptions>(adapt(options, ofLambda)));
+): lambda.SqsLambda {
+  if (isOfConsumer(to)) return routeLambda(to as Route, second as RouteLambdaOptions | undefined);
+  return lambda.sqsLambda(
+    to as Inbox,
+    second as Handler,
+    withFormat<lambda.SqsLambdaOptions>(adapt(options, ofLambda)),
+  );
+}

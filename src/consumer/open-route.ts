@@ -2,6 +2,7 @@ import { httpReceiver, type HttpReceiver } from "../brokers/http/receiver.ts";
 import { invalidOption } from "../errors.ts";
 import { createInbox } from "../inbox/create-inbox.ts";
 import type { Handler } from "../inbox/handler.ts";
+import { injectionOf, needsProvider } from "../inbox/handlers/injection.ts";
 import type { Inbox } from "../inbox/inbox.ts";
 import type { InboxOptions } from "../inbox/options.ts";
 import { ofRoute, type DeclaredRoute } from "../inbox/routing/declared-route.ts";
@@ -38,7 +39,6 @@ export class OpenRoute {
   readonly names: readonly string[];
   readonly storesAs: string;
   readonly format: Format | undefined;
-  readonly handler: Handler;
   /** The options of `inbox`. A replay makes its own inbox from them. */
   readonly options: InboxOptions;
   readonly inbox: Inbox;
@@ -57,7 +57,6 @@ export class OpenRoute {
     this.names = namesOf(name, definition);
     this.storesAs = this.names[0]!;
     this.format = format === undefined || format === "idempotency-key" ? undefined : toFormat(format);
-    this.handler = handler as Handler;
     this.#parts = parts;
     this.#ofRun = { ...parts.worker, mode, maxInHand, maxInHandBytes, kept };
     const route: DeclaredRoute = {
@@ -79,6 +78,13 @@ export class OpenRoute {
     } as const;
     this.options = options;
     this.inbox = this.#checked(() => createInbox(options));
+  }
+
+  /** Throws `invalid-option` if the handler lacks its providers, so that no message is tried with it. */
+  get handler(): Handler {
+    const needed = injectionOf(this.definition.handler);
+    if (needed !== undefined) throw invalidOption(needsProvider(needed.name));
+    return this.definition.handler as Handler;
   }
 
   /** Where it takes webhooks, if it does. */

@@ -18,7 +18,8 @@ export type InboxesHealth = Record<
   { status: "up" | "down"; consumers: Record<string, Health["status"]> }
 >;
 
-const restarts = { delayMs: 1_000, factor: 2, maxDelayMs: 60_000, jitter: 0.5 };
+/** How long to wait before each new start. */
+export const restarts = { delayMs: 1_000, factor: 2, maxDelayMs: 60_000, jitter: 0.5 };
 
 /** The inboxes of an application. Inject it where you need an inbox or the outbox yourself, such as in a controller. */
 export class Inboxes implements OnApplicationBootstrap, OnModuleDestroy {
@@ -149,7 +150,7 @@ export class Inboxes implements OnApplicationBootstrap, OnModuleDestroy {
 }
 
 /** Logs through Nest. Without `debug` lines, because there is one for each message. */
-function nestLogger(): Logger {
+export function nestLogger(): Logger {
   const logger = new NestLogger("Inbox");
   return {
     debug: () => undefined,

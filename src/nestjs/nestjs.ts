@@ -1,4 +1,7 @@
 // The public face of transactional-inbox/nestjs.
+export { ConsumerModule } from "./consumer-module.ts";
+export { ConsumerService, type ConsumerHealth, type ConsumerModuleOptions } from "./consumer-service.ts";
+export { injected, withProviders } from "./injected.ts";
 export { InboxHandler, type InboxHandlerOptions } from "./inbox-handler.ts";
 export { InboxModule } from "./inbox-module.ts";
 export { Inboxes, type InboxesHealth } from "./inboxes.ts";

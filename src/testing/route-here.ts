@@ -1,6 +1,8 @@
 import { definitionOf, type Consumer as Declared } from "../consumer/define-consumer.ts";
 import { openRouteOf } from "../consumer/route.ts";
+import { invalidOption } from "../errors.ts";
 import type { Handler } from "../inbox/handler.ts";
+import { injectionOf } from "../inbox/handlers/injection.ts";
 import { within } from "../util/within.ts";
 import {
   consumerOn,
@@ -25,6 +27,11 @@ export function routeHere({ consumer, route, prepare }: CertifiedRoute): Consume
   checkDeclared(consumer);
   consumer.route(route);
   const { handler, tenant } = definitionOf(consumer).routes[route]!;
+  const needed = injectionOf(handler);
+  if (needed !== undefined)
+    throw invalidOption(
+      `The handler needs ${needed.name} from NestJS, so it cannot be certified. Test it with the test kit.`,
+    );
   // The comparison reads effects from the schema `inbox`, and leaves only that schema out.
   const plain = { schema: "inbox", schemas: undefined, payloadKeys: undefined, onProblem: undefined };
   const certified = consumer.with({ ...plain, logger: silent });

@@ -54,10 +54,12 @@ interface Work<Data> {
   readonly inbox: Inbox<Data>;
   readonly handler: MessageHandler<Data> | BatchHandler<Data>;
   readonly timeIsOver: AbortSignal;
+  /** The name under which its messages are stored. */
+  readonly source: string | undefined;
 }
 
 /** How long before the function's timeout to roll back and answer. */
-const answerBeforeMs = 1_000;
+export const answerBeforeMs = 1_000;
 // Small enough to roll back the rest one by one when the time is over.
 const batchSize = 100;
 const storeErrors = new Set([
@@ -93,14 +95,14 @@ export function sqsLambda<Data, Db>(
   });
 }
 
-/** The same, with a time that a test can change. */
+/** The same, with a time that a test can change, and the name of a route. */
 export function createSqsLambda<Data>(
   inbox: Inbox<Data>,
   handler: MessageHandler<Data> | BatchHandler<Data>,
-  options: SqsLambdaOptions & { readonly answerBeforeMs: number },
+  options: SqsLambdaOptions & { readonly answerBeforeMs: number; readonly storesAs?: string },
 ): SqsLambda {
   const items = createItemReader(alsoInsideSns(sourceFormat("sqs", options)));
-  const { tenant, reportBatchItemFailures = true, answerBeforeMs } = options;
+  const { tenant, reportBatchItemFailures = true, answerBeforeMs, storesAs: source } = options;
   return async (event, context) => {
     const entries = event.Records.map((record) => entryOf(record, { tenant, items }));
     const leftMs = context?.getRemainingTimeInMillis?.() ?? longestTimerMs;
@@ -108,7 +110,7 @@ export function createSqsLambda<Data>(
     const time = new AbortController();
     // Unfinished work is rolled back at this time.
     const timer = setTimeout(() => time.abort(), workMs);
-    const work = { inbox, handler: withDeadline(handler, time.signal), timeIsOver: time.signal };
+    const work = { inbox, handler: withDeadline(handler, time.signal), timeIsOver: time.signal, source };
     try {
       // Half of the reserve is for rollbacks.
       await within(handleAll(entries, work), workMs + answerBeforeMs / 2);
@@ -142,7 +144,7 @@ function entryOf(record: SqsRecord, reading: Pick<ReadContext, "tenant" | "items
 /** Handles the messages of each FIFO group one by one, and all others in batches. Marks the entries that are done. */
 async function handleAll<Data>(
   entries: readonly Entry[],
-  { inbox, handler, timeIsOver }: Work<Data>,
+  { inbox, handler, timeIsOver, source }: Work<Data>,
 ): Promise<void> {
   const mustStop = (): boolean => timeIsOver.aborted || storeErrorIn(entries) !== undefined;
   const handleInOrder = async (batches: readonly (readonly Entry[])[]): Promise<void> => {
@@ -157,7 +159,7 @@ async function handleAll<Data>(
       }
       if (mustStop()) return;
       const messages = batch.flatMap((entry) => entry.messages);
-      const processed = await inbox.processBatch(messages, handler);
+      const processed = await inbox.processBatch(messages, handler, { source });
       let next = 0;
       for (const entry of batch) {
         entry.processed = processed.slice(next, (next += entry.messages.length));

@@ -32,7 +32,7 @@ const networkCodes = new Set([
 ]);
 
 /** The inbox's own codes for failures that no message causes, while the database is there. */
-const ownEnvironments = new Set(["interrupted", "lease-lost", "payload-key-missing"]);
+const ownEnvironments = new Set(["interrupted", "lease-lost", "payload-key-missing", "provider-missing"]);
 
 /** Looks through the error's causes, because an ORM wraps the driver's error. The outermost known one decides. */
 export function classifyError(error: unknown, classifier?: ErrorClassifier): ErrorClass {

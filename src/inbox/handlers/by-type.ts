@@ -8,6 +8,7 @@ import { validateData, type Validation } from "../../message/schema.ts";
 import { showValue } from "../../message/show-value.ts";
 import { quarantine, type HandlerContext } from "../handler.ts";
 import type { DataOf } from "../inbox.ts";
+import { bound, injection, injectionOf, type Injection } from "./injection.ts";
 
 type Handle<Data, Context> = (message: Message<Data>, context: Context) => unknown;
 
@@ -63,6 +64,7 @@ export function byType<Schemas, Context = HandlerContext>(
   const handler: Handle<unknown, Context> = (message, context) =>
     ((message.type === undefined ? undefined : known.get(message.type)) ?? other)(message, context);
   return Object.assign(handler, {
+    [injection]: injectionIn(given as [string, TypeHandler][], options as ByTypeOptions),
     [schemasOf](type: string): readonly StandardSchemaV1[] {
       const one = (given.find(([name]) => name === type)?.[1] ?? other) as TypeHandler<StandardSchemaV1>;
       if (typeof one === "function") return schemasOfType(one, type);
@@ -70,6 +72,26 @@ export function byType<Schemas, Context = HandlerContext>(
       return one.schema === undefined ? nested : [one.schema, ...nested];
     },
   });
+}
+
+/** If one of the handlers needs a provider, their `byType` does too. */
+function injectionIn(
+  given: readonly [string, TypeHandler][],
+  { others }: ByTypeOptions,
+): Injection | undefined {
+  const all = [...given.map(([, one]) => (typeof one === "function" ? one : one.handle)), others];
+  const name = all.map(injectionOf).find(Boolean)?.name;
+  if (name === undefined) return undefined;
+  return {
+    name,
+    bind(provide) {
+      const handlers = given.map(([type, one]): [string, TypeHandler] => [
+        type,
+        typeof one === "function" ? bound(one, provide) : { ...one, handle: bound(one.handle, provide) },
+      ]);
+      return byType(Object.fromEntries(handlers), { others: bound(others, provide) });
+    },
+  };
 }
 
 function handlerOf<Context>(type: string, given: TypeHandler<unknown, Context>): Handle<unknown, Context> {

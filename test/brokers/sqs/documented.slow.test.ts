@@ -1,35 +1,40 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { exampleDatabase, examplesOf, followedBy, runExample } from "../../support/run-example.ts";
+import { exampleDatabase, examplesOf, runExample } from "../../support/run-example.ts";
 import { testQueue } from "./support.ts";
 
 const [process_ = "", lambda = ""] = examplesOf("docs/sqs.md");
+const inSchema = (example: string, schema: string): string =>
+  example.replace('name: "accounting",', `$& schema: ${JSON.stringify(schema)},`);
 const payment = JSON.stringify({ eventId: "e1", account: "a", amount: 5 });
 
 test("the process of docs/sqs.md applies a payment once, as it says", async (t) => {
   const queue = await testQueue(t);
   if (queue === undefined) return;
   const database = await exampleDatabase(t);
-  await queue.send([payment, payment]);
+  await queue.send([payment, payment, '{"eventId":"e2","account":"a","amount":7}']);
   const { region, endpoint, credentials } = queue.facts;
   const stop = `
-    while (run.stats().settled < 2) await new Promise((resolve) => setTimeout(resolve, 20));
+    const probe = new pg.Pool({ connectionString: process.env.DATABASE_URL });
+    while ((await probe.query("select from account where balance < 12")).rowCount > 0)
+      await new Promise((resolve) => setTimeout(resolve, 20));
+    await probe.end();
     process.kill(process.pid, "SIGTERM");
-    await run.finished;
-    await pool.end();`;
-  await runExample(t, database, "sqs", followedBy(process_, stop), {
+    await service.finished;`;
+  const program = inSchema(process_, database.schema).replace("await service.finished;", stop);
+  await runExample(t, database, "sqs", program, {
     ...{ QUEUE_URL: queue.queueUrl, AWS_REGION: region, AWS_ENDPOINT_URL_SQS: endpoint },
     ...{ AWS_ACCESS_KEY_ID: credentials.accessKeyId, AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey },
   });
   const { rows } = await database.pool.query("select balance::int from account");
-  assert.deepEqual(rows, [{ balance: 5 }]);
+  assert.deepEqual(rows, [{ balance: 12 }]);
   await queue.empty();
 });
 
 test("the Lambda function of docs/sqs.md applies a payment once and names what is not done", async (t) => {
   const database = await exampleDatabase(t);
   const eventSourceARN = "arn:aws:sqs:eu-central-1:123456789012:payments";
-  const records = [payment, payment, '{"eventId":"e2","account":"a","amount":"many"}'].map((body, i) => ({
+  const records = [payment, payment, '{"eventId":"e2","account":"unknown","amount":5}'].map((body, i) => ({
     ...{ messageId: `m${i}`, body, attributes: {}, messageAttributes: {}, eventSourceARN },
   }));
   const call = `
@@ -37,8 +42,8 @@ test("the Lambda function of docs/sqs.md applies a payment once and names what i
     const event = ${JSON.stringify({ Records: records })};
     const answer = await handler(event, { getRemainingTimeInMillis: () => 30_000 });
     assert.deepEqual(answer, { batchItemFailures: [{ itemIdentifier: "m2" }] });
-    await pool.end();`;
-  await runExample(t, database, "sqs", lambda + call, {});
+    await accounting.close();`;
+  await runExample(t, database, "sqs", inSchema(lambda, database.schema) + call, {});
   const { rows } = await database.pool.query("select balance::int from account");
   assert.deepEqual(rows, [{ balance: 5 }]);
 });

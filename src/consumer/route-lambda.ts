@@ -1,0 +1,33 @@
+import {
+  answerBeforeMs,
+  createSqsLambda,
+  type SqsLambda,
+  type SqsLambdaOptions,
+} from "../brokers/sqs/lambda.ts";
+import { invalidOption } from "../errors.ts";
+import { checkNames, trueOrFalse } from "../options/known-options.ts";
+import { openRouteOf, type Route } from "./route.ts";
+
+/** The options of `sqsLambda` for a route. The format and the tenant are the route's. */
+export type RouteLambdaOptions = Pick<SqsLambdaOptions, "reportBatchItemFailures">;
+
+/** Returns a Lambda function for a route. It opens the consumer at its first event. Throws `invalid-option`. */
+export function routeLambda(route: Route, options: RouteLambdaOptions = {}): SqsLambda {
+  if (typeof route.process !== "function")
+    throw invalidOption('sqsLambda needs a route of the consumer, such as accounting.route("payments").');
+  checkNames("", options, { reportBatchItemFailures: true });
+  const reportBatchItemFailures = trueOrFalse(
+    "reportBatchItemFailures",
+    options.reportBatchItemFailures,
+    true,
+  );
+  return async (event, context) => {
+    const { inbox, handler, format, definition, storesAs } = await openRouteOf(route);
+    if (format === undefined)
+      throw invalidOption(
+        `routes.${route.name}: sqsLambda needs a format, such as formats.sqs({ idPath: "/eventId", producer: "shop" }).`,
+      );
+    const own = { identity: format, tenant: definition.tenant, reportBatchItemFailures, answerBeforeMs };
+    return createSqsLambda(inbox, handler, { ...own, storesAs })(event, context);
+  };
+}

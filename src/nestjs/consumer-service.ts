@@ -1,0 +1,149 @@
+import type {
+  OnApplicationBootstrap,
+  OnApplicationShutdown,
+  OnModuleDestroy,
+  OnModuleInit,
+} from "@nestjs/common";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { setTimeout } from "node:timers/promises";
+import { toNodeListener } from "../brokers/http/node-listener.ts";
+import { problemResponse } from "../brokers/http/problem.ts";
+import { definitionOf, type Consumer } from "../consumer/define-consumer.ts";
+import type { ConsumerChanges } from "../consumer/definition.ts";
+import { ignore, invalidOption } from "../errors.ts";
+import { errorToLog } from "../message/error-text.ts";
+import { createLog, type Log } from "../observe/log.ts";
+import { trueOrFalse } from "../options/known-options.ts";
+import type { Service } from "../service/service.ts";
+import { delayAfter } from "../util/back-off.ts";
+import { watchForgottenOrm } from "./forgotten-orm.ts";
+import { nestLogger, restarts } from "./inboxes.ts";
+import { bindRoutes, providedBy, type Providers } from "./injected.ts";
+
+/** The consumer, and what the application replaces in it, such as `pool`, `orm` and `around`. */
+export interface ConsumerModuleOptions extends ConsumerChanges {
+  /** What `defineConsumer` returns. */
+  readonly consumer: Consumer;
+  /** Whether this process runs the sources, workers and relay. Set it to `false` in processes that only answer requests. Default `true`. */
+  readonly run?: boolean | undefined;
+}
+
+/** A health indicator's result for `@nestjs/terminus`. From version 12 on, `status` can also be `degraded`. */
+export type ConsumerHealth = Record<string, { status: "up" | "down"; routes: Record<string, string> }>;
+
+/** The consumer of `ConsumerModule`. Inject it to serve webhooks and health checks, or to give messages to a route. */
+export class ConsumerService<Name extends string = string>
+  implements OnModuleInit, OnApplicationBootstrap, OnModuleDestroy, OnApplicationShutdown
+{
+  readonly #options: ConsumerModuleOptions;
+  readonly #app: Providers;
+  readonly #findOrm: () => object | undefined;
+  readonly #stopping = new AbortController();
+  readonly #requests = new Set<Promise<Response>>();
+  #consumer: Consumer<Name> | undefined;
+  #log!: Log;
+  #service: Service | undefined;
+  #ended: Promise<void> | undefined;
+
+  constructor(options: ConsumerModuleOptions, app: Providers, findOrm: () => object | undefined) {
+    this.#options = { ...options, run: trueOrFalse("run", options.run, true) };
+    this.#app = app;
+    this.#findOrm = findOrm;
+  }
+
+  /** The consumer with the application's providers, pool and ORM. Use it in place of the one that you import. */
+  get consumer(): Consumer<Name> {
+    if (this.#consumer !== undefined) return this.#consumer;
+    throw invalidOption(
+      "The consumer is not ready in a constructor. Use it in a method, or in onModuleInit.",
+    );
+  }
+
+  /** Answers a request to a route's webhook. Give it a controller's `@Req()` and `@Res()`, and create the application with `rawBody: true`. */
+  webhook(route: Name, request: IncomingMessage, response: ServerResponse): void {
+    const { fetch } = this.consumer.route(route);
+    toNodeListener(async (arrived) => {
+      if (this.#stopping.signal.aborted)
+        return problemResponse({
+          status: 503,
+          code: "try-again",
+          title: "The service is stopping.",
+          retryAfterMs: 1_000,
+        });
+      const answer = fetch(arrived);
+      this.#requests.add(answer);
+      return answer.finally(() => this.#requests.delete(answer));
+    })(request, response);
+  }
+
+  /** For a health check of `@nestjs/terminus`: whether the routes and destinations of this process make progress. */
+  async health(key: string = this.consumer.name): Promise<ConsumerHealth> {
+    const { status: own = "ok", runs = {} } = (await this.#service?.health()) ?? {};
+    const routes = Object.fromEntries(Object.entries(runs).map(([name, run]) => [name, run.status]));
+    const isDown = own === "stopping" || Object.values(routes).includes("store-away");
+    const status: string = isDown ? "down" : own === "ok" ? "up" : "degraded";
+    return { [key]: { status: status as "up", routes } };
+  }
+
+  /** Gives the handlers their providers, which all exist by now. */
+  onModuleInit(): void {
+    const { consumer, run: _, orm, ...changes } = this.#options;
+    const provide = providedBy(this.#app);
+    // The first call checks the consumer and its providers.
+    const declared = definitionOf(bindRoutes(consumer, provide));
+    const logger = changes.logger ?? declared.logger ?? nestLogger();
+    const log = (this.#log = createLog(logger));
+    const forgotten = (orm ?? declared.orm) === undefined ? this.#findOrm() : undefined;
+    this.#consumer = bindRoutes(consumer as Consumer<Name>, (wanted) =>
+      forgotten === undefined
+        ? provide(wanted)
+        : watchForgottenOrm(provide(wanted), { orm: forgotten, name: wanted.name, log }),
+    ).with({ ...changes, logger, orm: orm === false ? undefined : orm });
+  }
+
+  /** Starts the consumer. If an option is wrong or the database is away, the application does not start. */
+  async onApplicationBootstrap(): Promise<void> {
+    if (this.#options.run) this.#ended = this.#keepRunning(await this.#start());
+  }
+
+  /** Finishes what has begun. Nest calls this before `onApplicationShutdown`, where you close your own pool. */
+  async onModuleDestroy(): Promise<void> {
+    this.#stopping.abort();
+    await Promise.all(this.#requests);
+    await this.#service?.stop().catch(ignore);
+    await this.#ended;
+  }
+
+  /** Ends the pool, which a late request may have opened again. */
+  async onApplicationShutdown(): Promise<void> {
+    await this.#consumer?.close();
+  }
+
+  async #start(): Promise<Service> {
+    return (this.#service = await this.consumer.start({ port: false, signals: false }));
+  }
+
+  /** Starts the consumer again, so that the rest of the application does not end with a broker that is away. */
+  async #keepRunning(first: Service): Promise<void> {
+    const { signal } = this.#stopping;
+    let service: Service | undefined = first;
+    for (let failures = 1; ; failures++) {
+      const since = performance.now();
+      let why = "A source has ended.";
+      try {
+        service ??= await this.#start();
+        await (signal.aborted ? service.stop() : service.finished);
+        if (signal.aborted) return;
+      } catch (error) {
+        why = errorToLog(error);
+      }
+      if (performance.now() - since > restarts.maxDelayMs) failures = 1;
+      const ms = delayAfter(restarts, failures, Math.random);
+      const next = signal.aborted ? "" : `, and starts again in ${Math.ceil(ms / 1_000)} s`;
+      this.#log.error(`Consumer "${this.consumer.name}" has stopped${next}: ${why}`);
+      await setTimeout(ms, undefined, { signal }).catch(ignore);
+      if (signal.aborted) return;
+      service = undefined;
+    }
+  }
+}
