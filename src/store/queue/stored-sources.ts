@@ -1,13 +1,18 @@
 import { query, type StoreCore } from "../connection.ts";
 
-/** By `waiting_source`, and by the index of the open entries in quarantine. */
-const storedSql = `
-select name from inbox.waiting_sources($1::text) as s (name)
- union
-select w.source from inbox.quarantine q join inbox.waiting w on w.position = q.position
- where q.queue = $1::text and q.status = 'open'
- order by 1`;
+/** By `waiting_source`. Citus refuses this function in a statement that also reads a table. */
+const waitingSql = `
+select name from inbox.waiting_sources($1::text) as s (name)`;
+
+/** By the index of the open entries in quarantine. */
+const quarantinedSql = `
+select distinct w.source as name from inbox.quarantine q join inbox.waiting w on w.position = q.position
+ where q.queue = $1::text and q.status = 'open'`;
 
 /** The sources under which a consumer's messages are ready, scheduled or in quarantine. */
-export const storedSources = async (store: StoreCore, consumer: string): Promise<readonly string[]> =>
-  (await query<{ readonly name: string }>(store, storedSql, [consumer])).map(({ name }) => name);
+export async function storedSources(store: StoreCore, consumer: string): Promise<readonly string[]> {
+  const names = new Set<string>();
+  for (const sql of [waitingSql, quarantinedSql])
+    for (const { name } of await query<{ readonly name: string }>(store, sql, [consumer])) names.add(name);
+  return [...names].sort();
+}

@@ -3,6 +3,7 @@ import { groupHistory } from "../../../src/store/quarantine/group-history.ts";
 import { deriveSources, hasFormerWorker } from "../../../src/store/queue/former-release.ts";
 import { changeRoutes, changeSource, forgetRoute, nextSources } from "../../../src/store/queue/routes.ts";
 import { recallSpared } from "../../../src/store/queue/spared.ts";
+import { storedSources } from "../../../src/store/queue/stored-sources.ts";
 import { until } from "../../support/wait.ts";
 import type { Operations } from "./message-operations.ts";
 
@@ -40,6 +41,13 @@ export const routeOperations: Operations = {
     await changeRoutes(store, consumer, { change: "mention", sources: ["a", "c"] });
     await deriveSources(store, consumer);
     return hasFormerWorker(store, consumer);
+  },
+  "list the sources of stored messages": async ({ inboxWith, store }) => {
+    await inboxWith({ consumer: "listed" }).accept(
+      { producer: "shop", id: "a", payload: "1" },
+      { source: "a" },
+    );
+    return storedSources(store, "listed");
   },
   "request an effect in a version of a projection": async ({ inboxWith }) => {
     const { outcome } = await inboxWith({ consumer: "routed@2" }).process(
