@@ -6,7 +6,7 @@ import { Controller, Inject, Injectable, Module, Post, Req, Res, type Provider }
 import { NestFactory } from "@nestjs/core";
 import { Webhook } from "standardwebhooks";
 import { z } from "zod";
-import { byType, defineConsumer, formats, sql, type Message, type Source } from "../../src/index.ts";
+import { byType, defineConsumer, formats, sent, sql, type Message, type Source } from "../../src/index.ts";
 import {
   ConsumerModule,
   ConsumerService,
@@ -78,7 +78,7 @@ const typed = byType(
 
 test("the module runs all routes with the application's providers and pool, and finishes a webhook when it closes", async (t) => {
   const { options, pool, booked, bookings } = await shop(t);
-  const sent: string[] = [];
+  const mails: string[] = [];
   const consumer = defineConsumer({
     ...options,
     pool: () => assert.fail("The application has a pool."),
@@ -91,14 +91,14 @@ test("the module runs all routes with the application's providers and pool, and 
       typed: { handler: typed },
       mail: { handler: (_, { outbox }) => void outbox.send({ destination: "email", id: "e1", json: {} }) },
     },
-    destinations: { email: { deliver: ({ id }) => void sent.push(id) } },
+    destinations: { email: { deliver: ({ id }) => sent(mails.push(id)) } },
   });
   const { app, post, service } = await start(t, { consumer, pool });
   assert.ok((await post("w1")) < 300 && (await post("w1")) < 300);
   await service.consumer.route("typed").accept({ ...message("t1"), type: "paid", payload: '{"cents":5}' });
   await service.consumer.route("mail").accept(message("m1"));
   assert.deepEqual(await booked(2), ["nest: w1", "nest: 5"]);
-  await until(() => sent.length === 1);
+  await until(() => mails.length === 1);
   assert.equal((await service.health())["shop"]!.status, "up");
 
   const [begun, mayCommit] = [gate(), gate()];
