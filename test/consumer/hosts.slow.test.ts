@@ -72,6 +72,7 @@ async function billing(t: TestContext, startHost: (typeof hosts)[string]) {
     admin,
     charged,
     workUntil,
+    restart: async () => host.restart?.(),
     async workFor(turns: number) {
       for (let turn = 0; turn < turns; turn++) await host.work();
     },
@@ -175,7 +176,7 @@ const scenarios: Readonly<Record<string, Scenario>> = {
   },
 
   "a pause that a destination asks for holds until an operator ends it": {
-    async play({ accept, world, admin, workUntil, workFor }) {
+    async play({ accept, world, admin, workUntil, workFor, restart }) {
       world.bank = "busy";
       await accept({ first: { kind: "charge", invoice: "first" } });
       await workUntil(() => world.calls > 0);
@@ -186,6 +187,7 @@ const scenarios: Readonly<Record<string, Scenario>> = {
       assert.equal(world.calls, 1);
       world.bank = "up";
       await admin.retryNow({ destination: "bank" }, ann);
+      await restart();
     },
     ends: { paid: 0, charged: 6, inQuarantine: [] },
   },
