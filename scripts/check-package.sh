@@ -113,7 +113,7 @@ cp -r "$work/package/examples/billing" "$work/billing"
 cd "$work/billing"
 npm install --silent --no-audit --no-fund "$tarball"
 npm test
-sed 's/destination: "email"/destination: "emial"/' handlers.ts >misspelled.ts
+sed 's/destination: "email"/destination: "emial"/' billing.ts >misspelled.ts
 if npx --no-install tsc >out.txt; then
   echo "a misspelled destination must not compile" >&2
   exit 1

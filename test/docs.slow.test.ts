@@ -6,8 +6,7 @@ import { checks } from "../src/doctor/all-checks.ts";
 import { metrics } from "../src/observe/metrics.ts";
 import { prometheusName } from "../src/telemetry/prometheus.ts";
 import { compileErrors } from "./support/compile-examples.ts";
-import { testDatabase, type TestDatabase } from "./support/postgres.ts";
-import { examplesOf, runExample } from "./support/run-example.ts";
+import { exampleDatabase, examplesOf, runExample } from "./support/run-example.ts";
 
 const root = resolve(import.meta.dirname, "..");
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
@@ -17,12 +16,6 @@ const documents = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "examples/two
     .filter((path) => path.endsWith(".md"))
     .map((path) => join("docs", path)),
 );
-
-/** The fenced blocks of one language. */
-const blocks = (path: string, language: string): string[] =>
-  [...read(path).matchAll(new RegExp(`^\`\`\`${language}\n([\\s\\S]*?)^\`\`\``, "gm"))].map(
-    (match) => match[1] ?? "",
-  );
 
 test("every test that test/guarantees.md names exists in the file it names", () => {
   const flat = (text: string): string => text.replace(/\s+/g, " ");
@@ -114,44 +107,37 @@ test("the examples of docs/http.md, docs/nestjs.md and docs/outbox.md compile un
   assert.deepEqual(compileErrors(examples), []);
 });
 
-test("the examples of byType, around and afterCommit in docs/handlers.md compile under strict", () => {
-  const given = 'import { createInbox, type Store } from "transactional-inbox"; declare const store: Store;';
-  const examples = examplesOf("docs/handlers.md").filter((text) => /byType|around|afterCommit/.test(text));
-  assert.equal(examples.length, 3);
-  assert.deepEqual(compileErrors(examples.map((text) => given + text)), []);
+/** The consumer of docs/handlers.md with all routes of that page, and the page's other programs. */
+function handlerExamples(): readonly string[] {
+  const [first = "", ...others] = examplesOf("docs/handlers.md");
+  const routes = others.filter((text) => /^\w+: \{/.test(text));
+  return [
+    first.replace("routes: {\n", (start) => start + routes.join("")) +
+      "const cachedBalances = new Map<string, number>();",
+    ...others.filter((text) => !routes.includes(text)),
+  ];
+}
+
+test("the examples of docs/handlers.md and the programs of the brokers' pages compile under strict", () => {
+  const programs = ["docs/rabbitmq.md", "docs/nats.md"].flatMap(examplesOf);
+  assert.equal(handlerExamples().length, 2);
+  assert.deepEqual(compileErrors([...handlerExamples(), ...programs]), []);
 });
 
 test("the handlers of docs/handlers.md credit the same payments, one by one and as a batch", async (t) => {
-  const database = await testDatabase(t);
-  const examples = blocks("docs/handlers.md", "ts")
-    .filter((text) => /\b(credit\w*|payloadSchema)\b/.test(text))
-    .map((text) => text.replace(/^import .* from "transactional-inbox";\n/m, ""));
-  const output = await runExample(
-    t,
-    database,
-    "handlers",
-    `
-    import pg from "pg";
-    import { batch, createInbox, migrate, postgres, quarantine, sql, type Message, type MessageHandler } from "transactional-inbox";
+  const database = await exampleDatabase(t);
+  await database.pool.query("alter table account add closed boolean; insert into account (id) values ('b')");
+  const rest = `
     const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
-    await ${migrateIn(database)};
-    await pool.query("create table account (id text primary key, balance bigint not null, closed boolean not null default false)");
-    await pool.query("insert into account values ('a', 0), ('b', 0)");
-    const store = postgres(pool);
-    ${examples.join("\n")}
-    const messages = ["a", "b", "a", "a"].map((account, i) => ({ producer: "p", id: "m" + i, key: account, payload: JSON.stringify({ account, amount: i + 1 }) }));
-    for (const [consumer, handler] of [["one", credit], ["two", creditOpenAccount], ["all", creditAll]] as const) {
-      await createInbox({ store, consumer }).processBatch(messages, handler);
+    for (const route of ["payments", "deposits", "bonuses", "transfers"] as const) {
+      await accounting.route(route).processBatch(
+        ["a", "b", "a", "a"].map((account, i) => ({ producer: route, id: "m" + i, key: account, json: { account, amount: i + 1 } })),
+      );
       console.log((await pool.query("select balance from account order by id")).rows.map((row) => row.balance).join(" "));
     }
-    const wrong = await inbox.process({ producer: "p", id: "wrong", payload: '{"account":"a"}' }, credit);
+    const wrong = await accounting.route("payments").process({ producer: "p", id: "wrong", json: { account: "a" } });
     console.log(wrong.outcome);
-    await pool.end();`,
-    {},
-  );
-  assert.equal(output, "8 2\n16 4\n24 6\nrejected\n");
+    await Promise.all([pool.end(), accounting.close()]);`;
+  const output = await runExample(t, database, "handlers", handlerExamples()[0]! + rest, {});
+  assert.equal(output, "8 2\n16 4\n24 6\n32 8\nrejected\n");
 });
-
-/** Creates the tables in the test's own schema. */
-const migrateIn = ({ schema }: TestDatabase): string =>
-  `migrate(pool, { schema: ${JSON.stringify(schema)} })`;

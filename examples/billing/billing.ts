@@ -1,24 +1,85 @@
-import { drizzle } from "drizzle-orm/node-postgres";
-import type { Pool } from "pg";
-import { createInbox, formats, postgres } from "transactional-inbox";
-import { httpReceiver } from "transactional-inbox/http";
-import { cardPayments, transfers } from "./handlers.ts";
+import { connect } from "amqplib";
+import { eq, sql } from "drizzle-orm";
+import { drizzle, type NodePgDatabase } from "drizzle-orm/node-postgres";
+import { createTransport } from "nodemailer";
+import pg from "pg";
+import { byType, defineConsumer, formats, type RouteContext } from "transactional-inbox";
+import { rabbitmq } from "transactional-inbox/rabbitmq";
+import { z } from "zod";
+import { invoice } from "./tables.ts";
 
-/** The inbox and its receivers. The tests call this with their own pool. */
-export function billing(pool: Pool, secrets: { stripe: string; bank: string }) {
-  const store = postgres(pool);
-  const inbox = createInbox({ store, consumer: "billing", orm: drizzle(pool) });
-  const stripe = httpReceiver({
-    inbox,
-    identity: "stripe",
-    verify: { scheme: "stripe", secret: secrets.stripe },
-    handler: cardPayments,
-  });
-  const bank = httpReceiver({
-    inbox,
-    identity: formats.standardWebhooks({ producer: "bank" }),
-    verify: { scheme: "standard-webhooks", secret: secrets.bank },
-    handler: transfers,
-  });
-  return { store, inbox, stripe, bank };
+const { env } = process;
+const Order = z.object({ id: z.string(), email: z.email(), cents: z.int() });
+const Paid = z.object({ data: z.object({ object: z.object({ id: z.string(), amount_paid: z.int() }) }) });
+const Transfer = z.object({ data: z.object({ invoice: z.string(), cents: z.int() }) });
+const Mail = z.object({ to: z.email(), subject: z.string() });
+
+export default defineConsumer({
+  name: "billing",
+  pool: (url) => new pg.Pool({ connectionString: url }),
+  orm: (pool) => drizzle(pool),
+  routes: {
+    orders: {
+      source: (route) => rabbitmq({ ...route, client: () => connect(env.AMQP_URL!), queue: env.QUEUE! }),
+      format: formats.rabbitmq({ producer: "shop" }),
+      handler: byType(
+        {
+          "order.placed": {
+            schema: Order,
+            async handle({ data }, { db }) {
+              await db.insert(invoice).values(data);
+            },
+          },
+        },
+        { others: "quarantine" },
+      ),
+    },
+    stripe: {
+      webhook: { verify: { scheme: "stripe", secret: env.STRIPE_SECRET! } },
+      format: "stripe",
+      handler: byType(
+        {
+          "invoice.paid": {
+            schema: Paid,
+            handle: ({ data: { data } }, context) => book(context, data.object.id, data.object.amount_paid),
+          },
+        },
+        { others: "ignore" },
+      ),
+    },
+    bank: {
+      webhook: { verify: { scheme: "standard-webhooks", secret: env.BANK_SECRET! } },
+      format: formats.standardWebhooks({ producer: "bank" }),
+      handler: byType(
+        {
+          "transfer.received": {
+            schema: Transfer,
+            handle: ({ data: { data } }, context) => book(context, data.invoice, data.cents),
+          },
+        },
+        { others: "ignore" },
+      ),
+    },
+  },
+  destinations: {
+    email: {
+      validate: Mail,
+      async deliver(effect) {
+        // The message id is the same on every attempt, so that a second copy can be recognized.
+        const messageId = `<${effect.digest}@example.com>`;
+        const mail = { ...effect.json(), from: "shop@example.com", messageId };
+        await createTransport(env.SMTP_URL!).sendMail(mail);
+      },
+    },
+  },
+});
+
+type Context = RouteContext<NodePgDatabase, { email: typeof Mail }>;
+
+async function book({ db, outbox }: Context, id: string, cents: number) {
+  const paid = sql`${invoice.paid} + ${cents}`;
+  const [row] = await db.update(invoice).set({ paid }).where(eq(invoice.id, id)).returning();
+  // A payment can overtake its order. It is tried again.
+  if (row === undefined) throw new Error("The invoice does not exist yet.");
+  outbox.send({ destination: "email", json: { to: row.email, subject: `Receipt for ${id}` } });
 }

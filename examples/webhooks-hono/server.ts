@@ -2,26 +2,24 @@
 import { createServer } from "node:http";
 import { Hono } from "hono";
 import pg from "pg";
-import { createInbox, postgres, sql, startService } from "transactional-inbox";
-import { httpReceiver, toNodeListener } from "transactional-inbox/http";
+import { defineConsumer, sql } from "transactional-inbox";
+import { toNodeListener } from "transactional-inbox/http";
 
-interface StripeEvent {
-  readonly type: string;
-  readonly data: { readonly object: { readonly id: string; readonly amount_paid: number } };
-}
+type Paid = { data: { object: { id: string; amount_paid: number } } };
 
-const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
-const inbox = createInbox({ store: postgres(pool), consumer: "billing" });
-
-const stripe = httpReceiver({
-  inbox,
-  identity: "stripe",
-  verify: { scheme: "stripe", secret: process.env.STRIPE_SECRET! },
-  handler: (message) => {
-    const { type, data } = message.json() as StripeEvent;
-    if (type !== "invoice.paid") return;
-    const { id, amount_paid } = data.object;
-    return sql`update invoice set paid_cents = paid_cents + ${amount_paid} where id = ${id}`.expecting(1);
+const billing = defineConsumer({
+  name: "billing",
+  pool: (url) => new pg.Pool({ connectionString: url }),
+  routes: {
+    stripe: {
+      webhook: { verify: { scheme: "stripe", secret: process.env.STRIPE_SECRET! } },
+      format: "stripe",
+      handler(message) {
+        if (message.type !== "invoice.paid") return;
+        const { id, amount_paid } = (message.json() as Paid).data.object;
+        return sql`update invoice set paid_cents = paid_cents + ${amount_paid} where id = ${id}`.expecting(1);
+      },
+    },
   },
 });
 
@@ -30,12 +28,12 @@ const server = createServer(toNodeListener(async (request) => app.fetch(request)
 server.keepAliveTimeout = 620_000; // longer than a load balancer keeps an idle connection
 
 // It also applies webhooks that an operator retries from quarantine. SIGTERM stops it in good order.
-const service = await startService({
-  receivers: { "/webhooks/stripe": stripe },
+const service = await billing.start({
+  port: false,
   drainMs: 2_000,
   close() {
     server.keepAliveTimeout = 1;
-    return new Promise((closed) => server.close(closed)).then(() => pool.end());
+    return new Promise((closed) => server.close(closed));
   },
 });
 app.post("/webhooks/stripe", (c) => service.fetch(c.req.raw));

@@ -69,9 +69,9 @@ async function deploy({ text }: Block): Promise<void> {
     const url = `http://127.0.0.1:${port}`;
     const health = (): Promise<Response | undefined> => fetch(`${url}/health`).catch(() => undefined);
     await until(health, (answer) => answer?.status === 200, running.output);
-    const json = { account: "alice", amount: 5 };
+    const json = { id: "p1", account: "alice", amount: 5 };
     const scheme = "standard-webhooks";
-    const request = signedRequests({ url: `${url}/webhooks/bank`, scheme, secret, id: "p1", json });
+    const request = signedRequests({ url: `${url}/webhooks/payments`, scheme, secret, id: "p1", json });
     for (let copy = 0; copy < 2; copy++) assert.equal((await fetch(request())).status, 204);
     await until(running.output, (output) => output.includes("We received"));
   } finally {

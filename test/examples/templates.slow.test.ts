@@ -11,7 +11,6 @@ import { testQueue } from "../brokers/rabbitmq/support.ts";
 import { bundle } from "../../scripts/bundle.ts";
 import { freePorts } from "../support/services/ports.ts";
 import { compileErrors } from "../support/compile-examples.ts";
-import { exampleDatabase, examplesOf, followedBy, runExample } from "../support/run-example.ts";
 import { until } from "../support/wait.ts";
 import { databaseOf, startExample } from "./support.ts";
 
@@ -19,22 +18,6 @@ const accountA = "insert into account (id) values ('a')";
 const payment = '{"account":"a","amount":5}';
 const balance = async (pool: pg.Pool): Promise<number> =>
   (await pool.query<{ balance: number }>("select balance::int from account where id = 'a'")).rows[0]!.balance;
-
-test("the consumer of docs/rabbitmq.md applies a payment once, and ends on SIGTERM", async (t) => {
-  const at = await testQueue(t);
-  if (at === undefined) return;
-  const database = await exampleDatabase(t);
-  for (let copy = 0; copy < 2; copy++) await at.publish(payment, { messageId: "p1" });
-  const [consumer = ""] = examplesOf("docs/rabbitmq.md");
-  const stop = `
-    while (run.stats().settled < 2) await new Promise((resolve) => setTimeout(resolve, 10));
-    process.kill(process.pid, "SIGTERM");
-    await run.finished;
-    await pool.end();`;
-  const program = followedBy(consumer, stop);
-  await runExample(t, database, "rabbitmq-consumer", program, { QUEUE: at.queue, AMQP_URL: at.url });
-  assert.equal(await balance(database.pool), 5);
-});
 
 test("examples/webhooks-hono adds a payment once, and ends on SIGTERM", async (t) => {
   const { port = 0 } = await freePorts(["port"]);

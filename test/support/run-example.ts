@@ -28,11 +28,21 @@ export async function exampleDatabase(t: Scope): Promise<TestDatabase> {
 export const followedBy = (example: string, rest: string): string =>
   example.replace(/^await run\.finished;\n[\s\S]*/m, "") + rest;
 
+/** A service that gets SIGTERM once `count` deliveries have their outcome. It prints those outcomes, sorted, when it has stopped. */
+export const stoppedAfter = (count: number, service: string): string => `
+  import { subscribe } from "transactional-inbox";
+  const outcomes = [];
+  subscribe("outcome", ({ outcome }) => {
+    if (outcomes.push(outcome) === ${count}) process.kill(process.pid, "SIGTERM");
+  });
+  ${service}
+  console.log(outcomes.sort().join(" "));`;
+
 /** Runs an example and resolves with its stdout. */
 export const runExample = async (...run: Parameters<typeof runProgram>): Promise<string> =>
   (await runProgram(...run)).stdout;
 
-/** Runs an example as a user would, but its `postgres(pool)` uses the schema of the test. `name` names the program. */
+/** Runs an example as a user would, but its `postgres(pool)` or its consumer uses the schema of the test. `name` names the program. */
 export const runProgram = (
   t: Scope,
   database: TestDatabase,
@@ -57,7 +67,10 @@ export async function runElsewhere(
   { schema, url }: TestDatabase,
   { name, code: example, env, directory, command = [process.execPath] }: Program,
 ): Promise<{ readonly stdout: string; readonly stderr: string }> {
-  const code = example.replaceAll("postgres(pool)", `postgres(pool, { schema: ${JSON.stringify(schema)} })`);
+  const option = `schema: ${JSON.stringify(schema)}`;
+  const code = example
+    .replaceAll("postgres(pool)", `postgres(pool, { ${option} })`)
+    .replaceAll("defineConsumer({", `defineConsumer({ ${option},`);
   const bundled = await bundle({ name, directory: root, code }, packageSources);
   const program = directory === undefined ? bundled : join(directory, basename(bundled));
   if (program !== bundled) renameSync(bundled, program);

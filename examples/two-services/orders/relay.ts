@@ -16,7 +16,7 @@ const relay = createRelay({
       ? // An effect counts as sent when the broker has confirmed it.
         rabbitmqDestination({ client: () => connect(amqpUrl), queue: process.env["QUEUE"]! })
       : // Without a broker, the relay writes straight into the ledger's inbox.
-        inboxDestination({ store: postgres(ledgerPool), consumer: "ledger" }),
+        inboxDestination({ store: postgres(ledgerPool), consumer: "ledger", route: "orders" }),
   },
   // How soon another relay takes over from a killed one. Keep the default of 10 s in production.
   workerLeaseMs: 2_000,

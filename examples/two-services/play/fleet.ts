@@ -7,7 +7,6 @@ export const programs = {
   "orders service": { file: "orders/service.ts", processes: 1 },
   "orders relay": { file: "orders/relay.ts", processes: 2 },
   "ledger service": { file: "ledger/service.ts", processes: 2 },
-  "ledger relay": { file: "ledger/relay.ts", processes: 2 },
   "receipts service": { file: "receipts/service.ts", processes: 1 },
 } as const;
 

@@ -1,3 +1,3 @@
-import { billing } from "@/billing";
+import billing from "@/billing";
 
-export const POST = (request: Request) => billing().stripe(request);
+export const POST = billing.route("stripe").fetch;

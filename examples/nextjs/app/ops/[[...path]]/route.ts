@@ -1,6 +1,6 @@
 import { inboxConsole } from "transactional-inbox/console";
 import { hasSecret } from "@/auth";
-import { billing } from "@/billing";
+import billing from "@/billing";
 
 export function GET(request: Request) {
   if (!hasSecret(request, process.env.OPS_PASSWORD, (password) => `Basic ${btoa(`ops:${password}`)}`))
@@ -9,7 +9,7 @@ export function GET(request: Request) {
       headers: { "www-authenticate": 'Basic realm="ops"' },
     });
   const who = () => ({ name: "ops", may: "decide" as const });
-  return inboxConsole({ store: billing().store, basePath: "/ops", who })(request);
+  return inboxConsole({ consumer: billing, basePath: "/ops", who })(request);
 }
 
 export const POST = GET;
