@@ -35,8 +35,7 @@ const accounting = defineConsumer({
   },
 });
 
-// For the figures of the demo only.
-tellOutcomes();
+tellOutcomes(); // for the figures of the demo only
 
 // Acknowledges each message after its commit. If this process is killed before, the broker delivers the message again, and
 // the next consumer finds out whether it was committed.

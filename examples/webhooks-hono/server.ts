@@ -26,16 +26,13 @@ const billing = defineConsumer({
 const app = new Hono();
 const server = createServer(toNodeListener(async (request) => app.fetch(request)));
 server.keepAliveTimeout = 620_000; // longer than a load balancer keeps an idle connection
+function close() {
+  server.keepAliveTimeout = 1;
+  return new Promise((closed) => server.close(closed));
+}
 
 // It also applies webhooks that an operator retries from quarantine. SIGTERM stops it in good order.
-const service = await billing.start({
-  port: false,
-  drainMs: 2_000,
-  close() {
-    server.keepAliveTimeout = 1;
-    return new Promise((closed) => server.close(closed));
-  },
-});
+const service = await billing.start({ port: false, drainMs: 2_000, close });
 app.post("/webhooks/stripe", (c) => service.fetch(c.req.raw));
 app.get("/health", (c) => service.fetch(c.req.raw));
 server.listen(Number(process.env.PORT ?? 8080));

@@ -16,7 +16,7 @@ import { service } from "../support/services/service.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { until } from "../support/wait.ts";
 import type { TestDatabase } from "../support/postgres.ts";
-import { exampleDatabase, examplesOf, followedBy, runExample } from "../support/run-example.ts";
+import { exampleDatabase, examplesOf, followedBy, runExample, stoppedAfter } from "../support/run-example.ts";
 import { testTopic } from "./kafka/support.ts";
 import { streamAt } from "./nats/support.ts";
 import { queueAt } from "./rabbitmq/support.ts";
@@ -72,8 +72,8 @@ test("docs/dead-letters.md: what is behind a RabbitMQ dead-letter exchange is ap
     main.admin.nack(message, false, false);
   }
   const env = { AMQP_URL: facts.url, QUEUE: dead.queue };
-  const printed = await runExample(t, database, "rabbitmq", followedBy(rabbitmq, untilSettled(2)), env);
-  assert.equal(printed, "1 1\n");
+  const printed = await runExample(t, database, "rabbitmq", stoppedAfter(2, rabbitmq), env);
+  assert.equal(printed, "applied duplicate\n");
   await assertBothOnce(database);
 });
 
@@ -111,8 +111,8 @@ test("docs/dead-letters.md: what is in a Kafka topic for dead letters is applied
     .replace(`"${confluentPackage}"`, JSON.stringify(confluentRequire.resolve(confluentPackage)))
     .replace('groupId: "accounting"', `groupId: ${JSON.stringify(main.groupId)}`);
   const env = { KAFKA_BROKERS: main.brokers.join(","), TOPIC: main.topic, DEAD_TOPIC: dead.topic };
-  const printed = await runExample(t, database, "kafka", followedBy(example, untilSettled(3)), env);
-  assert.equal(printed, "1 2\n");
+  const printed = await runExample(t, database, "kafka", stoppedAfter(3, example), env);
+  assert.equal(printed, "applied duplicate duplicate\n");
   await assertBothOnce(database);
 });
 
