@@ -3,7 +3,7 @@ import { eq, sql } from "drizzle-orm";
 import { drizzle, type NodePgDatabase } from "drizzle-orm/node-postgres";
 import { createTransport } from "nodemailer";
 import pg from "pg";
-import { byType, defineConsumer, formats, type RouteContext } from "transactional-inbox";
+import { byType, defineConsumer, formats, sent, type RouteContext } from "transactional-inbox";
 import { rabbitmq } from "transactional-inbox/rabbitmq";
 import { z } from "zod";
 import { invoice } from "./tables.ts";
@@ -69,6 +69,7 @@ export default defineConsumer({
         const messageId = `<${effect.digest}@example.com>`;
         const mail = { ...effect.json(), from: "shop@example.com", messageId };
         await createTransport(env.SMTP_URL!).sendMail(mail);
+        return sent();
       },
     },
   },
