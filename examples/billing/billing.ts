@@ -17,7 +17,7 @@ const Mail = z.object({ to: z.email(), subject: z.string() });
 export default defineConsumer({
   name: "billing",
   pool: (url) => new pg.Pool({ connectionString: url }),
-  orm: (pool) => drizzle(pool),
+  orm: (pool: pg.Pool) => drizzle(pool),
   routes: {
     orders: {
       source: (route) => rabbitmq({ ...route, client: () => connect(env.AMQP_URL!), queue: env.QUEUE! }),
