@@ -4,6 +4,7 @@ export type {
   ReplayHandler,
   ReplayMessageHandler,
 } from "./operate/replay/handler-effects.ts";
+export type { RouteReplayOptions, RouteReplayPlanOptions } from "./consumer/replay-route.ts";
 export type { KafkaOffsetsAdmin } from "./operate/replay/kafka-range.ts";
 export type { SkipReason } from "./operate/replay/choose.ts";
 export type { ByVersion, OriginalSide, ReplayPlan, ReplayPlanOptions } from "./operate/replay/plan-replay.ts";

@@ -32,6 +32,9 @@ export interface ReplayFlags extends Omit<RunSourceOptions, "source">, StoreOpti
   readonly kafka?: readonly string[];
   readonly kafkaGroup?: string;
   readonly from?: Date;
+  readonly handlerVersion?: string;
+  readonly allowMissingTenant?: true;
+  readonly allowDoubts?: true;
 }
 
 export const addReplayOptions = (command: Command): Command =>
@@ -54,7 +57,12 @@ export const addReplayOptions = (command: Command): Command =>
       .option("--quarantined", "with --stored: messages in quarantine, too")
       .option("--kafka <topics...>", "topics of the brokers in KAFKA_BROKERS, up to where they end now")
       .option("--kafka-group <name>", "with --kafka: a consumer group that nothing else uses")
-      .option("--from <time>", "with --kafka: start at this time (default: at the beginning)", time),
+      .option("--from <time>", "with --kafka: start at this time (default: at the beginning)", time)
+      .option(
+        "--allow-missing-tenant",
+        "go on although the messages lack the tenant that the original's have",
+      )
+      .option("--allow-doubts", "with a declared consumer: go on although the replay may miss a decision"),
   );
 
 /** The policy that the flags name. Throws a usage error unless they name one. */
@@ -77,7 +85,18 @@ export function policyOf(flags: ReplayFlags): ReplayPolicy {
 /** A source, and how to end what was opened for it. */
 export interface OpenedSource {
   readonly source: ReplaySource;
-  close(): Promise<void>;
+  readonly close: () => Promise<void>;
+}
+
+/** Throws a usage error for flags that exclude each other. */
+export function checkSourceFlags(flags: ReplayFlags): void {
+  const { source, stored, storedSchema, quarantined, kafka: topics, kafkaGroup: groupId, from } = flags;
+  if ([source, stored, topics].filter((value) => value !== undefined).length !== 1)
+    throw new UsageError("Say where the messages come from: --source, --stored or --kafka.");
+  if ((storedSchema ?? quarantined ?? flags.include) !== undefined && stored === undefined)
+    throw new UsageError("--stored-schema and --quarantined need --stored.");
+  if ((groupId ?? from) !== undefined && topics === undefined)
+    throw new UsageError("--kafka-group and --from need --kafka.");
 }
 
 /** Where the messages come from. Throws a usage error for flags that exclude each other. */
@@ -86,13 +105,8 @@ export async function openReplaySource(
   flags: ReplayFlags,
   { pool, config }: Opened,
 ): Promise<OpenedSource> {
+  checkSourceFlags(flags);
   const { source, stored, storedSchema, quarantined, kafka: topics, kafkaGroup: groupId, from } = flags;
-  if ([source, stored, topics].filter((value) => value !== undefined).length !== 1)
-    throw new UsageError("Say where the messages come from: --source, --stored or --kafka.");
-  if ((storedSchema ?? quarantined ?? flags.include) !== undefined && stored === undefined)
-    throw new UsageError("--stored-schema and --quarantined need --stored.");
-  if ((groupId ?? from) !== undefined && topics === undefined)
-    throw new UsageError("--kafka-group and --from need --kafka.");
   const close = async (): Promise<void> => undefined;
   if (stored !== undefined) {
     const store = postgres(pool, { schema: storedSchema ?? flags.schema, payloadKeys: config.payloadKeys });

@@ -1,3 +1,5 @@
+import { isConsumer } from "../consumer/define-consumer.ts";
+import * as routes from "../consumer/replay-route.ts";
 import { identityDigest } from "../message/identity.ts";
 import type { Identity } from "../message/message.ts";
 import * as range from "../operate/replay/kafka-range.ts";
@@ -24,11 +26,19 @@ interface OldReplayOptions extends Omit<current.ReplayOptions, "store" | "inbox"
   readonly inbox?: Omit<InboxOptions, "store" | "consumer"> | current.ReplayOptions["inbox"];
 }
 
+const isOfRoute = (options: unknown): options is routes.RouteReplayOptions =>
+  isConsumer((options as { readonly consumer?: unknown } | undefined)?.consumer);
+
 /** Reads the source, and tells what a replay would do. Writes nothing. */
 export function planReplay(options: plans.ReplayPlanOptions): Promise<plans.ReplayPlan>;
+/** The same for a route of a declared consumer. */
+export function planReplay<Name extends string>(
+  options: routes.RouteReplayPlanOptions<Name>,
+): Promise<plans.ReplayPlan>;
 /** @deprecated Use `planReplay({ store, … })`. */
 export function planReplay(pool: unknown, options: OldPlanOptions): Promise<plans.ReplayPlan>;
 export async function planReplay(first: unknown, old?: OldPlanOptions): Promise<plans.ReplayPlan> {
+  if (isOfRoute(first)) return routes.planRoute(first);
   if (typeof old !== "object") return plans.planReplay(first as plans.ReplayPlanOptions);
   const [store, options] = storeOf(first, old);
   return plans.planReplay({ ...options, store });
@@ -36,9 +46,12 @@ export async function planReplay(first: unknown, old?: OldPlanOptions): Promise<
 
 /** Handles the messages of a source again, under the consumer that the policy names. */
 export function replay(options: current.ReplayOptions): current.Replay;
+/** The same for a route of a declared consumer, which states the handler, format, tenant and schema. */
+export function replay<Name extends string>(options: routes.RouteReplayOptions<Name>): current.Replay;
 /** @deprecated Use `replay({ store, … })`. */
 export function replay(pool: unknown, options: OldReplayOptions): current.Replay;
 export function replay(first: unknown, old?: OldReplayOptions): current.Replay {
+  if (isOfRoute(first)) return routes.replayRoute(first);
   if (typeof old !== "object") return current.replay(first as current.ReplayOptions);
   const [store, options] = storeOf(first, old);
   const { protect } = tuned(options.source, { protect: options.inbox?.protect });

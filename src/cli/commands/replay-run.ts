@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import { planReplay, type ReplayPlan } from "../../operate/replay/plan-replay.ts";
+import { replayTarget } from "../../operate/replay/policy.ts";
 import { replay, type Replay } from "../../operate/replay/replay.ts";
 import { countQuarantine } from "../../store/quarantine/list-quarantine.ts";
 import { countWaiting } from "../../store/queue/list-waiting.ts";
@@ -7,10 +8,10 @@ import type { Store } from "../../store/store.ts";
 import { confirmCount, deciderOf, decisionCommand, withStore, type DecisionOptions } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
 import { loggerFor, type Io } from "../io.ts";
-import { loadHandler } from "../load-handler.ts";
 import { wholeNumber } from "../options.ts";
-import { addReplayOptions, openReplaySource, policyOf, type ReplayFlags } from "../replay-options.ts";
+import { addReplayOptions, policyOf, type ReplayFlags } from "../replay-options.ts";
 import { countsLine, planLines } from "../replay-output.ts";
+import { otherHandler, setupByFlags, setupByRoute } from "../replay-setup.ts";
 import { defaultLanes } from "../run-source.ts";
 import { watchRun } from "../stop-signals.ts";
 import { cell, counted } from "../table.ts";
@@ -20,7 +21,6 @@ import type { Logger } from "../../observe/log.ts";
 interface Options extends ReplayFlags, DecisionOptions {
   readonly rate: number;
   readonly atMost?: number;
-  readonly handlerVersion?: string;
   readonly lanes?: number;
   readonly resume: boolean;
 }
@@ -31,17 +31,18 @@ one is applied once under that name, even if the replay is killed and started
 again. A new run continues where one stopped that did not reach its end. What
 the original consumer has applied does not change.
 
-The handler is a module, as for "inbox run". It builds the read model or the
-projection, or makes the correction.
+Give the module of a declared consumer. Its route states the handler, the
+validation, the format, the tenant and the schema. To run another handler, such
+as a correction, give that handler, and the consumer with --module. Without a
+declared consumer, the handler and the format are given as for "inbox run".
 
 Examples:
-  $ inbox replay run --dry-run --of accounting --compensate rounding-2030 \\
-      --applied-by 2 --source payments.ndjson
-  $ inbox replay run fix.ts --of accounting --compensate rounding-2030 \\
+  $ inbox replay run balances.ts --route payments --projection balances@3 \\
+      --source payments.ndjson
+  $ inbox replay run fix.ts --module accounting.ts --compensate rounding-2030 \\
       --applied-by 2 --source payments.ndjson --why "version 2 rounded down"
   $ inbox replay run view.ts --of accounting --rebuild-as accounting-view \\
-      --source payments.ndjson
-  $ inbox replay run balances.ts --projection balances@3 --stored archive
+      --stored archive
 
 Exit code 3: something waits or is in quarantine.`;
 
@@ -52,50 +53,60 @@ export const replayRunCommand = (io: Io): Command =>
     .option("--rate <n>", "messages a second at most", wholeNumber(1, 1_000_000), 1_000)
     .option("--at-most <n>", "confirms how many messages may run", wholeNumber(0, 1e12))
     .option("--no-resume", "start at the beginning of the source, even if an earlier run can be continued")
-    .action(async (handlerPath: string | undefined, options: Options) => {
-      const policy = policyOf(options);
-      if (handlerPath === undefined && !options.dryRun)
-        throw new UsageError("Give the module with the handler, or --dry-run.");
-      // A correction takes only what the original has applied in each schema.
-      const hasOneSource = (options.source ?? options.kafka ?? options.storedSchema) !== undefined;
-      const isForSeveral = (io.manySchemas?.length ?? 1) > 1;
-      if (isForSeveral && hasOneSource && policy.kind !== "compensate" && !options.dryRun)
-        throw new UsageError(
-          "This would apply every message once for each schema. Name one schema, and give it only its own messages.",
+    .action((handlerPath: string | undefined, options: Options) => runReplay(io, handlerPath, options));
+
+async function runReplay(io: Io, handlerPath: string | undefined, options: Options): Promise<void> {
+  const module = io.declared;
+  const name = module?.definition.name;
+  const isOriginal = options.projection === undefined && options.rebuildAs !== name;
+  const policy = policyOf(isOriginal && name !== undefined ? { of: name, ...options } : options);
+  const isBuilt = name === replayTarget(policy).consumer;
+  if (handlerPath === undefined && !options.dryRun && !isBuilt)
+    throw new UsageError("Give the module with the handler, or --dry-run.");
+  // A correction takes only what the original has applied in each schema. A declared consumer knows the schema of each message.
+  const hasOneSource = (options.source ?? options.kafka ?? options.storedSchema) !== undefined;
+  const isForSeveral = (io.manySchemas?.length ?? 1) > 1;
+  if (isForSeveral && hasOneSource && policy.kind !== "compensate" && !options.dryRun && !module)
+    throw new UsageError(
+      "This would apply every message once for each schema. Name one schema, and give it only its own messages.",
+    );
+  const loaded = await otherHandler(io, handlerPath);
+  const maxConnections = (options.lanes ?? loaded?.options.lanes ?? defaultLanes) + 5;
+  await withStore(io, { ...options, maxConnections }, async (opened) => {
+    const call = { flags: options, policy, loaded, opened };
+    const setup = await (module ? setupByRoute(io, module, call) : setupByFlags(io, call));
+    const { store, source, handler, inbox, declared } = setup;
+    try {
+      const { onWarning, logger } = planWarnings(io);
+      const { allowMissingTenant } = options;
+      const plan = await planReplay({ store, policy, source, onWarning, allowMissingTenant }, declared);
+      if (options.dryRun || handler === undefined)
+        return io.print(options.json ? JSON.stringify(plan) : planLines(plan).join("\n"));
+      if (module && !isBuilt && loaded === undefined)
+        io.say(
+          `warning: The handler of ${cell(name)} gets these messages a second time. To run another one: inbox replay run HANDLER --module ${module.path}`,
         );
-      const loaded = handlerPath === undefined ? undefined : await loadHandler(handlerPath);
-      const lanes = options.lanes ?? loaded?.options.lanes ?? defaultLanes;
-      await withStore(io, { ...options, maxConnections: lanes + 5 }, async (opened) => {
-        const { store, pool } = opened;
-        const { source, close } = await openReplaySource(io, options, opened);
-        try {
-          const { onWarning, logger } = planWarnings(io);
-          const plan = await planReplay({ store, policy, source, onWarning });
-          if (options.dryRun || loaded === undefined)
-            return io.print(options.json ? JSON.stringify(plan) : planLines(plan).join("\n"));
-          await confirm(io, plan, options.atMost);
-          const decider = await deciderOf(io, options);
-          await loaded.prepare?.(pool);
-          // The policy names the consumer, whatever the module says.
-          const { consumer: _, ...inbox } = loaded.options;
-          const handlerVersion = options.handlerVersion ?? inbox.handlerVersion;
-          const running = replay({
-            store,
-            policy,
-            source,
-            handler: loaded.handler,
-            ...decider,
-            messagesPerSecond: options.rate,
-            // Several schemas share the group, so its offsets are those of the schema that ran last.
-            fromStart: !options.resume || (isForSeveral && options.kafka !== undefined),
-            inbox: { logger, ...inbox, lanes, handlerVersion },
-          });
-          await finish(io, running, { ...options, plan, store });
-        } finally {
-          await close();
-        }
-      });
-    });
+      await confirm(io, plan, options.atMost);
+      const decider = await deciderOf(io, options);
+      await setup.prepare?.(opened.pool);
+      const { lanes = inbox?.lanes, handlerVersion = inbox?.handlerVersion } = options;
+      const run = {
+        store,
+        policy,
+        source,
+        handler,
+        ...decider,
+        messagesPerSecond: options.rate,
+        // Several schemas share the group, so its offsets are those of the schema that ran last.
+        fromStart: !options.resume || (isForSeveral && options.kafka !== undefined),
+        inbox: { logger, ...inbox, lanes, handlerVersion },
+      };
+      await finish(io, replay(run, { declared, isPlanned: true }), { ...options, plan, store });
+    } finally {
+      await setup.close();
+    }
+  });
+}
 
 /** The run meets the same warnings as its plan, so `logger` leaves out those that `onWarning` has printed. */
 function planWarnings(io: Io): { readonly onWarning: (text: string) => void; readonly logger: Logger } {

@@ -207,6 +207,7 @@ function endingSource(source: Source, state: State, settled: () => readonly Posi
   };
 
   return wrappedSource(source, {
+    format: source.format,
     async start(given) {
       await source.start(given);
       intake = given;

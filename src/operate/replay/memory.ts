@@ -9,7 +9,8 @@ import type { Store } from "../../store/store.ts";
 import { lastForgetfulPurge } from "../../store/replay/find-decisions.ts";
 import { findRecordsOf } from "../../store/replay/find-records.ts";
 import { findReplayed, replayMemory } from "../../store/replay/replayed.ts";
-import { chooserFor, type Choice } from "./choose.ts";
+import { chooserFor, type Choice, type Chooser } from "./choose.ts";
+import { watchDoubts } from "./doubts.ts";
 import { originalsOf, type Original } from "./originals.ts";
 import { withoutOtherTenants } from "./other-tenants.ts";
 import type { ReplayTarget } from "./policy.ts";
@@ -21,18 +22,35 @@ export interface Recalled extends Watched {
   readonly warnings: readonly string[];
 }
 
+interface RecallOptions {
+  readonly home: Home | undefined;
+  readonly idTime?: IdTime | undefined;
+  readonly isDeclared: boolean;
+}
+
+/** Leaves out the messages for which the consumer's function `schema` names another schema. */
+const inOwnSchema =
+  ({ schema, schemaFor }: Store, choose: Chooser): Chooser =>
+  async (messages) =>
+    (await choose(messages)).map((choice, i) =>
+      schemaFor === undefined || schemaFor(messages[i]!) === schema ? choice : "unknown",
+    );
+
 /** Chooses by the policy, and then keeps the replay from taking a message that its name has taken before, or may have. */
 export async function recall(
   store: Store,
   target: ReplayTarget,
-  { home, idTime }: { readonly home: Home | undefined; readonly idTime?: IdTime | undefined },
+  { home, idTime, isDeclared }: RecallOptions,
 ): Promise<Recalled> {
   const { consumer, of } = target;
-  const originals = await originalsOf(store, target, home?.store);
-  const ofAll = await chooserFor(store, target, { originals, home: home?.store });
+  const originals = (await originalsOf(store, target, home?.store)).map((one) =>
+    isDeclared ? { ...one, deliveries: () => [] } : one,
+  );
+  const ofAll = await chooserFor(store, target, { originals, home: home?.store, isDeclared });
   // A correction only takes what this schema has applied.
-  const { choose: byPolicy, doubt } =
-    target.kind === "compensate"
+  const { choose: byPolicy, doubt } = isDeclared
+    ? await watchDoubts(store, { ...target, originals }, inOwnSchema(store, ofAll))
+    : target.kind === "compensate"
       ? { choose: ofAll, doubt: () => undefined }
       : watchUnmatched(store, originals, await withoutOtherTenants(store, home, ofAll));
   const { isUsed, forgottenTo } = await replayMemory(store, consumer);
@@ -70,7 +88,7 @@ export async function recall(
     .sort((a, b) => a.getTime() - b.getTime())
     .at(-1);
   const isAtHome = of !== undefined && (await isHomeOf(store, of));
-  const warnings = [
+  const unseen = [
     isAtHome
       ? `${showValue(of)} works in many schemas, and this replay runs in the schema "inbox". It does not see what was applied, discarded or ` +
         "repaired for any tenant. Replay in each tenant's schema instead."
@@ -78,13 +96,18 @@ export async function recall(
     purgedAt &&
       `A release before 0.4.0 purged quarantine at ${purgedAt.toISOString()}, and deleted the decisions with the entries. This replay may ` +
         `apply messages as they arrived, although they were discarded or repaired for ${showValue(of)} before then. Compare its result with the original.`,
+  ].filter((text) => text !== undefined);
+  // A correction takes only what the original has applied, so it cannot miss the original's decisions.
+  const doubts = isDeclared && target.kind !== "compensate" ? unseen : [];
+  const warnings = [
+    ...(doubts.length > 0 ? [] : unseen),
     forgottenTo &&
       `Ids that ${showValue(consumer)} applied before ${forgottenTo.toISOString()} may be deleted. Messages that may be so old, and that no ` +
         "replay remembers, go to quarantine as late.",
   ];
   return {
     choose: isUsed ? choose : byPolicy,
-    doubt,
+    doubt: () => [...doubts, doubt() ?? ""].join(" ").trim() || undefined,
     originals,
     warnings: warnings.filter((text) => text !== undefined),
   };

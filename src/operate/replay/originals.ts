@@ -2,6 +2,7 @@
 import { formerIdentityOf } from "../../message/former-identity.ts";
 import { identityDigest } from "../../message/identity.ts";
 import type { Message } from "../../message/message.ts";
+import { hasPayload } from "../../message/same-payload.ts";
 import type { StoreCore } from "../../store/connection.ts";
 import { detourName } from "../../store/many-schemas/detour-name.ts";
 import {
@@ -93,6 +94,21 @@ export async function recordsOf(
     );
   }
   return records;
+}
+
+/** The messages that none of these consumers knows with that id and payload. */
+export async function unknownTo(
+  store: StoreCore,
+  consumers: readonly string[],
+  messages: readonly Message[],
+): Promise<readonly Message[]> {
+  if (messages.length === 0) return [];
+  const records = await Promise.all(
+    consumers.map((consumer) => findRecordsOf(store, { consumer }, messages)),
+  );
+  return messages.filter(
+    (message, i) => !records.some((ofName) => ofName[i]?.payloads.some((one) => hasPayload(message, one))),
+  );
 }
 
 /** For each message, what was decided under each of its identities. */

@@ -1,3 +1,4 @@
+import { InboxError } from "../../errors.ts";
 import { createIdentityDigest } from "../../message/identity.ts";
 import type { Message } from "../../message/message.ts";
 import { earliestTime, sentAt } from "../../message/sent-at.ts";
@@ -7,14 +8,15 @@ import {
   findRecordsOf,
   type LedgerRecord,
 } from "../../store/replay/find-records.ts";
-import { homeOf } from "../../store/many-schemas/home.ts";
+import { homeOf, type Home } from "../../store/many-schemas/home.ts";
 import { listRetention, type RetentionRow } from "../../store/retention/list-retention.ts";
 import type { Store } from "../../store/store.ts";
 import { DigestSet } from "../digest-set.ts";
 import { skipReason, type Chooser, type SkipReason } from "./choose.ts";
 import { recall } from "./memory.ts";
+import { watchTenants } from "./missing-tenant.ts";
 import { replayTarget, type ReplayPolicy, type ReplayTarget } from "./policy.ts";
-import type { ReplaySource } from "./replay-source.ts";
+import { openForPlan, type ReplaySource } from "./replay-source.ts";
 import { survey } from "./survey.ts";
 import { hasPayload } from "../../message/same-payload.ts";
 
@@ -82,30 +84,40 @@ export interface ReplayPlanOptions {
   readonly source: ReplaySource;
   /** Takes the source's warnings, and those about decisions and ids that are no longer known. */
   readonly onWarning?: ((text: string) => void) | undefined;
+  /** Goes on although the messages lack the tenant that the original's have. Default false. */
+  readonly allowMissingTenant?: boolean | undefined;
+}
+
+/** What a declared consumer states, and what its replay therefore does not infer. */
+export interface Declared {
+  /** The schema `inbox`, if the consumer has many schemas. */
+  readonly home: Home | undefined;
+  readonly allowDoubts: boolean | undefined;
 }
 
 /**
- * Reads a source and the ledger, and tells what a replay would do. Writes nothing. Rejects with `replay-refused` without a policy, and with
- * `source-failed` if the source cannot be read.
+ * Reads a source and the ledger, and tells what a replay would do. Writes nothing. Rejects with `replay-refused` if the replay would be
+ * refused, and with `source-failed` if the source cannot be read.
  */
-export async function planReplay(options: ReplayPlanOptions): Promise<ReplayPlan> {
+export async function planReplay(options: ReplayPlanOptions, declared?: Declared): Promise<ReplayPlan> {
   const { store, source, onWarning } = options;
   const target = replayTarget(options.policy);
-  const { choose, warnings, doubt } = await recall(store, target, { home: await homeOf(store, target.of) });
+  const home = declared ? declared.home : await homeOf(store, target.of);
+  const { choose, warnings, doubt } = await recall(store, target, {
+    home,
+    isDeclared: declared !== undefined,
+  });
+  const tenants = options.allowMissingTenant === true ? undefined : await watchTenants(store, target.of);
   for (const warning of warnings) onWarning?.(warning);
   const comparison = await startComparison(store, target, choose);
-  const opened = await source.open({
-    consumer: target.consumer,
-    resumes: false,
-    planning: true,
-    checkpoints: { load: async () => undefined, save: async () => undefined },
-  });
+  const opened = await openForPlan(source, target.consumer);
   const seen = new DigestSet();
   const digestOf = createIdentityDigest(target.consumer);
   let unreadable = 0;
   let copies = 0;
   await survey(opened, target.consumer, {
     async messages(messages) {
+      await tenants?.see(messages);
       const fresh = messages.filter((message) => seen.add(digestOf(message)));
       copies += messages.length - fresh.length;
       if (fresh.length > 0) await compare(store, comparison, fresh);
@@ -113,7 +125,14 @@ export async function planReplay(options: ReplayPlanOptions): Promise<ReplayPlan
     unreadable: (more) => void (unreadable += more),
     warn: (text) => onWarning?.(text),
   });
+  await tenants?.judge();
   const inDoubt = doubt();
+  if (inDoubt !== undefined && declared !== undefined && declared.allowDoubts !== true)
+    throw new InboxError(
+      "replay-refused",
+      `The replay may miss a decision. ${inDoubt} Take any message that must not be applied out of the source. To apply the rest, add ` +
+        "--allow-doubts, or allowDoubts in code.",
+    );
   if (inDoubt !== undefined) onWarning?.(inDoubt);
   const { kind: policy, consumer, of, effects } = target;
   const { own, skipped, original } = comparison;

@@ -1,3 +1,4 @@
+import { existsSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { ndjson, type NdjsonOptions } from "../../brokers/files/ndjson.ts";
 import type { CheckpointStore } from "../../brokers/files/checkpoint.ts";
@@ -21,15 +22,28 @@ export interface ReplayPlace {
 export interface ReplaySource {
   /** A run continues an earlier one only if their sources have the same name. */
   readonly name: string;
+  /** Whether `replay` may read it for a plan first, to check the tenants of all its messages. Default: it checks the first messages. */
+  readonly isRepeatable?: boolean | undefined;
   /** Returns the source for one run or plan. */
   open(place: ReplayPlace): Source | Promise<Source>;
 }
+
+/** Opens a source so that it remembers nothing. */
+export const openForPlan = async (source: ReplaySource, consumer: string): Promise<Source> =>
+  source.open({
+    consumer,
+    resumes: false,
+    planning: true,
+    checkpoints: { load: () => Promise.resolve(undefined), save: () => Promise.resolve() },
+  });
 
 /** The lines of a file, as `ndjson` reads them. */
 export const replayFile = (
   options: Omit<NdjsonOptions, "from" | "checkpoints"> & { readonly from: string },
 ): ReplaySource => ({
   name: `ndjson:${resolve(options.from)}`,
+  // A pipe can be read only once.
+  isRepeatable: existsSync(options.from) && statSync(options.from).isFile(),
   open: ({ checkpoints, planning }) =>
     ndjson({ ...options, checkpoints: planning ? undefined : checkpoints }),
 });
@@ -39,6 +53,7 @@ export function replayStored(options: StoredBodiesOptions): ReplaySource {
   warnOfNames("replayStored: ", options, { store: true, consumer: true, quarantined: true });
   return {
     name: `stored:${options.consumer}`,
+    isRepeatable: true,
     open: () => storedBodies(options),
   };
 }

@@ -1,5 +1,5 @@
 import type { CheckpointStore } from "../../brokers/files/checkpoint.ts";
-import { InboxError } from "../../errors.ts";
+import { ignore, InboxError } from "../../errors.ts";
 import { classifyError } from "../../inbox/failure/classify-error.ts";
 import { createInbox, type Inbox } from "../../inbox/create-inbox.ts";
 import type { InboxOptions } from "../../inbox/options.ts";
@@ -32,9 +32,12 @@ import {
   type ReplayHandler,
 } from "./handler-effects.ts";
 import { recall } from "./memory.ts";
+import { judgingFirst, watchTenants, type TenantWatch } from "./missing-tenant.ts";
 import { paced } from "./paced.ts";
+import { planReplay, type Declared } from "./plan-replay.ts";
 import { replayTarget, type ReplayPolicy, type ReplayTarget } from "./policy.ts";
-import type { ReplaySource } from "./replay-source.ts";
+import { openForPlan, type ReplaySource } from "./replay-source.ts";
+import { survey } from "./survey.ts";
 import { wrappedSource } from "./wrapped-source.ts";
 import { warnOfNames } from "../../options/known-options.ts";
 
@@ -51,6 +54,8 @@ export interface ReplayOptions extends Decider {
   readonly messagesPerSecond?: number | undefined;
   /** Starts at the beginning of the source even if an earlier run can be continued. Applied messages are duplicates then. Default false. */
   readonly fromStart?: boolean | undefined;
+  /** Goes on although the messages lack the tenant that the original's have. Default false. */
+  readonly allowMissingTenant?: boolean | undefined;
   /** More options of `createInbox`, such as `handlerVersion`, `payloadSchema` and `lanes`. */
   readonly inbox?: Partial<Omit<InboxOptions, "store" | "consumer">> | undefined;
 }
@@ -108,7 +113,21 @@ export interface Replay extends AsyncDisposable {
   counts(): ReplayCounts;
 }
 
+/** What the command line and a declared consumer add to a replay's options. */
+export interface ReplayCaller {
+  readonly declared?: Declared | undefined;
+  /** Whether the caller has just made a plan, which has checked the source. */
+  readonly isPlanned?: boolean | undefined;
+}
+
 const noteEveryMs = 1_000;
+
+/** The counts of a replay that has not begun. */
+export const noCounts = (): ReplayCounts => ({
+  ...countsOf(undefined, 0),
+  skipped: { unknown: 0, stored: 0, "other-payload": 0, "other-version": 0 },
+  effectsDropped: 0,
+});
 
 /**
  * Handles messages again under a policy, and records who started it, why, and how it ended. Messages are claimed under another name. So
@@ -116,7 +135,7 @@ const noteEveryMs = 1_000;
  * without a policy, and `decision-needs` without who and why. `finished` rejects with `replay-refused`, `effect-refused`, `consumer-retired`
  * or `source-failed`.
  */
-export function replay(options: ReplayOptions): Replay {
+export function replay(options: ReplayOptions, caller: ReplayCaller = {}): Replay {
   warnOfNames("replay: ", options, {
     store: true,
     policy: true,
@@ -124,6 +143,7 @@ export function replay(options: ReplayOptions): Replay {
     handler: true,
     messagesPerSecond: true,
     fromStart: true,
+    allowMissingTenant: true,
     inbox: true,
     by: true,
     why: true,
@@ -135,7 +155,7 @@ export function replay(options: ReplayOptions): Replay {
     wholeNumber("messagesPerSecond", messagesPerSecond, messagesPerSecond, 1, 1_000_000);
   const handlerVersion = options.inbox?.handlerVersion ?? "1";
   const around = aroundFrom(options.inbox?.around);
-  const skipped = { unknown: 0, stored: 0, "other-payload": 0, "other-version": 0 };
+  const skipped = { ...noCounts().skipped };
   let effectsDropped = 0;
   let replayed = 0;
   let refused: InboxError | undefined;
@@ -167,17 +187,28 @@ export function replay(options: ReplayOptions): Replay {
     },
   };
 
-  async function runToEnd(resumes: boolean, guard: EffectGuard | undefined): Promise<void> {
-    const home = await homeOf(store, target.of);
+  async function runToEnd(
+    resumes: boolean,
+    guard: EffectGuard | undefined,
+    tenants: TenantWatch | undefined,
+  ): Promise<void> {
+    const home = caller.declared ? caller.declared.home : await homeOf(store, target.of);
     const inbox = inboxFor({ ...options, store: home ? await tenantPathOf(store) : store }, target, {
       handlerVersion,
       guard,
       repaired,
     });
-    const { choose, warnings, doubt, originals } = await recall(store, target, {
+    const {
+      choose: byPolicy,
+      warnings,
+      doubt,
+      originals,
+    } = await recall(store, target, {
       home,
       idTime: options.inbox?.idTime,
+      isDeclared: caller.declared !== undefined,
     });
+    const choose = tenants ? judgingFirst(tenants, byPolicy) : byPolicy;
     for (const warning of warnings) inbox.log.warn(warning);
     for await (const message of repairedBefore(store, target, originals)) onChoice("repaired", message);
     const opened = await source.open({
@@ -205,6 +236,7 @@ export function replay(options: ReplayOptions): Replay {
 
   async function main(): Promise<ReplayReport> {
     await refuseUsedName(store, target);
+    const tenants = await checkSource(options, target, caller);
     const { kind: policy, consumer, of, effects } = target;
     const what = { policy, consumer, of, source: source.name };
     const how = { effects, handlerVersion, rate: messagesPerSecond };
@@ -215,7 +247,7 @@ export function replay(options: ReplayOptions): Replay {
     const stopNotes = startNotes(() => noteReplay(store, id, counts()));
     const guard = effects === "send" ? undefined : guardEffects(target, watch, around);
     try {
-      await runToEnd(resumes !== undefined, guard).finally(() => guard?.close());
+      await runToEnd(resumes !== undefined, guard, tenants).finally(() => guard?.close());
       await rememberReplayed(store, consumer);
     } catch (thrown) {
       const error = refused ?? thrown;
@@ -241,6 +273,26 @@ export function replay(options: ReplayOptions): Replay {
     return finished;
   }
   return { finished, stop, counts, [Symbol.asyncDispose]: async () => void (await stop()) };
+}
+
+/** Refuses before anything is written. Returns a watch for the run if the source cannot be read beforehand. */
+async function checkSource(
+  options: ReplayOptions,
+  { of, consumer }: ReplayTarget,
+  { declared, isPlanned }: ReplayCaller,
+): Promise<TenantWatch | undefined> {
+  if (isPlanned) return undefined;
+  if (declared) return planReplay(options, declared).then(() => undefined);
+  const { store, source, allowMissingTenant } = options;
+  const tenants = allowMissingTenant === true ? undefined : await watchTenants(store, of);
+  if (tenants === undefined || source.isRepeatable !== true) return tenants;
+  await survey(await openForPlan(source, consumer), consumer, {
+    messages: tenants.see,
+    unreadable: ignore,
+    warn: ignore,
+  });
+  await tenants.judge();
+  return undefined;
 }
 
 interface InboxParts {

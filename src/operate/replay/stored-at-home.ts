@@ -5,7 +5,7 @@ import { isRejected, type Message } from "../../message/message.ts";
 import { showValue } from "../../message/show-value.ts";
 import { detourName } from "../../store/many-schemas/detour-name.ts";
 import { findTenants } from "../../store/many-schemas/find-tenants.ts";
-import { homeOf, type Home } from "../../store/many-schemas/home.ts";
+import type { Home } from "../../store/many-schemas/home.ts";
 import { readBodies, type StoredMessage, type StoredRange } from "../../store/queue/read-bodies.ts";
 import type { Store } from "../../store/store.ts";
 import { isNamedAfter, schemasOf, tenantsOf } from "./other-tenants.ts";
@@ -21,8 +21,11 @@ export interface StoredAtHome {
  * Finds the messages of a store that are in the schema `inbox`. `undefined` unless the store is a tenant's. Rejects with `replay-refused` if
  * their schema or their order is in doubt.
  */
-export async function storedAtHome(store: Store, range: StoredRange): Promise<StoredAtHome | undefined> {
-  const home = await homeOf(store, range.consumer);
+export async function storedAtHome(
+  store: Store,
+  range: StoredRange,
+  home: Home | undefined,
+): Promise<StoredAtHome | undefined> {
   if (home === undefined) return undefined;
   const detour = detourName(range.consumer, store.schema);
   if (!(await readBodies(home.store, { consumer: detour }).next()).done)

@@ -1,5 +1,6 @@
 import { HandedOver } from "../../brokers/handed-over.ts";
 import type { Intake, Source } from "../../inbox/source.ts";
+import { homeOf, type Home } from "../../store/many-schemas/home.ts";
 import { ping } from "../../store/ping.ts";
 import { readBodies, type StoredMessage } from "../../store/queue/read-bodies.ts";
 import type { Store } from "../../store/store.ts";
@@ -18,12 +19,21 @@ export interface StoredBodiesOptions {
 
 /**
  * A source of the messages that an inbox has stored for a consumer and not applied, oldest first. They stay where they are. A
- * message that is applied while this reads is left out, so read a consumer whose messages are only stored, as an archive.
+ * message that is applied while this reads is left out, so read a consumer whose messages are only stored, as an archive. `ofRoute`: what a
+ * declared consumer states.
  */
-export async function storedBodies(options: StoredBodiesOptions): Promise<Source> {
+export async function storedBodies(
+  options: StoredBodiesOptions,
+  ofRoute?: { readonly home: Home | undefined; readonly sources: readonly string[] },
+): Promise<Source> {
   const { store, consumer, quarantined } = options;
-  const range = { consumer, quarantined, ...tuned(options, { condition: "true" }) };
-  const atHome = await storedAtHome(store, range);
+  const range = {
+    consumer,
+    quarantined,
+    sources: ofRoute?.sources,
+    ...tuned(options, { condition: "true" }),
+  };
+  const atHome = await storedAtHome(store, range, ofRoute ? ofRoute.home : await homeOf(store, consumer));
   let handedOver: HandedOver | undefined;
   return {
     name: `stored:${consumer}`,

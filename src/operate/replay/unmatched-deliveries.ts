@@ -2,14 +2,12 @@
 // but it can tell when it is possible: a decision matched nothing, and a message is new to the original.
 import { identityDigest } from "../../message/identity.ts";
 import type { Message } from "../../message/message.ts";
-import { hasPayload } from "../../message/same-payload.ts";
 import { showValue } from "../../message/show-value.ts";
 import type { StoreCore } from "../../store/connection.ts";
-import { findRecordsOf } from "../../store/replay/find-records.ts";
 import { groupBy } from "../../util/group-by.ts";
 import type { Chooser } from "./choose.ts";
 import { deliveryDecisions, hasMade } from "./decided-deliveries.ts";
-import type { Original } from "./originals.ts";
+import { unknownTo, type Original } from "./originals.ts";
 
 /** A chooser that watches what it takes. */
 export interface Watched {
@@ -34,19 +32,12 @@ export function watchUnmatched(store: StoreCore, originals: readonly Original[],
     return found.length > 0;
   }
 
-  async function firstUnknown(messages: readonly Message[]): Promise<Message | undefined> {
-    const records = await Promise.all(names.map((consumer) => findRecordsOf(store, { consumer }, messages)));
-    return messages.find(
-      (message, i) => !records.some((ofName) => ofName[i]?.payloads.some((one) => hasPayload(message, one))),
-    );
-  }
-
   return {
     async choose(messages) {
       const choices = await choose(messages);
       if (unmatched.size === 0) return choices;
       const taken = messages.filter((message, i) => !match(message) && choices[i] === "take");
-      if (taken.length > 0) unknown ??= await firstUnknown(taken);
+      unknown ??= (await unknownTo(store, names, taken))[0];
       return choices;
     },
     doubt() {

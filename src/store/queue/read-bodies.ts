@@ -1,19 +1,27 @@
 import { receiveMessage, withOrigin } from "../../message/create-message.ts";
 import type { Received } from "../../message/message.ts";
 import { readOrigin } from "../../message/origin.ts";
+import { textArray } from "../array.ts";
 import { query, type StoreCore } from "../connection.ts";
 import { storedBody, type BodyRow } from "../sealer.ts";
 
-/** By primary key, in its order. The second payload of a conflict is not what its id means, so it is left out. */
+/** The second payload of a conflict is not what its id means, so it is left out. */
+const isStored = `w.queue = $1::text and w.digest is not null
+   and (w.state in ('ready', 'scheduled', 'behind')
+        or $2::boolean and w.state = 'quarantined' and w.last_code is distinct from 'payload-conflict')`;
+
+/** By a scan of the table. */
+const sourcesSql = `select distinct w.source from inbox.waiting w where ${isStored} order by 1`;
+
+/** By primary key, in its order. */
 const readSql = (condition: string): string => `
 select w.position::text as "position", replace(w.digest::text, '-', '') as digest, w.tenant, w.producer, w.message_id as id,
        w.message_key as key, w.message_type as type, w.message_time as time, w.headers,
        encode(w.payload, 'hex') as "payloadHex", w.payload_key_id as "keyId",
        (extract(epoch from w.stored_at) * 1000)::float8 as "storedAt"
   from inbox.waiting w
- where w.queue = $1::text and w.digest is not null
-   and (w.state in ('ready', 'scheduled', 'behind')
-        or $2::boolean and w.state = 'quarantined' and w.last_code is distinct from 'payload-conflict')
+ where ${isStored}
+   and ($4::text is null or w.source = any ($4::text::text[]))
    and ($3::text is null or w.position > $3::text::bigint)
    and (${condition})
  order by w.position
@@ -36,6 +44,8 @@ export interface StoredRange {
   readonly consumer: string;
   /** Whether to include those in quarantine. */
   readonly quarantined?: boolean | undefined;
+  /** Only messages that carry one of these names. Default: all. */
+  readonly sources?: readonly string[] | undefined;
   /** SQL about a row `w` of the table `waiting`. */
   readonly condition?: string | undefined;
 }
@@ -46,13 +56,23 @@ export interface StoredMessage {
   readonly storedAt: number;
 }
 
+/** The names of the sources that a consumer's stored messages carry. */
+export const readSources = async (
+  store: StoreCore,
+  { consumer, quarantined = false }: StoredRange,
+): Promise<readonly string[]> =>
+  (await query<{ readonly source: string }>(store, sourcesSql, [consumer, quarantined])).map(
+    ({ source }) => source,
+  );
+
 /** Reads the stored messages of a consumer, oldest first. */
 export async function* readBodies(
   store: StoreCore,
-  { consumer, quarantined = false, condition = "true" }: StoredRange,
+  { consumer, quarantined = false, sources, condition = "true" }: StoredRange,
 ): AsyncGenerator<StoredMessage> {
   for (let after: string | undefined; ;) {
-    const rows = await query<MessageRow>(store, readSql(condition), [consumer, quarantined, after]);
+    const values = [consumer, quarantined, after, sources && textArray(sources)];
+    const rows = await query<MessageRow>(store, readSql(condition), values);
     if (rows.length === 0) return;
     after = rows.at(-1)!.position;
     yield* await Promise.all(

@@ -1,0 +1,194 @@
+import { ignore, InboxError, invalidOption } from "../errors.ts";
+import { showValue } from "../message/show-value.ts";
+import type { ReplayHandler } from "../operate/replay/handler-effects.ts";
+import { planReplay, type Declared, type ReplayPlan } from "../operate/replay/plan-replay.ts";
+import { replayTarget } from "../operate/replay/policy.ts";
+import type { ReplaySource } from "../operate/replay/replay-source.ts";
+import { noCounts, replay, type Replay, type ReplayOptions } from "../operate/replay/replay.ts";
+import { storedBodies } from "../operate/replay/stored-bodies.ts";
+import { checkNames } from "../options/known-options.ts";
+import { isSchemaStores } from "../store/many-schemas/schema-stores.ts";
+import { readSources } from "../store/queue/read-bodies.ts";
+import type { Store } from "../store/store.ts";
+import { openPartsOf, type Consumer } from "./define-consumer.ts";
+import type { OpenRoute } from "./open-route.ts";
+import type { ForSource } from "./route-definition.ts";
+import { openRouteOf } from "./route.ts";
+
+/** What a replay of a declared consumer reads. */
+export interface RouteReplayPlanOptions<Name extends string = string> extends Pick<
+  ReplayOptions,
+  "policy" | "allowMissingTenant"
+> {
+  /** The original consumer, or the one that the replay builds. */
+  readonly consumer: Consumer<Name>;
+  /** The route that gives the replay its handler, validation, format and tenant. */
+  readonly route: NoInfer<Name>;
+  /** With a function as the consumer's `schema`: the schema to replay in. Messages of other schemas are left out. */
+  readonly schema?: string | undefined;
+  /**
+   * `(route) => replayFile({ ...route, from })`, or the like for `replayKafka`. It is read twice. `{ stored: "archive" }` reads the route's
+   * messages that the consumer `archive` has stored, and with `quarantined` also those in its quarantine.
+   */
+  readonly source: ((route: ForSource) => ReplaySource) | StoredFor;
+  /** Goes on although the replay may miss a decision. Read the cases in its refusal first. Default false. */
+  readonly allowDoubts?: boolean | undefined;
+  /** Takes the warnings of a plan. Default: the consumer's log. */
+  readonly onWarning?: ((text: string) => void) | undefined;
+}
+
+interface StoredFor {
+  readonly stored: string;
+  readonly quarantined?: boolean | undefined;
+}
+
+/** The options of `replay` for a declared consumer. */
+export interface RouteReplayOptions<Name extends string = string>
+  extends
+    Omit<RouteReplayPlanOptions<Name>, "onWarning">,
+    Pick<ReplayOptions, "by" | "why" | "messagesPerSecond" | "fromStart"> {
+  /** Takes the place of the route's handler, for example to book only a difference. Default: the route's handler. */
+  readonly handler?: ReplayHandler | undefined;
+}
+
+const commonNames = {
+  consumer: true,
+  route: true,
+  schema: true,
+  policy: true,
+  source: true,
+  allowDoubts: true,
+  allowMissingTenant: true,
+} as const;
+
+/** What `planReplay` and `replay` need, taken from the route. */
+export interface OpenReplay {
+  readonly options: Omit<ReplayOptions, "by" | "why">;
+  readonly declared: Declared;
+  readonly warn: (text: string) => void;
+}
+
+/** Opens the consumer for a replay. Rejects with `invalid-option` or `replay-refused`. */
+export async function openReplay(
+  given: RouteReplayPlanOptions & Pick<RouteReplayOptions, "handler">,
+): Promise<OpenReplay> {
+  const { consumer, policy, source: make, handler, allowMissingTenant, allowDoubts } = given;
+  const target = replayTarget(policy);
+  const name = showValue(consumer.name);
+  if (consumer.name !== target.of && consumer.name !== target.consumer)
+    throw invalidOption(
+      `The module declares ${name}, which is neither the original nor the consumer that the replay builds.`,
+    );
+  if (handler !== undefined && consumer.name === target.consumer)
+    throw invalidOption(
+      `The replay runs as ${name}, whose messages must reach its own handler. Give no other handler.`,
+    );
+  const route = await openRouteOf(consumer.route(given.route));
+  const { store: all, log, routes } = await openPartsOf(consumer);
+  const store = await consumer.store(given.schema);
+  if (isSchemaStores(all) && store === all.home)
+    throw invalidOption(`${name} has many schemas. Name the schema of a tenant for the replay.`);
+  const home = isSchemaStores(all) ? { store: all.home, others: await all.list() } : undefined;
+  const warn = given.onWarning ?? ((text: string) => log.warn(text));
+  const source =
+    typeof make === "function"
+      ? formatted(route, make)
+      : await storedFor(make, { route, routes: [...routes.values()], store, home, warn });
+  return {
+    options: {
+      store,
+      policy,
+      source: ofRoute(route.name, source),
+      handler: handler ?? route.handler,
+      // With their symbols, so that stored messages carry the route's name, and effects have the same tenants as the original's.
+      inbox: route.options,
+      allowMissingTenant,
+    },
+    declared: { home, allowDoubts },
+    warn,
+  };
+}
+
+/** `planReplay` for a declared consumer. */
+export async function planRoute(given: RouteReplayPlanOptions): Promise<ReplayPlan> {
+  checkNames("", given, { ...commonNames, onWarning: true });
+  const { options, declared, warn } = await openReplay(given);
+  return planReplay({ ...options, onWarning: warn }, declared);
+}
+
+/** `replay` for a declared consumer. */
+export function replayRoute(given: RouteReplayOptions): Replay {
+  const { by, why, messagesPerSecond, fromStart } = given;
+  checkNames("", given, {
+    ...commonNames,
+    handler: true,
+    by: true,
+    why: true,
+    messagesPerSecond: true,
+    fromStart: true,
+  });
+  let running: Replay | undefined;
+  const starting = openReplay(given).then(
+    ({ options, declared }) =>
+      (running = replay({ ...options, by, why, messagesPerSecond, fromStart }, { declared })),
+  );
+  const finished = starting.then((one) => one.finished);
+  finished.catch(ignore);
+  const stop: Replay["stop"] = async () => (await starting).stop();
+  const counts: Replay["counts"] = () => running?.counts() ?? noCounts();
+  return { finished, stop, counts, [Symbol.asyncDispose]: async () => void (await stop()) };
+}
+
+/** The route checks that each source reads with its format and tenant. */
+const formatted = (route: OpenRoute, make: (route: ForSource) => ReplaySource): ReplaySource => ({
+  name: make({ identity: route.format!, tenant: route.definition.tenant }).name,
+  open: (place) => route.makeSource((own) => make(own).open(place)),
+});
+
+/** Two routes may replay the same source under one name, and neither must continue where the other has stopped. */
+const ofRoute = (route: string, source: ReplaySource): ReplaySource => ({
+  name: `${source.name} for ${route}`,
+  open: ({ checkpoints, ...place }) =>
+    source.open({
+      ...place,
+      checkpoints: {
+        load: (key) => checkpoints.load(`${route}:${key}`),
+        save: (key, value) => checkpoints.save(`${route}:${key}`, value),
+      },
+    }),
+});
+
+interface StoredParts extends Pick<Declared, "home">, Pick<OpenReplay, "warn"> {
+  readonly route: OpenRoute;
+  readonly routes: readonly OpenRoute[];
+  readonly store: Store;
+}
+
+/** Reads only the messages that carry one of the route's names. */
+async function storedFor(
+  given: StoredFor,
+  { route, routes, store, home, warn }: StoredParts,
+): Promise<ReplaySource> {
+  if (typeof given?.stored !== "string")
+    throw invalidOption(
+      'source must be a function such as (route) => replayFile({ ...route, from }), or { stored: "archive" }.',
+    );
+  const range = { consumer: given.stored, quarantined: given.quarantined };
+  const found = [...(await readSources(store, range)), ...(home ? await readSources(home.store, range) : [])];
+  const stray = found.find((source) => !routes.some(({ names }) => names.includes(source)));
+  if (stray !== undefined)
+    throw new InboxError(
+      "replay-refused",
+      `${showValue(given.stored)} has stored messages under the name ${showValue(stray, 256)}, which no route has. If they belong to this ` +
+        `route, give it formerNames: ${JSON.stringify([...route.names, stray])}.`,
+    );
+  for (const other of routes)
+    if (other !== route && other.names.some((source) => found.includes(source)))
+      warn(
+        `${showValue(given.stored)} also has messages of the route ${other.name}. This replay leaves them out, so replay that route too.`,
+      );
+  return {
+    name: `stored:${given.stored}`,
+    open: () => storedBodies({ ...range, store }, { home, sources: route.names }),
+  };
+}

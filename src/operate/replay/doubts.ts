@@ -1,0 +1,51 @@
+// A decision about an unreadable delivery names no id. A declared replay does not look for its message, and lists the cases instead.
+import { showValue } from "../../message/show-value.ts";
+import type { StoreCore } from "../../store/connection.ts";
+import { findDecidedDeliveries } from "../../store/replay/find-decisions.ts";
+import type { Chooser } from "./choose.ts";
+import { unknownTo, type Original } from "./originals.ts";
+import type { ReplayTarget } from "./policy.ts";
+import type { Watched } from "./unmatched-deliveries.ts";
+
+const mostNamed = 20;
+
+const listOf = (some: readonly string[], count: number = some.length): string =>
+  some.slice(0, mostNamed).join(", ") + (count > mostNamed ? ` and ${count - mostNamed} more` : "");
+
+/** Watches for messages that may come from an unreadable delivery. A message that the delivery's consumer knows by its id cannot. */
+export async function watchDoubts(
+  store: StoreCore,
+  { kind, consumer, originals }: ReplayTarget & { readonly originals: readonly Original[] },
+  choose: Chooser,
+): Promise<Watched> {
+  // If the replay's own repair gave a message another id than the format finds now, it would be applied twice.
+  const own = (await findDecidedDeliveries(store, [consumer])).filter(({ status }) => status === "repaired");
+  const theirs = kind === "compensate" ? [] : originals.flatMap(({ unreadable }) => unreadable);
+  const cases = [
+    { deliveries: theirs, names: originals.flatMap(({ names }) => names) },
+    { deliveries: own, names: [consumer] },
+  ]
+    .filter(({ deliveries }) => deliveries.length > 0)
+    .map((one) => ({ ...one, ids: [] as string[], count: 0 }));
+  return {
+    async choose(messages) {
+      const choices = await choose(messages);
+      const taken = messages.filter((_, i) => choices[i] === "take");
+      for (const one of cases)
+        for (const { id } of await unknownTo(store, one.names, taken))
+          if (one.count++ < mostNamed) one.ids.push(showValue(id));
+      return choices;
+    },
+    doubt: () =>
+      cases
+        .filter(({ count }) => count > 0)
+        .map(({ deliveries, names, ids, count }) => {
+          const entries = new Set(deliveries.map(({ entry, status }) => `${entry} (${status})`));
+          return (
+            `${showValue(names[0])} could not read these deliveries: ${listOf([...entries])}. ` +
+            `It has no record of these messages, which may come from them: ${listOf(ids, count)}.`
+          );
+        })
+        .join(" ") || undefined,
+  };
+}

@@ -1,0 +1,169 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import test, { type TestContext } from "node:test";
+import { createInbox, defineConsumer, formats, ndjson, quarantine, sql } from "../../../src/index.ts";
+import { planReplay, replay, replayFile, type RouteReplayOptions } from "../../../src/replay.ts";
+import { runHere } from "../../cli/in-process.ts";
+import { books, message, shop } from "../../consumer/support.ts";
+import { onTestEnd } from "../../support/cleanup.ts";
+import { effects, why } from "./support.ts";
+
+const format = formats.json({ idPath: "/id", producer: "shop", tenantFrom: { path: "/tenant" } });
+const policy = { kind: "rebuild", of: "shop", consumer: "view" } as const;
+
+function write(t: TestContext, name: string, text: string): string {
+  const directory = mkdtempSync(join(tmpdir(), "inbox-replay-"));
+  onTestEnd(t, () => rmSync(directory, { recursive: true }));
+  writeFileSync(join(directory, name), text);
+  return join(directory, name);
+}
+
+const fileOf = (t: TestContext, ...lines: readonly object[]): string =>
+  write(t, "lines.ndjson", lines.map((line) => `${JSON.stringify(line)}\n`).join(""));
+
+const reading =
+  (from: string): RouteReplayOptions["source"] =>
+  (route) =>
+    replayFile({ ...route, from });
+
+test("a correction keeps the route's tenant and effects, and refuses a source with another format", async (t) => {
+  const { options, closing, pool } = await shop(t);
+  const consumer = closing(
+    defineConsumer({
+      ...options,
+      routes: {
+        payments: {
+          format,
+          handler: ({ id }, { outbox }) => void outbox.send({ destination: "mail", id, json: {} }),
+        },
+      },
+      destinations: { mail: { deliver: () => undefined } },
+    }),
+  );
+  const from = fileOf(t, { id: "p", tenant: "a" });
+  const run = await consumer.route("payments").run((route) => ndjson({ ...route, from }));
+  await run.finished;
+  const correction = { kind: "compensate", of: "shop", migration: "fix", effects: "send" } as const;
+  const given = { consumer, route: "payments", policy: correction, ...why } as const;
+  const other = replay({ ...given, source: () => replayFile({ from, identity: "cloudevents" }) });
+  await assert.rejects(other.finished, /must have the route's format/);
+  const { counts } = await replay({ ...given, source: reading(from) }).finished;
+  assert.deepEqual([counts.applied, await effects(pool)], [1, 1]);
+});
+
+test("stored messages reach only their own route's handler, and a name without a route is refused", async (t) => {
+  const { options, closing, store, bookings, logged, retryAll } = await shop(t);
+  let isMended = false;
+  const consumer = closing(
+    defineConsumer({
+      ...options,
+      name: "view",
+      routes: {
+        payments: {
+          handler: (one, context) =>
+            isMended ? books("payment")(one, context as never) : quarantine("broken"),
+        },
+        refunds: { handler: books("refund") },
+      },
+    }),
+  );
+  const archive = createInbox({ store, consumer: "archive" });
+  await archive.accept(message("p"), { source: "payments" });
+  await archive.accept(message("r"), { source: "refunds" });
+  const run = (route: "payments" | "refunds") =>
+    replay({ consumer, route, policy, source: { stored: "archive" }, ...why }).finished;
+  await run("payments");
+  assert.match(JSON.stringify(logged), /also has messages of the route refunds/);
+  isMended = true;
+  await retryAll();
+  await run("refunds");
+  assert.deepEqual(await bookings(), ["refund: r"]);
+  await run("payments");
+  assert.deepEqual(await bookings(), ["refund: r", "payment: p"]);
+  await archive.accept(message("x"), { source: "sqs:other" });
+  await assert.rejects(run("payments"), {
+    code: "replay-refused",
+    message: /"sqs:other", which no route has/,
+  });
+});
+
+test("a replay that may miss a decision lists the cases, and goes on only when it is told to", async (t) => {
+  const { options, closing, admin, bookings } = await shop(t);
+  const consumer = closing(
+    defineConsumer({ ...options, routes: { payments: { format, handler: () => undefined } } }),
+  );
+  const known = { id: "known", tenant: "a" };
+  const from = fileOf(t, known, { tenant: "a" });
+  const run = await consumer.route("payments").run((route) => ndjson({ ...route, from }));
+  await run.finished;
+  await admin.decide("discard", "1", why);
+  const given = { consumer, route: "payments", policy } as const;
+  assert.equal((await planReplay({ ...given, source: reading(fileOf(t, known)) })).wouldRun, 1);
+  const source = reading(fileOf(t, known, { id: "new", tenant: "a" }));
+  const doubtful = { ...given, source, handler: books("view"), ...why };
+  await assert.rejects(replay(doubtful).finished, {
+    code: "replay-refused",
+    message: /entry 1 .*\(discarded\).*"new".*--allow-doubts/,
+  });
+  assert.deepEqual(await bookings(), []);
+  await replay({ ...doubtful, allowDoubts: true }).finished;
+  assert.equal((await bookings()).length, 2);
+});
+
+test("the command rebuilds each of many schemas from one file, by the module's function", async (t) => {
+  const { url, pool, options, closing } = await shop(t, ["one", "two"]);
+  const schema = ({ tenant }: { readonly tenant: string }): string =>
+    tenant === "a" ? "tenant_two" : "tenant_one";
+  const original = closing(
+    defineConsumer({
+      ...options,
+      schema,
+      routes: {
+        payments: { format, handler: ({ id }) => (id === "fraud" ? quarantine("fraud") : sql`select`) },
+      },
+    }),
+  );
+  const from = fileOf(
+    t,
+    { id: "p", tenant: "a" },
+    { id: "fraud", tenant: "a" },
+    { id: "p", tenant: "b" },
+    { id: "q", tenant: "b" },
+  );
+  const run = await original.route("payments").run((route) => ndjson({ ...route, from }));
+  await run.finished;
+  const inbox = (...args: string[]) => runHere([...args, "--why", "a test"], { env: { DATABASE_URL: url } });
+  assert.equal((await inbox("quarantine", "discard", "1", "--schema", "tenant_two")).code, 0);
+  const module = write(
+    t,
+    "view.mjs",
+    `import pg from ${JSON.stringify(import.meta.resolve("pg"))};
+     import { defineConsumer, formats, sql } from ${JSON.stringify(resolve(import.meta.dirname, "../../../src/index.ts"))};
+     export default defineConsumer({
+       name: "view",
+       pool: (url) => new pg.Pool({ connectionString: url }),
+       schema: ({ tenant }) => (tenant === "a" ? "tenant_two" : "tenant_one"),
+       routes: { payments: {
+         format: formats.json({ idPath: "/id", producer: "shop", tenantFrom: { path: "/tenant" } }),
+         handler: () => sql\`update account set balance = balance + 1 where id = 'a0'\`,
+       } },
+     });`,
+  );
+  const rebuild = (...args: string[]) =>
+    inbox("replay", "run", module, "--of", "shop", "--source", from, "--at-most", "2", ...args);
+  for (const wrong of [
+    ["--tenant", "a"],
+    ["--id-path", "id"],
+    ["--route", "refunds"],
+  ])
+    assert.equal((await rebuild("--rebuild-as", "view", ...wrong)).code, 2, wrong[0]);
+  assert.match((await rebuild("--rebuild-as", "other")).stderr, /neither the original/);
+  const { code, stderr } = await rebuild("--rebuild-as", "view");
+  assert.equal(code, 0, stderr);
+  const { rows } = await pool.query(
+    "select (select sum(balance)::int from tenant_one.account) as one, (select sum(balance)::int from tenant_two.account) as two",
+  );
+  assert.deepEqual(rows, [{ one: 2, two: 1 }]);
+});
