@@ -8,32 +8,38 @@ import { createInbox } from "../../../src/inbox/create-inbox.ts";
 import { projection } from "../../../src/operate/replay/policy.ts";
 import { runHere } from "../../cli/in-process.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
+import { tenantDatabase } from "../../inbox/many-schemas/support.ts";
+import type { TestDatabase } from "../../support/postgres.ts";
 import { exampleDatabase, examplesOf, runExample } from "../../support/run-example.ts";
 import { postgres } from "../../../src/store/postgres.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 const page = "docs/replay.md";
 const text = readFileSync(join(root, page), "utf8");
-const [fix = "", example = "", kafkaExample = ""] = examplesOf(page);
+const [accounting = "", fix = "", example = "", kafkaExample = ""] = examplesOf(page);
 
 const payments = [1, 2, 3, 4, 5].map((n) => ({ id: `p-${n}`, account: "a", amount: n }));
 const lines = payments.map((one) => `${JSON.stringify(one)}\n`).join("");
 
-const balances = `
-export default async (message, { tx }) => {
-  await tx.query("insert into payment_view (id) values ($1)", [message.id]);
-};
-`;
+/** The page's module, for a directory without packages. */
+const module = accounting
+  .replace('"transactional-inbox"', JSON.stringify(join(root, "src/index.ts")))
+  .replace(/"(pg|zod)"/g, (_, name: string) => JSON.stringify(import.meta.resolve(name)));
+const balances = module
+  .replace('"accounting"', '"balances@3"')
+  .replace(/handler: .*/, "handler: ({ id }) => sql`insert into payment_view (id) values (${id})`,");
 
 test("every command of docs/replay.md does what the page says", async (t) => {
-  const { pool, url, schema } = await exampleDatabase(t);
+  const { pool, url } = await tenantDatabase(t, []);
+  await pool.query("create table account as select 'a' as id, 0::bigint as balance");
   await pool.query("create table payment_view (id text)");
   const directory = mkdtempSync(join(tmpdir(), "inbox-replay-docs-"));
   onTestEnd(t, () => rmSync(directory, { recursive: true, force: true }));
   writeFileSync(join(directory, "payments.ndjson"), lines);
+  writeFileSync(join(directory, "accounting.ts"), module);
   writeFileSync(join(directory, "fix.ts"), fix);
   writeFileSync(join(directory, "balances.ts"), balances);
-  const store = postgres(pool, { schema });
+  const store = postgres(pool);
   for (const [consumer, handlerVersion, count] of [
     ["accounting", "2", 3],
     ["accounting", "3", 5],
@@ -45,8 +51,6 @@ test("every command of docs/replay.md does what the page says", async (t) => {
       () => undefined,
     );
   }
-  const databaseUrl = new URL(url);
-  databaseUrl.searchParams.set("options", `-c search_path=${schema}`);
   const back = process.cwd();
   process.chdir(directory);
   onTestEnd(t, () => process.chdir(back));
@@ -60,8 +64,8 @@ test("every command of docs/replay.md does what the page says", async (t) => {
     const [, ...args] = [...line.matchAll(/"([^"]*)"|(\S+)/g)].map(
       ([, quoted, word]) => quoted ?? word ?? "",
     );
-    const { code, stdout, stderr } = await runHere([...args, "--schema", schema], {
-      env: { DATABASE_URL: databaseUrl.href },
+    const { code, stdout, stderr } = await runHere(args, {
+      env: { DATABASE_URL: url },
     });
     assert.equal(code, 0, `${line}\n${stdout}${stderr}`);
     outputs.push(stdout + stderr);
@@ -76,14 +80,14 @@ test("every command of docs/replay.md does what the page says", async (t) => {
 });
 
 test("the example of docs/replay.md rebuilds a view", async (t) => {
-  const database = await exampleDatabase(t);
+  const database = { ...(await tenantDatabase(t, [])), schema: "public" } as TestDatabase;
   const { pool } = database;
   await pool.query("create table payment_view (id text)");
   const directory = mkdtempSync(join(tmpdir(), "inbox-replay-docs-"));
   onTestEnd(t, () => rmSync(directory, { recursive: true, force: true }));
   const file = join(directory, "payments.ndjson");
   writeFileSync(file, lines);
-  const output = await runExample(t, database, "replay", `${example}\nawait pool.end();`, { FILE: file });
+  const output = await runExample(t, database, "replay", example, { FILE: file });
   assert.equal(output, "5 0\ndone 5 0\n");
   assert.equal((await pool.query("select from payment_view")).rowCount, 5);
 });
