@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import { planReplay, type ReplayPlan } from "../../operate/replay/plan-replay.ts";
 import { replayTarget } from "../../operate/replay/policy.ts";
 import { replay, type Replay } from "../../operate/replay/replay.ts";
+import { homeName } from "../../store/many-schemas/schema-stores.ts";
 import { countQuarantine } from "../../store/quarantine/list-quarantine.ts";
 import { countWaiting } from "../../store/queue/list-waiting.ts";
 import type { Store } from "../../store/store.ts";
@@ -70,6 +71,9 @@ async function runReplay(io: Io, handlerPath: string | undefined, options: Optio
     throw new UsageError(
       "This would apply every message once for each schema. Name one schema, and give it only its own messages.",
     );
+  // A pattern may match the schema `inbox`, in which a consumer with many schemas applies nothing.
+  if (io.manySchemas && typeof module?.definition.schema === "function" && options.schema === homeName)
+    return;
   const loaded = await otherHandler(io, handlerPath);
   const maxConnections = (options.lanes ?? loaded?.options.lanes ?? defaultLanes) + 5;
   await withStore(io, { ...options, maxConnections }, async (opened) => {
@@ -99,7 +103,13 @@ async function runReplay(io: Io, handlerPath: string | undefined, options: Optio
         messagesPerSecond: options.rate,
         // Several schemas share the group, so its offsets are those of the schema that ran last.
         fromStart: !options.resume || (isForSeveral && options.kafka !== undefined),
-        inbox: { logger, ...inbox, lanes, handlerVersion },
+        inbox: {
+          logger,
+          ...inbox,
+          ...(module && { logger: module.definition.logger ?? logger }),
+          lanes,
+          handlerVersion,
+        },
       };
       await finish(io, replay(run, { declared, isPlanned: true }), { ...options, plan, store });
     } finally {

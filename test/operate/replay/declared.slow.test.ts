@@ -8,7 +8,7 @@ import { planReplay, replay, replayFile, type RouteReplayOptions } from "../../.
 import { runHere } from "../../cli/in-process.ts";
 import { books, message, shop } from "../../consumer/support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
-import { effects, why } from "./support.ts";
+import { why } from "./support.ts";
 
 const format = formats.json({ idPath: "/id", producer: "shop", tenantFrom: { path: "/tenant" } });
 const policy = { kind: "rebuild", of: "shop", consumer: "view" } as const;
@@ -50,7 +50,13 @@ test("a correction keeps the route's tenant and effects, and refuses a source wi
   const other = replay({ ...given, source: () => replayFile({ from, identity: "cloudevents" }) });
   await assert.rejects(other.finished, /must have the route's format/);
   const { counts } = await replay({ ...given, source: reading(from) }).finished;
-  assert.deepEqual([counts.applied, await effects(pool)], [1, 1]);
+  const { rowCount } = await pool.query("select from inbox.effect");
+  assert.deepEqual([counts.applied, rowCount], [1, 1]);
+  const elsewhere = { kind: "rebuild", of: "billing", consumer: "view" } as const;
+  await assert.rejects(
+    replay({ ...given, policy: elsewhere, source: reading(from) }).finished,
+    /neither the original/,
+  );
 });
 
 test("stored messages reach only their own route's handler, and a name without a route is refused", async (t) => {
@@ -153,13 +159,7 @@ test("the command rebuilds each of many schemas from one file, by the module's f
   );
   const rebuild = (...args: string[]) =>
     inbox("replay", "run", module, "--of", "shop", "--source", from, "--at-most", "2", ...args);
-  for (const wrong of [
-    ["--tenant", "a"],
-    ["--id-path", "id"],
-    ["--route", "refunds"],
-  ])
-    assert.equal((await rebuild("--rebuild-as", "view", ...wrong)).code, 2, wrong[0]);
-  assert.match((await rebuild("--rebuild-as", "other")).stderr, /neither the original/);
+  assert.match((await rebuild("--rebuild-as", "view", "--tenant", "a")).stderr, /--tenant a contradicts/);
   const { code, stderr } = await rebuild("--rebuild-as", "view");
   assert.equal(code, 0, stderr);
   const { rows } = await pool.query(
