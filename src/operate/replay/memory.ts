@@ -25,7 +25,7 @@ export interface Recalled extends Watched {
 interface RecallOptions {
   readonly home: Home | undefined;
   readonly idTime?: IdTime | undefined;
-  readonly isDeclared: boolean;
+  readonly isDeclared?: boolean | undefined;
 }
 
 /** Leaves out the messages for which the consumer's function `schema` names another schema. */
