@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import test, { type TestContext } from "node:test";
 import { createInbox, defineConsumer, formats, ndjson, quarantine, sql } from "../../../src/index.ts";
 import { planReplay, replay, replayFile, type RouteReplayOptions } from "../../../src/replay.ts";
@@ -144,9 +144,9 @@ test("the command rebuilds each of many schemas from one file, by the module's f
   assert.equal((await inbox("quarantine", "discard", "1", "--schema", "tenant_two")).code, 0);
   const module = write(
     t,
-    "view.mjs",
+    "view.ts",
     `import pg from ${JSON.stringify(import.meta.resolve("pg"))};
-     import { defineConsumer, formats, sql } from ${JSON.stringify(resolve(import.meta.dirname, "../../../src/index.ts"))};
+     import { defineConsumer, formats, sql } from "transactional-inbox";
      export default defineConsumer({
        name: "view",
        pool: (url) => new pg.Pool({ connectionString: url }),

@@ -22,9 +22,9 @@ const payments = [1, 2, 3, 4, 5].map((n) => ({ id: `p-${n}`, account: "a", amoun
 const lines = payments.map((one) => `${JSON.stringify(one)}\n`).join("");
 
 /** The page's module, for a directory without packages. */
-const module = accounting
-  .replace('"transactional-inbox"', JSON.stringify(join(root, "src/index.ts")))
-  .replace(/"(pg|zod)"/g, (_, name: string) => JSON.stringify(import.meta.resolve(name)));
+const module = accounting.replace(/"(pg|zod)"/g, (_, name: string) =>
+  JSON.stringify(import.meta.resolve(name)),
+);
 const balances = module
   .replace('"accounting"', '"balances@3"')
   .replace(/handler: .*/, "handler: ({ id }) => sql`insert into payment_view (id) values (${id})`,");
