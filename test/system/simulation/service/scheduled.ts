@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { DueReport, Inbox, Work, WorkOptions } from "transactional-inbox";
 import type { Relay } from "transactional-inbox/relay";
@@ -12,7 +13,7 @@ type Times = typeof times;
 /** Makes one call after another until SIGTERM, and reports what they say. */
 export async function schedule(runDue: (times: Times) => Promise<DueReport>): Promise<void> {
   let isStopping = false;
-  process.once("SIGTERM", () => (isStopping = true));
+  const stopped = once(process, "SIGTERM").then(() => (isStopping = true));
   while (!isStopping) {
     const from = now();
     await runDue(times).then(
@@ -21,7 +22,8 @@ export async function schedule(runDue: (times: Times) => Promise<DueReport>): Pr
       (error: Error) => report({ kind: "log", text: `A scheduled call failed: ${error.message}` }),
     );
     report({ kind: "scheduled call" });
-    await sleep(times.everyMs / 2);
+    // Calls without a gap would fill the pool on a busy machine, and no worker could keep a lease.
+    await Promise.race([sleep(Math.max(times.everyMs / 2, now() - from)), stopped]);
   }
 }
 
@@ -40,14 +42,15 @@ export async function startWithSchedule(
   const { product, setup } = application;
   const ways = ["accept", "call"].filter((way) => way in runs);
   const starts = ways.map(
-    (way) => (once: WorkOptions) => inbox.work(handlerOf(application, way), { ...once, sources: [way] }),
+    (way) => (options: WorkOptions) =>
+      inbox.work(handlerOf(application, way), { ...options, sources: [way] }),
   );
   // docs/serverless.md: without a running worker, GitHub is shown each failure.
   const receiver = setup.webhook === "github" ? undefined : receivers["/http"];
   if (receiver !== undefined) starts.push(receiver.work);
   const started = new Set<Work>();
-  const workers = starts.map((one) => (once: WorkOptions) => {
-    const work = one({ ...timing, ...once });
+  const workers = starts.map((one) => (options: WorkOptions) => {
+    const work = one({ ...timing, ...options });
     started.add(work);
     return work;
   });
