@@ -38,6 +38,7 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
   telemetry: ["relay", "inbox", "store", "message", "observe"],
   operate: ["options", "brokers", "inbox", "outbox", "store", "message", "observe"],
   console: [
+    "consumer",
     "options",
     "operate",
     "doctor",

@@ -1,8 +1,9 @@
 import { Command, Option } from "commander";
 import { userInfo } from "node:os";
 import type { ConsumerChanges } from "../consumer/definition.ts";
+import { EntryRoutes } from "../consumer/entry-route.ts";
 import type { OpenConsumer } from "../consumer/open-consumer.ts";
-import { createAdmin, type Admin } from "../operate/admin.ts";
+import { adminWith, type Admin } from "../operate/admin.ts";
 import { postgres } from "../store/postgres.ts";
 import type { Decider } from "../store/quarantine/decision.ts";
 import { isSchemaStores, type SchemaStores } from "../store/many-schemas/schema-stores.ts";
@@ -115,7 +116,7 @@ export async function withStore<Result>(
     return await use({
       store,
       stores: isSchemaStores(parts?.store) ? parts.store : stores,
-      admin: createAdmin({ store, redact, redactHeaders }),
+      admin: adminWith({ store, redact, redactHeaders }, parts && new EntryRoutes(parts, store).checksOf),
       pool,
       parts,
       config,

@@ -39,7 +39,8 @@ const has = ({ command }: Call, flag: string): boolean => command.options.some((
 /** Loads the declared consumer that a command line names: by `--module`, in place of a handler, or as its configuration. */
 export async function declaredIn(call: Call, env: Io["env"]): Promise<DeclaredModule | undefined> {
   const { command, operands, values, words } = call;
-  if (!has(call, "--module")) return undefined;
+  // `inbox certify` loads a plain handler only in a process that it can kill.
+  if (!has(call, "--module") && values["route"] === undefined) return undefined;
   const at = command.registeredArguments.findIndex((one) => one.name().startsWith("handler"));
   const handlers = [...(at < 0 ? [] : operands.slice(at)), values["handler"] ?? []].flat();
   const config = values["config"] ?? (has(call, "--schema") ? env["INBOX_CONFIG"] : undefined);
@@ -59,10 +60,9 @@ export async function declaredIn(call: Call, env: Io["env"]): Promise<DeclaredMo
 
 /** These serve all schemas of a consumer at the same time. */
 const together = ["run", "relay", "console"];
-/** These look for applied messages, and the schema `inbox` has none. */
-const withoutHome = ["reconcile", "replay run"];
 const needConsumer = ["run", "erase", "reconcile", "retention set", "retention retire"];
-const ofFormat = /^--(identity|producer|decoder|(id|key|type|time|tenant)-(path|header)|id-rule)$/;
+const ofFormat =
+  /^--(identity|producer|decoder|fingerprint|except|(id|key|type|time|tenant)-(path|header)|id-rule)$/;
 const ofRun = /^--(lanes|max-batch|handler-version|id-time)$/;
 
 /** Returns the command line with the flags that the module states. Throws a usage error for a flag that contradicts the module. */
@@ -88,7 +88,7 @@ export function withDeclaredFlags(call: Call, module: DeclaredModule): readonly 
   } else if (together.includes(name) && given("schema") !== undefined)
     throw new UsageError(`inbox ${name} serves all schemas of ${module.path}. Leave out --schema.`);
   else if (has(call, "--schema") && !together.includes(name) && !isAmong(given("schema"), schemas))
-    state("schema", withoutHome.includes(name) ? schemas : `${homeName},${schemas}`);
+    state("schema", given("schema") === undefined ? usualSchemas(name, schemas) : schemas);
   if (needConsumer.includes(name) && values["effects"] === undefined) state("consumer", consumer);
   if (values["route"] !== undefined) module.route(values["route"]);
   if (
@@ -99,6 +99,15 @@ export function withDeclaredFlags(call: Call, module: DeclaredModule): readonly 
     if (tenant !== undefined) state("tenant", tenant);
   }
   return [...words, ...added, ...rest];
+}
+
+/** Returns the schemas in which a command works if it is given none, for a consumer with many. */
+function usualSchemas(name: string, schemas: string): string {
+  if (["erase", "reconcile", "cancel"].includes(name))
+    throw new UsageError("The consumer has many schemas. Name the one that you mean with --schema.");
+  // A pause in the schema `inbox` holds for all tenants.
+  if (name === "pause" || name === "resume") return homeName;
+  return name === "replay run" ? schemas : `${homeName},${schemas}`;
 }
 
 /** Whether `--schema` chooses some of a consumer's many schemas. */

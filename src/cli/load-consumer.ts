@@ -22,7 +22,8 @@ export class DeclaredModule {
   readonly path: string;
   readonly exports: Readonly<Record<string, unknown>>;
   readonly definition: ConsumerDefinition;
-  readonly #given: Consumer;
+  /** The consumer as the module exports it. Commands use that of `connect`. */
+  readonly given: Consumer;
   #place: Place | undefined;
   #connected: Connected | undefined;
 
@@ -30,7 +31,7 @@ export class DeclaredModule {
     this.path = path;
     this.exports = exports;
     this.definition = definitionOf(consumer);
-    this.#given = consumer;
+    this.given = consumer;
   }
 
   /** Returns the route of `--route`, or the only one. Throws a usage error. */
@@ -44,13 +45,14 @@ export class DeclaredModule {
   /** Returns a command's options with the format and the tenant of its route, for `planSource` and `givenFormat`. Throws a usage error. */
   reading<Options extends { readonly route?: string | undefined; readonly tenant?: string | undefined }>(
     options: Options,
+    { storesIds = true } = {},
   ): Options & { readonly route: string; readonly routeFormat: Format } {
     const { name, format, tenant, webhook } = this.route(options.route);
     if (format === undefined || format === "idempotency-key")
       throw new UsageError(`The route ${name} has no format that says where a message has its id.`);
     // Only the request told the tenant of such a message.
     if (webhook?.principal === undefined) this.agree("--tenant", options.tenant, tenant);
-    else if (options.tenant === undefined)
+    else if (options.tenant === undefined && storesIds)
       throw new UsageError(`The route ${name} takes the tenant from each request. Give --tenant.`);
     return { ...options, route: name, routeFormat: toFormat(format), tenant: tenant ?? options.tenant };
   }
@@ -69,7 +71,7 @@ export class DeclaredModule {
     if (makesPool(pool) && pool.length > 0) this.#place ??= await findDatabase(io, local);
     // A URL without parts leaves all of them to libpq's variables.
     const url = this.#place && (this.#place.url ?? "postgres:///");
-    const consumer = this.#given.with({ logger, ...changes, url });
+    const consumer = this.given.with({ logger, ...changes, url });
     const description = this.#place?.description ?? `the database of ${this.path}`;
     return (this.#connected = { consumer, parts: await openPartsOf(consumer), description });
   }
@@ -79,7 +81,7 @@ export class DeclaredModule {
     const { pool } = this.definition;
     try {
       await this.#connected?.consumer.close();
-      await this.#given.close();
+      await this.given.close();
       if (!makesPool(pool)) await pool.end();
     } finally {
       await this.#place?.leave();

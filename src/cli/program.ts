@@ -78,7 +78,8 @@ const commands: readonly ((io: Io) => Command)[] = [
 
 const examples = `
 Examples:
-  $ inbox migrate
+  $ inbox migrate --module consumer.ts
+  $ inbox run consumer.ts
   $ inbox run handler.ts --source orders.ndjson
   $ tail -f events.ndjson | inbox run handler.ts --source -
   $ inbox status
@@ -103,7 +104,7 @@ export async function runProgram(args: readonly string[], io: Io): Promise<ExitC
     const call = readCall(createProgram({ ...io, print: ignore, say: ignore }), args);
     const declared = call && (await declaredIn(call, io.env));
     if (call === undefined || declared === undefined) {
-      if (call?.values["route"] !== undefined && call.words[0] !== "certify")
+      if (call?.values["route"] !== undefined)
         throw new UsageError("--route needs the module of a declared consumer.");
       return await runForEachSchema(args, io, runOnce);
     }

@@ -1,13 +1,16 @@
 // The public face of `transactional-inbox/console`.
 import { Refusal } from "../brokers/http/problem.ts";
 import { readBody } from "../brokers/http/read-body.ts";
+import { definitionOf, isConsumer, openPartsOf, type Consumer } from "../consumer/define-consumer.ts";
+import { EntryRoutes } from "../consumer/entry-route.ts";
+import type { OpenConsumer } from "../consumer/open-consumer.ts";
 import { invalidOption, InboxError } from "../errors.ts";
 import { checkNames } from "../options/known-options.ts";
 import { errorToLog } from "../message/error-text.ts";
 import { showValue } from "../message/show-value.ts";
-import { createLog, type Logger } from "../observe/log.ts";
-import { createAdmin } from "../operate/admin.ts";
-import type { RedactionOptions } from "../operate/redact.ts";
+import { createLog, type Log, type Logger } from "../observe/log.ts";
+import { adminWith } from "../operate/admin.ts";
+import { createRedaction, type RedactionOptions } from "../operate/redact.ts";
 import { checkStore } from "../store/check-store.ts";
 import { queueStatus } from "../store/queue/queue-status.ts";
 import { databaseTime } from "../store/replay/find-records.ts";
@@ -55,6 +58,12 @@ export interface ConsoleOptions extends RedactionOptions {
   readonly logger?: Logger | undefined;
 }
 
+/** The options of a console for a declared consumer. */
+export interface ConsumerConsoleOptions extends Omit<ConsoleOptions, "store"> {
+  /** What `defineConsumer` has made, in place of `store`. Dry runs and repairs use the route of each entry. */
+  readonly consumer: Consumer;
+}
+
 /** Edited payloads come back with the form, and each byte can take three characters. */
 const bodyLimits = { maxBodyBytes: 4_000_000, bodyTimeoutMs: 30_000 };
 
@@ -85,10 +94,44 @@ const pages: Readonly<Record<string, (visit: Visit) => Page | Promise<Page | str
  * Pages on which people see how the inbox is doing, and decide about what could not be processed. Mount it in any framework that has
  * standard requests, or with `toNodeListener`. It holds no state, so you may also create one for each request. Throws `invalid-option`.
  */
-export function inboxConsole(options: ConsoleOptions): (request: Request) => Promise<Response> {
+export function inboxConsole(
+  options: ConsoleOptions | ConsumerConsoleOptions,
+): (request: Request) => Promise<Response> {
+  if (!("consumer" in options)) return consoleOfAll(options, undefined);
+  const { consumer, ...rest } = options;
+  if (!isConsumer(consumer) || "store" in rest)
+    throw invalidOption("Give either store, or as consumer what defineConsumer has made.");
+  checkOptions(rest);
+  createRedaction(rest);
+  if (Object.hasOwn(rest.dryRun ?? {}, consumer.name))
+    throw invalidOption(
+      "dryRun is for other consumers. A declared consumer's entries are tried with their routes.",
+    );
+  const log = createLog(rest.logger ?? definitionOf(consumer).logger);
+  return async (request) => {
+    try {
+      // At each request, because the consumer may have been closed in between.
+      const parts = await openPartsOf(consumer);
+      return await consoleOfAll({ ...rest, store: parts.store }, { parts, log })(request);
+    } catch (error) {
+      return failure(log, error);
+    }
+  };
+}
+
+/** A declared consumer, and the log of its console. */
+interface Declared {
+  readonly parts: OpenConsumer;
+  readonly log: Log;
+}
+
+function consoleOfAll(
+  options: ConsoleOptions,
+  declared: Declared | undefined,
+): (request: Request) => Promise<Response> {
   const { store: stores, basePath = "", title = "" } = options;
-  if (!isSchemaStores(stores)) return consoleOf(options, stores);
-  const list = consoleOf(options, stores.home, { stores });
+  if (!isSchemaStores(stores)) return consoleOf(options, stores, { declared });
+  const list = consoleOf(options, stores.home, { stores, declared });
   return async (request) => {
     const path = new URL(request.url).pathname.slice(basePath.length);
     const schema = /^\/schema\/(\w{1,63})(?:\/|$)/.exec(path)?.[1];
@@ -101,16 +144,11 @@ export function inboxConsole(options: ConsoleOptions): (request: Request) => Pro
       basePath: `${basePath}/schema/${schema}`,
       title: title === "" ? schema : `${title} · ${schema}`,
     };
-    return consoleOf(own, stores.storeOf(schema), { schemasPath: `${basePath}/` })(request);
+    return consoleOf(own, stores.storeOf(schema), { schemasPath: `${basePath}/`, declared })(request);
   };
 }
 
-/** The console of one schema. With `stores`, its first page lists all schemas. */
-function consoleOf(
-  options: ConsoleOptions,
-  store: Store,
-  { stores, schemasPath }: { readonly stores?: SchemaStores; readonly schemasPath?: string } = {},
-): (request: Request) => Promise<Response> {
+function checkOptions(options: Omit<ConsoleOptions, "store"> & Partial<ConsoleOptions>): void {
   checkNames("", options, {
     store: true,
     who: true,
@@ -121,20 +159,37 @@ function consoleOf(
     redact: true,
     redactHeaders: true,
   });
-  const { who, basePath = "", title = "", dryRun = {} } = options;
-  checkStore(store);
+  const { who, basePath = "" } = options;
   if (typeof who !== "function")
     throw invalidOption("who must be a function that says who sends a request: see docs/console.md.");
   if (!/^(?:\/[\w.~-]+)*$/.test(basePath))
     throw invalidOption(`basePath must be a path such as /ops/inbox; got ${showValue(basePath)}.`);
-  const admin = createAdmin({ store, redact: options.redact, redactHeaders: options.redactHeaders });
-  const log = createLog(options.logger);
+}
+
+interface Place {
+  readonly stores?: SchemaStores;
+  readonly schemasPath?: string;
+  readonly declared: Declared | undefined;
+}
+
+/** The console of one schema. With `stores`, its first page lists all schemas. */
+function consoleOf(
+  options: ConsoleOptions,
+  store: Store,
+  { stores, schemasPath, declared }: Place,
+): (request: Request) => Promise<Response> {
+  checkOptions(options);
+  checkStore(store);
+  const { who, basePath = "", title = "", dryRun = {}, redact, redactHeaders } = options;
+  const routes = declared && new EntryRoutes(declared.parts, store);
+  const admin = adminWith({ store, redact, redactHeaders }, routes?.checksOf);
+  const log = declared?.log ?? createLog(options.logger);
 
   async function visitOf(request: Request, path: string, me: Operator): Promise<Visit> {
     const query = new URL(request.url).searchParams;
     const now = await databaseTime(store);
     const queues = await queueStatus(store, mostCounted + 1);
-    return { store, admin, dryRun, title, basePath, schemasPath, me, path, query, now, queues };
+    return { store, admin, dryRun, routes, title, basePath, schemasPath, me, path, query, now, queues };
   }
 
   async function answer(request: Request, path: string): Promise<Response> {
@@ -166,12 +221,16 @@ function consoleOf(
       return await answer(request, path);
     } catch (error) {
       if (error instanceof Refusal) return text(error.problem.status, `Nothing happened. ${error.message}`);
-      log.repeated("error", "console", `The console could not show a page: ${errorToLog(error)}`);
-      const away = error instanceof InboxError && error.retryable;
-      // Without details, because anyone can send a request for which `who` fails.
-      return text(away ? 503 : 500, "This page cannot be shown now. The log of the console says why.");
+      return failure(log, error);
     }
   };
+}
+
+function failure(log: Log, error: unknown): Response {
+  log.repeated("error", "console", `The console could not show a page: ${errorToLog(error)}`);
+  const away = error instanceof InboxError && error.retryable;
+  // Without details, because anyone can send a request for which `who` fails.
+  return text(away ? 503 : 500, "This page cannot be shown now. The log of the console says why.");
 }
 
 /** What someone asked for and cannot have is no failure of the console. */

@@ -25,7 +25,7 @@ export async function decideEntry(visit: Visit, id: string, form: URLSearchParam
       const diff = changed
         ? (await admin.previewRepair(id, { ...changes, notArrived: true })).diff
         : "The payload stays the same.";
-      const tried = await handlerOf(visit, shown.consumer)?.(await admin.repairedMessage(id, changes));
+      const tried = await handlerOf(visit, shown)?.(await admin.repairedMessage(id, changes));
       return await entry(visit, id, { form, diff, tried });
     }
     if (kind !== "retry" && kind !== "discard")

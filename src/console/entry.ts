@@ -76,7 +76,8 @@ async function otherPayload({ admin, now, ...visit }: Visit, shown: ShownEntry):
   ]);
 }
 
-function payloadPart(visit: Visit, { id, consumer, status, body }: ShownEntry, sent: Sent | undefined): Html {
+function payloadPart(visit: Visit, shown: ShownEntry, sent: Sent | undefined): Html {
+  const { id, status, body } = shown;
   const heading = bar(
     status === "repaired" ? "Payload as it arrived" : "Payload",
     commandLine(visit, ["quarantine", "show", id, "--payload"]),
@@ -100,7 +101,7 @@ function payloadPart(visit: Visit, { id, consumer, status, body }: ShownEntry, s
   return html`<section>${bar(html`<label for="payload">Payload to retry with</label>`, commandLine(visit, ["quarantine", "show", id, "--payload"]))}
 <textarea id="payload" name="payload" form="decide" rows="12" spellcheck="false" aria-describedby="hidden">
 ${exact(edited)}</textarea>
-<div class="bar under"><p class="dim" id="hidden">${text.includes("***") && `Hidden parts keep their values: leave "***" as it is.`}</p> <button form="decide" formnovalidate name="do" value="try">${handlerOf(visit, consumer) === undefined ? "Compare" : "Dry run"}</button></div></section>`;
+<div class="bar under"><p class="dim" id="hidden">${text.includes("***") && `Hidden parts keep their values: leave "***" as it is.`}</p> <button form="decide" formnovalidate name="do" value="try">${handlerOf(visit, shown) === undefined ? "Compare" : "Dry run"}</button></div></section>`;
 }
 
 async function decidePart(visit: Visit, shown: ShownEntry, sent: Sent | undefined): Promise<Html> {

@@ -1,6 +1,8 @@
+import type { EntryRoutes } from "../consumer/entry-route.ts";
 import type { DryRun } from "../inbox/calls/dry-run.ts";
 import type { Message } from "../message/message.ts";
 import type { Admin } from "../operate/admin.ts";
+import type { QuarantineRow } from "../store/quarantine/quarantine-row.ts";
 import type { QueueFilter } from "../store/queue/queue-name.ts";
 import type { QueueStatus } from "../store/queue/queue-status.ts";
 import type { Store } from "../store/store.ts";
@@ -21,6 +23,8 @@ export interface Visit {
   readonly store: Store;
   readonly admin: Admin;
   readonly dryRun: Readonly<Record<string, TryHandler>>;
+  /** The routes of the declared consumer, if the console has one. */
+  readonly routes?: EntryRoutes | undefined;
   readonly title: string;
   readonly basePath: string;
   /** Where all schemas are listed, if the store has many. */
@@ -59,6 +63,9 @@ export function queueIn(query: URLSearchParams): QueueFilter {
 /** How many messages or effects of a queue wait, without those that need a decision. */
 export const waitingIn = ({ ready, scheduled, behind }: QueueStatus): number => ready + scheduled + behind;
 
-/** The handler of a consumer, if it can be tried. */
-export const handlerOf = ({ dryRun }: Visit, consumer = ""): TryHandler | undefined =>
-  Object.hasOwn(dryRun, consumer) ? dryRun[consumer] : undefined;
+/** The handler of an entry, if it can be tried. */
+export function handlerOf({ dryRun, routes }: Visit, entry: QuarantineRow): TryHandler | undefined {
+  const { consumer = "" } = entry;
+  if (routes?.owns(consumer) === true) return (message) => routes.dryRun(entry, message);
+  return Object.hasOwn(dryRun, consumer) ? dryRun[consumer] : undefined;
+}

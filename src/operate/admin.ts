@@ -51,7 +51,7 @@ import { explain, type Explanation, type ExplainRequest } from "./explain.ts";
 import { find, type Found } from "./find.ts";
 import { createRedaction, type RedactionOptions } from "./redact.ts";
 import { retentionStatus, type RetentionStatus } from "./retention/retention-status.ts";
-import { bodyOf, repairedMessage, repairOf, type RepairInput } from "./repair-message.ts";
+import { bodyOf, repairedMessage, repairOf, type RepairChecks, type RepairInput } from "./repair-message.ts";
 import { showEntry, showRepair, type RepairPreview, type ShownEntry } from "./show-entry.ts";
 import { consumerStates, type ConsumerState } from "../store/consumer-states.ts";
 import { pauseConsumer } from "./pause-consumer.ts";
@@ -211,7 +211,13 @@ interface AdminAdditions {
 }
 
 /** Returns the operations of the command line as functions. Throws `invalid-option` if `redact` contains something that is not a JSON pointer. */
-export function createAdmin(options: AdminOptions): Admin {
+export const createAdmin = (options: AdminOptions): Admin => adminWith(options, undefined);
+
+/** `createAdmin`, where `checksOf` finds the schemas for the repair of each entry. */
+export function adminWith(
+  options: AdminOptions,
+  checksOf: ((entry: QuarantineEntry) => Promise<RepairChecks>) | undefined,
+): Admin {
   warnOfNames("createAdmin: ", options, {
     store: true,
     payloadSchema: true,
@@ -237,7 +243,7 @@ export function createAdmin(options: AdminOptions): Admin {
   }
 
   async function checkedRepair(entry: QuarantineEntry, changes: RepairInput): Promise<Repair> {
-    const request = await repairOf(entry, restored(entry, changes), checks);
+    const request = await repairOf(entry, restored(entry, changes), (await checksOf?.(entry)) ?? checks);
     if (
       entry.destination !== undefined &&
       changes.notArrived !== true &&

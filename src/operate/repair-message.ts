@@ -92,7 +92,7 @@ function idInField(payload: Uint8Array | null, pointer: string): string | Fault 
 }
 
 /** Where the schemas of a repaired payload come from. */
-interface RepairChecks {
+export interface RepairChecks {
   readonly payloadSchema: StandardSchemaV1 | undefined;
   readonly handler: object | undefined;
 }

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import test from "node:test";
 import { promisify } from "node:util";
+import { bundle } from "../../scripts/bundle.ts";
 import { postgres } from "../../src/store/postgres.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { installInbox, testDatabase } from "../support/postgres.ts";
@@ -41,7 +42,7 @@ const linesOf = (list: readonly object[]): string => list.map((one) => `${JSON.s
 const exits: readonly (readonly [RegExp, number])[] = [
   [/^inbox run /, 3],
   [/^inbox status$/, 3],
-  [/try 4 handler\.ts$/, 3],
+  [/try 4 consumer\.ts$/, 3],
 ];
 
 test("every command of docs/quarantine.md does what the page says", { timeout: 180_000 }, async (t) => {
@@ -50,9 +51,11 @@ test("every command of docs/quarantine.md does what the page says", { timeout: 1
   onTestEnd(t, () => rmSync(directory, { recursive: true, force: true }));
   const [handler = ""] = examplesOf("docs/quarantine.md");
   const [config = ""] = examplesOf("docs/encryption.md");
-  // All that the handler imports besides types; the whole package would be transpiled for each command.
-  const source = JSON.stringify(join(root, "src/errors.ts"));
-  writeFileSync(join(directory, "handler.ts"), handler.replaceAll('"transactional-inbox"', source));
+  const module = handler
+    .replace('"transactional-inbox"', JSON.stringify(await bundle(join(root, "src/index.ts"))))
+    .replace('"pg"', JSON.stringify(import.meta.resolve("pg")))
+    .replace("lanes: 1,", `lanes: 1, schema: "${schema}",`);
+  writeFileSync(join(directory, "consumer.ts"), module);
   writeFileSync(join(directory, "config.ts"), config);
   const file = join(directory, "payments.ndjson");
   writeFileSync(file, linesOf(payments));

@@ -17,7 +17,11 @@ import { onTestEnd } from "../support/cleanup.ts";
 import { compileErrors } from "../support/compile-examples.ts";
 import { examplesOf } from "../support/run-example.ts";
 
-const [program = "", forEachRequest = ""] = examplesOf("docs/console.md");
+const [mounting = "", forEachRequest = ""] = examplesOf("docs/console.md");
+const program = mounting.replace(
+  'import billing from "./consumer.ts";',
+  'declare const billing: import("transactional-inbox").Consumer<"payments">;',
+);
 
 test("the programs of docs/console.md compile under strict", () => {
   const known = program.replace(

@@ -9,7 +9,7 @@ import { openQueue, queueKinds, type QueueKind } from "../brokers/queues.ts";
 import { runHere } from "../cli/in-process.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";
-import { exampleDatabase, examplesOf } from "../support/run-example.ts";
+import { exampleDatabase } from "../support/run-example.ts";
 import { until } from "../support/wait.ts";
 import * as kafka from "../system/conformance/subjects/kafka-kafkajs.ts";
 
@@ -32,8 +32,8 @@ async function service(t: TestContext, kind: QueueKind) {
   const back = process.cwd();
   process.chdir(directory);
   onTestEnd(t, () => (process.chdir(back), rmSync(directory, { recursive: true, force: true })));
-  const errors = JSON.stringify(join(root, "src/errors.ts"));
-  const handler = examplesOf("docs/quarantine.md")[0]!.replaceAll('"transactional-inbox"', errors);
+  const path = JSON.stringify(join(root, "test/cli/handlers/pay-account.ts"));
+  const handler = `export { default, options, prepare } from ${path};`;
   for (const name of ["handler.ts", "balances.ts"]) writeFileSync(name, handler);
   const loaded = (await importModule("handler.ts")) as { default: MessageHandler };
   const databaseUrl = new URL(url);
@@ -92,13 +92,17 @@ for (const kind of brokers) {
     assert.match(await recipe(["quarantine.md", "list --groups"]), /no account/);
     assert.match(await recipe(["quarantine.md", "show 1"], { 1: missing }), /message id +p-2/);
     assert.match(
-      await recipe(["quarantine.md", "try 4 handler.ts"], { 4: broken }, 3),
+      await recipe(["quarantine.md", "try 4 consumer.ts"], { 4: broken, "consumer.ts": "handler.ts" }, 3),
       /invalid input syntax/,
     );
     await at.pool.query("insert into account (id) values ('17')");
     await recipe(["quarantine.md", "retry 1 "], { 1: missing });
     writeFileSync("fixed.json", JSON.stringify(paying("p-4", "a", 100)));
-    await recipe(["quarantine.md", "fixed.json --handler"], { 4: broken });
+    await recipe(["quarantine.md", "fixed.json --module"], {
+      4: broken,
+      "--module": "--handler",
+      "consumer.ts": "handler.ts",
+    });
     await recipe(["quarantine.md", "discard 3"], { 3: testOrder });
     await until(async () => (await balance()) === 111);
     assert.match(await recipe(["quarantine.md", "explain p-2"]), /applied/);
@@ -119,7 +123,14 @@ for (const kind of brokers) {
     await until(async () => (await balance()) === 1_111);
 
     writeFileSync("sent.txt", "p-1\np-2\np-4\np-5\np-6\n");
-    assert.match(await recipe(["reconcile.md", "--file sent.txt"], { payments: "shop" }, 3), /missing.*p-6/);
+    assert.match(
+      await recipe(
+        ["reconcile.md", "--file sent.txt"],
+        { payments: "shop", "--module": "--consumer", "consumer.ts": "accounting" },
+        3,
+      ),
+      /missing.*p-6/,
+    );
     await recipe(["retention.md", "ticket 812"], { "order-17": "p-3" });
     assert.match(
       await recipe(["retention.md", "shop --dry-run"], { "order-17": "p-3" }),

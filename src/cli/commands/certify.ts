@@ -1,13 +1,15 @@
 import { Option, type Command } from "commander";
 import { certify, type CertifiedCase } from "../../testing/certify.ts";
-import { consumerHere } from "../../testing/consumer.ts";
+import { consumerHere, type Consumer } from "../../testing/consumer.ts";
 import { textOfProblem } from "../../testing/problem-text.ts";
+import { routeHere } from "../../testing/route-here.ts";
 import { command } from "../command.ts";
 import { consumerInChild, serveParent } from "../certified-process.ts";
-import { exitCodes } from "../exit-codes.ts";
+import { exitCodes, UsageError } from "../exit-codes.ts";
 import { addIdentityOptions, type IdentityOptions } from "../identity-options.ts";
 import type { Io } from "../io.ts";
-import { loadHandler } from "../load-handler.ts";
+import { loadConsumer } from "../load-consumer.ts";
+import { loadHandler, prepareIn } from "../load-handler.ts";
 import { again } from "../options.ts";
 import { readSamples } from "../read-samples.ts";
 
@@ -24,14 +26,15 @@ of the handler at the worst moments. After each case all tables must hold what
 they hold when each message comes once. Give messages that the handler can
 apply, several of them about the same rows.
 
-The module exports the handler as its default, as for "inbox run". It can also
-export "options", and "prepare": a function that gets a new database and creates
+The module is the same as for "inbox run". For a declared consumer, always give
+--route. The export "prepare" is a function that gets a new database and creates
 the tables of the handler.
 
 Works in databases of its own, on the server that DATABASE_URL names or on the
 PostgreSQL that npm ships, and drops them.
 
 Examples:
+  $ inbox certify consumer.ts --route payments --messages sample.ndjson
   $ inbox certify handler.ts --messages sample.ndjson
   $ inbox certify handler.ts --messages sample.ndjson --ignore entry.token
 
@@ -40,7 +43,7 @@ Exit code 3: the handler is not safe.`;
 /** `inbox certify`: shows whether a handler is safe when messages come twice, at once, or when the process dies. */
 export const certifyCommand = (io: Io): Command =>
   addIdentityOptions(command("certify", "test whether a handler survives copies and crashes", notes))
-    .argument("<handler>", "a JavaScript or TypeScript module")
+    .argument("<handler>", "the module of a declared consumer, or of a handler")
     .requiredOption("--messages <file>", "messages to try it with, one on each line")
     .option(
       "--ignore <name>",
@@ -50,10 +53,14 @@ export const certifyCommand = (io: Io): Command =>
     )
     .addOption(new Option("--consumer-process").hideHelp())
     .action(async (path: string, options: Options) => {
-      if (options.consumerProcess) return serveParent(async () => consumerHere(await loadHandler(path)));
-      const messages = await readSamples(options.messages, options, io.say);
+      if (options.consumerProcess) return serveParent(() => certifiedIn(path, options.route));
+      const { format, tenant = "" } = io.declared?.route(options.route) ?? {};
+      const reading = format && io.declared?.reading(options, { storesIds: false });
+      const samples = await readSamples(options.messages, reading ?? options, io.say);
+      const messages = samples.map((one) => ({ ...one, tenant: one.tenant || tenant }));
+      const route = options.route === undefined ? [] : ["--route", options.route];
       const certification = certify({
-        consumer: consumerInChild(["certify", path, "--messages", options.messages]),
+        consumer: consumerInChild(["certify", path, ...route, "--messages", options.messages]),
         messages,
         ignore: new Set(options.ignore),
         url: io.env["DATABASE_URL"]?.trim() || undefined,
@@ -64,6 +71,14 @@ export const certifyCommand = (io: Io): Command =>
         await certification.close();
       }
     });
+
+/** Loads what is to be certified, in the process that can be killed. */
+async function certifiedIn(path: string, route: string | undefined): Promise<Consumer> {
+  const module = await loadConsumer(path);
+  if (module === undefined) return consumerHere(await loadHandler(path));
+  if (route === undefined) throw new UsageError(`${path} declares a consumer. Give --route.`);
+  return routeHere({ consumer: module.given, route, prepare: prepareIn(path, module.exports) });
+}
 
 async function run(io: Io, cases: readonly CertifiedCase[], json: true | undefined): Promise<void> {
   const began = performance.now();

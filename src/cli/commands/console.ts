@@ -24,10 +24,12 @@ interface Options extends StoreOptions {
 const notes = `
 It answers only this machine, and only whoever has the link that it prints.
 Decisions are recorded with your name. To give a team its own console, mount
-inboxConsole in your application. Name handlers to try them on messages.
+inboxConsole in your application. Name the module of a declared consumer, or
+handlers, to try them on messages.
 
 Examples:
   $ inbox console
+  $ inbox console consumer.ts
   $ inbox console accounting.ts orders.ts --port 4090
   $ inbox console --schema 'tenant_*'
   $ inbox console --read-only`;
@@ -35,23 +37,28 @@ Examples:
 /** `inbox console`: pages for people, on this machine. */
 export const consoleCommand = (io: Io): Command =>
   storeCommand("console", "open the web console", notes)
-    .argument("[handlers...]", "JavaScript or TypeScript modules whose options name their consumer")
+    .argument(
+      "[handlers...]",
+      "the module of a declared consumer, or handlers whose options name their consumer",
+    )
     .option("--port <n>", "where to listen on 127.0.0.1 (default: a free port)", wholeNumber(0, 65_535), 0)
     .option("--read-only", "do not offer decisions")
     .option("--by <name>", "who decides (default: the user of the operating system)")
     .action((handlers: readonly string[], options: Options) =>
       withStore(io, { ...options, maxConnections: 8 }, async ({ store, stores, config, description }) => {
         const name = options.by ?? systemUser(io);
-        if (stores !== undefined && handlers.length > 0)
+        if (io.declared === undefined && stores !== undefined && handlers.length > 0)
           throw new UsageError("Handlers can be tried on messages of one schema. Name it with --schema.");
         if (name.trim() === "") throw new UsageError("A decision needs the name of who makes it. Add --by.");
         // Otherwise each page would fail.
         await ping(store);
+        const declared = await io.declared?.connect(io, "existing");
         const answer = inboxConsole({
-          store: stores ?? store,
+          ...(declared === undefined
+            ? { store: stores ?? store, dryRun: await triesOf(store, handlers) }
+            : { consumer: declared.consumer }),
           who: () => ({ name, may: options.readOnly ? "read" : "decide" }),
           title: description,
-          dryRun: await triesOf(store, handlers),
           logger: loggerFor(io),
           redact: config.redact,
           redactHeaders: config.redactHeaders,

@@ -4,6 +4,7 @@ import { homeOf } from "../../store/many-schemas/home.ts";
 import { keptBy, unnamedEntries } from "../../store/retention/kept-by.ts";
 import { deciderOf, decisionCommand, withStore, type DecisionOptions } from "../command.ts";
 import type { Io } from "../io.ts";
+import { routeOption } from "../options.ts";
 import { cell, counted } from "../table.ts";
 import { oldErased } from "../../compat/retention.ts";
 
@@ -37,6 +38,7 @@ export const eraseCommand = (io: Io): Command =>
     .option("--tenant <name>", "its tenant", "")
     .option("--effect <destination/id>", "an effect to which its handler gave an id; repeatable", effects, [])
     .option("--discard", "even if the message is not processed yet: it never will be")
+    .addOption(routeOption())
     .action((id: string, options: Options) =>
       withStore(io, options, async ({ admin, store }) => {
         const { consumer, producer, tenant, effect, discard, dryRun, json } = options;

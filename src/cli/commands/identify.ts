@@ -1,6 +1,7 @@
 import { basename } from "node:path";
 import { Option, type Command } from "commander";
 import type { FingerprintOptions } from "../../message/fingerprint.ts";
+import type { RawDelivery } from "../../message/formats/format.ts";
 import {
   identifyDeliveries,
   type Identified,
@@ -21,7 +22,7 @@ import {
   type IdentityOptions,
 } from "../identity-options.ts";
 import type { Io } from "../io.ts";
-import { wholeNumber } from "../options.ts";
+import { moduleOption, wholeNumber } from "../options.ts";
 import { CommandInput, maxDocumentBytes } from "../read-input.ts";
 
 interface Options extends IdentityOptions {
@@ -30,6 +31,8 @@ interface Options extends IdentityOptions {
   readonly maxFileBytes?: number;
   readonly maxLineBytes?: number;
   readonly json?: true;
+  /** The tenant of a declared route. */
+  readonly tenant?: string | undefined;
 }
 
 const notes = `
@@ -41,6 +44,7 @@ that Lambda gets from SQS or SNS.
 
 Examples:
   $ inbox identify event.json
+  $ inbox identify event.json --module consumer.ts --route payments
   $ inbox identify first.edi resend.edi
   $ inbox identify queue.json --identity sqs --id-path /eventId --producer shop
   $ curl -s https://example.test/event | inbox identify -
@@ -63,9 +67,11 @@ export const identifyCommand = (io: Io): Command =>
     )
     .option("--max-line-bytes <n>", "reject longer lines, as in a run", wholeNumber(1, 512 * 1024 * 1024))
     .option("--max-file-bytes <n>", "refuse larger documents", wholeNumber(1, 1024 * 1024 * 1024))
-    .action(async (files: readonly string[], options: Options) => {
+    .addOption(moduleOption())
+    .action(async (files: readonly string[], flags: Options) => {
+      const options: Options = io.declared?.reading(flags, { storesIds: false }) ?? flags;
       givenFormat(options);
-      const fingerprint = fingerprintOf(options);
+      const fingerprint = io.declared?.definition.fingerprint ?? fingerprintOf(options);
       const seen: SeenIdentities = new Map();
       const complain = (text: string): void => {
         io.say(text);
@@ -75,6 +81,8 @@ export const identifyCommand = (io: Io): Command =>
         maxLineBytes = usualMaxLineBytes,
         maxFileBytes: maxBytes = Math.max(maxDocumentBytes, maxLineBytes),
       } = options;
+      const { tenant } = options;
+      const withTenant = (one: RawDelivery): RawDelivery => (tenant === undefined ? one : { ...one, tenant });
       for (const file of files) {
         const input = new CommandInput(file);
         const channel = file === "-" ? "stdin" : basename(file);
@@ -92,7 +100,7 @@ export const identifyCommand = (io: Io): Command =>
           { channel, maxBytes, maxLineBytes },
           identity,
         )) {
-          const all = identifyDeliveries(deliveries, {
+          const all = identifyDeliveries(deliveries.map(withTenant), {
             format: await decodedAhead(format, deliveries),
             fingerprint,
             file,

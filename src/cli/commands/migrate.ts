@@ -5,7 +5,7 @@ import { migrateSchema, printMigrations } from "../../store/schema/install.ts";
 import { command, withStore, type StoreOptions } from "../command.ts";
 import { UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
-import { schemaOption } from "../options.ts";
+import { moduleOption, schemaOption } from "../options.ts";
 
 interface Options extends StoreOptions {
   readonly role?: string;
@@ -16,6 +16,7 @@ interface Options extends StoreOptions {
 /** `inbox migrate`: brings the inbox's tables to this release's version. */
 export const migrateCommand = (io: Io): Command =>
   command("migrate", "create or update the inbox's tables")
+    .addOption(moduleOption())
     .addOption(schemaOption())
     .option("--role <name>", "grant this role what a service needs: to read and write the tables")
     .option("--print", "print the SQL instead of running it; needs no database")

@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import { checkConsumer } from "../../operate/pause-consumer.ts";
 import { isPaused } from "../../store/queue/pauses.ts";
 import { deciderOf, decisionCommand, withStore, type DecisionOptions } from "../command.ts";
+import { UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { cell } from "../table.ts";
 
@@ -21,9 +22,12 @@ const texts = {
 
 const commandTo = (kind: keyof typeof texts, io: Io): Command =>
   decisionCommand(kind, texts[kind].help, notes)
-    .argument("<consumer>", "its name, as inbox status shows it")
-    .action((consumer: string, options: DecisionOptions) =>
-      withStore(io, options, async ({ admin, store }) => {
+    .argument("[consumer]", "its name, as inbox status shows it; not needed with --module")
+    .action((given: string | undefined, options: DecisionOptions) => {
+      const consumer = io.declared?.definition.name ?? given;
+      if (consumer === undefined) throw new UsageError("Name the consumer, or give --module.");
+      io.declared?.agree("The name", given, consumer);
+      return withStore(io, options, async ({ admin, store }) => {
         await checkConsumer(store, consumer);
         const changed = options.dryRun
           ? (await isPaused(store, consumer)) !== (kind === "pause")
@@ -31,8 +35,8 @@ const commandTo = (kind: keyof typeof texts, io: Io): Command =>
         if (options.json) io.print(JSON.stringify({ consumer, paused: kind === "pause", changed }));
         const { done, same } = texts[kind];
         io.say(`${cell(consumer)} ${changed ? `${options.dryRun ? "would be" : "is"} ${done}` : same}.`);
-      }),
-    );
+      });
+    });
 
 /** `inbox pause`: no process of a consumer starts a handler any more. */
 export const pauseCommand = (io: Io): Command => commandTo("pause", io);

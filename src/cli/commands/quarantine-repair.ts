@@ -1,6 +1,7 @@
 import type { Command } from "commander";
+import { EntryRoutes } from "../../consumer/entry-route.ts";
 import { printable } from "../../message/show-value.ts";
-import { createAdmin } from "../../operate/admin.ts";
+import { adminWith } from "../../operate/admin.ts";
 import { bodyJson } from "../body-output.ts";
 import { deciderOf, decisionCommand, withStore, type DecisionOptions } from "../command.ts";
 import { UsageError } from "../exit-codes.ts";
@@ -19,7 +20,8 @@ interface Options extends DecisionOptions, RepairOptions {
 }
 
 const notes = `
-The entry keeps what arrived. With --handler, the payload must match the
+The entry keeps what arrived. With --module, the payload must match the schema
+of the entry's route or destination. With --handler, it must match the
 payloadSchema that this module exports, and the schema of its type in byType.
 
 An effect that may have arrived, as after a timeout, is repaired only with
@@ -56,10 +58,18 @@ export const quarantineRepairCommand = (io: Io): Command =>
         return withStore(io, options, ({ admin }) => repairGroup(io, admin, changes, { ...options, group }));
       if (Object.values(changes).every((part) => part === undefined))
         throw new UsageError("Say what to change: --payload FILE, or --id and other parts of the message.");
-      const loaded = options.handler === undefined ? undefined : await loadHandler(options.handler);
-      await withStore(io, options, async ({ store, config: { redact, redactHeaders } }) => {
+      const loaded =
+        io.declared || options.handler === undefined ? undefined : await loadHandler(options.handler);
+      await withStore(io, options, async ({ store, parts, config: { redact, redactHeaders } }) => {
+        const routes = parts && new EntryRoutes(parts, store);
         const payloadSchema = loaded?.options.payloadSchema;
-        const admin = createAdmin({ store, payloadSchema, handler: loaded?.handler, redact, redactHeaders });
+        const admin = adminWith(
+          { store, payloadSchema, handler: loaded?.handler, redact, redactHeaders },
+          routes?.checksOf,
+        );
+        const owner = routes && (await admin.entry(id))?.consumer;
+        if (owner !== undefined && routes?.owns(owner) === false)
+          io.say(`warning: The entry belongs to ${printable(owner)}, so the module cannot validate it.`);
         const { diff, payload, ...message } = await admin.previewRepair(id, { ...changes, notArrived });
         if (
           changes.payload &&

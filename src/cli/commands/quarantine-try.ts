@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { EntryRoutes } from "../../consumer/entry-route.ts";
 import { withTenantPath } from "../../store/many-schemas/home.ts";
 import { createInbox } from "../../inbox/create-inbox.ts";
 import type { DryRun, DryRunAnswer } from "../../inbox/calls/dry-run.ts";
@@ -18,10 +19,11 @@ interface Options extends RepairOptions, StoreOptions {
 const notes = `
 Shows the statements and the effects of the handler. Its transaction is always
 rolled back. Whatever it does outside of this transaction really happens. Add
-the options of a repair to try the repair first.
+the options of a repair to try the repair first. A declared consumer tries the
+entry with the route by which it came.
 
 Examples:
-  $ inbox quarantine try 17 handler.ts
+  $ inbox quarantine try 17 consumer.ts
   $ inbox quarantine try 17 handler.ts --payload fixed.json --values
 
 Exit code 3: it would not be applied.`;
@@ -30,29 +32,34 @@ Exit code 3: it would not be applied.`;
 export const quarantineTryCommand = (io: Io): Command =>
   addRepairOptions(storeCommand("try", "run a handler on an entry, and roll everything back", notes))
     .argument("<id>", "the entry's id, from: inbox quarantine list")
-    .argument("<handler>", "a JavaScript or TypeScript module")
+    .argument("[handler]", "the module of a declared consumer, or of a handler; not needed with --module")
     .option("--values", "show the values of the statements, not only their types and lengths")
-    .action(async (id: string, handlerPath: string, options: Options) => {
+    .action(async (id: string, handlerPath: string | undefined, options: Options) => {
       const changes = await changesOf(options);
-      const loaded = await loadHandler(handlerPath);
-      await withStore(io, { ...options, maxConnections: 2 }, async ({ store, admin }) => {
+      if ((io.declared ?? handlerPath) === undefined)
+        throw new UsageError("Name the module with the handler.");
+      const loaded = io.declared ? undefined : await loadHandler(handlerPath!);
+      await withStore(io, { ...options, maxConnections: 2 }, async ({ store, admin, parts }) => {
         const entry = await admin.entry(id);
         if (entry === undefined) throw entryMissing(id);
         const { consumer } = entry;
         if (consumer === undefined)
           throw new UsageError(`Entry ${entry.id} is an effect: no handler runs for it.`);
-        const named = loaded.options.consumer ?? consumer;
+        const named = loaded?.options.consumer ?? consumer;
         if (named !== consumer)
           throw new UsageError(`Entry ${entry.id} belongs to ${consumer}, and the handler to ${named}.`);
-        const inbox = createInbox({
-          ...loaded.options,
-          store: await withTenantPath(store),
-          consumer,
-          formerConsumer: undefined,
-          lanes: 1,
-        });
         const message = repairedMessage(entry, changes);
-        const result = await inbox.dryRun(message, loaded.handler, { values: options.values });
+        const shown = { values: options.values };
+        const result =
+          loaded === undefined
+            ? await new EntryRoutes(parts!, store).dryRun(entry, message, shown)
+            : await createInbox({
+                ...loaded.options,
+                store: await withTenantPath(store),
+                consumer,
+                formerConsumer: undefined,
+                lanes: 1,
+              }).dryRun(message, loaded.handler, shown);
         io.print(options.json ? JSON.stringify({ id, ...result }) : linesOf(result).join("\n"));
         if (result.answer.kind !== "done") io.end(exitCodes.foundSomething);
       });

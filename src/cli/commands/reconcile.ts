@@ -15,7 +15,7 @@ import { command, withStore, type StoreOptions } from "../command.ts";
 import { openDatabase, type Database } from "../database.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
-import { duration, schemaOption, time, wholeNumber } from "../options.ts";
+import { duration, moduleOption, routeOption, schemaOption, time, wholeNumber } from "../options.ts";
 import { variable } from "../packages.ts";
 import { createPrinter, needsAttention } from "../reconcile-output.ts";
 import { warnOfUnknownConsumers } from "../typed-values.ts";
@@ -46,6 +46,7 @@ producer, tenant, time and payload. In a query, $1 and $2 are the time span.
 Nothing is written.
 
 Examples:
+  $ inbox reconcile --module consumer.ts --producer payments --file sent.txt
   $ inbox reconcile --consumer accounting --producer payments --file sent.txt
   $ inbox reconcile --consumer accounting --producer payments \\
       --file export.csv --column "id=Payment ID"
@@ -89,6 +90,8 @@ export const reconcileCommand = (io: Io): Command =>
       "the most differences to print (default: 100, with --json all)",
       wholeNumber(0, 1e9),
     )
+    .addOption(moduleOption())
+    .addOption(routeOption())
     .addOption(schemaOption())
     .action((options: Options) => {
       checkSource(options);

@@ -6,12 +6,12 @@ import { subscribe } from "../../observe/events.ts";
 import { ofCall, ScheduledCall, type CallPart, type ScheduledCallParts } from "../../queue/scheduled-call.ts";
 import { queueStatus } from "../../store/queue/queue-status.ts";
 import type { Store } from "../../store/store.ts";
-import { storeCommand, withStore, type StoreOptions } from "../command.ts";
+import { storeCommand, withStore, type Opened, type StoreOptions } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { httpAddress, serveHealth, type HttpAddress } from "../health-server.ts";
 import { alertOption, alertTo, type AlertOptions } from "../alert.ts";
 import { loggerFor, type Io } from "../io.ts";
-import { loadDestinations, relaySettings } from "../load-destinations.ts";
+import { loadDestinations, relaySettings, type RelaySettings } from "../load-destinations.ts";
 import { metricsOption } from "../metrics-server.ts";
 import { duration } from "../options.ts";
 import { onStopSignals } from "../stop-signals.ts";
@@ -24,15 +24,17 @@ interface Options extends StoreOptions, AlertOptions {
 }
 
 const notes = `
-The module of --config exports "destinations": an object with a destination for
-each name, or a function that gets { store, pool } and returns one. It can also
-export "relay" with options for createRelay, such as stopTimeoutMs.
+The module of --config declares a consumer with destinations. Or it exports
+"destinations": an object with a destination for each name, or a function that
+gets { store, pool } and returns one. It can then also export "relay" with
+options for createRelay, such as stopTimeoutMs.
 
 You can run any number of relays. They share the work. On SIGTERM and SIGINT a
 relay finishes what it is sending. It logs to stderr. With --json it prints an
 object when it starts, every 10 seconds, and when it stops.
 
 Examples:
+  $ inbox relay --config consumer.ts --once
   $ inbox relay --config relay.ts
   $ inbox relay --config relay.ts --once
   $ inbox relay --config relay.ts --once --time-limit 50s --every 5m
@@ -58,21 +60,14 @@ export const relayCommand = (io: Io): Command =>
     .action((options: Options) => {
       const onProblem = alertTo(io, options);
       const times = timesOf(options);
+      const logger = io.declared?.definition.logger ?? { ...loggerFor(io), info: io.say };
+      const changes = { logger, ...(onProblem && { onProblem }) };
       // Each destination takes and settles beside the others.
-      return withStore(io, { ...options, maxConnections: 12 }, async ({ store, stores, pool, config }) => {
-        const settings = relaySettings(config);
-        const destinations = await loadDestinations(config, { store, pool });
-        const logger = { ...loggerFor(io), info: io.say };
-        const relay = createRelay({
-          logger,
-          ...settings,
-          onProblem: onProblem ?? settings.onProblem,
-          store: stores ?? store,
-          destinations,
-        });
+      return withStore(io, { ...options, maxConnections: 12, changes }, async (opened) => {
+        const { store, stores } = opened;
+        const { relay, names } = await relayOf(opened, changes);
         const all = async (): Promise<readonly Store[]> =>
           stores === undefined ? [store] : (await stores.list()).map(stores.storeOf);
-        const names = Object.keys(destinations);
         const tell = (event: string, facts: object): void => {
           if (options.json) io.print(io.redact(JSON.stringify({ event, ...facts })));
         };
@@ -88,6 +83,28 @@ export const relayCommand = (io: Io): Command =>
         if (left.quarantined > 0 || paused > 0) io.end(exitCodes.foundSomething);
       });
     });
+
+/** Makes the relay of a declared consumer, or of the exports `destinations` and `relay`. */
+async function relayOf(
+  { store, stores, pool, config, parts }: Opened,
+  { logger, onProblem }: Pick<RelaySettings, "logger" | "onProblem">,
+): Promise<{ readonly relay: Relay; readonly names: readonly string[] }> {
+  if (parts !== undefined) {
+    const relay = await parts.createRelay();
+    if (relay === undefined) throw invalidOption("The consumer declares no destinations.");
+    return { relay, names: Object.keys(parts.definition.destinations ?? {}) };
+  }
+  const settings = relaySettings(config);
+  const destinations = await loadDestinations(config, { store, pool });
+  const relay = createRelay({
+    logger,
+    ...settings,
+    onProblem: onProblem ?? settings.onProblem,
+    store: stores ?? store,
+    destinations,
+  });
+  return { relay, names: Object.keys(destinations) };
+}
 
 interface Work {
   readonly options: Options;

@@ -2,17 +2,20 @@ import type { Command } from "commander";
 import type { CheckpointStore } from "../../brokers/files/checkpoint.ts";
 import { withTenantPath } from "../../store/many-schemas/home.ts";
 import { createInbox } from "../../inbox/create-inbox.ts";
-import type { RunStats } from "../../inbox/run/run.ts";
+import type { Run, RunStats } from "../../inbox/run/run.ts";
+import type { Source } from "../../inbox/source.ts";
 import type { IdTime } from "../../message/id-time.ts";
 import { printable } from "../../message/show-value.ts";
 import { driverFor } from "../../store/drivers/detect.ts";
 import { migrateSchema } from "../../store/schema/install.ts";
 import { loadBookmark, saveBookmark } from "../../store/sources/bookmark.ts";
-import { storeCommand, withStore, type StoreOptions } from "../command.ts";
+import type { Store } from "../../store/store.ts";
+import { storeCommand, withStore, type Opened, type StoreOptions } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
 import { alertOption, alertTo, type AlertOptions } from "../alert.ts";
 import { loggerFor, type Io } from "../io.ts";
-import { loadHandler, type LoadedHandler } from "../load-handler.ts";
+import type { DeclaredModule } from "../load-consumer.ts";
+import { loadHandler, prepareIn, type LoadedHandler } from "../load-handler.ts";
 import { metricsOption } from "../metrics-server.ts";
 import { idTime, wholeNumber } from "../options.ts";
 import {
@@ -21,12 +24,15 @@ import {
   planSource,
   type RunSource,
   type RunSourceOptions,
+  type RunSourcePlan,
 } from "../run-source.ts";
 import { planPubsub } from "../run-pubsub.ts";
+import { runService } from "../run-service.ts";
 import { quarantined, summaryLine, summaryOf } from "../run-summary.ts";
 import { watchRun } from "../stop-signals.ts";
 
-interface Options extends RunSourceOptions, StoreOptions, AlertOptions {
+interface Options extends Omit<RunSourceOptions, "source">, StoreOptions, AlertOptions {
+  readonly source?: string;
   readonly consumer?: string;
   readonly handlerVersion?: string;
   readonly lanes?: number;
@@ -37,9 +43,13 @@ interface Options extends RunSourceOptions, StoreOptions, AlertOptions {
 }
 
 const notes = `
-The module exports the handler as its default. It can also export "options" for
-createInbox, such as consumer, handlerVersion or payloadSchema, and "prepare", a
-function that gets the database before the first message.
+The module exports a declared consumer as its default. Without --source, all
+that it declares runs until you stop the command. With --source, the file is
+read with the format and the tenant of --route. The module can also export
+"prepare", a function that gets the database before the first message.
+
+The default export may also be a handler. Its module can then export "options"
+for createInbox, such as consumer, and flags say where the ids are.
 
 The position in a file is stored in the database, and the next run continues
 there. In a directory, and with edifact, x12 and as4, each file is one document.
@@ -47,6 +57,8 @@ Documents that were processed before are skipped. A subscription of Google
 Pub/Sub is read until you stop the command.
 
 Examples:
+  $ inbox run consumer.ts
+  $ inbox run consumer.ts --route payments --source payments.ndjson
   $ inbox run handler.ts --source events.ndjson
   $ inbox run handler.ts --source orders.ndjson --id-path id --producer shop
   $ inbox run handler.ts --source orders.edi
@@ -61,9 +73,9 @@ Exit code 3: something waits or is in quarantine.`;
 /** `inbox run`: processes each message of a source once. */
 export const runCommand = (io: Io): Command =>
   addSourceOptions(
-    storeCommand("run", "process each message of a file, a pipe or Pub/Sub once", notes)
-      .argument("<handler>", "a JavaScript or TypeScript module")
-      .requiredOption(
+    storeCommand("run", "start a consumer, or process each message of a file once", notes)
+      .argument("<handler>", "the module of a declared consumer, or of a handler")
+      .option(
         "--source <file>",
         "JSON lines, a document, or a directory of documents; - reads stdin; pubsub:NAME reads a subscription",
       )
@@ -79,57 +91,109 @@ export const runCommand = (io: Io): Command =>
     .option("--no-resume", "start at the beginning of the file; applied messages are duplicates")
     .addOption(metricsOption())
     .addOption(alertOption())
-    .action(async (handlerPath: string, options: Options) => {
-      const loaded = await loadHandler(handlerPath);
-      const consumer = consumerOf(options, loaded);
-      const plan = (await planPubsub(options, io.say)) ?? (await planSource(options, io.say));
-      const onProblem = alertTo(io, options);
-      const lanes = options.lanes ?? loaded.options.lanes ?? defaultLanes;
-      // Beside the lanes: quarantine, attempts, the worker's lease and the position.
-      const opening = {
-        ...options,
-        // A run may be the first of its consumer.
-        consumer: undefined,
-        local: "start",
-        maxConnections: lanes + (onProblem === undefined ? 4 : 5),
-      } as const;
-      await withStore(io, opening, async ({ store, pool, description }) => {
-        if (options.migrate) {
-          const { from, to, applied } = await migrateSchema(driverFor(pool), { schema: options.schema });
-          if (applied.length > 0)
-            io.say(`Migrated schema "${options.schema}" on ${description} from version ${from} to ${to}.`);
-        }
-        await loaded.prepare?.(pool);
-        const inbox = createInbox({
-          logger: loggerFor(io),
-          ...loaded.options,
-          store: await withTenantPath(store, consumer),
-          consumer,
-          lanes,
-          onProblem: onProblem ?? loaded.options.onProblem,
-          handlerVersion: options.handlerVersion ?? loaded.options.handlerVersion,
-          idTime: options.idTime ?? loaded.options.idTime,
-          maxBatch: options.maxBatch ?? loaded.options.maxBatch,
-        });
-        let readBefore = false;
-        const checkpoints: CheckpointStore = {
-          async load(key) {
-            const saved = options.resume ? await loadBookmark(store, consumer, key) : undefined;
-            readBefore ||= saved !== undefined;
-            return saved;
-          },
-          save: (key, value) => saveBookmark(store, consumer, key, value),
-        };
-        const source = plan.open(checkpoints, io.say);
-        const run = inbox.run(source.source, loaded.handler);
-        const { result, stopped } = await watchRun(io, run, () => {
-          const { done } = source.progress();
-          const percent = done === undefined ? "" : ` (${Math.floor(100 * done)}%)`;
-          return `${summaryLine(summaryOf(run.stats()))}${percent}`;
-        });
-        conclude(io, result, source, { ...options, consumer, readBefore, stopped });
-      });
+    .action((path: string, options: Options) =>
+      io.declared === undefined ? runHandler(io, path, options) : runDeclared(io, io.declared, options),
+    );
+
+async function runHandler(io: Io, path: string, options: Options): Promise<void> {
+  if (!hasSource(options))
+    throw new UsageError("Give --source. Only a declared consumer has sources of its own.");
+  const loaded = await loadHandler(path);
+  const consumer = consumerOf(options, loaded);
+  const plan = await planOf(io, options);
+  const onProblem = alertTo(io, options);
+  const lanes = options.lanes ?? loaded.options.lanes ?? defaultLanes;
+  // Beside the lanes: quarantine, attempts, the worker's lease and the position.
+  const maxConnections = lanes + (onProblem === undefined ? 4 : 5);
+  await withStore(io, { ...options, ...starting, maxConnections }, async (opened) => {
+    const { store, pool } = opened;
+    if (options.migrate) await migrate(io, opened);
+    await loaded.prepare?.(pool);
+    const inbox = createInbox({
+      logger: loggerFor(io),
+      ...loaded.options,
+      store: await withTenantPath(store, consumer),
+      consumer,
+      lanes,
+      onProblem: onProblem ?? loaded.options.onProblem,
+      handlerVersion: options.handlerVersion ?? loaded.options.handlerVersion,
+      idTime: options.idTime ?? loaded.options.idTime,
+      maxBatch: options.maxBatch ?? loaded.options.maxBatch,
     });
+    await read(io, { ...options, consumer, store, plan }, (source) => inbox.run(source, loaded.handler));
+  });
+}
+
+async function runDeclared(io: Io, module: DeclaredModule, flags: Options): Promise<void> {
+  const { route, tenant, maxLineBytes, maxFileBytes, resume } = flags;
+  if (!hasSource(flags) && (!resume || (route ?? tenant ?? maxLineBytes ?? maxFileBytes) !== undefined))
+    throw new UsageError(
+      "These options are for a file. Give --source, or leave them out to start all routes.",
+    );
+  const prepare = prepareIn(module.path, module.exports);
+  const options = hasSource(flags) ? module.reading(flags) : undefined;
+  const plan = options && (await planOf(io, options));
+  const onProblem = alertTo(io, flags);
+  await withStore(
+    io,
+    { ...flags, ...starting, changes: { ...(onProblem && { onProblem }) } },
+    async (opened) => {
+      if (flags.migrate) await migrate(io, opened);
+      await prepare?.(opened.pool);
+      const { consumer, parts } = await module.connect(io, "start");
+      if (options === undefined || plan === undefined) return runService(io, consumer);
+      const own = parts.routes.get(options.route)!;
+      await read(io, { ...options, consumer: consumer.name, store: opened.store, plan }, (source) =>
+        own.run(source),
+      );
+    },
+  );
+}
+
+/** A run may be the first of its consumer, and of its database. */
+const starting = { consumer: undefined, local: "start" } as const;
+
+const hasSource = (options: Options): options is Options & RunSourceOptions => options.source !== undefined;
+
+const planOf = async (io: Io, options: RunSourceOptions): Promise<RunSourcePlan> =>
+  (await planPubsub(options, io.say)) ?? (await planSource(options, io.say));
+
+async function migrate(io: Io, { store, stores, pool, description }: Opened): Promise<void> {
+  for (const schema of [store.schema, ...((await stores?.list()) ?? [])]) {
+    const { from, to, applied } = await migrateSchema(driverFor(pool), { schema });
+    if (applied.length > 0)
+      io.say(`Migrated schema "${schema}" on ${description} from version ${from} to ${to}.`);
+  }
+}
+
+interface Reading extends Options {
+  readonly consumer: string;
+  /** Holds the position in the source. */
+  readonly store: Store;
+  readonly plan: RunSourcePlan;
+}
+
+/** Reads the source from where the last run stopped, and says what became of its messages. */
+async function read(io: Io, options: Reading, start: (source: Source) => Run): Promise<void> {
+  const { store, consumer, plan } = options;
+  let readBefore = false;
+  const checkpoints: CheckpointStore = {
+    async load(key) {
+      const saved = options.resume ? await loadBookmark(store, consumer, key) : undefined;
+      readBefore ||= saved !== undefined;
+      return saved;
+    },
+    save: (key, value) => saveBookmark(store, consumer, key, value),
+  };
+  const source = plan.open(checkpoints, io.say);
+  const run = start(source.source);
+  const { result, stopped } = await watchRun(io, run, () => {
+    const { done } = source.progress();
+    const percent = done === undefined ? "" : ` (${Math.floor(100 * done)}%)`;
+    return `${summaryLine(summaryOf(run.stats()))}${percent}`;
+  });
+  conclude(io, result, source, { ...options, readBefore, stopped });
+}
 
 /** The user must choose the name. If it came from the file's name, a renamed file would be processed again. */
 function consumerOf(options: Options, loaded: LoadedHandler): string {
@@ -161,7 +225,8 @@ function conclude(io: Io, stats: RunStats, opened: RunSource, given: Conclusion)
   if (summary.deliveries === 0 && given.readBefore && !given.stopped)
     io.say("All of it was read by an earlier run. To read it again from the start: --no-resume");
   for (const [reason, count] of Object.entries(ignored)) io.say(`${count} ignored: ${printable(reason)}.`);
-  const flag = given.schema === "inbox" ? "" : ` --schema ${given.schema}`;
+  const schema = given.schema === "inbox" ? "" : ` --schema ${given.schema}`;
+  const flag = io.declared === undefined ? schema : ` --module ${io.declared.path}`;
   if (quarantined(summary) > 0) {
     io.say(
       `${quarantined(summary)} went to quarantine. See: npx --no-install inbox quarantine list --groups${flag}`,

@@ -1,4 +1,5 @@
 import { rejectMessage } from "../../../src/message/reject-message.ts";
+import { entrySource } from "../../../src/store/quarantine/entry-source.ts";
 import { fateOf } from "../../../src/store/quarantine/fate.ts";
 import { unnamedEntries } from "../../../src/store/retention/kept-by.ts";
 import { findUnread, replaceUnread } from "../../../src/store/quarantine/reread.ts";
@@ -79,6 +80,7 @@ export const peopleOperations: Operations = {
     for (const isEmpty of [true, false]) {
       await inbox.process(rejectMessage({ code: "malformed", text: "no", bytes: null }), pay);
       const [entry] = await admin.listQuarantine({ consumer: "readers" });
+      await entrySource(store, entry!.id);
       await admin.decide("retry", entry!.id, ann);
       const [unread] = await findUnread(store, "readers", "0");
       await replaceUnread(store, { id: unread!.id, digests: [], isEmpty }, async () => true);

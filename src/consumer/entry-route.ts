@@ -1,0 +1,61 @@
+import type { StandardSchemaV1 } from "@standard-schema/spec";
+import { invalidOption } from "../errors.ts";
+import { createInbox } from "../inbox/create-inbox.ts";
+import type { DryRun, DryRunOptions } from "../inbox/calls/dry-run.ts";
+import type { Message } from "../message/message.ts";
+import { showValue } from "../message/show-value.ts";
+import { entrySource } from "../store/quarantine/entry-source.ts";
+import type { QuarantineRow } from "../store/quarantine/quarantine-row.ts";
+import type { Store } from "../store/store.ts";
+import type { OpenConsumer } from "./open-consumer.ts";
+import type { OpenRoute } from "./open-route.ts";
+
+/** Finds the route of each quarantine entry in one schema of a declared consumer. */
+export class EntryRoutes {
+  readonly #parts: OpenConsumer;
+  readonly #store: Store;
+
+  constructor(parts: OpenConsumer, store: Store) {
+    this.#parts = parts;
+    this.#store = store;
+  }
+
+  /** Whether this is the declared consumer. A schema may also hold the entries of other consumers, and of replays. */
+  owns(consumer: string | undefined): boolean {
+    return consumer === this.#parts.definition.name;
+  }
+
+  /** Returns the route that would handle the entry after a retry. Rejects with `invalid-option` if there is none. */
+  async routeOf({ id, consumer }: QuarantineRow): Promise<OpenRoute> {
+    if (!this.owns(consumer))
+      throw invalidOption(`Entry ${id} is not a message of ${showValue(this.#parts.definition.name)}.`);
+    const source = await entrySource(this.#store, id);
+    if (source === undefined) throw invalidOption(`The message of entry ${id} is no longer stored.`);
+    const route = this.#parts.routeOf(source);
+    if (route !== undefined) return route;
+    throw invalidOption(
+      `Entry ${id} is stored under ${showValue(source, 256)}, and no route has that name. Add it to the formerNames of its route.`,
+    );
+  }
+
+  /** Returns what a repaired payload must match: the schemas of the entry's route or destination. */
+  readonly checksOf = async (
+    entry: QuarantineRow,
+  ): Promise<{
+    readonly payloadSchema: StandardSchemaV1 | undefined;
+    readonly handler: object | undefined;
+  }> => {
+    const route = this.owns(entry.consumer) ? await this.routeOf(entry) : undefined;
+    const declared = route?.definition ?? this.#parts.definition.destinations?.[entry.destination ?? ""];
+    const payloadSchema = (declared as { readonly validate?: StandardSchemaV1 } | undefined)?.validate;
+    return { payloadSchema, handler: route?.definition.handler };
+  };
+
+  /** Runs the handler of the entry's route on a message, and rolls everything back. */
+  async dryRun(entry: QuarantineRow, message: Message, options?: DryRunOptions): Promise<DryRun> {
+    const route = await this.routeOf(entry);
+    // The route's own inbox could record a rename that has not been deployed yet.
+    const inbox = createInbox({ ...route.options, formerConsumer: undefined });
+    return inbox.dryRun(message, route.handler, options);
+  }
+}

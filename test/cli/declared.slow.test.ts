@@ -1,0 +1,207 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test, type TestContext } from "node:test";
+import { pathToFileURL } from "node:url";
+import { bundle } from "../../scripts/bundle.ts";
+import { inboxConsole } from "../../src/console/console.ts";
+import { createAdmin, postgres, type Consumer } from "../../src/index.ts";
+import { shop } from "../consumer/support.ts";
+import { onTestEnd } from "../support/cleanup.ts";
+import { until } from "../support/wait.ts";
+import { runHere } from "./in-process.ts";
+import { runInbox } from "./run-inbox.ts";
+
+/** Another copy of the package than that of the commands. */
+const library = pathToFileURL(await bundle(join(import.meta.dirname, "../../src/index.ts"))).href;
+
+/** A module with two routes that share no format. Its webhook has no secret, and its broker cannot be read. */
+const moduleWith = (options: string, served: boolean): string => `
+import pg from "${import.meta.resolve("pg")}";
+import { z } from "${import.meta.resolve("zod")}";
+import { defineConsumer, formats, sent as wasSent, sql } from "${library}";
+export const pools = [];
+export const sent = [];
+export const prepare = (db) => db.query("create table if not exists public.booking (n serial, entry text)");
+const books = (name) => ({ tenant, id }, { outbox }) => {
+  outbox.send({ destination: "email", json: { id } });
+  return sql\`insert into public.booking (entry) values (\${[name, tenant, id].join(" ")})\`;
+};
+export default defineConsumer({
+  name: "shop",
+  pool: (url) => pools[pools.push(new pg.Pool({ connectionString: url })) - 1],
+  ${options}
+  routes: {
+    payments: {
+      ${served ? "" : 'webhook: { verify: { scheme: "standard-webhooks", secret: undefined } },'}
+      format: formats.json({ producer: "bank", idPath: "/id", tenantFrom: { path: "/tenant" } }),
+      validate: z.object({ cents: z.int() }),
+      handler: books("payment"),
+    },
+    refunds: {
+      ${served ? "" : 'source: () => { throw new Error("There is no broker."); },'}
+      format: formats.json({ producer: "shop", idPath: "/no" }),
+      tenant: "7",
+      validate: z.object({ back: z.int() }),
+      handler: books("refund"),
+    },
+  },
+  destinations: { email: (effect) => (sent.push(effect.json().id), wasSent()) },
+});`;
+
+async function project(t: TestContext, options: string, { tenants = [] as string[], served = false } = {}) {
+  const at = await shop(t, tenants);
+  const directory = mkdtempSync(join(tmpdir(), "inbox-declared-"));
+  onTestEnd(t, () => rmSync(directory, { recursive: true, force: true }));
+  const file = (name: string, ...lines: readonly (string | object)[]): string => {
+    const text = lines.map((line) => `${typeof line === "string" ? line : JSON.stringify(line)}\n`);
+    writeFileSync(join(directory, name), text.join(""));
+    return join(directory, name);
+  };
+  const module = file("consumer.mjs", moduleWith(options, served));
+  const loaded = (await import(module)) as {
+    readonly default: Consumer;
+    readonly pools: readonly { readonly ended: boolean }[];
+    readonly sent: readonly string[];
+  };
+  async function inbox(exitCode: number, ...args: readonly string[]): Promise<string> {
+    const { code, stdout, stderr } = await runHere(args, { env: { DATABASE_URL: at.url } });
+    assert.equal(code, exitCode, `${args.join(" ")}\n${stdout}${stderr}`);
+    assert.ok(
+      loaded.pools.every(({ ended }) => ended),
+      "the command has ended the module's pool",
+    );
+    return stdout + stderr;
+  }
+  return { ...at, file, module, loaded, inbox };
+}
+
+test("commands take schema, keys, name, format and tenant from the module", async (t) => {
+  const key = '{ id: "k", key: Buffer.alloc(32, 1) }';
+  const keys = `payloadKeys: { current: () => (${key}), byId: () => (${key}).key },`;
+  const { inbox, file, module, loaded, bookings, pool } = await project(t, `schema: "own", ${keys}`);
+  const refunds = file("refunds.ndjson", { no: "r-1", back: 3 }, { no: "r-2", back: "three" });
+  const reading = ["run", module, "--route", "refunds", "--source", refunds];
+  assert.match(await inbox(3, ...reading), /Migrated schema "own"/);
+  assert.deepEqual(await bookings(), ["refund 7 r-1"]);
+  assert.match(await inbox(0, ...reading), /read by an earlier run/);
+  const identified = await inbox(0, "identify", refunds, "--module", module, "--route", "refunds");
+  assert.match(identified, /tenant +"7"\n +producer +"shop"\n +id +"r-1"/);
+  await inbox(0, "relay", "--config", module, "--once");
+  assert.deepEqual(loaded.sent, ["r-1"]);
+
+  assert.match(await inbox(0, "quarantine", "show", "1", "--module", module), /three/);
+  const [wrong, right] = [file("wrong.json", { cents: 3 }), file("right.json", { back: 3 })];
+  await inbox(3, "quarantine", "try", "1", module, "--payload", wrong);
+  const tried = await inbox(0, "quarantine", "try", "1", "--module", module, "--payload", right, "--values");
+  assert.match(tried, /refund 7 r-2/);
+  const repair = ["quarantine", "repair", "1", "--module", module, "--dry-run", "--payload"];
+  assert.match(await inbox(1, ...repair, wrong), /back/);
+  await inbox(0, ...repair, right);
+  await pool.query("update own.waiting set source = 'kafka:old'");
+  assert.match(await inbox(2, ...repair, right), /"kafka:old", and no route has/);
+  assert.match(await inbox(2, "quarantine", "try", "1", module), /"kafka:old", and no route has/);
+
+  const ofRefunds = ["--module", module, "--route", "refunds", "--producer", "shop"];
+  await inbox(0, "reconcile", ...ofRefunds, "--file", file("sent.txt", "r-1"));
+  await inbox(0, "erase", "r-1", ...ofRefunds, "--dry-run");
+  assert.match(
+    await inbox(0, "pause", "--module", module, "--why", "a test", "--by", "ann"),
+    /shop is paused/,
+  );
+  assert.deepEqual(await bookings(), ["refund 7 r-1"]);
+});
+
+test("a flag that contradicts the module is refused before anything is read", async (t) => {
+  const { inbox, file, module, loaded } = await project(t, "");
+  const source = ["--source", file("refunds.ndjson", { no: "r-1", back: 3 })];
+  const handler = file("handler.mjs", "export default () => {};");
+  const reading = ["run", module, "--route", "refunds", ...source];
+  for (const [expected, ...args] of [
+    ["--id-path cannot", ...reading, "--id-path", "back"],
+    ["--producer cannot", ...reading, "--producer", "bank"],
+    ["--lanes cannot", ...reading, "--lanes", "2"],
+    ["which says 7", ...reading, "--tenant", "8"],
+    ["which says shop", ...reading, "--consumer", "other"],
+    ["which says inbox", "status", "--module", module, "--schema", "other"],
+    ["which says shop", "pause", "other", "--module", module, "--why", "a test"],
+    ["payments, refunds", "run", module, ...source],
+    ["payments, refunds", "run", module, "--route", "refund", ...source],
+    ["Give --source", "run", module, "--route", "refunds"],
+    ["Give --source", "run", handler],
+    ["--route needs", "run", handler, "--route", "refunds", ...source],
+    ["Leave out", "run", handler, "--module", module, ...source],
+    ["declares no consumer", "status", "--module", handler],
+  ])
+    assert.match(await inbox(2, ...args), new RegExp(expected!));
+  assert.equal(loaded.pools.length, 0);
+});
+
+test("inbox run without a source runs the service until a signal comes", async (t) => {
+  const { inbox, module, loaded, url, closing, bookings } = await project(t, "", { served: true });
+  const other = closing(loaded.default.with({ url }));
+  await other.route("refunds").accept({ producer: "shop", id: "r-1", payload: '{"back":3}' });
+  await other.close();
+  const running = inbox(0, "run", module);
+  await Promise.race([running, until(() => loaded.sent.length === 1)]);
+  process.emit("SIGINT");
+  assert.match(await running, /shop is running/);
+  assert.deepEqual(await bookings(), ["refund 7 r-1"]);
+});
+
+test("with many schemas, commands and the console find each tenant by the module", async (t) => {
+  const many = 'schema: ({ tenant }) => "tenant_" + tenant, schemas: "tenant_*",';
+  const { inbox, file, module, loaded, url, pool, closing, bookings } = await project(t, many, {
+    tenants: ["7"],
+  });
+  await inbox(0, "migrate", "--module", module, "--schema", "tenant_8");
+  assert.match(await inbox(0, "migrate", "--module", module), /3 schemas, all fine/);
+  await inbox(2, "migrate", "--module", module, "--schema", "other");
+  await inbox(2, "erase", "p-1", "--module", module, "--producer", "bank", "--dry-run");
+  const payments = file("payments.ndjson", { id: "p-1", tenant: "7", cents: 1 }, { id: "p-2", tenant: "8" });
+  await inbox(3, "run", module, "--route", "payments", "--source", payments);
+  assert.deepEqual(await bookings(), ["payment 7 p-1"]);
+  assert.match(await inbox(0, "quarantine", "list", "--module", module), /-- tenant_8[\s\S]*p-2/);
+  await inbox(2, "quarantine", "try", "1", module);
+  await inbox(3, "quarantine", "try", "1", module, "--schema", "tenant_8");
+
+  const before = loaded.pools.length;
+  const consumer = closing(loaded.default.with({ url }));
+  const pages = inboxConsole({ consumer, basePath: "/ops", who: () => ({ name: "ann", may: "decide" }) });
+  assert.equal(loaded.pools.length, before, "the console connects at the first request");
+  const post = (action: string, payload: string): Promise<Response> =>
+    pages(
+      new Request("http://localhost/ops/schema/tenant_8/entry/1", {
+        method: "POST",
+        headers: { origin: "http://localhost", "sec-fetch-site": "same-origin" },
+        body: new URLSearchParams({ do: action, payload, why: "a test" }),
+      }),
+    );
+  assert.match(await (await post("try", '{"cents":2}')).text(), /insert into public\.booking/);
+  assert.equal((await post("retry", '{"back":2}')).status, 409);
+  assert.equal((await post("retry", '{"cents":2}')).status, 303);
+  assert.equal(
+    await createAdmin({ store: postgres(pool, { schema: "tenant_8" }) }).countQuarantine({ status: "open" }),
+    0,
+  );
+});
+
+test("inbox certify tests the handler of a route, and needs its name", { timeout: 300_000 }, async (t) => {
+  const { file, url } = await project(t, "");
+  const module = file(
+    "certified.mjs",
+    `import pg from "${import.meta.resolve("pg")}";
+     import { defineConsumer, formats, sql } from "${library}";
+     export const prepare = (db) => db.query("create table paid (id text check (id like 'p-%'))");
+     const handler = ({ id }) => sql\`insert into paid values (\${id})\`;
+     const routes = { payments: { format: formats.json({ producer: "bank", idPath: "/no" }), handler } };
+     export default defineConsumer({ name: "shop", pool: (url) => new pg.Pool({ connectionString: url }), routes });`,
+  );
+  const args = ["certify", module, "--messages", file("sample.ndjson", { no: "p-1" }, { no: "p-2" })];
+  const env = { DATABASE_URL: url };
+  const unnamed = await runInbox(args, { env });
+  assert.deepEqual([unnamed.code, /Give --route/.test(unnamed.stderr)], [2, true], unnamed.stderr);
+  const { code, stdout, stderr } = await runInbox([...args, "--route", "payments"], { env });
+  assert.equal(code, 0, stdout + stderr);
+});
