@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test, { type TestContext } from "node:test";
-import { createInbox, defineConsumer, formats, ndjson, quarantine, sql } from "../../../src/index.ts";
+import { createInbox, defineConsumer, formats, ndjson, quarantine, sent, sql } from "../../../src/index.ts";
 import { planReplay, replay, replayFile, type RouteReplayOptions } from "../../../src/replay.ts";
 import { runHere } from "../../cli/in-process.ts";
 import { books, message, shop } from "../../consumer/support.ts";
@@ -39,7 +39,7 @@ test("a correction keeps the route's tenant and effects, and refuses a source wi
           handler: ({ id }, { outbox }) => void outbox.send({ destination: "mail", id, json: {} }),
         },
       },
-      destinations: { mail: { deliver: () => undefined } },
+      destinations: { mail: { deliver: () => sent() } },
     }),
   );
   const from = fileOf(t, { id: "p", tenant: "a" });
