@@ -150,6 +150,8 @@ function checkRoute(name: string, route: AnyRoute): void {
   checkHandler(route.handler);
   checkSchema(route.validate);
   oneOf("transactions", route.transactions, ["own", "shared", "auto"]);
+  if (route.tenant !== undefined && typeof route.tenant !== "string")
+    throw invalidOption("tenant must be a name. If it differs between messages, give the format tenantFrom.");
   refuseInvisible("tenant", route.tenant);
   if (!Array.isArray(formerNames) || formerNames.some((one) => typeof one !== "string"))
     refuseOption('formerNames must be a list of names, such as ["rabbitmq:payments"]', formerNames);

@@ -31,6 +31,18 @@ export function namesOf(name: string, { formerNames = [], webhook }: AnyRoute): 
   return webhook === undefined ? names : names.toSorted((a, b) => Number(a === "") - Number(b === ""));
 }
 
+const original = Symbol("original format");
+
+/** A source may wrap its format, as in `{ ...format, read }`. The mark is copied then, and tells which format it has wrapped. */
+const marked = (format: Format): Format =>
+  Object.getPrototypeOf(format) === Object.prototype ? Object.assign({ [original]: format }, format) : format;
+
+const originalOf = (format: Format): unknown =>
+  (format as { readonly [original]?: Format })[original] ?? format.name;
+
+const isFrom = (format: Format, own: Format | undefined): boolean =>
+  own !== undefined && originalOf(format) === originalOf(own);
+
 /** A route of an open consumer: an ordinary inbox, and the one handler that it is ever given. */
 export class OpenRoute {
   readonly name: string;
@@ -56,7 +68,7 @@ export class OpenRoute {
     this.definition = definition;
     this.names = namesOf(name, definition);
     this.storesAs = this.names[0]!;
-    this.format = format === undefined || format === "idempotency-key" ? undefined : toFormat(format);
+    this.format = format === undefined || format === "idempotency-key" ? undefined : marked(toFormat(format));
     this.#parts = parts;
     this.#ofRun = { ...parts.worker, mode, maxInHand, maxInHandBytes, kept };
     const route: DeclaredRoute = {
@@ -108,14 +120,11 @@ export class OpenRoute {
   /** Makes a source that reads with the route's format. Rejects with `invalid-option`. */
   async makeSource(make: MakeSource): Promise<Source> {
     const { format, definition } = this;
-    const unread = new Set(definition.tenant === undefined ? ["identity"] : ["identity", "tenant"]);
+    let lacksTenant = definition.tenant !== undefined;
     const given: ForSource = {
-      get identity() {
-        unread.delete("identity");
-        return format!;
-      },
+      identity: format!,
       get tenant() {
-        unread.delete("tenant");
+        lacksTenant = false;
         return definition.tenant;
       },
     };
@@ -123,9 +132,8 @@ export class OpenRoute {
       const source = await make(given, this.#parts.setup);
       if (typeof source?.start !== "function") throw invalidOption("source must return a source.");
       // A source of the user's own may make its messages without a format.
-      const hasOwnFormat =
-        source.format !== undefined && (unread.has("identity") || source.format.name !== format?.name);
-      if (hasOwnFormat || unread.has("tenant"))
+      const hasOwnFormat = source.format !== undefined && !isFrom(source.format, format);
+      if (hasOwnFormat || lacksTenant)
         throw invalidOption(
           "The source must have the route's format and tenant, by which replays and commands go too. State them in the route, and pass them on: (route) => rabbitmq({ ...route, client, queue }).",
         );

@@ -1,10 +1,12 @@
 import { problemResponse } from "../brokers/http/problem.ts";
+import { invalidOption } from "../errors.ts";
 import type { DryRun, DryRunOptions } from "../inbox/calls/dry-run.ts";
 import type { JoinedResult } from "../inbox/calls/joined-result.ts";
 import type { Given } from "../inbox/inbox.ts";
 import type { Processed } from "../inbox/outcome.ts";
 import type { Run } from "../inbox/run/run.ts";
 import { errorToLog } from "../message/error-text.ts";
+import { showValue } from "../message/show-value.ts";
 import type { Log } from "../observe/log.ts";
 import type { OpenRoute } from "./open-route.ts";
 import type { MakeSource } from "./route-definition.ts";
@@ -91,7 +93,10 @@ export function createRoute(name: string, open: () => Promise<OpenRoute>, log: (
 }
 
 /** The tenant is part of the id, so a message from your code must have the same as its copy from the route's source. */
-function forRoute({ definition: { tenant } }: OpenRoute, message: Given): Given {
-  if (tenant === undefined || "rejected" in message || "bytes" in message) return message;
-  return { ...message, tenant: message.tenant ?? tenant };
+function forRoute({ name, definition: { tenant } }: OpenRoute, message: Given): Given {
+  if (tenant === undefined || "rejected" in message || message.tenant === tenant) return message;
+  if (!("bytes" in message) && message.tenant === undefined) return { ...message, tenant };
+  throw invalidOption(
+    `The route ${name} has the tenant ${showValue(tenant)}, but this message has ${showValue(message.tenant)}. Its copies would not be recognized.`,
+  );
 }

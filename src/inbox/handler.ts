@@ -155,14 +155,16 @@ export function statementsOf(value: unknown): readonly BuiltStatement[] | undefi
 /** A list may contain itself. */
 const deepestList = 4;
 
-/** The methods that show work which has not been awaited: a promise or a lazy query, a builder of Kysely, a builder of TypeORM. */
-type Unfinished = Partial<Record<"then" | "toOperationNode" | "getQueryAndParameters", unknown>>;
+/** The methods that show work which has not been awaited: a promise or a lazy query, a builder of Kysely or TypeORM, Drizzle's `sql`. */
+type Unfinished = Partial<Record<"then" | "toOperationNode" | "getQueryAndParameters" | "getSQL", unknown>>;
 
-const isUnfinished = ({ then, toOperationNode, getQueryAndParameters }: Unfinished): boolean =>
-  typeof (then ?? toOperationNode ?? getQueryAndParameters) === "function";
+const isUnfinished = ({ then, toOperationNode, getQueryAndParameters, getSQL }: Unfinished): boolean =>
+  typeof (then ?? toOperationNode ?? getQueryAndParameters ?? getSQL) === "function";
 
 /** Says what work another object than a list holds, and what to do instead. `undefined` if it is only a result. */
 function ignoredWorkOf(value: object): string | undefined {
+  if (typeof (value as Unfinished).getSQL === "function")
+    return "a statement of Drizzle that has not run. Await db.execute(…), or import sql from transactional-inbox.";
   if (isUnfinished(value)) return "a query that has not run. Call its execute(), and await that.";
   const isWork =
     value instanceof Set || value instanceof Map

@@ -36,6 +36,7 @@ const mistakes: readonly (readonly [string, object, RegExp])[] = [
   ["an ORM in place of its function", { ...base, orm: drizzle(new pg.Pool()) }, /orm must be a function/],
   ["no route", { ...base, routes: {} }, /at least one route/],
   ["a route named like a source", { ...base, routes: { "kafka:a": { handler } } }, /name of a route/],
+  ["a function as the tenant", withRoute({ tenant: () => "a" }), /tenantFrom/],
   ["no handler", withRoute({ handler: undefined }), /routes.one: handler must be/],
   ["a misspelt option of a route", withRoute({ formerName: ["a"] }), /routes.one: .*formerNames/],
   ["a function as the schema", withRoute({ validate: () => true }), /Standard Schema/],
@@ -82,7 +83,13 @@ test("the start refuses what the import could not see, and ends the pool", async
     handler,
     source: (route: object) => rabbitmq({ ...queue, identity: format, ...route }),
   };
+  const ofBank = formats.json({ idPath: "/id", producer: "bank" });
+  const identity = formats.json({ idPath: "/other", producer: "bank" });
   const cases: readonly (readonly [object, RegExp])[] = [
+    [
+      withRoute({ format: ofBank, source: (route: object) => rabbitmq({ ...route, ...queue, identity }) }),
+      /the route's format/,
+    ],
     [{ ...base, routes: { a: reading, b: reading } }, /routes a and b both read "rabbitmq:orders"/],
     [
       { ...base, routes: { a: reading, b: { handler, formerNames: ["rabbitmq:orders"] } } },

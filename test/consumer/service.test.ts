@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { sql as ofDrizzle } from "drizzle-orm";
 import pg from "pg";
 import { z } from "zod";
 import {
@@ -7,6 +8,7 @@ import {
   defineConsumer,
   formats,
   quarantine,
+  receiveMessage,
   retryIn,
   sql,
   type Consumer,
@@ -206,4 +208,15 @@ test("an effect that no destination takes sends its message to quarantine, and b
   assert.deepEqual([unknown.outcome, unfit.outcome, await bookings()], ["rejected", "rejected", []]);
   assert.match(String(unknown.error), /no destination "email". It declares: mail/);
   assert.match(String(unfit.error), /does not fit the schema of "mail": to: /);
+});
+
+test("a returned statement of Drizzle is refused, and so is a message of another tenant than its route's", async (t) => {
+  const { options, closing } = await shop(t);
+  const routes = { one: { tenant: "acme", handler: () => ofDrizzle`select 1` } };
+  const route = closing(defineConsumer({ ...options, routes })).route("one");
+  const { outcome, error } = await route.process(message("m1"));
+  assert.notEqual(outcome, "applied");
+  assert.match(String(error), /a statement of Drizzle that has not run/);
+  for (const other of [receiveMessage(message("m2")), { ...message("m3"), tenant: "other" }])
+    await assert.rejects(route.process(other), /has the tenant "acme"/);
 });
