@@ -16,7 +16,7 @@ import { service } from "../support/services/service.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { until } from "../support/wait.ts";
 import type { TestDatabase } from "../support/postgres.ts";
-import { exampleDatabase, examplesOf, followedBy, runExample, stoppedAfter } from "../support/run-example.ts";
+import { exampleDatabase, examplesOf, runExample, stoppedAfter } from "../support/run-example.ts";
 import { testTopic } from "./kafka/support.ts";
 import { streamAt } from "./nats/support.ts";
 import { queueAt } from "./rabbitmq/support.ts";
@@ -48,13 +48,6 @@ async function assertBothOnce({ pool }: TestDatabase): Promise<void> {
   const { rows } = await pool.query("select balance::int as balance from account");
   assert.deepEqual(rows, [{ balance: 10 }]);
 }
-
-/** Behind an example: waits until so many deliveries have their outcome, then stops as SIGTERM would. */
-const untilSettled = (count: number): string => `
-  while (run.stats().settled < ${count}) await new Promise((resolve) => setTimeout(resolve, 10));
-  const { outcomes } = await run.stop();
-  console.log(outcomes.applied, outcomes.duplicate);
-  await pool.end();`;
 
 test("docs/dead-letters.md: what is behind a RabbitMQ dead-letter exchange is applied unless it was before", async (t) => {
   const facts = await service(t, "rabbitmq");
@@ -91,11 +84,11 @@ test("docs/dead-letters.md: what is in an SQS dead-letter queue is applied unles
     return Attributes?.[names[0]] === "2";
   });
   const { region, endpoint, credentials } = queue.facts;
-  const printed = await runExample(t, database, "sqs", followedBy(sqs, untilSettled(2)), {
+  const printed = await runExample(t, database, "sqs", stoppedAfter(2, sqs), {
     ...{ QUEUE_URL: deadUrl, AWS_REGION: region, AWS_ENDPOINT_URL_SQS: endpoint },
     ...{ AWS_ACCESS_KEY_ID: credentials.accessKeyId, AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey },
   });
-  assert.equal(printed, "1 1\n");
+  assert.equal(printed, "applied duplicate\n");
   await assertBothOnce(database);
 });
 
