@@ -232,6 +232,22 @@ test("finds nothing to do for a role that may only use the tables, and says what
   await ping(postgres(limited, { schema }));
 });
 
+test("a role with rights on only some tables gets those of worker on the new table breaker", async (t) => {
+  const { pool, schema } = await testDatabase(t);
+  const limited = await testRole(t, pool, `${schema}_role`);
+  await migrateSchema(
+    driverFor(pool),
+    { schema },
+    { version: "0.4.0", steps: thisRelease.steps.slice(0, 19) },
+  );
+  await pool.query(
+    `grant usage on schema ${schema} to ${schema}_role; grant select on worker to ${schema}_role`,
+  );
+  await migrate(pool, { schema });
+  assert.equal((await limited.query(`select from ${schema}.breaker`)).rowCount, 0);
+  await assert.rejects(limited.query(`delete from ${schema}.breaker`), { code: "42501" });
+});
+
 test("grants to the very role that is named, however it is called", async (t) => {
   const { pool, schema } = await testDatabase(t);
   const odd = `${schema}"; drop table x; --`;
