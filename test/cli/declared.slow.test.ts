@@ -3,24 +3,22 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { pathToFileURL } from "node:url";
-import { bundle } from "../../scripts/bundle.ts";
 import { inboxConsole } from "../../src/console/console.ts";
-import { createAdmin, postgres, type Consumer } from "../../src/index.ts";
+import { createAdmin, defineConsumer, formats, postgres, sent, sql, type Consumer } from "../../src/index.ts";
 import { shop } from "../consumer/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { until } from "../support/wait.ts";
 import { runHere } from "./in-process.ts";
 import { runInbox } from "./run-inbox.ts";
 
-/** Another copy of the package than that of the commands. */
-const library = pathToFileURL(await bundle(join(import.meta.dirname, "../../src/index.ts"))).href;
+// The modules must use the same copy of the package as the commands, which are bundled with this test.
+Object.assign(globalThis, { inboxLibrary: { defineConsumer, formats, sent, sql } });
 
 /** A module with two routes that share no format. Its webhook has no secret, and its broker cannot be read. */
 const moduleWith = (options: string, served: boolean): string => `
 import pg from "${import.meta.resolve("pg")}";
 import { z } from "${import.meta.resolve("zod")}";
-import { defineConsumer, formats, sent as wasSent, sql } from "${library}";
+const { defineConsumer, formats, sent: wasSent, sql } = globalThis.inboxLibrary;
 export const pools = [];
 export const sent = [];
 export const prepare = (db) => db.query("create table if not exists public.booking (n serial, entry text)");
@@ -190,9 +188,9 @@ test("with many schemas, commands and the console find each tenant by the module
 test("inbox certify tests the handler of a route, and needs its name", { timeout: 300_000 }, async (t) => {
   const { file, url } = await project(t, "");
   const module = file(
-    "certified.mjs",
+    "certified.ts",
     `import pg from "${import.meta.resolve("pg")}";
-     import { defineConsumer, formats, sql } from "${library}";
+     import { defineConsumer, formats, sql } from "transactional-inbox";
      export const prepare = (db) => db.query("create table paid (id text check (id like 'p-%'))");
      const handler = ({ id }) => sql\`insert into paid values (\${id})\`;
      const routes = { payments: { format: formats.json({ producer: "bank", idPath: "/no" }), handler } };

@@ -5,7 +5,6 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import test from "node:test";
 import { promisify } from "node:util";
-import { bundle } from "../../scripts/bundle.ts";
 import { postgres } from "../../src/store/postgres.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { installInbox, testDatabase } from "../support/postgres.ts";
@@ -52,7 +51,6 @@ test("every command of docs/quarantine.md does what the page says", { timeout: 1
   const [handler = ""] = examplesOf("docs/quarantine.md");
   const [config = ""] = examplesOf("docs/encryption.md");
   const module = handler
-    .replace('"transactional-inbox"', JSON.stringify(await bundle(join(root, "src/index.ts"))))
     .replace('"pg"', JSON.stringify(import.meta.resolve("pg")))
     .replace("lanes: 1,", `lanes: 1, schema: "${schema}",`);
   writeFileSync(join(directory, "consumer.ts"), module);
