@@ -67,8 +67,13 @@ export async function setupByRoute(
   if (stored !== undefined) module.agree("--tenant", flags.tenant, tenant);
   if (loaded === undefined) module.agree("--handler-version", flags.handlerVersion, handlerVersion);
   const prepare = loaded ? loaded.prepare : prepareIn(module.path, module.exports);
-  const { consumer } = await module.connect(io, "existing");
-  const read = stored === undefined ? await openReplaySource(io, module.reading(flags), opened) : undefined;
+  const { consumer, parts } = await module.connect(io, "existing");
+  // The route accepts only a source that reads with the very format that the route holds.
+  const routeFormat = parts.routes.get(route)!.format!;
+  const read =
+    stored === undefined
+      ? await openReplaySource(io, { ...module.reading(flags), routeFormat }, opened)
+      : undefined;
   const close = read?.close ?? (() => Promise.resolve());
   try {
     const { options, declared } = await openReplay({

@@ -111,6 +111,90 @@ test("commands take schema, keys, name, format and tenant from the module", asyn
   assert.deepEqual(await bookings(), ["refund 7 r-1"]);
 });
 
+test("a replay reads a file with the format of the module's route", async (t) => {
+  const { inbox, file, module, bookings } = await project(t, "");
+  const payments = file("payments.ndjson", ...["7", "8"].map((tenant) => ({ id: "p", tenant, cents: 1 })));
+  const reading = ["--route", "payments", "--source", payments];
+  await inbox(0, "run", module, ...reading);
+  const rebuild = [
+    "--rebuild-as",
+    "view",
+    "--effects",
+    "drop",
+    "--at-most",
+    "2",
+    "--by",
+    "ann",
+    "--why",
+    "a test",
+  ];
+  await inbox(0, "replay", "run", module, ...reading, ...rebuild);
+  assert.deepEqual((await bookings()).toSorted(), [
+    "payment 7 p",
+    "payment 7 p",
+    "payment 8 p",
+    "payment 8 p",
+  ]);
+});
+
+test("a replay of one route exits with 3 while a message of another route is not applied", async (t) => {
+  const { inbox, file, module } = await project(t, "");
+  const rebuild = [
+    "--rebuild-as",
+    "view",
+    "--effects",
+    "drop",
+    "--at-most",
+    "1",
+    "--by",
+    "ann",
+    "--why",
+    "a test",
+  ];
+  const replay = (code: number, route: string, line: object): Promise<string> =>
+    inbox(
+      code,
+      "replay",
+      "run",
+      module,
+      "--route",
+      route,
+      "--source",
+      file(`${route}.ndjson`, line),
+      ...rebuild,
+    );
+  await replay(3, "refunds", { no: "r", back: "three" });
+  assert.match(
+    await replay(3, "payments", { id: "p", tenant: "7", cents: 1 }),
+    /1 applied[^]*quarantine list/,
+  );
+});
+
+test("each route has its own position in a file", async (t) => {
+  const { inbox, file, bookings } = await project(t, "");
+  const module = file(
+    "mixed.mjs",
+    `import pg from "${import.meta.resolve("pg")}";
+    const { defineConsumer, formats, sql } = globalThis.inboxLibrary;
+    export { prepare } from "./consumer.mjs";
+    const handler = ({ id }) => sql\`insert into public.booking (entry) values (\${id})\`;
+    const only = (kind) => formats.custom(({ body }) =>
+      [JSON.parse(Buffer.from(body))].filter((line) => line.kind === kind).map(({ id }) => ({ producer: "shop", id, payload: "{}" })));
+    export default defineConsumer({
+      name: "shop",
+      pool: (url) => new pg.Pool({ connectionString: url }),
+      routes: {
+        payments: { format: only("payment"), handler },
+        refunds: { format: only("refund"), handler },
+      },
+    });`,
+  );
+  const mixed = file("mixed.ndjson", { kind: "payment", id: "p" }, { kind: "refund", id: "r" });
+  for (const route of ["payments", "refunds"])
+    await inbox(0, "run", module, "--route", route, "--source", mixed);
+  assert.deepEqual(await bookings(), ["p", "r"]);
+});
+
 test("a flag that contradicts the module is refused before anything is read", async (t) => {
   const { inbox, file, module, loaded } = await project(t, "");
   const source = ["--source", file("refunds.ndjson", { no: "r-1", back: 3 })];

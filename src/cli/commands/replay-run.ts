@@ -172,7 +172,9 @@ async function finish(
     );
   if (ended === "stopped") io.say("Run the same command again to continue.");
   const isQuarantined = counts.rejected + counts.conflicts + counts.late > 0;
-  if (!isQuarantined && (counts.stored === 0 || !(await hasUnsettled(store, consumer)))) return;
+  // Another route's messages may have waited behind one that this run has applied. Only that route's replay takes them.
+  const mayWait = counts.stored > 0 || Object.keys(io.declared?.definition.routes ?? {}).length > 1;
+  if (!isQuarantined && (!mayWait || !(await hasUnsettled(store, consumer)))) return;
   io.say(
     `See: ${printedCommand(schema, "quarantine list", { consumer })}, and ${printedCommand(schema, "waiting")}`,
   );

@@ -143,9 +143,8 @@ async function runDeclared(io: Io, module: DeclaredModule, flags: Options): Prom
       const { consumer, parts } = await module.connect(io, "start");
       if (options === undefined || plan === undefined) return runService(io, consumer);
       const own = parts.routes.get(options.route)!;
-      await read(io, { ...options, consumer: consumer.name, store: opened.store, plan }, (source) =>
-        own.run(source),
-      );
+      const reading = { consumer: consumer.name, store: opened.store, plan, reader: own.storesAs };
+      await read(io, { ...options, ...reading }, (source) => own.run(source));
     },
   );
 }
@@ -171,19 +170,22 @@ interface Reading extends Options {
   /** Holds the position in the source. */
   readonly store: Store;
   readonly plan: RunSourcePlan;
+  /** The lasting name of a declared route. Each route has its own position, because two routes may read different lines of one file. */
+  readonly reader?: string;
 }
 
 /** Reads the source from where the last run stopped, and says what became of its messages. */
 async function read(io: Io, options: Reading, start: (source: Source) => Run): Promise<void> {
-  const { store, consumer, plan } = options;
+  const { store, consumer, plan, reader } = options;
+  const own = (key: string): string => (reader === undefined ? key : `route:${reader}:${key}`);
   let readBefore = false;
   const checkpoints: CheckpointStore = {
     async load(key) {
-      const saved = options.resume ? await loadBookmark(store, consumer, key) : undefined;
+      const saved = options.resume ? await loadBookmark(store, consumer, own(key)) : undefined;
       readBefore ||= saved !== undefined;
       return saved;
     },
-    save: (key, value) => saveBookmark(store, consumer, key, value),
+    save: (key, value) => saveBookmark(store, consumer, own(key), value),
   };
   const source = plan.open(checkpoints, io.say);
   const run = start(source.source);
