@@ -118,6 +118,12 @@ function handlerExamples(): readonly string[] {
   ];
 }
 
+test("the examples of docs/consumer.md compile under strict, as one module", () => {
+  const examples = examplesOf("docs/consumer.md");
+  assert.ok(examples.length >= 4);
+  assert.deepEqual(compileErrors([examples.join("\n")]), []);
+});
+
 test("the examples of docs/handlers.md and the programs of the brokers' pages compile under strict", () => {
   const programs = ["docs/rabbitmq.md", "docs/nats.md"].flatMap(examplesOf);
   assert.equal(handlerExamples().length, 2);

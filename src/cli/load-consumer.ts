@@ -1,5 +1,11 @@
 import { makesPool, type AnyRoute } from "../consumer/check-definition.ts";
-import { definitionOf, isConsumer, openPartsOf, type Consumer } from "../consumer/define-consumer.ts";
+import {
+  definitionOf,
+  isConsumer,
+  isOfThisCopy,
+  openPartsOf,
+  type Consumer,
+} from "../consumer/define-consumer.ts";
 import type { ConsumerChanges, ConsumerDefinition } from "../consumer/definition.ts";
 import type { OpenConsumer } from "../consumer/open-consumer.ts";
 import type { Format } from "../message/formats/format.ts";
@@ -48,6 +54,10 @@ export class DeclaredModule {
     { storesIds = true } = {},
   ): Options & { readonly route: string; readonly routeFormat: Format } {
     const { name, format, tenant, webhook } = this.route(options.route);
+    if (storesIds && !isOfThisCopy(this.given))
+      throw new UsageError(
+        `${this.path} has its own copy of transactional-inbox, as a bundle does. Give the module's source file.`,
+      );
     if (format === undefined || format === "idempotency-key")
       throw new UsageError(`The route ${name} has no format that says where a message has its id.`);
     // Only the request told the tenant of such a message.

@@ -49,6 +49,11 @@ interface Insides {
 export const isConsumer = (value: unknown): value is Consumer =>
   typeof value === "object" && value !== null && defining in value;
 
+const madeHere = new WeakSet<Consumer>();
+
+/** Whether this copy of the package has made a consumer. Its messages are of another class in any other copy. */
+export const isOfThisCopy = (consumer: Consumer): boolean => madeHere.has(consumer);
+
 /** Returns what a consumer declares, without opening it. */
 export const definitionOf = (consumer: Consumer): ConsumerDefinition =>
   (consumer as Consumer & Insides)[defining];
@@ -146,7 +151,7 @@ function createConsumer(definition: ConsumerDefinition, url: string | undefined)
     ]),
   );
 
-  return {
+  const consumer: Consumer & Insides = {
     name: definition.name,
     [defining]: definition,
     [opening]: open,
@@ -183,11 +188,13 @@ function createConsumer(definition: ConsumerDefinition, url: string | undefined)
         pool: pool ?? definition.pool,
         orm: orm === undefined ? definition.orm : () => orm,
       };
-      return createConsumer(changed as ConsumerDefinition, other ?? url);
+      return createConsumer(changed, other ?? url);
     },
     close,
     [Symbol.asyncDispose]: close,
   };
+  madeHere.add(consumer);
+  return consumer;
 }
 
 async function storeIn(store: Store | SchemaStores, schema: string | undefined): Promise<Store> {

@@ -70,7 +70,7 @@ async function makeParts(definition: ConsumerDefinition, setup: Setup): Promise<
   const log = createLog(logger);
   const wakers = new Map<string, Set<() => void>>();
   const parts: RouteParts = {
-    inbox: { ...options, around: options.around as undefined, store, consumer: name, orm },
+    inbox: { ...options, around: options.around, store, consumer: name, orm },
     worker: { stopTimeoutMs, workerLeaseMs, stalledAfterMs, listen },
     setup,
     log,

@@ -135,7 +135,6 @@ export class BuiltStatement implements Statement {
     const watch = openWatch();
     if (watch?.listed?.at(-1) === this) watch.listed.pop();
     const place = watch?.listed === undefined ? (this as Partial<Watched>)[workOf]?.place : unknownPlace;
-    // eslint-disable-next-line @typescript-eslint/unbound-method -- it only marks where the stack trace begins
     const origin = watch && { watch, place: place ?? placeOfText(this.text, this.expecting) };
     return new BuiltStatement(this.text, this.values, rows, origin);
   }

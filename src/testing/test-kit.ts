@@ -124,7 +124,7 @@ export async function createTestKit(options: TestKitOptions = {}): Promise<TestK
         await used.reset();
         await restore();
       },
-      deliver: deliver as TestKit["deliver"],
+      deliver,
       webhook: async (to: Route | Parameters<Senders["webhook"]>[0], webhook: RouteWebhook) =>
         typeof to === "function" && !isOfConsumer(to)
           ? senders.webhook(to, webhook)

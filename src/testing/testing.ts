@@ -10,7 +10,7 @@ import { createMessage } from "../message/create-message.ts";
 import type { MessageInput } from "../message/message.ts";
 import type { DbOf } from "../orm/db-of.ts";
 import { certify } from "./certify.ts";
-import { consumerHere, type CertifiedHandler, type Consumer as Certified } from "./consumer.ts";
+import { consumerHere, type Consumer as Certified } from "./consumer.ts";
 import { textOfProblem } from "./problem-text.ts";
 import { routeHere } from "./route-here.ts";
 
@@ -119,7 +119,7 @@ function certifiedIn(given: RouteCertificationOptions | CertificationOptions): C
   checkHandler(handler);
   return consumerHere({
     handler: handler as Handler,
-    options: options as CertifiedHandler["options"],
+    options,
     prepare,
   });
 }

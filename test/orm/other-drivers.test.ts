@@ -12,7 +12,7 @@ const clientWith = (...methods: string[]): object =>
 
 test("Drizzle on a driver that the inbox lacks is refused by that driver's name, whatever the store uses", () => {
   const neon = clientWith("query", "unsafe", "transaction");
-  const session = new NeonHttpSession(neon as never, new PgDialect(), undefined);
+  const session = new NeonHttpSession(neon, new PgDialect(), undefined);
   const onNeon = Object.assign(drizzle.mock(), { _: { session } });
   for (const driver of ["pg", "postgres"]) {
     assert.throws(() => ormFrom(onNeon, driver), {

@@ -140,14 +140,14 @@ test("the kit refuses a pool or an ORM that leads to another database, and takes
   await assert.rejects(use("a", { pool: () => pool(server) }), /Its function pool must use the URL/);
   await assert.rejects(use("a", { pool: () => postgresJs(server) }), /Its function pool must use the URL/);
   await assert.rejects(use("a", { pool: fixedJs }), /fixed client of postgres\.js/);
-  await assert.rejects(use("a", { pool: fixed, orm: (() => drizzle(fixed)) as never }), /Its function orm/);
+  await assert.rejects(use("a", { pool: fixed, orm: () => drizzle(fixed) }), /Its function orm/);
   type Setup = { url: string; onClose: (close: () => unknown) => void };
   await assert.rejects(
     use("a", { orm: ((_: unknown, { onClose }: Setup) => typeorm(server, onClose)) as never }),
     /Its function orm/,
   );
   for (const consumer of [
-    await use("fixed", { pool: fixed, orm: ((own: pg.Pool) => drizzle(own)) as never }),
+    await use("fixed", { pool: fixed, orm: (own: pg.Pool) => drizzle(own) }),
     await use("js", { pool: (url: string) => postgresJs(url) }),
     await use("typeorm", { orm: ((_: unknown, { url, onClose }: Setup) => typeorm(url, onClose)) as never }),
   ])

@@ -2,7 +2,7 @@ import { notesOf } from "../../message/create-message.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Stash } from "./stash.ts";
-import { orderAfter } from "./webhook-rules.ts";
+import { isPassedInQuarantine } from "./webhook-rules.ts";
 
 /** Leaves a message in the waiting queue, together with the later messages of its key that were taken with it. */
 export function leave(context: LaneContext, item: Item): void {
@@ -33,5 +33,6 @@ export const withoutBlocked = (stash: Stash, batch: Batch): Batch =>
 /** Whether later messages with the item's key wait until this one is done, or until someone decides about it. */
 export const parksKey = ({ failures, settings }: LaneContext, item: Item): boolean =>
   (failures.keepsMessages || notesOf(item.message)?.sentInOrder === true) &&
-  orderAfter(settings, item) === "park-key" &&
+  settings.order === "park-key" &&
+  !isPassedInQuarantine(item) &&
   item.message.key !== undefined;

@@ -23,6 +23,10 @@ export function isStoredWebhook({ message, handler, source }: Item): boolean {
   );
 }
 
+/** Whether later messages with the key pass this one while it is in quarantine. */
+export const isPassedInQuarantine = (item: Item): boolean =>
+  isStoredWebhook(item) && storedRequestOf(item.message)?.sentInOrder !== true;
+
 /** What happens to later messages with the key if this one fails. A webhook may be waiting for one of them. */
 export function orderAfter({ order, retry }: InboxSettings, item: Item): Order {
   if (!isStoredWebhook(item)) return order;

@@ -65,6 +65,18 @@ test("with keepFailed, later webhooks wait while a failed one has attempts left,
   await until(async () => (await pool.query("select from parked_key")).rowCount === 0);
 });
 
+test("with keepFailed, a stored webhook that its handler refuses for good holds up nothing", async (t) => {
+  const { inbox, quarantined } = await testInbox(t);
+  const errors = [new Error("not yet"), new PermanentError("never")];
+  const handler: RequestHandler = (message, context) =>
+    message.id === "bad" ? Promise.reject(errors.shift()!) : record(message, context);
+  const receiver = httpReceiver({ ...stripe, inbox, handler });
+  await post(receiver, "bad");
+  await receiver.work({ untilDrained: true }).finished;
+  assert.equal((await quarantined()).length, 1);
+  assert.equal(await post(receiver, "later"), 204);
+});
+
 test("webhooks that were stored during a pause do not block their cause under runDue", async (t) => {
   const { inbox, inboxWith, store, effects } = await testInbox(t);
   const admin = createAdmin({ store });
@@ -141,7 +153,7 @@ test("a webhook that a handler passes to another consumer keeps its order there"
   });
   for (const id of ["paid", "created"]) assert.equal(await post(receiver, id), 204);
   const request = new Request("http://localhost/");
-  await other.work((message, context) => billing(message, { ...context, request }) as Promise<void>, {
+  await other.work((message, context) => billing(message, { ...context, request }), {
     untilDrained: true,
   }).finished;
   assert.deepEqual([await effects(), (await quarantined()).length], [{}, 1]);

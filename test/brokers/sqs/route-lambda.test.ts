@@ -29,7 +29,7 @@ test("a route's Lambda function uses its format and tenant, and a retried messag
             if (message.id === "fails") throw new Error("not now");
             return message.id === "bad" && !isMended
               ? quarantine("bad")
-              : books(message.tenant)(message, context as never);
+              : books(message.tenant)(message, context);
           },
         },
       },

@@ -26,7 +26,8 @@ const routeName = (way: Way): string => `by-${way}`;
 /** Starts the service with `defineConsumer`, with a route for each way. */
 export async function serveDeclared(materials: Materials): Promise<Served> {
   const { product, setup } = materials.application;
-  const consumer = product.core.defineConsumer(definitionOf(materials) as never) as Consumer;
+  const define = product.core.defineConsumer as (definition: ConsumerDefinition) => Consumer;
+  const consumer = define(definitionOf(materials));
   return {
     ...(await (setup.scheduled ? withSchedule(consumer, materials) : lasting(consumer, materials))),
     accept: (message) => consumer.route(routeName("accept")).accept(message),
@@ -59,7 +60,7 @@ function routeOf(materials: Materials, way: Way): Route {
   const { start, application, sources } = materials;
   const { product, setup } = application;
   const routeWith = (formerName: string, parts: Partial<Route>): Route => ({
-    handler: handlerOf(application, way) as Route["handler"],
+    handler: handlerOf(application, way),
     transactions: setup.transactions,
     formerNames: setup.from === undefined ? [] : [formerName],
     ...parts,
