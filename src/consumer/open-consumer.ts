@@ -2,7 +2,7 @@ import { ignore, invalidOption } from "../errors.ts";
 import { showValue } from "../message/show-value.ts";
 import { createLog, type Log } from "../observe/log.ts";
 import { declared } from "../options/declared.ts";
-import { createRelay, type Relay } from "../relay/create-relay.ts";
+import type { Relay } from "../relay/create-relay.ts";
 import type { SchemaStores } from "../store/many-schemas/schema-stores.ts";
 import { postgres, type PostgresOptions } from "../store/postgres.ts";
 import type { Store } from "../store/store.ts";
@@ -89,10 +89,12 @@ async function makeParts(definition: ConsumerDefinition, setup: Setup): Promise<
     log,
     routes,
     routeOf: (source) => [...routes.values()].find(({ names }) => names.includes(source)),
-    createRelay: async () =>
-      Object.keys(destinations).length === 0
-        ? undefined
-        : createRelay({ ...ofRelay, destinations: await openDestinations(definition, setup) }),
+    async createRelay() {
+      if (Object.keys(destinations).length === 0) return undefined;
+      // Loaded now, because a function that only takes webhooks needs no relay.
+      const { createRelay } = await import("../relay/create-relay.ts");
+      return createRelay({ ...ofRelay, destinations: await openDestinations(definition, setup) });
+    },
   };
 }
 
