@@ -36,19 +36,23 @@ test("the first program of docs/http.md requests one receipt for a paid invoice,
   );
   await database.pool.query("insert into invoice (id) values ('in_1'), ('in_2')");
   const rest = `
+    import { once } from "node:events";
     import { createHmac } from "node:crypto";
+    await once(server, "listening");
     const time = Math.floor(Date.now() / 1000);
     for (const [n, type, secret] of [[1, "paid", "s"], [1, "paid", "s"], [2, "paid", "wrong"], [2, "payment_failed", "s"]] as const) {
       const body = JSON.stringify({ id: "evt_" + n, type: "invoice." + type, data: { object: { id: "in_" + n } } });
       const signature = createHmac("sha256", secret).update(time + "." + body).digest("hex");
       const headers = { "stripe-signature": "t=" + time + ",v1=" + signature };
-      const url = "http://127.0.0.1:" + service.port + "/webhooks/stripe";
-      console.log((await fetch(url, { method: "POST", headers, body })).status);
+      const { port } = server.address() as { port: number };
+      console.log((await fetch("http://127.0.0.1:" + port, { method: "POST", headers, body })).status);
     }
-    await service.stop();`;
-  const program = stripe.replace("await service.finished;", rest);
+    server.close();
+    server.closeAllConnections();
+    await work.stop();
+    await pool.end();`;
   const env = { STRIPE_SECRET: "s", PORT: "0" };
-  assert.equal(await runExample(t, database, "http", program, env), "204\n204\n401\n204\n");
+  assert.equal(await runExample(t, database, "http", stripe + rest, env), "204\n204\n401\n204\n");
   const { rows } = await database.pool.query("select paid from invoice order by id");
   assert.deepEqual(rows, [{ paid: true }, { paid: false }]);
   const admin = createAdmin({ store: postgres(database.pool, { schema: database.schema }) });
