@@ -11,7 +11,8 @@ const mostParts = 32;
 
 /**
  * Whether a result of `verifiedBy`'s check that reads like a no is a decoded event. It is one if it is all that the body says. A part of
- * an event looks like a refusal with an id, which anyone could copy into a body. So in a part, only a payment's `status` may say no.
+ * an event looks like a refusal with an id, which anyone could copy into a body. So in a part, only a payment's `status` may say no,
+ * and the part must have more of the body than its id.
  */
 export function isDecodedEvent(result: unknown, body: Uint8Array): boolean {
   if (!isObject(result) || isError(result) || isResponse(result)) return false;
@@ -35,11 +36,11 @@ export function isDecodedEvent(result: unknown, body: Uint8Array): boolean {
   // Without a field that says no, it is an HTTP client's answer with a refusal in its body.
   if (noes.length === 0 || !fields.some(hasName)) return false;
   const words = new Set([...inClear, ...wordsOf(decoded)]);
+  const data = dataOf(fields);
+  const isSent = [...data, ...noes].every(([, value]) => wordsOf(value).every((word) => words.has(word)));
   const mayBeEncrypted = json === undefined && !repeatsBody;
-  return noes.every(
-    ([name, value]) =>
-      /^status$/i.test(name) && typeof value === "string" && (words.has(value) || mayBeEncrypted),
-  );
+  const isOnlyStatus = noes.every(([name, value]) => /^status$/i.test(name) && typeof value === "string");
+  return isOnlyStatus && (mayBeEncrypted || (isSent && (data.length > 1 || !repeatsBody)));
 }
 
 function mayBeEvent(one: unknown): boolean {

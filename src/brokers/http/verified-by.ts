@@ -15,7 +15,7 @@ import { explicitForms, guesses, warnOfCheck, type ArrivedRequest } from "./veri
 export function verifiedBy(
   check: (request: ArrivedRequest) => unknown,
 ): (request: SignedRequest) => Promise<boolean> {
-  const warnedOf = new Set<boolean>();
+  const warnedOf = new Set<string>();
 
   async function verify(signed: SignedRequest): Promise<boolean> {
     // The result has the narrower type so that a test can call it with only the headers and the body.
@@ -25,8 +25,10 @@ export function verifiedBy(
       if (typeof result === "boolean") return result;
       if (result === null || isError(result)) return false;
       const isLetIn = await readsAsYes(result, request.body);
-      if (!warnedOf.has(isLetIn)) {
-        warnedOf.add(isLetIn);
+      // A result that reads like a no has its own warning, which the genuine requests before it do not use up.
+      const kind = `${isLetIn} ${result !== undefined && saysNo(result)}`;
+      if (!warnedOf.has(kind)) {
+        warnedOf.add(kind);
         const guess = isLetIn
           ? "let the request in, which may be forged"
           : "refused the request, which may be genuine";

@@ -187,7 +187,12 @@ test("a principal that says no, in any way, gets 401", async (t) => {
 });
 
 test("a refusal with an id is final, also if the id is not from the body, or a larger body repeats the refusal", async () => {
-  for (const no of [{ success: false }, { authorized: false }, { error: "unauthorized" }]) {
+  for (const no of [
+    { success: false },
+    { authorized: false },
+    { error: "unauthorized" },
+    { status: "failed" },
+  ]) {
     const refusal = { ...no, id: "evt_1" };
     const encoded = Buffer.from(JSON.stringify(refusal)).toString("base64url");
     for (const body of [{ cents: 5 }, { ...refusal, cents: 5 }, { id: "evt_1", cents: 5, encoded }])
@@ -197,7 +202,10 @@ test("a refusal with an id is final, also if the id is not from the body, or a l
 });
 
 test("a payment's status does not decide in a part of an event, or in an event that was encrypted", async () => {
-  const check = verifiedBy(() => ({ id: "pay_1", status: "failed" }));
-  assert.equal(await check(requestWith({ type: "charge", data: { id: "pay_1", status: "failed" } })), true);
+  const check = verifiedBy(() => ({ id: "pay_1", status: "failed", amount: 5 }));
+  assert.equal(
+    await check(requestWith({ type: "charge", data: { id: "pay_1", status: "failed", amount: 5 } })),
+    true,
+  );
   assert.equal(await check({ headers: new Headers(), body: Buffer.from("8f3a61c09be2d47755", "hex") }), true);
 });
