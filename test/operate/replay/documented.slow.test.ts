@@ -80,16 +80,16 @@ test("every command of docs/replay.md does what the page says", async (t) => {
 });
 
 test("the example of docs/replay.md rebuilds a view", async (t) => {
-  const database = { ...(await tenantDatabase(t, [])), schema: "public" } as TestDatabase;
+  const database = { ...(await tenantDatabase(t, [])), schema: "inbox" } as TestDatabase;
   const { pool } = database;
-  await pool.query("create table payment_view (id text)");
+  await pool.query("create table inbox.payment_view (id text)");
   const directory = mkdtempSync(join(tmpdir(), "inbox-replay-docs-"));
   onTestEnd(t, () => rmSync(directory, { recursive: true, force: true }));
   const file = join(directory, "payments.ndjson");
   writeFileSync(file, lines);
   const output = await runExample(t, database, "replay", example, { FILE: file });
   assert.equal(output, "5 0\ndone 5 0\n");
-  assert.equal((await pool.query("select from payment_view")).rowCount, 5);
+  assert.equal((await pool.query("select from inbox.payment_view")).rowCount, 5);
 });
 
 test("the Kafka example of docs/replay.md brings a projection up to date", async (t) => {
