@@ -43,7 +43,10 @@ type Body<Schema> = Schema extends StandardSchemaV1
 
 /** The destination and the body of each effect that a consumer can request. */
 export type EffectsOf<Bodies> = {
-  [Name in keyof Bodies & string]: { readonly destination: Name } & Body<Bodies[Name]>;
+  [Name in keyof Bodies & string]: {
+    /** The name of one of the consumer's destinations. */
+    readonly destination: Name;
+  } & Body<Bodies[Name]>;
 }[keyof Bodies & string];
 
 export type Addressed = Pick<EffectInput, "destination" | "json" | "payload">;

@@ -38,7 +38,9 @@ export interface RouteReplayPlanOptions<Name extends string = string> extends Pi
 }
 
 interface StoredFor {
+  /** The consumer whose stored messages are read, such as an archive. */
   readonly stored: string;
+  /** Whether to read its messages in quarantine too. Default false. */
   readonly quarantined?: boolean | undefined;
 }
 
