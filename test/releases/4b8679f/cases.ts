@@ -17,7 +17,6 @@ export const since4b8679f: Readonly<Record<string, (shop: Shop) => Promise<void>
       "problems",
       "entries",
       "entry/6",
-      "search?q=open",
       "waiting",
       "retention",
       "decisions",
@@ -26,6 +25,10 @@ export const since4b8679f: Readonly<Record<string, (shop: Shop) => Promise<void>
     ];
     for (const page of [...pages, "message?consumer=desk&producer=shop&id=open"])
       assert.equal((await answer(new Request(`http://shop.test/${page}`))).status, 200, page);
+    // A single result is shown at once.
+    const found = await answer(new Request("http://shop.test/search?q=open"));
+    const results = found.status === 303 ? found.headers.get("location") : await found.text();
+    assert.match(results ?? "", /message\?consumer=desk&(amp;)?[^"]*id=open/);
   },
   async "kept results"(shop) {
     const copy = await shop.inbox("results", { keepResults: true }).process(payment("result"), () => "again");

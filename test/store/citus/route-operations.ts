@@ -2,6 +2,8 @@ import { PermanentError } from "../../../src/errors.ts";
 import { groupHistory } from "../../../src/store/quarantine/group-history.ts";
 import { deriveSources, hasFormerWorker } from "../../../src/store/queue/former-release.ts";
 import { changeRoutes, changeSource, forgetRoute, nextSources } from "../../../src/store/queue/routes.ts";
+import { readSources } from "../../../src/store/queue/read-bodies.ts";
+import { findTenantIds } from "../../../src/store/replay/find-tenant-ids.ts";
 import { recallSpared } from "../../../src/store/queue/spared.ts";
 import { storedSources } from "../../../src/store/queue/stored-sources.ts";
 import { until } from "../../support/wait.ts";
@@ -47,8 +49,10 @@ export const routeOperations: Operations = {
       { producer: "shop", id: "a", payload: "1" },
       { source: "a" },
     );
+    await readSources(store, { consumer: "listed" });
     return storedSources(store, "listed");
   },
+  "find an id under any tenant": ({ store }) => findTenantIds(store, ["listed"], ["a"]),
   "request an effect in a version of a projection": async ({ inboxWith }) => {
     const { outcome } = await inboxWith({ consumer: "routed@2" }).process(
       { producer: "shop", id: "a", payload: "1" },
