@@ -3,7 +3,7 @@ import { byTurns } from "./by-turns.ts";
 import { protectionContenders } from "./contenders/inbox.ts";
 import { benchServer } from "./setup.ts";
 
-/** Measures the same handler with each protection: the figures of docs/protection.md. */
+/** Measures the same handler with each protection: the figures of docs/advanced/protection.md. */
 export async function benchProtections({ json, quick }: { readonly json: boolean; readonly quick: boolean }) {
   const server = await benchServer();
   try {

@@ -7,7 +7,7 @@ import { commentOf, membersOf, type Exported, type PublicApi } from "./public-ap
 const isValue = ({ symbol, isTypeOnly }: Exported): boolean =>
   !isTypeOnly && (symbol.flags & ts.SymbolFlags.Value) !== 0;
 
-/** The text of `docs/api.md`, made from the exports and their comments. */
+/** The text of `docs/reference/api.md`, made from the exports and their comments. */
 export function apiDocument({ checker, modules }: PublicApi, types: readonly DocumentedType[]): string {
   return [
     "# API reference",

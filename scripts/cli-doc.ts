@@ -33,7 +33,7 @@ const pathOf = (command: Command): string =>
   command.parent ? `${pathOf(command.parent)} ${command.name()}` : command.name();
 const plain = (text: string): string => text.replaceAll(/[*<]/g, "\\$&");
 
-/** The text of `docs/cli.md`, made from the same definitions as `--help`. */
+/** The text of `docs/reference/cli.md`, made from the same definitions as `--help`. */
 export function cliDocument(): string {
   const program = createProgram(processIo(redactFor({})));
   const help = program.createHelp();

@@ -1,4 +1,4 @@
-// Makes the pictures of docs/console.md. With a directory, writes every page there, in each look.
+// Makes the pictures of docs/operations/console.md. With a directory, writes every page there, in each look.
 import { mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { openBrowser, looks, pagesOf, serveConsole } from "../test/console/browser.ts";

@@ -1,6 +1,6 @@
 import { errorCatalogue } from "../src/errors.ts";
 
-/** The text of `docs/errors.md`. */
+/** The text of `docs/reference/errors.md`. */
 export function errorsDocument(): string {
   const rows = Object.entries(errorCatalogue)
     .sort(([a], [b]) => (a < b ? -1 : 1))

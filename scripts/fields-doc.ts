@@ -4,7 +4,7 @@ import { fieldsOf, type Field } from "./fields.ts";
 import { markdownTable } from "./markdown-table.ts";
 import { commentOf } from "./public-api.ts";
 
-/** The objects whose members `docs/api.md` lists. */
+/** The objects whose members `docs/reference/api.md` lists. */
 export const withMembers: readonly string[] = ["Inbox", "Run", "Work", "Admin", "Outbox", "Relay", "formats"];
 
 const isOptions = ({ symbol }: DocumentedType): boolean => /Options?$/.test(symbol.name);
@@ -15,7 +15,7 @@ export function addressOf(type: DocumentedType): string {
   return `${page}.md#${type.title.toLowerCase().replace(" (", "-").replace(")", "")}`;
 }
 
-/** The text of `docs/options.md`, made from the types and their comments. */
+/** The text of `docs/reference/options.md`, made from the types and their comments. */
 export const optionsDocument = (checker: ts.TypeChecker, types: readonly DocumentedType[]): string =>
   [
     "# Options",
@@ -26,7 +26,7 @@ export const optionsDocument = (checker: ts.TypeChecker, types: readonly Documen
     ...types.filter(isOptions).flatMap((type) => section(checker, type, types)),
   ].join("\n");
 
-/** The text of `docs/types.md`. */
+/** The text of `docs/reference/types.md`. */
 export const typesDocument = (checker: ts.TypeChecker, types: readonly DocumentedType[]): string =>
   [
     "# Results and other types",

@@ -10,11 +10,11 @@ import { signalsDocument } from "./signals-doc.ts";
 export function referencePages(api: PublicApi = readPublicApi()): Readonly<Record<string, string>> {
   const types = documentedTypes(api);
   return {
-    "docs/api.md": apiDocument(api, types),
-    "docs/cli.md": cliDocument(),
-    "docs/errors.md": errorsDocument(),
-    "docs/options.md": optionsDocument(api.checker, types),
-    "docs/types.md": typesDocument(api.checker, types),
-    "docs/signals.md": signalsDocument(api),
+    "docs/reference/api.md": apiDocument(api, types),
+    "docs/reference/cli.md": cliDocument(),
+    "docs/reference/errors.md": errorsDocument(),
+    "docs/reference/options.md": optionsDocument(api.checker, types),
+    "docs/reference/types.md": typesDocument(api.checker, types),
+    "docs/reference/signals.md": signalsDocument(api),
   };
 }

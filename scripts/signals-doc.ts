@@ -25,7 +25,7 @@ function eventTable({ checker, modules }: PublicApi): readonly string[] {
   ];
 }
 
-/** The text of `docs/signals.md`, made from the definitions of the metrics and the events. */
+/** The text of `docs/reference/signals.md`, made from the definitions of the metrics and the events. */
 export const signalsDocument = (api: PublicApi): string =>
   [
     "# Metrics and events",

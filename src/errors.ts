@@ -1,5 +1,5 @@
 /*
- * The code of every error, with its meaning. `npm run docs` writes `docs/errors.md` from these lists. Codes are a public
+ * The code of every error, with its meaning. `npm run docs` writes `docs/reference/errors.md` from these lists. Codes are a public
  * contract: never rename one, and never give one a second meaning.
  */
 
@@ -57,7 +57,7 @@ const final = {
   "invalid-result":
     "With keepResults, a handler returned something that JSON cannot hold, or too much. Its changes were rolled back, and the message is in quarantine.",
   "not-a-transaction":
-    "processInTransaction or outbox.send needs an open transaction, and got something else. See docs/drivers.md.",
+    "processInTransaction or outbox.send needs an open transaction, and got something else. See docs/advanced/drivers.md.",
   "transaction-sealed":
     "A handler's tx or outbox was used after the handler had ended. Await everything inside the handler.",
   "schema-missing": "The inbox's tables do not exist. Run: npx --no-install inbox migrate",

@@ -67,16 +67,18 @@ test("the README names every page", () => {
   );
 });
 
-test("docs/signals.md names every event that there is and no other", () => {
+test("docs/reference/signals.md names every event that there is and no other", () => {
   const declared = read("src/observe/events.ts").split("export interface Events {")[1]!.split("\n}")[0]!;
   const names = [...declared.matchAll(/^  readonly "?([a-z-]+)"?: \{/gm)].map(([, name]) => name);
   assert.ok(names.length >= 10);
-  const named = [...read("docs/signals.md").matchAll(/^\| `([a-z-]+)` \| `/gm)].map(([, name]) => name);
+  const named = [...read("docs/reference/signals.md").matchAll(/^\| `([a-z-]+)` \| `/gm)].map(
+    ([, name]) => name,
+  );
   assert.deepEqual(named.sort(), names.sort());
 });
 
-test("docs/signals.md says of every metric what it means", () => {
-  const rows = [...read("docs/signals.md").matchAll(/^\| `(inbox_\w+)` \| .+ \| .+ \|$/gm)];
+test("docs/reference/signals.md says of every metric what it means", () => {
+  const rows = [...read("docs/reference/signals.md").matchAll(/^\| `(inbox_\w+)` \| .+ \| .+ \|$/gm)];
   assert.deepEqual(
     rows.map(([, name]) => name),
     metrics.map(prometheusName),
@@ -101,8 +103,8 @@ test("the commands that documents name are the package's scripts", () => {
   }
 });
 
-test("the examples of docs/http.md, docs/nestjs.md and docs/outbox.md compile under strict", () => {
-  const examples = ["docs/http.md", "docs/nestjs.md", "docs/outbox.md"].flatMap(examplesOf);
+test("the examples of docs/http.md, docs/advanced/nestjs.md and docs/outbox.md compile under strict", () => {
+  const examples = ["docs/http.md", "docs/advanced/nestjs.md", "docs/outbox.md"].flatMap(examplesOf);
   assert.ok(examples.length >= 13);
   assert.deepEqual(compileErrors(examples), []);
 });
@@ -125,7 +127,7 @@ test("the examples of docs/consumer.md compile under strict, as one module", () 
 });
 
 test("the examples of docs/handlers.md and the programs of the brokers' pages compile under strict", () => {
-  const programs = ["docs/rabbitmq.md", "docs/nats.md"].flatMap(examplesOf);
+  const programs = ["docs/sources/rabbitmq.md", "docs/sources/nats.md"].flatMap(examplesOf);
   assert.equal(handlerExamples().length, 2);
   assert.deepEqual(compileErrors([...handlerExamples(), ...programs]), []);
 });

@@ -43,19 +43,19 @@ test("every field of an option or result type has a meaning", () => {
 
 test("a table shows type, default and meaning, also of inherited fields and of the variants of a union", () => {
   assert.match(
-    sectionOf("docs/options.md", "NdjsonOptions"),
+    sectionOf("docs/reference/options.md", "NdjsonOptions"),
     /^\| `maxLineBytes` \| `number` \| 16 MiB \| The longest line/m,
   );
-  assert.match(sectionOf("docs/options.md", "ConsoleOptions"), /^\| `redact` \| `string\[\]` \|/m);
+  assert.match(sectionOf("docs/reference/options.md", "ConsoleOptions"), /^\| `redact` \| `string\[\]` \|/m);
   assert.match(
-    sectionOf("docs/options.md", "FingerprintOptions"),
+    sectionOf("docs/reference/options.md", "FingerprintOptions"),
     /^\| `by` \| `"bytes" \\\| "json"` \| required \|/m,
   );
-  assert.match(sectionOf("docs/types.md", "Processed"), /^\| `outcome` \| `Outcome` \|/m);
+  assert.match(sectionOf("docs/reference/types.md", "Processed"), /^\| `outcome` \| `Outcome` \|/m);
 });
 
 // The next two ask the bundler and --help, so they also notice what the generators overlook.
-test("docs/api.md names every export under its import path", async () => {
+test("docs/reference/api.md names every export under its import path", async () => {
   const { metafile } = await build({
     ...forNode,
     absWorkingDir: root,
@@ -66,14 +66,14 @@ test("docs/api.md names every export under its import path", async () => {
   });
   for (const [file, { exports }] of Object.entries(metafile.outputs)) {
     const path = `transactional-inbox/${basename(file, ".js")}`.replace("/index", "");
-    const section = sectionOf("docs/api.md", path);
+    const section = sectionOf("docs/reference/api.md", path);
     assert.ok(exports.length > 0, path);
     for (const name of exports)
       assert.ok(new RegExp(`^(\\| |Deprecated.*)\`${name}[(\`]`, "m").test(section), `${path}: ${name}`);
   }
 });
 
-test("docs/cli.md names every flag under its command", async () => {
+test("docs/reference/cli.md names every flag under its command", async () => {
   const commands: string[][] = [[]];
   let checked = 0;
   for (const words of commands) {
@@ -83,7 +83,7 @@ test("docs/cli.md names every flag under its command", async () => {
       for (const [, name = ""] of below.matchAll(/^ {2}([a-z-]+)/gm)) commands.push([...words, name]);
       continue;
     }
-    const section = sectionOf("docs/cli.md", `inbox ${words.join(" ")}`);
+    const section = sectionOf("docs/reference/cli.md", `inbox ${words.join(" ")}`);
     for (const [, flag] of stdout.matchAll(/^ {2}(?:-\w, )?(--(?!help)[a-z-]+)/gm)) {
       assert.match(section, new RegExp(`\`(-\\w, )?${flag}[ \`]`));
       checked++;

@@ -52,7 +52,7 @@ const accountTable = pgTable("account", { id: integer(), amount: integer() });
 const journalTable = pgTable("journal", { id: integer(), amount: integer() });
 const oneAccount: Workload["body"] = ({ pick }) => ({ key: pick(100_000), rows: [] });
 
-/** By their names in docs/speed.md. */
+/** By their names in docs/advanced/speed.md. */
 export const workloads: Readonly<Record<string, Workload>> = {
   "one returned update": {
     tables: counters("account", 100_000),

@@ -161,7 +161,9 @@ function checkOptions(options: Omit<ConsoleOptions, "store"> & Partial<ConsoleOp
   });
   const { who, basePath = "" } = options;
   if (typeof who !== "function")
-    throw invalidOption("who must be a function that says who sends a request: see docs/console.md.");
+    throw invalidOption(
+      "who must be a function that says who sends a request: see docs/operations/console.md.",
+    );
   if (!/^(?:\/[\w.~-]+)*$/.test(basePath))
     throw invalidOption(`basePath must be a path such as /ops/inbox; got ${showValue(basePath)}.`);
 }

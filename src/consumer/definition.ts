@@ -16,7 +16,7 @@ export interface ConsumerOptions
     Pick<RunOptions, "stopTimeoutMs" | "workerLeaseMs" | "stalledAfterMs" | "listen"> {
   /** The consumer's name, 1 to 128 bytes. It is part of every id's key: if it changes, old messages are new again. */
   readonly name: string;
-  /** The schema of the inbox's tables, or a function that returns the schema of a message. See docs/many-schemas.md. Default `inbox`. */
+  /** The schema of the inbox's tables, or a function that returns the schema of a message. See docs/advanced/many-schemas.md. Default `inbox`. */
   readonly schema?: string | SchemaOf | undefined;
 }
 
@@ -51,7 +51,7 @@ export interface ConsumerDefinition<
    * pool that your application has already. The consumer never ends that.
    */
   readonly pool: Pool;
-  /** Makes your ORM, for the handlers' `db`: `(pool) => drizzle(pool)`. Put it after `pool` and before `routes`. See docs/drivers.md. */
+  /** Makes your ORM, for the handlers' `db`: `(pool) => drizzle(pool)`. Put it after `pool` and before `routes`. See docs/advanced/drivers.md. */
   readonly orm?: ((pool: NoInfer<PoolOf<Pool>>, setup: Setup) => Orm | Promise<Orm>) | undefined;
   /** Wraps each call of a handler, inside its transaction. See docs/handlers.md. */
   readonly around?: Around<DbOf<HandlersOrm>> | undefined;

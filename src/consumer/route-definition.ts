@@ -101,7 +101,7 @@ export interface RouteDefinition<Schema = unknown, Orm = undefined, Bodies = obj
       };
   /**
    * `own`: each message has a transaction of its own. `shared`: messages that wait share one, which is faster. `auto`: they share one
-   * where the inbox finds that this cannot be seen. See docs/transactions.md. Default `own`, or `shared` for `handleBatch`.
+   * where the inbox finds that this cannot be seen. See docs/advanced/transactions.md. Default `own`, or `shared` for `handleBatch`.
    */
   readonly transactions?: "own" | "shared" | "auto" | undefined;
   /**

@@ -13,6 +13,6 @@ export const nameChecks: Readonly<Record<"likely-rename", Check>> = {
     ifAny([...new Set(renames.map(describe))].sort(), (list) => ({
       problem: `A consumer or producer seems to have been renamed: ${list}.`,
       why: "Messages stopped under the old name and began under the new one. Names are part of each id, so a copy of an earlier message is applied again.",
-      fix: "Let the handler check both names, as docs/adopting.md shows. If the two are unrelated, do nothing: this finding ends after three days.",
+      fix: "Let the handler check both names, as docs/operations/adopting.md shows. If the two are unrelated, do nothing: this finding ends after three days.",
     })),
 };

@@ -10,7 +10,7 @@ export const placementProblem = (tables: readonly string[]): Problem | undefined
   ifAny(tables, (list) => ({
     problem: `Citus has tables on workers, and does not manage ${list}.`,
     why: "Citus commits these tables separately from those on a worker. A crash between the two commits applies a message twice, or loses it.",
-    fix: "Let Citus manage them. They stay on the coordinator (see docs/scaling.md):",
+    fix: "Let Citus manage them. They stay on the coordinator (see docs/advanced/scaling.md):",
     commands: [
       `select citus_add_local_table_to_metadata(name, cascade_via_foreign_keys => true) from unnest(array[${tables.map(literal).join(", ")}]) as name;`,
     ],

@@ -30,7 +30,7 @@ export interface InboxOptions<
   Orm = unknown,
   Db = unknown,
 > {
-  /** Where the inbox keeps its tables: `postgres(pool)`. For many schemas, see docs/many-schemas.md. */
+  /** Where the inbox keeps its tables: `postgres(pool)`. For many schemas, see docs/advanced/many-schemas.md. */
   readonly store: Store | SchemaStores;
   /**
    * Your application's name as a consumer, 1 to 128 bytes. It is part of every id's key: if it changes, old
@@ -39,7 +39,7 @@ export interface InboxOptions<
   readonly consumer: string;
   /**
    * The name that this consumer had before a rename. The inbox records it for good: the decisions and effects of that name then count
-   * for this one. Its message ids do not, so follow docs/adopting.md.
+   * for this one. Its message ids do not, so follow docs/operations/adopting.md.
    */
   readonly formerConsumer?: string | undefined;
   /**
@@ -51,7 +51,7 @@ export interface InboxOptions<
   readonly payloadSchema?: Schema;
   /**
    * Your ORM, for the handlers' `db`: a Drizzle, Kysely or Knex database, a `PrismaClient`, a TypeORM `DataSource`, a
-   * `Sequelize`, a `MikroORM`, or a Pool of `pg`. See docs/drivers.md.
+   * `Sequelize`, a `MikroORM`, or a Pool of `pg`. See docs/advanced/drivers.md.
    */
   readonly orm?: Orm | undefined;
   /**
@@ -61,7 +61,7 @@ export interface InboxOptions<
   readonly around?: Around<Db> | undefined;
   /**
    * How the inbox tells new messages from old ones: `ids()`, `versions({ … })`, `offsets()` or `idempotent()`. See
-   * docs/protection.md. Default `ids()`.
+   * docs/advanced/protection.md. Default `ids()`.
    */
   readonly protect?: Protection | undefined;
   /**
@@ -87,7 +87,7 @@ export interface InboxOptions<
   /**
    * Whether messages may share a transaction. `own`: never. `shared`: whenever several wait, so settings, locks and `now()` of one handler
    * hold for the next. `auto`: only for `batch` handlers, and for plain statements that a handler returns without a promise. See
-   * docs/transactions.md. Default `auto`.
+   * docs/advanced/transactions.md. Default `auto`.
    */
   readonly transactions?: "auto" | "own" | "shared" | undefined;
   /** Most messages in a shared transaction. Default 500. */
@@ -125,7 +125,7 @@ export interface InboxOptions<
   readonly outbox?: Partial<OutboxSettings> | undefined;
   /**
    * How long ids are kept at least, such as `"90d"`, or `"forever"`. If the source or `kept` reports that your broker keeps
-   * messages longer, so are their ids. Not every client can ask: see docs/retention.md. Raise it if copies can come later than that.
+   * messages longer, so are their ids. Not every client can ask: see docs/operations/retention.md. Raise it if copies can come later than that.
    * Default `"30d"`.
    */
   readonly retention?: string | undefined;

@@ -146,7 +146,7 @@ export function checkSource({ kind }: Protection, { name, byOffset = false }: Pr
   if (byOffset === (kind === "offsets")) return;
   throw invalidOption(
     byOffset
-      ? `${name} does not say how to find the id of a message, and protect: ${kind}() needs it. Set identity. If its records have no ids, see docs/kafka.md#message-ids.`
+      ? `${name} does not say how to find the id of a message, and protect: ${kind}() needs it. Set identity. If its records have no ids, see docs/sources/kafka.md#message-ids.`
       : `protect: offsets() needs a log without ids, and ${name} is not one. Use kafka({ … }) without identity, or protect: ids().`,
   );
 }

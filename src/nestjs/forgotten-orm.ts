@@ -26,7 +26,7 @@ function isOrm(instance: object): boolean {
 }
 
 const advice =
-  "Set the option orm, as docs/nestjs.md shows, or orm: false if handlers need no ORM in their transaction.";
+  "Set the option orm, as docs/advanced/nestjs.md shows, or orm: false if handlers need no ORM in their transaction.";
 
 /**
  * For an application that has an ORM and has not given it to the inbox. That can be right, so the handler runs, with warnings. But if

@@ -7,7 +7,7 @@ import { longestTimerMs } from "../util/back-off.ts";
 import { within } from "../util/within.ts";
 import { TimeBudget } from "./time-budget.ts";
 
-/** Makes a worker or a relay do what is due, and end. See docs/serverless.md. */
+/** Makes a worker or a relay do what is due, and end. See docs/advanced/serverless.md. */
 export interface OnceOptions {
   /**
    * Whether to do what is due now, and then end. It does not wait for a delay, a retry, a pause, or work that another process

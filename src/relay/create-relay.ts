@@ -18,7 +18,7 @@ import { skippable } from "./skip-pauses.ts";
 import { tuned } from "../util/tuning.ts";
 
 export interface RelayOptions {
-  /** Where the effects are requested: `postgres(pool)`. For many schemas, see docs/many-schemas.md. */
+  /** Where the effects are requested: `postgres(pool)`. For many schemas, see docs/advanced/many-schemas.md. */
   readonly store: Store | SchemaStores;
   /** Where effects go, by name. Effects for other names wait for a relay that has them. */
   readonly destinations: Readonly<Record<string, Destination | DeliverFunction>>;

@@ -50,7 +50,7 @@ export interface ManySchemasOptions extends Omit<PostgresOptions, "schema"> {
  * `invalid-option` for anything that is neither.
  */
 export function postgres(pool: unknown, options?: PostgresOptions): Store;
-/** The inbox's tables in many schemas of one database, such as one for each tenant. See docs/many-schemas.md. */
+/** The inbox's tables in many schemas of one database, such as one for each tenant. See docs/advanced/many-schemas.md. */
 export function postgres(pool: unknown, options: ManySchemasOptions): SchemaStores;
 export function postgres(
   pool: unknown,

@@ -22,12 +22,12 @@ import { streamAt } from "./nats/support.ts";
 import { queueAt } from "./rabbitmq/support.ts";
 import { testQueue } from "./sqs/support.ts";
 
-// The programs of docs/dead-letters.md on real brokers. The consumer has applied e1 and died before it acknowledged it; it has
+// The programs of docs/sources/dead-letters.md on real brokers. The consumer has applied e1 and died before it acknowledged it; it has
 // never applied e2. The broker gives both up.
 
 // For all but NATS, the page says to use the program of the broker's own page.
 const examples = ["rabbitmq", "sqs", "kafka", "dead-letters"].map(
-  (page) => examplesOf(`docs/${page}.md`)[0]!,
+  (page) => examplesOf(`docs/sources/${page}.md`)[0]!,
 );
 const [rabbitmq = "", sqs = "", kafka = "", nats = ""] = examples;
 const payment = (eventId: string): string => JSON.stringify({ eventId, account: "a", amount: 5 });
@@ -49,7 +49,7 @@ async function assertBothOnce({ pool }: TestDatabase): Promise<void> {
   assert.deepEqual(rows, [{ balance: 10 }]);
 }
 
-test("docs/dead-letters.md: what is behind a RabbitMQ dead-letter exchange is applied unless it was before", async (t) => {
+test("docs/sources/dead-letters.md: what is behind a RabbitMQ dead-letter exchange is applied unless it was before", async (t) => {
   const facts = await service(t, "rabbitmq");
   if (facts === undefined) return;
   const database = await databaseWithE1(t);
@@ -70,7 +70,7 @@ test("docs/dead-letters.md: what is behind a RabbitMQ dead-letter exchange is ap
   await assertBothOnce(database);
 });
 
-test("docs/dead-letters.md: what is in an SQS dead-letter queue is applied unless it was before", async (t) => {
+test("docs/sources/dead-letters.md: what is in an SQS dead-letter queue is applied unless it was before", async (t) => {
   const queue = await testQueue(t, { maxReceiveCount: 1, visibilitySeconds: 1 });
   if (queue === undefined) return;
   const database = await databaseWithE1(t);
@@ -92,7 +92,7 @@ test("docs/dead-letters.md: what is in an SQS dead-letter queue is applied unles
   await assertBothOnce(database);
 });
 
-test("docs/dead-letters.md: what is in a Kafka topic for dead letters is applied unless it was before", async (t) => {
+test("docs/sources/dead-letters.md: what is in a Kafka topic for dead letters is applied unless it was before", async (t) => {
   const main = await testTopic(t);
   const dead = await testTopic(t);
   if (main === undefined || dead === undefined || confluentFor(t) === undefined) return;
@@ -109,7 +109,7 @@ test("docs/dead-letters.md: what is in a Kafka topic for dead letters is applied
   await assertBothOnce(database);
 });
 
-test("docs/dead-letters.md: what a NATS consumer has given up is applied unless it was before", async (t) => {
+test("docs/sources/dead-letters.md: what a NATS consumer has given up is applied unless it was before", async (t) => {
   const facts = await service(t, "nats");
   if (facts === undefined) return;
   const database = await databaseWithE1(t);
@@ -133,7 +133,7 @@ test("docs/dead-letters.md: what a NATS consumer has given up is applied unless 
   await assertBothOnce(database);
 });
 
-test("docs/dead-letters.md: the NATS program applies a dead letter that is retried from quarantine", async (t) => {
+test("docs/sources/dead-letters.md: the NATS program applies a dead letter that is retried from quarantine", async (t) => {
   const facts = await service(t, "nats");
   if (facts === undefined) return;
   const database = await databaseWithE1(t);
@@ -155,7 +155,7 @@ test("docs/dead-letters.md: the NATS program applies a dead letter that is retri
   await assertBothOnce(database);
 });
 
-test("the programs of docs/dead-letters.md compile in strict mode", async (t) => {
+test("the programs of docs/sources/dead-letters.md compile in strict mode", async (t) => {
   if (confluentFor(t) === undefined) return;
   const source = resolve(import.meta.dirname, "../../src");
   // There the client's types are found.

@@ -9,7 +9,7 @@ import { testStream } from "./nats/support.ts";
 import { testQueue } from "./rabbitmq/support.ts";
 import { service } from "../support/services/service.ts";
 
-const [, example = ""] = examplesOf("docs/destinations.md");
+const [, example = ""] = examplesOf("docs/advanced/destinations.md");
 
 // Behind the example: waits until nothing is to be sent, then stops as SIGTERM would.
 const untilSent = `
@@ -24,7 +24,7 @@ const untilSent = `
   await nats.close();
   await pool.end();`;
 
-test("the relay of docs/destinations.md sends what was asked for to RabbitMQ and NATS", async (t) => {
+test("the relay of docs/advanced/destinations.md sends what was asked for to RabbitMQ and NATS", async (t) => {
   const queue = await testQueue(t);
   const stream = queue && (await testStream(t));
   if (queue === undefined || stream === undefined) return;

@@ -8,8 +8,8 @@ import { inTransaction } from "../outbox/support.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
 import { exampleDatabase, examplesOf, followedBy, runExample } from "../support/run-example.ts";
 
-const [source = ""] = examplesOf("docs/writing-a-source.md");
-const [destination = ""] = examplesOf("docs/destinations.md");
+const [source = ""] = examplesOf("docs/sources/writing-a-source.md");
+const [destination = ""] = examplesOf("docs/advanced/destinations.md");
 
 interface Call {
   readonly method: string;
@@ -40,7 +40,7 @@ async function serve(
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/queue`, calls };
 }
 
-test("the source of docs/writing-a-source.md applies a payment once, and settles every message", async (t) => {
+test("the source of docs/sources/writing-a-source.md applies a payment once, and settles every message", async (t) => {
   const database = await exampleDatabase(t);
   const payment = JSON.stringify({ account: "a", amount: 5 });
   const waiting = [
@@ -64,7 +64,7 @@ test("the source of docs/writing-a-source.md applies a payment once, and settles
   assert.deepEqual(settled.sort(), ["DELETE /queue/r1", "DELETE /queue/r2", "DELETE /queue/r3"]);
 });
 
-test("the function of docs/destinations.md sends an effect with its id", async (t) => {
+test("the function of docs/advanced/destinations.md sends an effect with its id", async (t) => {
   const database = await exampleDatabase(t);
   const { pool, schema } = database;
   const outbox = createOutbox({ store: postgres(pool, { schema }), producer: "shop" });

@@ -14,7 +14,7 @@ import { runHere } from "./in-process.ts";
 import type { RunResult } from "./run-inbox.ts";
 
 const root = resolve(import.meta.dirname, "../..");
-const page = ["docs/quarantine.md", "docs/encryption.md"]
+const page = ["docs/quarantine.md", "docs/operations/encryption.md"]
   .map((path) => readFileSync(join(root, path), "utf8"))
   .join("");
 
@@ -49,7 +49,7 @@ test("every command of docs/quarantine.md does what the page says", { timeout: 1
   const directory = mkdtempSync(join(tmpdir(), "inbox-docs-"));
   onTestEnd(t, () => rmSync(directory, { recursive: true, force: true }));
   const [handler = ""] = examplesOf("docs/quarantine.md");
-  const [config = ""] = examplesOf("docs/encryption.md");
+  const [config = ""] = examplesOf("docs/operations/encryption.md");
   const module = handler
     .replace('"pg"', JSON.stringify(import.meta.resolve("pg")))
     .replace("lanes: 1,", `lanes: 1, schema: "${schema}",`);

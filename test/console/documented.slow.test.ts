@@ -17,13 +17,13 @@ import { onTestEnd } from "../support/cleanup.ts";
 import { compileErrors } from "../support/compile-examples.ts";
 import { examplesOf } from "../support/run-example.ts";
 
-const [mounting = "", forEachRequest = ""] = examplesOf("docs/console.md");
+const [mounting = "", forEachRequest = ""] = examplesOf("docs/operations/console.md");
 const program = mounting.replace(
   'import billing from "./consumer.ts";',
   'declare const billing: import("transactional-inbox").Consumer<"payments">;',
 );
 
-test("the programs of docs/console.md compile under strict", () => {
+test("the programs of docs/operations/console.md compile under strict", () => {
   const known = program.replace(
     "app.use(",
     "declare function userOf(request: express.Request): { name: string };\napp.use(",
@@ -31,7 +31,7 @@ test("the programs of docs/console.md compile under strict", () => {
   assert.deepEqual(compileErrors([program, known + forEachRequest]), []);
 });
 
-test("the console works in each framework that docs/console.md names, and takes decisions there", async (t) => {
+test("the console works in each framework that docs/operations/console.md names, and takes decisions there", async (t) => {
   const { store, admin } = await testStore(t);
   const inboxPages = inboxConsole({
     store,
@@ -92,9 +92,9 @@ test("the console works in each framework that docs/console.md names, and takes 
   }
 });
 
-test("the lines that docs/console.md gives for each framework are those of the test above", () => {
+test("the lines that docs/operations/console.md gives for each framework are those of the test above", () => {
   const source = readFileSync(import.meta.filename, "utf8");
-  const document = readFileSync(join(import.meta.dirname, "../../docs/console.md"), "utf8");
+  const document = readFileSync(join(import.meta.dirname, "../../docs/operations/console.md"), "utf8");
   const lines = [...document.matchAll(/^\| .* \| `(app\..*)` \|$/gm)].map(([, line = ""]) => line);
   assert.equal(lines.length, 3);
   for (const line of lines) assert.ok(source.includes(line), line);

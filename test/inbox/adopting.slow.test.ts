@@ -8,7 +8,7 @@ import { compileErrors } from "../support/compile-examples.ts";
 import { examplesOf } from "../support/run-example.ts";
 import { message, testInbox, type TestInbox } from "./support.ts";
 
-const recipes = examplesOf("docs/adopting.md");
+const recipes = examplesOf("docs/operations/adopting.md");
 const { code } = await transform(recipes.join("\n"), { loader: "ts" });
 const { withOldTable, withOldConsumer, withOldProducer } = (await import(
   `data:text/javascript,${encodeURIComponent(code)}`
@@ -17,7 +17,7 @@ const { withOldTable, withOldConsumer, withOldProducer } = (await import(
   withOldConsumer(old: Inbox, handler: MessageHandler): MessageHandler;
   withOldProducer(inbox: Inbox, handler: MessageHandler): MessageHandler;
 };
-const page = readFileSync(new URL("../../docs/adopting.md", import.meta.url), "utf8");
+const page = readFileSync(new URL("../../docs/operations/adopting.md", import.meta.url), "utf8");
 const [fillOldTable = "", appliedTwice = ""] = [...page.matchAll(/^```sql\n([^]*?)^```/gm)].map(
   ([, text = ""]) => text.replace("inbox.", ""),
 );
@@ -49,7 +49,7 @@ async function oldCode({ pool }: TestInbox): Promise<(list: readonly MessageInpu
   };
 }
 
-test("the recipes of docs/adopting.md compile under strict", () => {
+test("the recipes of docs/operations/adopting.md compile under strict", () => {
   assert.deepEqual(compileErrors(recipes), []);
 });
 

@@ -9,7 +9,7 @@ const imports = `
   const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
   const store = postgres(pool);`;
 
-/** What each example of docs/protection.md gets, in this order, and what is in the database then. */
+/** What each example of docs/advanced/protection.md gets, in this order, and what is in the database then. */
 const deliveries: readonly (readonly [messages: readonly object[], query: string, expected: string])[] = [
   [
     [
@@ -44,8 +44,8 @@ const deliveries: readonly (readonly [messages: readonly object[], query: string
   ],
 ];
 
-test("the examples of docs/protection.md do what the page says with repeated messages", async (t) => {
-  const examples = examplesOf("docs/protection.md");
+test("the examples of docs/advanced/protection.md do what the page says with repeated messages", async (t) => {
+  const examples = examplesOf("docs/advanced/protection.md");
   assert.equal(examples.length, deliveries.length);
   assert.deepEqual(
     compileErrors(examples.map((example) => `${imports}\n${example}\nexport { handler, inbox };`)),

@@ -15,7 +15,7 @@ test("applies a batch once through a pooler that gives every transaction another
   const { url, schema, effects } = await testInbox(t);
   const pooled = await startPgbouncer(t, url);
   const unprepared = postgresJs(pooled, { max: 4, prepare: false, onnotice: () => undefined });
-  // Without a time it may wait for ever here (postgres 3.4.9): docs/drivers.md.
+  // Without a time it may wait for ever here (postgres 3.4.9): docs/advanced/drivers.md.
   onTestEnd(t, () => unprepared.end({ timeout: 1 }));
   const pools = [
     await testPool(t, { url: pooled }),

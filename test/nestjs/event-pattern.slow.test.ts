@@ -4,7 +4,7 @@ import { transform } from "esbuild";
 import { testTopic } from "../brokers/kafka/support.ts";
 import { exampleDatabase, examplesOf, runExample } from "../support/run-example.ts";
 
-test("the @EventPattern of docs/nestjs.md gets a failed payment again, and applies a copy once", async (t) => {
+test("the @EventPattern of docs/advanced/nestjs.md gets a failed payment again, and applies a copy once", async (t) => {
   const at = await testTopic(t);
   if (at === undefined) return;
   await at.publish(
@@ -15,7 +15,9 @@ test("the @EventPattern of docs/nestjs.md gets a failed payment again, and appli
   await database.pool.query(
     "create sequence tries; alter table account add check (nextval('tries') > 1) not valid",
   );
-  const controller = examplesOf("docs/nestjs.md").find((example) => example.includes("@EventPattern"))!;
+  const controller = examplesOf("docs/advanced/nestjs.md").find((example) =>
+    example.includes("@EventPattern"),
+  )!;
   const client = JSON.stringify({ brokers: at.brokers });
   const program = `
     import "reflect-metadata";

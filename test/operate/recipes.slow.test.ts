@@ -111,7 +111,7 @@ for (const kind of brokers) {
       /"p-3"/,
     );
 
-    await recipe(["pending.md", "inbox pause"]);
+    await recipe(["advanced/pending.md", "inbox pause"]);
     await until(
       () => run.health(),
       ({ paused }) => paused,
@@ -119,34 +119,34 @@ for (const kind of brokers) {
     await queue.send([paying("p-5", "a", 1_000)]);
     assert.match(await recipe(["quarantine.md", "inbox status"], {}, 3), /accounting +paused/);
     assert.equal(await balance(), 111);
-    await recipe(["pending.md", "inbox resume"]);
+    await recipe(["advanced/pending.md", "inbox resume"]);
     await until(async () => (await balance()) === 1_111);
 
     writeFileSync("sent.txt", "p-1\np-2\np-4\np-5\np-6\n");
     assert.match(
       await recipe(
-        ["reconcile.md", "--file sent.txt"],
+        ["operations/reconcile.md", "--file sent.txt"],
         { payments: "shop", "--module": "--consumer", "consumer.ts": "accounting" },
         3,
       ),
       /missing.*p-6/,
     );
-    await recipe(["retention.md", "ticket 812"], { "order-17": "p-3" });
+    await recipe(["operations/retention.md", "ticket 812"], { "order-17": "p-3" });
     assert.match(
-      await recipe(["retention.md", "shop --dry-run"], { "order-17": "p-3" }),
+      await recipe(["operations/retention.md", "shop --dry-run"], { "order-17": "p-3" }),
       /Nothing of p-3 is kept but its id/,
     );
     await run.stop();
-    await recipe(["retention.md", "retention retire"], { "kafka:payments-v1": source.name });
+    await recipe(["operations/retention.md", "retention retire"], { "kafka:payments-v1": source.name });
   });
 
-  test(`${name}: the archive of docs/replay.md is replayed`, async (t) => {
+  test(`${name}: the archive of docs/operations/replay.md is replayed`, async (t) => {
     const at = await service(t, kind);
     if (at === undefined) return;
     await at.queue.send([1, 2, 3, 4, 5].map((n) => paying(`p-${n}`, "a", n)));
     const archive = at.stopAtEnd(at.inboxOf("archive").acceptFrom(await at.queue.source()));
     await until(() => archive.stats().settled === 5);
-    assert.match(await at.recipe(["replay.md", "--stored archive"]), /5 applied/);
+    assert.match(await at.recipe(["operations/replay.md", "--stored archive"]), /5 applied/);
     assert.equal(await at.balance(), 15);
   });
 }

@@ -4,9 +4,9 @@ import { compileErrors } from "../support/compile-examples.ts";
 import { exampleDatabase, examplesOf, runExample } from "../support/run-example.ts";
 import { generatePrismaClient } from "./prisma-client.ts";
 
-test("the programs of docs/drivers.md compile under strict, and store an order once", async (t) => {
+test("the programs of docs/advanced/drivers.md compile under strict, and store an order once", async (t) => {
   const client = await generatePrismaClient();
-  const examples = examplesOf("docs/drivers.md");
+  const examples = examplesOf("docs/advanced/drivers.md");
   assert.equal(examples.length, 7);
   const programsIn = (root: string) =>
     examples.map((text) => text.replace("./generated/prisma/client.js", root + client));

@@ -39,8 +39,8 @@ test("released steps of the schema never change", () => {
   }
 });
 
-test("docs/upgrading.md has the schema version of this release, and of the last released one", () => {
-  const page = readFileSync(new URL("../../docs/upgrading.md", import.meta.url), "utf8");
+test("docs/operations/upgrading.md has the schema version of this release, and of the last released one", () => {
+  const page = readFileSync(new URL("../../docs/operations/upgrading.md", import.meta.url), "utf8");
   const [current, ...earlier] = [...page.matchAll(/^\| (\d+) \| (\d+\.\d+\.\d+)/gm)];
   assert.deepEqual(current?.slice(1), [String(thisRelease.steps.length), thisRelease.version]);
   assert.ok([current, ...earlier].some((row) => Number(row?.[1]) === released.length));

@@ -3,9 +3,9 @@ import test from "node:test";
 import { compileErrors } from "../support/compile-examples.ts";
 import { exampleDatabase, examplesOf, runExample } from "../support/run-example.ts";
 
-const [lambda = ""] = examplesOf("docs/serverless.md");
+const [lambda = ""] = examplesOf("docs/advanced/serverless.md");
 
-test("the scheduled function of docs/serverless.md applies a message of sqsLambda that an operator has retried", async (t) => {
+test("the scheduled function of docs/advanced/serverless.md applies a message of sqsLambda that an operator has retried", async (t) => {
   const rest = `
     import { createAdmin } from "transactional-inbox";
     const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });

@@ -3,8 +3,8 @@ import { test } from "node:test";
 import { compileErrors } from "../support/compile-examples.ts";
 import { exampleDatabase, examplesOf, runExample } from "../support/run-example.ts";
 
-test("the examples of docs/metrics.md and docs/doctor.md compile, count a message, and continue its trace", async (t) => {
-  const examples = ["docs/metrics.md", "docs/doctor.md"].flatMap(examplesOf);
+test("the examples of docs/reference/metrics.md and docs/doctor.md compile, count a message, and continue its trace", async (t) => {
+  const examples = ["docs/reference/metrics.md", "docs/doctor.md"].flatMap(examplesOf);
   const [registry, sdk, tracing, told] = ["register(register)", "new NodeSDK", "traced(", "onProblem"].map(
     (part) => examples.find((text) => text.includes(part)),
   );

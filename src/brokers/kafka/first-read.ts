@@ -63,4 +63,4 @@ async function partitionsAtFirst(
 export const readBefore = (assignments: readonly Assignment[]): string =>
   `The database knows nothing of what the group has read before: ${showList(assignments.map((one) => `${nameOf(one)} up to offset ${one.start}`))}. ` +
   "This is expected if the group has only now begun to use the inbox. If an older backup was restored, those records are missing: " +
-  "see docs/failover.md.";
+  "see docs/operations/failover.md.";

@@ -212,7 +212,7 @@ export class NatsSession {
     if (notes !== undefined && note === undefined && floor.stream_seq > 0 && floor.consumer_seq !== 0) {
       intake.warn(
         `The database knows nothing of what ${this.#log} has acknowledged up to sequence ${floor.stream_seq}. This is expected if the consumer ` +
-          "has only now begun to use the inbox. If an older backup was restored, those messages are missing: see docs/failover.md.",
+          "has only now begun to use the inbox. If an older backup was restored, those messages are missing: see docs/operations/failover.md.",
       );
     }
     const isFirst = this.#begin === undefined;

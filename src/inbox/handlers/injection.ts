@@ -31,7 +31,7 @@ export const bound = <Value>(handler: Value, provide: Provide): Value =>
 
 /** Says why a handler cannot run. */
 export const needsProvider = (name: string): string =>
-  `The handler needs ${name}, which only your NestJS application can provide. Run it in the application, or give the command or test withProviders(consumer, app). See docs/nestjs.md.`;
+  `The handler needs ${name}, which only your NestJS application can provide. Run it in the application, or give the command or test withProviders(consumer, app). See docs/advanced/nestjs.md.`;
 
 /** Makes the stand-in for a provider's method. It is called only if a function of the user hides it, and then no attempt is used up. */
 export function standIn(wanted: ProviderMethod): MessageHandler {

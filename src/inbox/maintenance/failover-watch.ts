@@ -62,7 +62,7 @@ export class FailoverWatch {
     if (copiedAt === undefined) return;
     this.#log.warn(
       `The inbox's tables were restored or moved. They last saw consumer ${JSON.stringify(this.#consumer)} at ` +
-        `${new Date(copiedAt).toISOString()}. If it took messages after the copy was made, send those again: see docs/failover.md.`,
+        `${new Date(copiedAt).toISOString()}. If it took messages after the copy was made, send those again: see docs/operations/failover.md.`,
     );
   }
 }

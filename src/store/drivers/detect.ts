@@ -16,13 +16,13 @@ export function driverFor(given: unknown, options: PgDriverOptions = {}): Driver
       return pgDriver(given as PgPoolLike, options);
     case "postgres.js":
       if (typeof (given as Partial<PostgresJsLike>).options?.max !== "number")
-        throw wrong("a client that it does not know", "See docs/drivers.md.");
+        throw wrong("a client that it does not know", "See docs/advanced/drivers.md.");
       return postgresJsDriver(given as PostgresJsLike);
     case "pg client":
       throw wrong("a single pg client", "A lane needs a connection of its own: give a Pool.");
     case "postgres.js transaction":
       if (!hasMethods(given as object, "typed"))
-        throw wrong("a client that it does not know", "See docs/drivers.md.");
+        throw wrong("a client that it does not know", "See docs/advanced/drivers.md.");
       throw wrong(
         "a transaction or a reserved connection of postgres.js",
         "Give the sql that postgres(...) returned.",
@@ -44,7 +44,7 @@ export function driverFor(given: unknown, options: PgDriverOptions = {}): Driver
         describeGiven(given),
         typeof given === "string"
           ? "Give new Pool({ connectionString, pipeline: true })."
-          : (otherClientOf(given)?.advice ?? "See docs/drivers.md."),
+          : (otherClientOf(given)?.advice ?? "See docs/advanced/drivers.md."),
       );
   }
 }

@@ -152,7 +152,7 @@ test("the receiver and Lambda have a message sent again while the registry is aw
   assert.deepEqual([await effects(), await quarantined()], [{ a: 1, b: 1 }, []]);
 });
 
-test("the repair of docs/decoding.md applies a message whose schema was unknown, and its copy is a duplicate", async (t) => {
+test("the repair of docs/sources/decoding.md applies a message whose schema was unknown, and its copy is a duplicate", async (t) => {
   const registry = await testRegistry(t);
   const { send, inbox, store, effects } = await httpCase(t, { identity: registry.identity, verify: false });
   const admin = createAdmin({ store });
@@ -163,7 +163,7 @@ test("the repair of docs/decoding.md applies a message whose schema was unknown,
   assert.equal(entry?.code, "malformed");
 
   registry.state = "up";
-  const { code } = await transform(examplesOf("docs/decoding.md").at(-1)!, { loader: "ts" });
+  const { code } = await transform(examplesOf("docs/sources/decoding.md").at(-1)!, { loader: "ts" });
   const repair = runInThisContext(`async (admin, registry, entry) => { ${code} }`) as (
     ...given: unknown[]
   ) => Promise<void>;

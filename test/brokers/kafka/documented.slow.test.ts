@@ -10,10 +10,10 @@ import {
 } from "../../support/run-example.ts";
 import { assertCommitted, testTopic } from "./support.ts";
 
-const [process_ = "", kafkajs = "", byOffset = ""] = examplesOf("docs/kafka.md");
+const [process_ = "", kafkajs = "", byOffset = ""] = examplesOf("docs/sources/kafka.md");
 const value = JSON.stringify({ account: "a", amount: 5 });
 
-test("the process of docs/kafka.md applies a payment once, as it says", async (t) => {
+test("the process of docs/sources/kafka.md applies a payment once, as it says", async (t) => {
   const at = await testTopic(t);
   if (at === undefined || confluentFor(t) === undefined) return;
   const database = await exampleDatabase(t);
@@ -31,7 +31,7 @@ test("the process of docs/kafka.md applies a payment once, as it says", async (t
   await assertCommitted(at, 2);
 });
 
-test("the source of docs/kafka.md with kafkajs applies a record, and writes no error when it is stopped", async (t) => {
+test("the source of docs/sources/kafka.md with kafkajs applies a record, and writes no error when it is stopped", async (t) => {
   const at = await testTopic(t);
   if (at === undefined) return;
   const database = await exampleDatabase(t);
@@ -54,7 +54,7 @@ test("the source of docs/kafka.md with kafkajs applies a record, and writes no e
   assert.equal(stderr, "");
 });
 
-test("the source of docs/kafka.md for records without ids applies each record once, also for another group", async (t) => {
+test("the source of docs/sources/kafka.md for records without ids applies each record once, also for another group", async (t) => {
   const at = await testTopic(t);
   if (at === undefined || confluentFor(t) === undefined) return;
   const database = await exampleDatabase(t);

@@ -4,10 +4,10 @@ import { exampleDatabase, examplesOf, stoppedAfter, runExample } from "../../sup
 import { service } from "../../support/services/service.ts";
 import { streamAt } from "./support.ts";
 
-const [process_ = "", publishing = ""] = examplesOf("docs/nats.md");
+const [process_ = "", publishing = ""] = examplesOf("docs/sources/nats.md");
 const payment = JSON.stringify({ account: "a", amount: 5 });
 
-test("the process of docs/nats.md applies a payment and keeps one without an id, as it says", async (t) => {
+test("the process of docs/sources/nats.md applies a payment and keeps one without an id, as it says", async (t) => {
   const facts = await service(t, "nats");
   if (facts === undefined) return;
   const at = await streamAt(t, facts, { durable_name: "accounting" });
@@ -20,7 +20,7 @@ test("the process of docs/nats.md applies a payment and keeps one without an id,
   assert.deepEqual(rows, [{ balance: 5 }]);
 });
 
-test("docs/nats.md counts an answered duplicate as published", async (t) => {
+test("docs/sources/nats.md counts an answered duplicate as published", async (t) => {
   const database = await exampleDatabase(t);
   assert.equal(await runExample(t, database, "nats", `${publishing}\nconsole.log(done);`, {}), "true\n");
 });

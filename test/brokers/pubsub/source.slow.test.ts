@@ -85,7 +85,7 @@ test("the recipe for Cloud Storage applies each event once, whatever its message
     event("OBJECT_DELETE", "3"),
   ];
   await topic.publish([...events, ...events]);
-  const recipe = examplesOf("docs/pubsub.md")[1]!;
+  const recipe = examplesOf("docs/sources/pubsub.md")[1]!;
   const program = `
     const { PubSub } = await import("@google-cloud/pubsub");
     const { default: pg } = await import("pg");
@@ -215,8 +215,8 @@ test("inbox run reads a subscription until it is stopped", async (t) => {
   assert.deepEqual({ applied, duplicates }, { applied: 2, duplicates: 1 });
 });
 
-test("the examples of docs/pubsub.md compile, and the first applies a payment once", async (t) => {
-  const examples = examplesOf("docs/pubsub.md");
+test("the examples of docs/sources/pubsub.md compile, and the first applies a payment once", async (t) => {
+  const examples = examplesOf("docs/sources/pubsub.md");
   assert.deepEqual(compileErrors(examples), []);
   const topic = await testTopic(t);
   if (topic === undefined) return;

@@ -3,10 +3,10 @@ import test from "node:test";
 import { exampleDatabase, examplesOf, stoppedAfter, runExample } from "../../support/run-example.ts";
 import { testQueue } from "./support.ts";
 
-const [process_ = ""] = examplesOf("docs/rabbitmq.md");
+const [process_ = ""] = examplesOf("docs/sources/rabbitmq.md");
 const payment = JSON.stringify({ account: "a", amount: 5 });
 
-test("the process of docs/rabbitmq.md applies a payment once, as it says", async (t) => {
+test("the process of docs/sources/rabbitmq.md applies a payment once, as it says", async (t) => {
   const at = await testQueue(t);
   if (at === undefined) return;
   const database = await exampleDatabase(t);

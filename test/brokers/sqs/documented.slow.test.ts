@@ -3,12 +3,12 @@ import test from "node:test";
 import { exampleDatabase, examplesOf, runExample } from "../../support/run-example.ts";
 import { testQueue } from "./support.ts";
 
-const [process_ = "", lambda = ""] = examplesOf("docs/sqs.md");
+const [process_ = "", lambda = ""] = examplesOf("docs/sources/sqs.md");
 const inSchema = (example: string, schema: string): string =>
   example.replace('name: "accounting",', `$& schema: ${JSON.stringify(schema)},`);
 const payment = JSON.stringify({ eventId: "e1", account: "a", amount: 5 });
 
-test("the process of docs/sqs.md applies a payment once, as it says", async (t) => {
+test("the process of docs/sources/sqs.md applies a payment once, as it says", async (t) => {
   const queue = await testQueue(t);
   if (queue === undefined) return;
   const database = await exampleDatabase(t);
@@ -31,7 +31,7 @@ test("the process of docs/sqs.md applies a payment once, as it says", async (t) 
   await queue.empty();
 });
 
-test("the Lambda function of docs/sqs.md applies a payment once and names what is not done", async (t) => {
+test("the Lambda function of docs/sources/sqs.md applies a payment once and names what is not done", async (t) => {
   const database = await exampleDatabase(t);
   const eventSourceARN = "arn:aws:sqs:eu-central-1:123456789012:payments";
   const records = [payment, payment, '{"eventId":"e2","account":"unknown","amount":5}'].map((body, i) => ({

@@ -4,8 +4,8 @@ import { compileErrors } from "../../support/compile-examples.ts";
 import { examplesOf, runExample } from "../../support/run-example.ts";
 import { sumOf, tenantDatabase } from "./support.ts";
 
-test("the examples of docs/many-schemas.md pay each tenant once", async (t) => {
-  const examples = examplesOf("docs/many-schemas.md");
+test("the examples of docs/advanced/many-schemas.md pay each tenant once", async (t) => {
+  const examples = examplesOf("docs/advanced/many-schemas.md");
   assert.deepEqual(compileErrors(examples), []);
   const { url, pool } = await tenantDatabase(t, ["7", "8"]);
   await pool.query("insert into tenant_7.account values ('a'); insert into tenant_8.account values ('a')");

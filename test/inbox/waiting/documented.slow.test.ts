@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { exampleDatabase, examplesOf, runExample } from "../../support/run-example.ts";
 
-const [inboxAndHandler = "", acceptAndWork = ""] = examplesOf("docs/pending.md");
+const [inboxAndHandler = "", acceptAndWork = ""] = examplesOf("docs/advanced/pending.md");
 
-test("the examples of docs/pending.md store a payment and work on it, once", async (t) => {
+test("the examples of docs/advanced/pending.md store a payment and work on it, once", async (t) => {
   const database = await exampleDatabase(t);
   const rest = `
     const again = await accounting.route("payments").accept(payment);

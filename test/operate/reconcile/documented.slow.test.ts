@@ -6,10 +6,10 @@ import { differenceKinds } from "../../../src/operate/reconcile/difference.ts";
 import { examplesOf, runExample } from "../../support/run-example.ts";
 import { ledgerCase } from "./ledger-case.ts";
 
-const page = "docs/reconcile.md";
+const page = "docs/operations/reconcile.md";
 const [example = ""] = examplesOf(page);
 
-test("the example of docs/reconcile.md finds what was not applied", async (t) => {
+test("the example of docs/operations/reconcile.md finds what was not applied", async (t) => {
   const database = await ledgerCase(t);
   await database.fill([{ id: "1", payload: "a" }]);
   await database.pool.query("create table payment_sent (no bigint, body text, sent_at timestamptz)");
@@ -21,7 +21,7 @@ test("the example of docs/reconcile.md finds what was not applied", async (t) =>
   assert.equal(output, "missing 2\n2 1 1\n");
 });
 
-test("docs/reconcile.md explains every kind of difference, and its index is one that PostgreSQL makes", async (t) => {
+test("docs/operations/reconcile.md explains every kind of difference, and its index is one that PostgreSQL makes", async (t) => {
   const text = readFileSync(join(import.meta.dirname, "../../..", page), "utf8");
   const explained = [...text.matchAll(/^\| `([a-z]+)` \|/gm)].map(([, kind]) => kind);
   assert.deepEqual(explained.sort(), [...differenceKinds].sort());

@@ -27,7 +27,7 @@ const seeds = fc.uniqueArray(
   { selector: ({ id }) => id, maxLength: 40 },
 );
 
-/** What a comparison must say, from the definitions of docs/reconcile.md and without any sum. */
+/** What a comparison must say, from the definitions of docs/operations/reconcile.md and without any sum. */
 function expected(all: readonly Seed[]): Record<string, string[]> {
   const ids: Record<string, string[]> = {};
   const tell = (kind: string, id: string): void => void (ids[kind] ??= []).push(id);

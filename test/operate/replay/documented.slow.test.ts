@@ -14,7 +14,7 @@ import { exampleDatabase, examplesOf, runExample } from "../../support/run-examp
 import { postgres } from "../../../src/store/postgres.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
-const page = "docs/replay.md";
+const page = "docs/operations/replay.md";
 const text = readFileSync(join(root, page), "utf8");
 const [accounting = "", fix = "", example = "", kafkaExample = ""] = examplesOf(page);
 
@@ -29,7 +29,7 @@ const balances = module
   .replace('"accounting"', '"balances@3"')
   .replace(/handler: .*/, "handler: ({ id }) => sql`insert into payment_view (id) values (${id})`,");
 
-test("every command of docs/replay.md does what the page says", async (t) => {
+test("every command of docs/operations/replay.md does what the page says", async (t) => {
   const { pool, url } = await tenantDatabase(t, []);
   await pool.query("create table account as select 'a' as id, 0::bigint as balance");
   await pool.query("create table payment_view (id text)");
@@ -79,7 +79,7 @@ test("every command of docs/replay.md does what the page says", async (t) => {
   assert.deepEqual(rows, [{ balance: "2" }], "the odd amounts of version 2");
 });
 
-test("the example of docs/replay.md rebuilds a view", async (t) => {
+test("the example of docs/operations/replay.md rebuilds a view", async (t) => {
   const database = { ...(await tenantDatabase(t, [])), schema: "inbox" } as TestDatabase;
   const { pool } = database;
   await pool.query("create table inbox.payment_view (id text)");
@@ -92,7 +92,7 @@ test("the example of docs/replay.md rebuilds a view", async (t) => {
   assert.equal((await pool.query("select from inbox.payment_view")).rowCount, 5);
 });
 
-test("the Kafka example of docs/replay.md brings a projection up to date", async (t) => {
+test("the Kafka example of docs/operations/replay.md brings a projection up to date", async (t) => {
   const at = await testTopic(t);
   if (at === undefined) return;
   await at.publish(["a", "b", "c"].map((id) => ({ id, key: "a" })));

@@ -11,16 +11,16 @@ import { examplesOf, runExample } from "../../support/run-example.ts";
 import { caughtUp, hour } from "./cleanup-case.ts";
 
 const root = join(import.meta.dirname, "../../..");
-const page = "docs/retention.md";
+const page = "docs/operations/retention.md";
 
-test("the example of docs/retention.md plans", async (t) => {
+test("the example of docs/operations/retention.md plans", async (t) => {
   const database = await ledgerCase(t);
   const example = examplesOf(page).find((text) => text.includes("retentionPlan(")) ?? "";
   const output = await runExample(t, database, "retention", `${example}\nawait pool.end();`, {});
   assert.equal(output, "restore 10 4\n");
 });
 
-test("docs/retention.md has a row for each scenario", () => {
+test("docs/operations/retention.md has a row for each scenario", () => {
   const text = readFileSync(join(root, page), "utf8");
   const dead = { name: "d", retentionMs: 1, startsAnew: true };
   const { scenarios } = retentionPlan({
@@ -30,7 +30,7 @@ test("docs/retention.md has a row for each scenario", () => {
   for (const { name } of scenarios) assert.ok(named.includes(name), name);
 });
 
-test("the commands of docs/retention.md do what the page says", async (t) => {
+test("the commands of docs/operations/retention.md do what the page says", async (t) => {
   const { url, schema, pool, fill } = await ledgerCase(t);
   await fill([
     { id: "order-17", producer: "shop", at: hoursAgo(1) },

@@ -40,9 +40,9 @@ export interface PlaceOptions extends Omit<TestPoolOptions, "schema"> {
   readonly distributed?: "schema" | "accounts";
 }
 
-/** The statement of docs/scaling.md that lets Citus manage the inbox's tables. */
+/** The statement of docs/advanced/scaling.md that lets Citus manage the inbox's tables. */
 export function recipeFor(schema: string): string {
-  const page = readFileSync(join(import.meta.dirname, "../../../docs/scaling.md"), "utf8");
+  const page = readFileSync(join(import.meta.dirname, "../../../docs/advanced/scaling.md"), "utf8");
   return /```sql\n(select citus_add_local[^`]+)```/.exec(page)![1]!.replace("'inbox'", `'${schema}'`);
 }
 

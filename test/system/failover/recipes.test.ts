@@ -28,7 +28,7 @@ const appliedIn = async (pool: pg.Pool): Promise<readonly string[]> =>
     ({ id }) => id,
   );
 
-test("after a failover, the steps of docs/failover.md bring back what RabbitMQ had delivered", async (t) => {
+test("after a failover, the steps of docs/operations/failover.md bring back what RabbitMQ had delivered", async (t) => {
   const queue = await openQueue(t, rabbitmq);
   if (queue === undefined) return;
   const replicas = await startReplicas("asynchronous");
@@ -49,7 +49,7 @@ test("after a failover, the steps of docs/failover.md bring back what RabbitMQ h
   assert.deepEqual(await appliedIn(pool), ["kept"]);
 
   const command = /inbox reconcile --consumer accounting --since \S+ --until \S+ --file sent\.txt/;
-  documented("failover.md", command);
+  documented("operations/failover.md", command);
   const [, ...args] = (await until(() => command.exec(logged.join("\n"))))![0].split(" ");
   const directory = mkdtempSync(join(tmpdir(), "inbox-failover-"));
   onTestEnd(t, () => rmSync(directory, { recursive: true, force: true }));

@@ -71,7 +71,7 @@ const throughPgbouncer: Connect = async (t, { url }) => {
   return testPool(t, { url: await startPgbouncer(t, url) });
 };
 
-/** As docs/failover.md tells it: `postgres` itself looks for the server that can be written. */
+/** As docs/operations/failover.md tells it: `postgres` itself looks for the server that can be written. */
 const withHosts: Connect = async (t, { url, urls }) => {
   const hosts = urls.map((one) => new URL(one).host).join(",");
   const client = postgresJs(`${url.replace(new URL(url).host, hosts)}?target_session_attrs=read-write`, {

@@ -8,7 +8,7 @@ export const destinationNames = ["mail", "bank"] as const;
 export const maxAttempts = 3;
 /** The default of the inbox. */
 export const maxCrashes = 3;
-/** docs/pending.md: a pause reaches all processes within two seconds. A busy machine gets two more. */
+/** docs/advanced/pending.md: a pause reaches all processes within two seconds. A busy machine gets two more. */
 export const pauseReachMs = 4_000;
 export const dayMs = 86_400_000;
 /** Each payload has it. No log may, and with encryption no table. */

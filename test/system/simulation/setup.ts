@@ -107,7 +107,7 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
   );
   const declared = chance("declared", from === undefined ? 0.4 : 0.8) && since040 && release === "src";
   const scheduled = chance("scheduled", 0.25) && since040;
-  // docs/serverless.md: without a running worker, GitHub is shown each failure.
+  // docs/advanced/serverless.md: without a running worker, GitHub is shown each failure.
   const webhook = oneOf("webhook", { function: 1, vendor: 1, github: declared && scheduled ? 0 : 2 });
   // a35947f0 refuses a time without a zone.
   const times = oneOf("times", { none: 7, zoned: 7, zoneless: from === "a35947f0" ? 0 : 1 });

@@ -111,7 +111,7 @@ export function checkReplay(journal: Journal, replayed: Replayed): void {
         `${by} booked ${row.amount}`,
         id,
       );
-    // docs/replay.md: a correction leaves out a message that was applied with another payload.
+    // docs/operations/replay.md: a correction leaves out a message that was applied with another payload.
     else if (decision?.kind === "repair" && replayed.kind === "compensate") continue;
     else if (rowOf(before, consumer, message) !== undefined && !isExcused)
       journal.expect(

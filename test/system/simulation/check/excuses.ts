@@ -46,7 +46,7 @@ export const falseCrash = (journal: Journal, message: Sent): Event[] =>
   between(journal, ["kill", "cut", "stall", "freeze", "busy pool", "days"], sinceDelivery(message));
 
 /**
- * docs/limits.md: a deadly message of another run or worker counts against a message too. It takes three such crashes, each in a process
+ * docs/reference/limits.md: a deadly message of another run or worker counts against a message too. It takes three such crashes, each in a process
  * that can have had the message: one that got it, or any process once it was stored.
  */
 export function crashesOfOthers(journal: Journal, message: Sent): Event[] {
@@ -89,7 +89,7 @@ export const lateInReplay = (journal: Journal, by: string, message: Sent): Event
   ...forgotten(journal, message),
 ];
 
-/** A replay leaves out what is late for it. A `forget` deletes only the consumer's ids, which only a correction needs (docs/replay.md). */
+/** A replay leaves out what is late for it. A `forget` deletes only the consumer's ids, which only a correction needs (docs/operations/replay.md). */
 export const leftOutOfReplay = (
   journal: Journal,
   { by, kind }: { readonly by: string; readonly kind: ReplayPolicy["kind"] },
@@ -217,7 +217,7 @@ export function oldEffect(journal: Journal, { of }: EffectBody): Event[] {
 const isBefore030 = ({ from }: Setup): boolean => from !== undefined && !isSince(from, "80943bf5");
 
 /**
- * docs/upgrading.md: before 0.3.0, a relay records an effect as expired although an attempt whose answer was lost may have arrived. That
+ * docs/operations/upgrading.md: before 0.3.0, a relay records an effect as expired although an attempt whose answer was lost may have arrived. That
  * attempt is `call`. It was made while such a relay ran.
  */
 export const lostAttempt = (journal: Journal, setup: Setup, { at }: Call): Event[] =>
@@ -228,7 +228,7 @@ export const mistakenRefusal = (journal: Journal, { status, process }: Call): Ev
   status === 500 ? oldProcess(journal, process) : [];
 
 /**
- * docs/upgrading.md: before 0.3.0, a relay sends an effect under its id without reserving that id. If another producer names a `later`
+ * docs/operations/upgrading.md: before 0.3.0, a relay sends an effect under its id without reserving that id. If another producer names a `later`
  * effect after the same message, that effect gets the same key.
  */
 export const unreservedId = (journal: Journal, setup: Setup, first: Call, later: Call): Event[] =>
@@ -248,7 +248,7 @@ export const lostSource = (journal: Journal, { from }: Setup, message: Sent): Ev
 
 // These are margins: how much of something is allowed.
 
-/** docs/pending.md: a handler counts as broken after ten messages. Ten more can be in flight by then, in each process, source and schema. */
+/** docs/advanced/pending.md: a handler counts as broken after ten messages. Ten more can be in flight by then, in each process, source and schema. */
 export const lostToOutages = ({ outages }: Journal, { tenants }: Setup): number =>
   20 * outages.size * Math.max(1, tenants.length);
 

@@ -19,7 +19,7 @@ async function clientOf({ kafka }: Product, { setup, brokerUrl }: Start): Promis
     kafka.kafkajs(Kafka, { brokers: brokerUrl.split(","), logLevel: logLevel.NOTHING }, { consumer });
 }
 
-/** All runs of a consumer have one group, as docs/kafka.md says. The archive is another consumer. */
+/** All runs of a consumer have one group, as docs/sources/kafka.md says. The archive is another consumer. */
 export const open: OpenBroker = async (product, start) => {
   const client = await clientOf(product, start);
   return (queue, way, identity) =>

@@ -82,7 +82,7 @@ export function runsOf(materials: Materials, inbox: Inbox): Parts["runs"] {
     runs["accept"] = () => inbox.work(handlerOf(application, "accept"), { ...timing, sources: ["accept"] });
   if (setup.ways.includes("call"))
     runs["call"] = () => inbox.work(handlerOf(application, "call"), { ...timing, sources: ["call"] });
-  // docs/upgrading.md: once there is a worker, no run takes what 4b8679f has stored without a source.
+  // docs/operations/upgrading.md: once there is a worker, no run takes what 4b8679f has stored without a source.
   const hasWorker = setup.ways.some((way) => way === "accept" || way === "http") || "retired" in runs;
   if (setup.from === "4b8679f" && hasWorker && hasSources(application.product))
     runs["former"] = () => inbox.work(handlerOf(application, "orders"), { ...timing, sources: [""] });

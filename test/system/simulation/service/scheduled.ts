@@ -45,7 +45,7 @@ export async function startWithSchedule(
     (way) => (options: WorkOptions) =>
       inbox.work(handlerOf(application, way), { ...options, sources: [way] }),
   );
-  // docs/serverless.md: without a running worker, GitHub is shown each failure.
+  // docs/advanced/serverless.md: without a running worker, GitHub is shown each failure.
   const receiver = setup.webhook === "github" ? undefined : receivers["/http"];
   if (receiver !== undefined) starts.push(receiver.work);
   const started = new Set<Work>();

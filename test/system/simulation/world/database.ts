@@ -63,7 +63,7 @@ export class Database {
 
   async migrate({ core }: Product): Promise<void> {
     for (const schema of this.schemas) await core.migrate(this.pool, { schema });
-    // docs/scaling.md: Citus has copied these tables, and the migration cannot tell that from a restore.
+    // docs/advanced/scaling.md: Citus has copied these tables, and the migration cannot tell that from a restore.
     for (const schema of this.#distributed)
       await this.pool.query(`update ${schema}.source set copy_name = $1 where copy_name = ''`, [
         (await this.pool.query<{ name: string }>(`select ${schema}.copy_name() as name`)).rows[0]!.name,

@@ -143,7 +143,7 @@ export async function decideMany(world: World, random: Random): Promise<string |
   return `${expected} with ${row.code}${refusal ? ", refused" : ""}`;
 }
 
-/** Finds out whether a late message was applied, as docs/retention.md says. */
+/** Finds out whether a late message was applied, as docs/operations/retention.md says. */
 async function chooseForLate({ database }: World, { row, message }: Entry): Promise<Choice> {
   const { role, decision, body, repairedAs } = message!;
   if (row.messageId === repairedAs) return "apply";
@@ -153,7 +153,7 @@ async function chooseForLate({ database }: World, { row, message }: Entry): Prom
 
 function choose({ row, message }: Entry, random: Random, lastWord: boolean): Choice {
   if (row.messageId !== undefined && row.messageId === message?.repairedAs) return "retry";
-  // docs/errors.md advises that for another event. The operator does not remember having done it before.
+  // docs/reference/errors.md advises that for another event. The operator does not remember having done it before.
   if (row.code === "payload-conflict" && message?.body.event !== undefined && !lastWord)
     return "give an id to";
   if (row.code === "malformed") return "retry";

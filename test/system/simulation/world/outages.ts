@@ -108,7 +108,7 @@ async function letTimePass(world: World, ms: number): Promise<void> {
   );
 }
 
-/** Heals the destination, and ends the wait as docs/destinations.md advises. A running relay keeps a long wait until it `restarts`. */
+/** Heals the destination, and ends the wait as docs/advanced/destinations.md advises. A running relay keeps a long wait until it `restarts`. */
 async function endFault(
   world: World,
   destination: DestinationName,

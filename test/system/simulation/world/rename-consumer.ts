@@ -5,7 +5,7 @@ import type { EffectBody } from "../protocol.ts";
 import { isSince } from "../release-names.ts";
 import type { World } from "./world.ts";
 
-/** The recipe of docs/adopting.md. */
+/** The recipe of docs/operations/adopting.md. */
 const withOldConsumer =
   (old: Inbox, handler: MessageHandler): MessageHandler =>
   async (message, context) => {

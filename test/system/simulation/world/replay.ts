@@ -100,7 +100,7 @@ async function replayOnce(world: World, { by }: Replay, options: ReplayOptions):
   return JSON.stringify(running.counts());
 }
 
-/** docs/replay.md: a repaired message goes to the replay's quarantine, and its key waits. Resolves with whether there was one. */
+/** docs/operations/replay.md: a repaired message goes to the replay's quarantine, and its key waits. Resolves with whether there was one. */
 async function repairAgain(world: World, { by, consumer: name }: Replay): Promise<boolean> {
   const { journal } = world;
   const entries = await world.admin().listQuarantine({ consumer: name, status: "open", limit: 1_000 });

@@ -13,7 +13,7 @@ import type { World } from "./world.ts";
 
 const keptPromise = "ids are kept for their retention";
 const retentionMs = 30 * dayMs;
-/** docs/retention.md: clocks may differ by an hour. */
+/** docs/operations/retention.md: clocks may differ by an hour. */
 const skewMs = 3_600_000;
 
 /** Runs the cleanup, a rotation and a purge, with the usual retention. */

@@ -24,7 +24,7 @@ export async function settle(world: World): Promise<void> {
     const missing = missingMessage(view);
     if (missing === undefined || now() - nudgedAt < 2_000) return missing;
     nudgedAt = now();
-    // docs/pending.md: bad messages look like a broken handler until good ones arrive.
+    // docs/advanced/pending.md: bad messages look like a broken handler until good ones arrive.
     const stubborn = openMessages(view).filter(({ body }) => body.nature === "stubborn");
     for (const way of new Set(stubborn.map(({ way }) => way))) await sendSound(world, seededRandom(1), way);
     return missing;

@@ -183,7 +183,7 @@ export function setBroken(world: World, broken: boolean): string {
   return broken ? "breaks" : "heals";
 }
 
-/** Drains the queue `orders`, replaces it, and retires its source, as docs/pending.md says. */
+/** Drains the queue `orders`, replaces it, and retires its source, as docs/advanced/pending.md says. */
 async function rename(world: World): Promise<string | undefined> {
   if (!world.upgraded || world.paused || world.broken) return undefined;
   await settle(world);

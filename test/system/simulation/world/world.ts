@@ -232,7 +232,7 @@ export class World {
       ...this.addresses(),
       setup: {
         ...this.setup,
-        // Beside a careless neighbour, 4b8679f applies copies again, as docs/upgrading.md says.
+        // Beside a careless neighbour, 4b8679f applies copies again, as docs/operations/upgrading.md says.
         neighbour: this.setup.neighbour && release.name !== "4b8679f",
         declared: this.setup.declared && !isOld,
         // A new relay of 0.4.0 knows nothing of what the last one has learned.
@@ -256,7 +256,7 @@ export class World {
       case "delivered": {
         journal.delivered(report.text, report.at, process);
         const pause = this.pauses.findLast(({ firstProcess }) => process >= firstProcess);
-        // docs/pending.md: with Kafka, a paused run keeps its partitions, and so it may hold records.
+        // docs/advanced/pending.md: with Kafka, a paused run keeps its partitions, and so it may hold records.
         const mayHold = isKafka(this.setup);
         if (this.setup.mode === "inline" && pause !== undefined && !mayHold)
           journal.expect(
