@@ -121,7 +121,8 @@ export class Retries {
         .join();
     await this.#redeliver();
     let before = await waiting(["ready", "scheduled", "behind"]);
-    // A worker may end while its next message is still behind that of another route.
+    // A worker may end while its next message is still behind that of another route, so each message may need a round.
+    const mostRounds = mostTries + before.split(",").length;
     for (let round = 1; before !== ""; round++) {
       const running: Work[] = [];
       try {
@@ -135,11 +136,12 @@ export class Retries {
       } finally {
         await Promise.allSettled(running.map((one) => one.stop()));
       }
-      if ((await waiting(["ready", "scheduled"])) === "") return;
       const after = await waiting(["ready", "scheduled", "behind"]);
-      if (after === before || round === mostTries) throw new Error(noWorker);
+      if (after === before || round === mostRounds) break;
       before = after;
     }
+    // A message that is still behind another waits for a decision.
+    if ((await waiting(["ready", "scheduled"])) !== "") throw new Error(noWorker);
   }
 
   async #inEach<Row>(read: (store: StoreCore) => Promise<readonly Row[]>): Promise<Row[]> {

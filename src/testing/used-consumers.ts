@@ -4,13 +4,15 @@ import type { OpenRoute } from "../consumer/open-route.ts";
 import { openRouteOf, type Route } from "../consumer/route.ts";
 import { ignore, invalidOption } from "../errors.ts";
 import type { Relay } from "../relay/create-relay.ts";
-import type { StoreCore } from "../store/connection.ts";
+import { query, type StoreCore } from "../store/connection.ts";
 import { isSchemaStores } from "../store/many-schemas/schema-stores.ts";
-import { storedSources } from "../store/queue/stored-sources.ts";
 import { migrate } from "../store/schema/install.ts";
 import { checkDeclared, onDatabase, type OnDatabase } from "./on-database.ts";
 import type { StartWorker, Storage } from "./retries.ts";
 import { takeSnapshot } from "./snapshot.ts";
+
+/** In every state, because all messages of a route may be behind those of another. */
+const sourcesSql = "select distinct source from inbox.waiting where queue = $1::text";
 
 /** The declared consumers of a kit, and the schemas in which they store. */
 export class UsedConsumers implements Storage {
@@ -75,7 +77,7 @@ export class UsedConsumers implements Storage {
     for (const { consumer } of this.#used) {
       const parts = await openPartsOf(consumer);
       for (const store of await storesOf(consumer))
-        for (const source of await storedSources(store, consumer.name)) {
+        for (const { source } of await query<{ source: string }>(store, sourcesSql, [consumer.name])) {
           const route = parts.routeOf(source);
           if (route !== undefined) routes.set(`${route.name} ${consumer.name}`, route);
         }

@@ -100,6 +100,15 @@ test("drain applies failed and stored messages in the order of their key across 
   assert.deepEqual(await kit.effects(), []);
 });
 
+test("drain does not end while a key goes back and forth between two routes", async () => {
+  for (let at = 0; at < 12; at++)
+    await billing
+      .route(at % 2 === 0 ? "payments" : "double")
+      .accept({ producer: "shop", id: `s${at}`, key: "l", json: { cents: 1 } });
+  await kit.drain();
+  assert.equal(await cents(), 126);
+});
+
 test("a webhook is signed as its route says", async () => {
   const json = { id: "evt_1", object: "event", type: "paid", data: { object: { id: "in_1" } } };
   assert.equal((await kit.webhook(billing.route("stripe"), { json, secret: "whsec_wrong" })).status, 401);
