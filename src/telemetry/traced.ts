@@ -21,11 +21,21 @@ const prefixes = ["", "ce-", "ce_", "cloudevents:", "cloudevents_", "googclient_
 /** In an unwrapped push request of Pub/Sub, a plain `traceparent` may be from the load balancer. */
 const pushPrefixes = ["googclient_", ...prefixes];
 
+/** Handlers as methods, which TypeScript compares loosely. So a handler fits that knows its ORM or its destinations. */
+interface Traceable {
+  handle(message: Message<never>, context: HandlerContext): unknown;
+  handleBatch(messages: readonly Message<never>[], context: HandlerContext): unknown;
+}
+
 /**
  * Runs a handler in a span that continues the trace of its message. The effects that it asks for continue it too. A span of many
  * messages has links to their traces instead.
  */
-export function traced<Own extends Handler<never>>(handler: Own): Own;
+export function traced<Own extends Traceable["handle"] | Pick<Traceable, "handleBatch">>(handler: Own): Own;
+// An overload that returns a function makes TypeScript check the call last, when it knows the route's schema and ORM.
+export function traced<Given extends Message, Context extends HandlerContext, Result>(
+  handler: (message: Given, context: Context) => Result,
+): (message: Given, context: Context) => Result;
 export function traced(handler: Handler): Handler {
   return typeof handler === "function" ? tracedOne(handler) : tracedBatch(handler);
 }
