@@ -1,71 +1,119 @@
 import ts from "typescript";
 import type { DocumentedType } from "./documented-types.ts";
-import { addressOf, withMembers } from "./fields-doc.ts";
+import { addressOf } from "./fields-doc.ts";
 import { markdownTable } from "./markdown-table.ts";
 import { commentOf, membersOf, type Exported, type PublicApi } from "./public-api.ts";
+import { lowerLevel, mainGroups, type ExportGroup } from "./reference-groups.ts";
+
+const mainPath = "transactional-inbox";
+
+const head = `# API reference
+
+Every export of the package, by import path. Begin with \`defineConsumer\`. The [lower-level calls](#lower-level-calls) are at the end.
+See also [options and results](options.md), [errors](errors.md) and the [command line](cli.md).
+\`npm run docs\` writes this page from the comments in \`src/\`.
+`;
+
+const lowerLevelHead = `## Lower-level calls
+
+A declared consumer is built on these calls, and programs that use them keep working. [Their guide](../lower-level.md) shows how to move to \`defineConsumer\`.
+`;
+
+interface Page {
+  readonly checker: ts.TypeChecker;
+  readonly types: readonly DocumentedType[];
+}
 
 const isValue = ({ symbol, isTypeOnly }: Exported): boolean =>
   !isTypeOnly && (symbol.flags & ts.SymbolFlags.Value) !== 0;
+const isCurrent = ({ deprecated }: Exported): boolean => deprecated === undefined;
+const isIn = ({ calls, objects }: ExportGroup, { name }: Exported): boolean =>
+  calls.includes(name) || objects.includes(name);
+const headed = (heading: string, lines: readonly string[]): readonly string[] =>
+  lines.length === 0 ? [] : [heading, "", ...lines];
 
 /** The text of `docs/reference/api.md`, made from the exports and their comments. */
 export function apiDocument({ checker, modules }: PublicApi, types: readonly DocumentedType[]): string {
-  return [
-    "# API reference",
-    "",
-    "Every export of the package, by import path. See also [options](options.md), [results and other types](types.md), [errors](errors.md) and the [command line](cli.md).",
-    "`npm run docs` writes this page from the comments in `src/`.",
-    "",
-    ...[...modules].flatMap(([path, exports]) => [
+  const page = { checker, types };
+  const usual = [...modules].flatMap(([path, all]) => {
+    const exports = all.filter((one) => isCurrent(one) && !isIn(lowerLevel, one));
+    return headed(
       `## ${path}`,
-      "",
-      ...moduleSection(checker, exports, types),
-    ]),
-  ].join("\n");
+      path === mainPath ? mainSection(page, exports) : moduleSection(page, exports),
+    );
+  });
+  const lower = [...modules].flatMap(([path, all]) => {
+    const deprecated = all.filter((one) => !isCurrent(one)).map(({ name }) => `\`${name}\``);
+    return headed(`### From ${path}`, [
+      ...groupTables(page, all.filter(isCurrent), lowerLevel),
+      ...(deprecated.length === 0
+        ? []
+        : [`Deprecated, and kept for older programs: ${deprecated.join(", ")}.`, ""]),
+    ]);
+  });
+  return [head, ...usual, lowerLevelHead, ...lower].join("\n");
 }
 
-function moduleSection(
-  checker: ts.TypeChecker,
-  exports: readonly Exported[],
-  types: readonly DocumentedType[],
-): string[] {
-  const current = exports.filter(({ deprecated }) => deprecated === undefined);
-  const deprecated = exports.filter((one) => !current.includes(one)).map(({ name }) => `\`${name}\``);
-  const valueRow = (name: string, symbol: ts.Symbol): string[] => [
-    `\`${name}${parametersOf(checker, symbol)}\``,
-    `${describeValue(checker, symbol)} ${seeAlso(checker, symbol, types)}`.trim(),
+function mainSection(page: Page, exports: readonly Exported[]): readonly string[] {
+  const others = exports.filter((one) => !mainGroups.some((group) => isIn(group, one)));
+  return [
+    ...mainGroups.flatMap((group) => headed(`### ${group.title}`, groupTables(page, exports, group))),
+    ...headed("### Other exports", valueTable(page, others.filter(isValue))),
+    ...headed("### Types", typeTable(page, others)),
   ];
-  const typeRow = ({ name, symbol }: Exported): string[] => {
-    const listed = types.find((type) => type.symbol === symbol);
-    return listed === undefined
-      ? [`\`${name}\``, describeType(checker, symbol)]
-      : [`[\`${name}\`](${addressOf(listed)})`, commentOf(checker, symbol)];
-  };
-  const memberTable = (one: Exported): string[] => {
-    const type = isValue(one)
-      ? checker.getTypeOfSymbol(one.symbol)
-      : checker.getDeclaredTypeOfSymbol(one.symbol);
-    return [
-      `### ${one.name}`,
-      "",
-      ...markdownTable(
-        ["member", "description"],
-        membersOf(type).map((member) => valueRow(member.name, member)),
-      ),
-    ];
-  };
-  const members = withMembers
-    .flatMap((name) => current.filter((one) => one.name === name))
-    .flatMap(memberTable);
+}
+
+const moduleSection = (page: Page, exports: readonly Exported[]): readonly string[] => [
+  ...valueTable(page, exports.filter(isValue)),
+  ...typeTable(page, exports),
+];
+
+/** The calls of a group in its own order, and then the members of each of its objects. */
+function groupTables(page: Page, exports: readonly Exported[], group: ExportGroup): readonly string[] {
+  const named = (names: readonly string[]): readonly Exported[] =>
+    names.flatMap((name) => exports.filter((one) => one.name === name));
+  return [
+    ...valueTable(page, named(group.calls)),
+    ...named(group.objects).flatMap((one) => headed(`#### ${one.name}`, memberTable(page, one))),
+  ];
+}
+
+const valueRow = ({ checker, types }: Page, name: string, symbol: ts.Symbol): string[] => [
+  `\`${name}${parametersOf(checker, symbol)}\``,
+  `${describeValue(checker, symbol)} ${seeAlso(checker, symbol, types)}`.trim(),
+];
+
+const valueTable = (page: Page, values: readonly Exported[]): readonly string[] =>
+  markdownTable(
+    ["export", "description"],
+    values.map(({ name, symbol }) => valueRow(page, name, symbol)),
+  );
+
+function memberTable(page: Page, one: Exported): readonly string[] {
+  const { checker } = page;
+  const type = isValue(one)
+    ? checker.getTypeOfSymbol(one.symbol)
+    : checker.getDeclaredTypeOfSymbol(one.symbol);
+  return markdownTable(
+    ["member", "description"],
+    membersOf(type).map((member) => valueRow(page, member.name, member)),
+  );
+}
+
+/** The types without a table of their own are described here. The others are only named, with a link. */
+function typeTable({ checker, types }: Page, exports: readonly Exported[]): readonly string[] {
+  const all = exports
+    .filter((one) => !isValue(one))
+    .map((one) => ({ ...one, listed: types.find(({ symbol }) => symbol === one.symbol) }));
+  const links = all.flatMap(({ name, listed }) => (listed ? `[\`${name}\`](${addressOf(listed)})` : []));
   return [
     ...markdownTable(
-      ["export", "description"],
-      current.filter(isValue).map(({ name, symbol }) => valueRow(name, symbol)),
+      ["type", "description"],
+      all
+        .filter(({ listed }) => listed === undefined)
+        .map(({ name, symbol }) => [`\`${name}\``, describeType(checker, symbol)]),
     ),
-    ...(members.length === 0 ? [] : [...members, "### Types", ""]),
-    ...markdownTable(["type", "description"], current.filter((one) => !isValue(one)).map(typeRow)),
-    ...(deprecated.length === 0
-      ? []
-      : [`Deprecated, and kept for older programs: ${deprecated.join(", ")}.`, ""]),
+    ...(links.length === 0 ? [] : [`Types with a table of their fields: ${links.join(", ")}.`, ""]),
   ];
 }
 

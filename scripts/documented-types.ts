@@ -16,10 +16,11 @@ const foreign =
 
 /** What one part of the package makes for another. Users pass it on, and read no field. */
 const passedOn =
-  /^(?:Store|StoreCore|SchemaStores|Driver|ClientRequest|ClientEvents|KafkaSession|KnownLogs|LogAsk|LogPosition|RecordPosition|TakenCursor|SettledNote|HandlerReturn|Quarantine|RetryIn|Metric|Pace)$/;
+  /^(?:Store|StoreCore|SchemaStores|Driver|ClientRequest|ClientEvents|KafkaSession|KnownLogs|LogAsk|LogPosition|RecordPosition|TakenCursor|SettledNote|HandlerReturn|Quarantine|RetryIn|Metric|Pace|Answers?|RequestMark|AnyPool|ForReceiver|BatchHandler|ReplayBatchHandler|(?:Ids|Idempotent|Offsets|Versions)Protection)$/;
 
-/** Their fields repeat those of other tables. */
-const repeated = /^(?:FormatOptions|MessageCandidate|Extracted|OneOrMany)$/;
+/** Their fields repeat those of other tables. `docs/reference/metrics.md` lists the events. */
+const repeated =
+  /^(?:FormatOptions|MessageCandidate|Extracted|OneOrMany|ConsumerOptions|ContextOfRoute|EffectsOf|Events)$/;
 
 /** The variants of a union, or the type alone. */
 export function variantsOf(checker: ts.TypeChecker, symbol: ts.Symbol): readonly ts.Type[] {

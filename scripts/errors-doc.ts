@@ -1,10 +1,14 @@
 import { errorCatalogue } from "../src/errors.ts";
+import { withLinks } from "./public-api.ts";
 
 /** The text of `docs/reference/errors.md`. */
 export function errorsDocument(): string {
   const rows = Object.entries(errorCatalogue)
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([code, { retryable, meaning }]) => `| \`${code}\` | ${retryable ? "yes" : "no"} | ${meaning} |`);
+    .map(
+      ([code, { retryable, meaning }]) =>
+        `| \`${code}\` | ${retryable ? "yes" : "no"} | ${withLinks(meaning)} |`,
+    );
   return [
     "# Errors",
     "",

@@ -3,48 +3,79 @@ import type { DocumentedType } from "./documented-types.ts";
 import { fieldsOf, type Field } from "./fields.ts";
 import { markdownTable } from "./markdown-table.ts";
 import { commentOf } from "./public-api.ts";
+import { declaredTypes, lowerLevelTypes, withMembers } from "./reference-groups.ts";
 
-/** The objects whose members `docs/reference/api.md` lists. */
-export const withMembers: readonly string[] = ["Inbox", "Run", "Work", "Admin", "Outbox", "Relay", "formats"];
+const head = `# Options and results
 
-const isOptions = ({ symbol }: DocumentedType): boolean => /Options?$/.test(symbol.name);
+The fields of every option, message and result, by the name of its type. The [API reference](api.md) leads from each function to its types.
+A field with \`?\` can be missing. \`npm run docs\` writes this page from the comments in \`src/\`.
+`;
+
+/** If a type has so many fields of another table, it names them and links to that table. */
+const sharedFrom = 8;
+
+const isOptions = ({ symbol }: DocumentedType): boolean =>
+  /(?:Options?|Definition|^Webhook|^(?:Own|Made)Destination)$/.test(symbol.name);
 
 /** The address of a type's table. */
 export function addressOf(type: DocumentedType): string {
-  const page = withMembers.includes(type.title) ? "api" : isOptions(type) ? "options" : "types";
+  const page = withMembers.includes(type.title) ? "api" : "options";
   return `${page}.md#${type.title.toLowerCase().replace(" (", "-").replace(")", "")}`;
 }
 
+interface Table {
+  readonly type: DocumentedType;
+  readonly fields: readonly Field[];
+}
+
 /** The text of `docs/reference/options.md`, made from the types and their comments. */
-export const optionsDocument = (checker: ts.TypeChecker, types: readonly DocumentedType[]): string =>
-  [
-    "# Options",
+export function optionsDocument(checker: ts.TypeChecker, types: readonly DocumentedType[]): string {
+  const tables = types
+    .filter(({ title }) => !withMembers.includes(title))
+    .map((type): Table => ({ type, fields: fieldsOf(checker, type.symbol) }));
+  const named = (title: string): Table => {
+    const table = tables.find(({ type }) => type.title === title);
+    if (table === undefined) throw new Error(`reference-groups.ts names ${title}, which has no table.`);
+    return table;
+  };
+  const [declared, lower] = [declaredTypes.map(named), lowerLevelTypes.map(named)];
+  const others = tables.filter((table) => !declared.includes(table) && !lower.includes(table));
+  // The table that describes a field: one of the declared consumer, or else that of the interface which has it first-hand.
+  const homeOf = ({ declaration }: Field): DocumentedType | undefined =>
+    declared.find(({ fields }) => fields.some((field) => field.declaration === declaration))?.type ??
+    types.find(({ symbol }) => symbol.declarations?.some((one) => one === declaration.parent));
+  const part = (title: string, own: readonly Table[]): readonly string[] => [
+    `## ${title}`,
     "",
-    "Every object of options, by the name of its type. The [API reference](api.md) leads from each function to its options.",
-    "`npm run docs` writes this page from the comments in `src/`.",
-    "",
-    ...types.filter(isOptions).flatMap((type) => section(checker, type, types)),
+    ...own.flatMap((table) => section(table, { checker, types, homeOf })),
+  ];
+  return [
+    head,
+    ...part("The declared consumer", declared),
+    ...part(
+      "Other options",
+      others.filter(({ type }) => isOptions(type)),
+    ),
+    ...part(
+      "Results and other types",
+      others.filter(({ type }) => !isOptions(type)),
+    ),
+    ...part("Lower-level calls", lower),
   ].join("\n");
+}
 
-/** The text of `docs/reference/types.md`. */
-export const typesDocument = (checker: ts.TypeChecker, types: readonly DocumentedType[]): string =>
-  [
-    "# Results and other types",
-    "",
-    "The fields of results, messages, filters and all other types except [options](options.md). A field with `?` can be missing.",
-    "`npm run docs` writes this page from the comments in `src/`.",
-    "",
-    ...types
-      .filter((type) => !isOptions(type) && !withMembers.includes(type.title))
-      .flatMap((type) => section(checker, type, types)),
-  ].join("\n");
+interface Page {
+  readonly checker: ts.TypeChecker;
+  readonly types: readonly DocumentedType[];
+  readonly homeOf: (field: Field) => DocumentedType | undefined;
+}
 
-function section(
-  checker: ts.TypeChecker,
-  type: DocumentedType,
-  types: readonly DocumentedType[],
-): readonly string[] {
-  const fields = fieldsOf(checker, type.symbol);
+function section({ type, fields: all }: Table, { checker, types, homeOf }: Page): readonly string[] {
+  const shared = [...new Set(all.map(homeOf))]
+    .filter((home) => home !== undefined)
+    .map((home) => ({ home, fields: all.filter((field) => homeOf(field) === home) }))
+    .filter(({ home, fields }) => home !== type && fields.length >= sharedFrom);
+  const fields = all.filter((field) => !shared.some((one) => one.fields.includes(field)));
   const hasDefaults = isOptions(type) || fields.some(({ usual }) => usual !== undefined);
   const row = ({ name, type: written, isOptional, usual, meaning }: Field): readonly string[] => [
     `\`${name}${isOptional && !isOptions(type) ? "?" : ""}\``,
@@ -54,11 +85,15 @@ function section(
   ];
   const origin = type.path === undefined ? "Not exported by name." : `From \`${type.path}\`.`;
   return [
-    `## ${type.title}`,
+    `### ${type.title}`,
     "",
     `${commentOf(checker, type.symbol)} ${origin}`.trim(),
     "",
     ...markdownTable(["field", "type", ...(hasDefaults ? ["default"] : []), "meaning"], fields.map(row)),
+    ...shared.flatMap((one) => [
+      `It has these fields of [${one.home.title}](${addressOf(one.home)}): ${one.fields.map(({ name }) => `\`${name}\``).join(", ")}.`,
+      "",
+    ]),
   ];
 }
 

@@ -65,13 +65,15 @@ export function deprecationOf({ declarations = [] }: ts.Symbol): string | undefi
     : undefined;
 }
 
+/** Turns each page that a text names, such as `docs/advanced/drivers.md`, into a link from a page of `docs/reference`. */
+export const withLinks = (text: string): string =>
+  text.replaceAll(/`?docs\/((?:[a-z-]+\/)?([a-z-]+)\.md(?:#[a-z-]+)?)`?/g, "[$2](../$1)");
+
 /** Returns the doc comment without its code blocks, with links for the pages that it names. */
 export const commentOf = (checker: ts.TypeChecker, symbol: ts.Symbol): string =>
-  ts
-    .displayPartsToString(symbol.getDocumentationComment(checker))
+  withLinks(ts.displayPartsToString(symbol.getDocumentationComment(checker)))
     .replaceAll(/```.*?```/gs, "")
     .replaceAll(/\s+/g, " ")
-    .replaceAll(/`?docs\/([a-z-]+)\.md(#[a-z-]+)?`?/g, "[$1]($1.md$2)")
     .trim();
 
 /** An interface of `src/compat` extends a current one with what older releases had. Only the current one is documented. */

@@ -2,9 +2,9 @@ import { apiDocument } from "./api-doc.ts";
 import { cliDocument } from "./cli-doc.ts";
 import { documentedTypes } from "./documented-types.ts";
 import { errorsDocument } from "./errors-doc.ts";
-import { optionsDocument, typesDocument } from "./fields-doc.ts";
+import { optionsDocument } from "./fields-doc.ts";
+import { metricsDocument } from "./metrics-doc.ts";
 import { readPublicApi, type PublicApi } from "./public-api.ts";
-import { signalsDocument } from "./signals-doc.ts";
 
 /** Returns the text of each generated page, by its path. */
 export function referencePages(api: PublicApi = readPublicApi()): Readonly<Record<string, string>> {
@@ -14,7 +14,6 @@ export function referencePages(api: PublicApi = readPublicApi()): Readonly<Recor
     "docs/reference/cli.md": cliDocument(),
     "docs/reference/errors.md": errorsDocument(),
     "docs/reference/options.md": optionsDocument(api.checker, types),
-    "docs/reference/types.md": typesDocument(api.checker, types),
-    "docs/reference/signals.md": signalsDocument(api),
+    "docs/reference/metrics.md": metricsDocument(api),
   };
 }

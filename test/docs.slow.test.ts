@@ -67,18 +67,18 @@ test("the README names every page", () => {
   );
 });
 
-test("docs/reference/signals.md names every event that there is and no other", () => {
+test("docs/reference/metrics.md names every event that there is and no other", () => {
   const declared = read("src/observe/events.ts").split("export interface Events {")[1]!.split("\n}")[0]!;
   const names = [...declared.matchAll(/^  readonly "?([a-z-]+)"?: \{/gm)].map(([, name]) => name);
   assert.ok(names.length >= 10);
-  const named = [...read("docs/reference/signals.md").matchAll(/^\| `([a-z-]+)` \| `/gm)].map(
+  const named = [...read("docs/reference/metrics.md").matchAll(/^\| `([a-z-]+)` \| `/gm)].map(
     ([, name]) => name,
   );
   assert.deepEqual(named.sort(), names.sort());
 });
 
-test("docs/reference/signals.md says of every metric what it means", () => {
-  const rows = [...read("docs/reference/signals.md").matchAll(/^\| `(inbox_\w+)` \| .+ \| .+ \|$/gm)];
+test("docs/reference/metrics.md says of every metric what it means", () => {
+  const rows = [...read("docs/reference/metrics.md").matchAll(/^\| `(inbox_\w+)` \| .+ \| .+ \|$/gm)];
   assert.deepEqual(
     rows.map(([, name]) => name),
     metrics.map(prometheusName),

@@ -13,10 +13,13 @@ import { runHere } from "./cli/in-process.ts";
 
 const root = resolve(import.meta.dirname, "..");
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
-const sectionOf = (page: string, title: string): string =>
+const findSection = (page: string, title: string, level: string): string | undefined =>
   read(page)
-    .split("\n## ")
-    .find((text) => text.startsWith(`${title}\n`)) ?? assert.fail(`${page} has no section ${title}`);
+    .split(`\n${level} `)
+    .find((text) => text.startsWith(`${title}\n`));
+const sectionOf = (page: string, title: string, level = "##"): string =>
+  findSection(page, title, level) ?? assert.fail(`${page} has no section ${title}`);
+const tableOf = (type: string): string => sectionOf("docs/reference/options.md", type, "###");
 
 const api = readPublicApi();
 
@@ -42,16 +45,18 @@ test("every field of an option or result type has a meaning", () => {
 });
 
 test("a table shows type, default and meaning, also of inherited fields and of the variants of a union", () => {
+  assert.match(tableOf("NdjsonOptions"), /^\| `maxLineBytes` \| `number` \| 16 MiB \| The longest line/m);
+  assert.match(tableOf("ConsoleOptions"), /^\| `redact` \| `string\[\]` \|/m);
+  assert.match(tableOf("FingerprintOptions"), /^\| `by` \| `"bytes" \\\| "json"` \| required \|/m);
+  assert.match(tableOf("Processed"), /^\| `outcome` \| `Outcome` \|/m);
+});
+
+test("a type with many fields of another table names them, and the declared consumer's table describes them", () => {
+  assert.match(tableOf("ConsumerDefinition"), /^\| `handlerTimeoutMs` \| `number` \|/m);
   assert.match(
-    sectionOf("docs/reference/options.md", "NdjsonOptions"),
-    /^\| `maxLineBytes` \| `number` \| 16 MiB \| The longest line/m,
+    tableOf("InboxOptions"),
+    /^It has these fields of \[ConsumerDefinition\].*`handlerTimeoutMs`/m,
   );
-  assert.match(sectionOf("docs/reference/options.md", "ConsoleOptions"), /^\| `redact` \| `string\[\]` \|/m);
-  assert.match(
-    sectionOf("docs/reference/options.md", "FingerprintOptions"),
-    /^\| `by` \| `"bytes" \\\| "json"` \| required \|/m,
-  );
-  assert.match(sectionOf("docs/reference/types.md", "Processed"), /^\| `outcome` \| `Outcome` \|/m);
 });
 
 // The next two ask the bundler and --help, so they also notice what the generators overlook.
@@ -66,7 +71,8 @@ test("docs/reference/api.md names every export under its import path", async () 
   });
   for (const [file, { exports }] of Object.entries(metafile.outputs)) {
     const path = `transactional-inbox/${basename(file, ".js")}`.replace("/index", "");
-    const section = sectionOf("docs/reference/api.md", path);
+    const lowerLevel = findSection("docs/reference/api.md", `From ${path}`, "###") ?? "";
+    const section = sectionOf("docs/reference/api.md", path) + lowerLevel;
     assert.ok(exports.length > 0, path);
     for (const name of exports)
       assert.ok(new RegExp(`^(\\| |Deprecated.*)\`${name}[(\`]`, "m").test(section), `${path}: ${name}`);

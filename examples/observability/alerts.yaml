@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. docs/signals.md says what each metric means.
+# Alert rules for Prometheus. docs/reference/metrics.md says what each metric means.
 groups:
   - name: transactional-inbox
     rules:

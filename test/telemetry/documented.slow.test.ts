@@ -9,24 +9,22 @@ test("the examples of docs/reference/metrics.md and docs/doctor.md compile, coun
     (part) => examples.find((text) => text.includes(part)),
   );
   const program = `
-    import pg from "pg";
-    import { postgres } from "transactional-inbox";
-    const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
-    const store = postgres(pool);
-    ${registry}${sdk}${tracing}
-    const payload = '{"account":"a","amount":5}';
-    console.log((await inbox.process({ producer: "p", id: "1", payload }, credit)).outcome);
+    ${tracing}${registry}${sdk}
+    const message = { producer: "p", id: "1", payload: '{"account":"a","cents":5}' };
+    console.log((await billing.route("payments").process(message)).outcome);
     console.log(/^inbox_messages_total.*$/m.exec(await register.metrics())?.[0]);
     await sdk.shutdown();
-    await pool.end();
-    void outbox;`;
+    await billing.close();`;
   const given = `import { createInbox, type Store } from "transactional-inbox";
     declare const store: Store, notify: (text: string) => Promise<void>;`;
-  assert.deepEqual(compileErrors([program, `${given}${told}void inbox;`]), []);
+  const outsideOfRoutes = `import type { Message } from "transactional-inbox";
+    import { traced } from "transactional-inbox/opentelemetry";
+    export const credit = traced((message: Message, { tx }) => tx.query(message.id));`;
+  assert.deepEqual(compileErrors([program, `${given}${told}void inbox;`, outsideOfRoutes]), []);
   const lines = (await runExample(t, await exampleDatabase(t), "watching", program, {})).split("\n");
   assert.deepEqual(lines.slice(0, 2), [
     "applied",
-    'inbox_messages_total{inbox_consumer_name="accounting",inbox_producer_name="p",inbox_outcome="applied"} 1',
+    'inbox_messages_total{inbox_consumer_name="billing",inbox_producer_name="p",inbox_outcome="applied"} 1',
   ]);
   for (const name of ["inbox.messages", "inbox.claim.duration", "inbox.storage.size"])
     assert.ok(lines.includes(name), name);

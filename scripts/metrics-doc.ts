@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { processMetrics, storeMetrics, type Metric } from "../src/observe/metrics.ts";
 import { prometheusName } from "../src/telemetry/prometheus.ts";
 import { commentOf, membersOf, type PublicApi } from "./public-api.ts";
@@ -25,14 +26,21 @@ function eventTable({ checker, modules }: PublicApi): readonly string[] {
   ];
 }
 
-/** The text of `docs/reference/signals.md`, made from the definitions of the metrics and the events. */
-export const signalsDocument = (api: PublicApi): string =>
+/** The page is written by hand above this heading. */
+const firstHeading = "## All metrics";
+
+const handWritten = (): string =>
+  readFileSync(new URL("../docs/reference/metrics.md", import.meta.url), "utf8").split(
+    `\n${firstHeading}\n`,
+  )[0]!;
+
+/** The text of `docs/reference/metrics.md`, with tables that are made from the definitions of the metrics and the events. */
+export const metricsDocument = (api: PublicApi): string =>
   [
-    "# Metrics and events",
+    handWritten(),
+    firstHeading,
     "",
-    "`npm run docs` writes this page from `src/observe`. [Metrics, traces and events](metrics.md) shows how to collect them.",
-    "",
-    "## Metrics",
+    "`npm run docs` writes this section and the next from `src/observe`.",
     "",
     "These are the names in Prometheus. OpenTelemetry has them with dots and without the unit: `inbox.claim.duration`.",
     "A label has at most 100 values in each process. Further ones count as `other`.",
@@ -47,7 +55,7 @@ export const signalsDocument = (api: PublicApi): string =>
     "",
     ...metricTable(storeMetrics),
     "",
-    "## Events",
+    "## All events",
     "",
     ...eventTable(api),
     "",
