@@ -5,9 +5,14 @@ import { exampleDatabase, examplesOf, runExample } from "../support/run-example.
 
 const imports = `
   import pg from "pg";
-  import { createInbox, idempotent, postgres, sql, versions, type Message, type MessageHandler } from "transactional-inbox";
-  const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
-  const store = postgres(pool);`;
+  import { defineConsumer, idempotent, sql, versions } from "transactional-inbox";
+  import { z } from "zod";
+  const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });`;
+
+const nameOf = (route: string): string => route.slice(0, route.indexOf(":"));
+
+const consumerWith = (route: string): string =>
+  `const consumer = defineConsumer({ name: "${nameOf(route)}", pool, routes: { ${route} } });`;
 
 /** What each example of docs/advanced/protection.md gets, in this order, and what is in the database then. */
 const deliveries: readonly (readonly [messages: readonly object[], query: string, expected: string])[] = [
@@ -37,18 +42,13 @@ const deliveries: readonly (readonly [messages: readonly object[], query: string
     "select price as found from price",
     "applied superseded duplicate 20",
   ],
-  [
-    [{ email: "x@y.z" }, { email: "x@y.z" }],
-    "select count(*)::int as found from effect",
-    "applied duplicate 1",
-  ],
 ];
 
 test("the examples of docs/advanced/protection.md do what the page says with repeated messages", async (t) => {
   const examples = examplesOf("docs/advanced/protection.md");
   assert.equal(examples.length, deliveries.length);
   assert.deepEqual(
-    compileErrors(examples.map((example) => `${imports}\n${example}\nexport { handler, inbox };`)),
+    compileErrors(examples.map((example) => `${imports}\nexport ${consumerWith(example)}`)),
     [],
   );
   const database = await exampleDatabase(t);
@@ -57,11 +57,11 @@ test("the examples of docs/advanced/protection.md do what the page says with rep
   const parts = examples.map((example, i) => {
     const [messages, query] = deliveries[i]!;
     return `{
-      ${example}
+      ${consumerWith(example)}
       const outcomes = [];
       for (const one of ${JSON.stringify(messages)}) {
         const payload = JSON.stringify(one);
-        outcomes.push((await inbox.process({ producer: "p", id: payload, payload }, handler)).outcome);
+        outcomes.push((await consumer.route("${nameOf(example)}").process({ producer: "p", id: payload, payload })).outcome);
       }
       const { rows } = await pool.query(${JSON.stringify(query)});
       console.log(outcomes.join(" "), rows[0].found);

@@ -4,16 +4,32 @@ import { compileErrors } from "../support/compile-examples.ts";
 import { exampleDatabase, examplesOf, runExample } from "../support/run-example.ts";
 import { generatePrismaClient } from "./prisma-client.ts";
 
+/** Puts the parts of a later example into the page's first program, in place of Prisma. */
+function completed(first: string, example: string): string {
+  const [head, orm, body] = example.split(/^\/\/ in (?:defineConsumer|the handler):\n/m);
+  const rest = first.replaceAll(/^import .*Prisma.*\n/gm, "");
+  return head! + rest.replace(/orm: .*/, () => orm!).replace(/await db\..*/, () => body!);
+}
+
+const deliveredTwice = `
+  const order = { producer: "web", id: "order-1", payload: "{}" };
+  console.log((await shop.route("orders").process(order)).outcome);
+  console.log((await shop.route("orders").process(order)).outcome);
+  await shop.close();
+  process.exit();`;
+
 test("the programs of docs/advanced/drivers.md compile under strict, and store an order once", async (t) => {
   const client = await generatePrismaClient();
-  const examples = examplesOf("docs/advanced/drivers.md");
+  const [first = "", ...others] = examplesOf("docs/advanced/drivers.md");
+  const around = others.pop()!;
+  const examples = [first, ...others.map((example) => completed(first, example))];
   assert.equal(examples.length, 7);
   const programsIn = (root: string) =>
     examples.map((text) => text.replace("./generated/prisma/client.js", root + client));
   const programs = programsIn("../");
-  const wrong = programs.map((text) => text.replace("{ db }) => {", "{ db }) => {\n  db.nothing();"));
+  const wrong = programs.map((text) => text.replace("{ db }) {", "{ db }) {\n  db.nothing();"));
   // Only the wrong ones: `db` has the ORM's own type, not any.
-  const errors = compileErrors([...programs, ...wrong]);
+  const errors = compileErrors([around, ...programs, ...wrong]);
   assert.deepEqual(
     errors.map((text) => text.slice(0, 27)),
     wrong.map(() => "Property 'nothing' does not"),
@@ -26,11 +42,9 @@ test("the programs of docs/advanced/drivers.md compile under strict, and store a
     await pool.query("delete from message");
     // Prisma and MikroORM name the schema in their statements.
     const here = program
-      .replace("{ connectionString }) });", `{ connectionString }, { schema: "${schema}" }) });`)
-      .replace("{ clientUrl,", `{ clientUrl, schema: "${schema}",`);
-    const call = here.slice(here.indexOf("await inbox.process"));
-    const twice = here.replace(call, `console.log((${call.replace(/;\s*$/, "")}).outcome);\n`.repeat(2));
-    const output = await runExample(t, database, "driver", `${twice}process.exit();`, {});
+      .replace("new PrismaPg(pool)", `new PrismaPg(pool, { schema: "${schema}" })`)
+      .replace("{ clientUrl:", `{ schema: "${schema}", clientUrl:`);
+    const output = await runExample(t, database, "driver", here + deliveredTwice, {});
     assert.equal(output, "applied\nduplicate\n", program);
     assert.deepEqual((await pool.query("select id from orders")).rows, [{ id: "order-1" }]);
   }

@@ -5,9 +5,11 @@ import { edifact } from "../../../src/edi.ts";
 import { documentFormatNames } from "../../../src/message/formats/formats.ts";
 import { formats } from "../../../src/index.ts";
 
-const text = readFileSync(new URL("../../../docs/identity.md", import.meta.url), "utf8");
+const text = ["docs/identity.md", "docs/sources/formats.md"]
+  .map((page) => readFileSync(new URL(`../../../${page}`, import.meta.url), "utf8"))
+  .join("\n");
 
-test("docs/identity.md has every format in its table, with a wrong field and what it costs", () => {
+test("the pages about ids have every format in a table, with a wrong field and what it costs", () => {
   const rows = text
     .split("\n")
     .filter((line) => line.startsWith("| "))
@@ -18,7 +20,7 @@ test("docs/identity.md has every format in its table, with a wrong field and wha
   }
 });
 
-test("the example of docs/identity.md with a partner's period compiles and reads", () => {
+test("the example of docs/sources/formats.md with a partner's period compiles and reads", () => {
   const yearly = edifact({
     period: ({ sender }) => (sender.id === "9900000000017" ? "year" : "ever"),
   });
