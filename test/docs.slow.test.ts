@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { dirname, join, relative, resolve } from "node:path";
 import { test } from "node:test";
 import { checks } from "../src/doctor/all-checks.ts";
 import { metrics } from "../src/observe/metrics.ts";
@@ -59,12 +59,13 @@ test("every link of a document leads to a file, and to a heading if it names one
   assert.deepEqual(broken, []);
 });
 
-test("the README names every page", () => {
-  const pages = documents.filter((path) => dirname(path) === "docs");
-  assert.deepEqual(
-    pages.filter((path) => !read("README.md").includes(path)),
-    [],
-  );
+test("the index names every page", () => {
+  const indexOf = (page: string): string => (/decisions\/\d/.test(page) ? "docs/decisions" : "docs");
+  const missing = documents
+    .filter((page) => page.startsWith("docs/") && page !== "docs/README.md")
+    .filter((page) => !read(page).includes("This page has moved"))
+    .filter((page) => !read(`${indexOf(page)}/README.md`).includes(relative(indexOf(page), page)));
+  assert.deepEqual(missing, []);
 });
 
 test("docs/reference/metrics.md names every event that there is and no other", () => {
@@ -109,43 +110,41 @@ test("the examples of docs/http.md, docs/advanced/nestjs.md and docs/outbox.md c
   assert.deepEqual(compileErrors(examples), []);
 });
 
-/** The consumer of docs/handlers.md with all routes of that page, and the page's other programs. */
-function handlerExamples(): readonly string[] {
-  const [first = "", ...others] = examplesOf("docs/handlers.md");
-  const routes = others.filter((text) => /^\w+: \{/.test(text));
-  return [
+/** The consumer of docs/handlers.md, with all routes of that page and of the page on transactions. */
+function handlerExample(): string {
+  const [first = "", ...routes] = ["docs/handlers.md", "docs/advanced/transactions.md"].flatMap(examplesOf);
+  return (
     first.replace("routes: {\n", (start) => start + routes.join("")) +
-      "const cachedBalances = new Map<string, number>();",
-    ...others.filter((text) => !routes.includes(text)),
-  ];
+    "const cachedBalances = new Map<string, number>();"
+  );
 }
 
-test("the examples of docs/consumer.md compile under strict, as one module", () => {
-  const examples = examplesOf("docs/consumer.md");
-  assert.ok(examples.length >= 4);
-  assert.deepEqual(compileErrors([examples.join("\n")]), []);
+test("the examples of docs/consumer.md, docs/lower-level.md and the pages on ids compile under strict", () => {
+  const module = examplesOf("docs/consumer.md");
+  assert.ok(module.length >= 4);
+  const programs = ["docs/lower-level.md", "docs/identity.md", "docs/sources/formats.md"].flatMap(examplesOf);
+  assert.deepEqual(compileErrors([module.join("\n"), ...programs]), []);
 });
 
 test("the examples of docs/handlers.md and the programs of the brokers' pages compile under strict", () => {
   const programs = ["docs/sources/rabbitmq.md", "docs/sources/nats.md"].flatMap(examplesOf);
-  assert.equal(handlerExamples().length, 2);
-  assert.deepEqual(compileErrors([...handlerExamples(), ...programs]), []);
+  assert.deepEqual(compileErrors([handlerExample(), ...programs]), []);
 });
 
-test("the handlers of docs/handlers.md credit the same payments, one by one and as a batch", async (t) => {
+test("the handlers of docs/handlers.md credit the same payments, and fail for an unknown account", async (t) => {
   const database = await exampleDatabase(t);
   await database.pool.query("alter table account add closed boolean; insert into account (id) values ('b')");
   const rest = `
     const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
     for (const route of ["payments", "deposits", "bonuses", "transfers"] as const) {
-      await accounting.route(route).processBatch(
-        ["a", "b", "a", "a"].map((account, i) => ({ producer: route, id: "m" + i, key: account, json: { account, amount: i + 1 } })),
+      const results = await accounting.route(route).processBatch(
+        ["a", "b", "a", "a", "unknown"].map((account, i) => ({ producer: route, id: "m" + i, key: account, json: { account, amount: i + 1 } })),
       );
-      console.log((await pool.query("select balance from account order by id")).rows.map((row) => row.balance).join(" "));
+      console.log((await pool.query("select balance from account order by id")).rows.map((row) => row.balance).join(" "), results[4].outcome);
     }
     const wrong = await accounting.route("payments").process({ producer: "p", id: "wrong", json: { account: "a" } });
     console.log(wrong.outcome);
     await Promise.all([pool.end(), accounting.close()]);`;
-  const output = await runExample(t, database, "handlers", handlerExamples()[0]! + rest, {});
-  assert.equal(output, "8 2\n16 4\n24 6\n32 8\nrejected\n");
+  const output = await runExample(t, database, "handlers", handlerExample() + rest, {});
+  assert.equal(output, "8 2 failed\n16 4 failed\n24 6 failed\n32 8 failed\nrejected\n");
 });
