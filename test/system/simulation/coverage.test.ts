@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { weightedFor } from "./chance.ts";
 import { promises } from "./check/promises.ts";
-import { candidatesFrom, coverageOf, coveringPlans, gapsIn } from "./coverage.ts";
+import { candidatesFrom, coverageOf, coveringRounds, gapsIn } from "./coverage.ts";
 import type { Played } from "./failure.ts";
 import type { Plan } from "./history.ts";
 import { Journal } from "./world/journal.ts";
@@ -18,8 +18,8 @@ function cover(count: number, untested: readonly string[] = []): Played[] {
     for (const promise of promises) if (!untested.includes(promise)) journal.tested.add(promise);
     return journal;
   };
-  for (const plan of coveringPlans(candidates, { count, spare: 2 }, played))
-    played.push({ plan, journal: journalOf(plan) });
+  for (const round of coveringRounds(candidates, { count, spare: 2 }, played))
+    played.push(...round.map((plan) => ({ plan, journal: journalOf(plan) })));
   return played;
 }
 
@@ -33,6 +33,12 @@ test("a promise that no history puts to the test is a gap, also after the spare 
   const played = cover(20, ["decisions hold"]);
   assert.equal(played.length, 22);
   assert.deepEqual(gapsIn(coverageOf(candidates, played)), ["promise: decisions hold"]);
+});
+
+test("a spare history repeats the step that an untested promise needs", () => {
+  const { plan } = cover(20, ["an explanation is true"]).at(-1)!;
+  assert.equal(plan.setup.protect, "ids");
+  assert.equal(plan.steps.filter(({ kind }) => kind === "explain").length, 4);
 });
 
 test("a step that was planned and not possible is a gap", () => {

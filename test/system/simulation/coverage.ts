@@ -1,7 +1,7 @@
 // What a run has exercised, and which seeds exercise the most.
 import { promises, type PromiseName } from "./check/promises.ts";
 import type { Played } from "./failure.ts";
-import { planOf, stepKinds, type Plan } from "./history.ts";
+import { handMade, planOf, stepKinds, type Plan, type StepKind } from "./history.ts";
 import type { ReleaseName } from "./release-names.ts";
 import { isCall, isKafka, type Setup } from "./setup.ts";
 
@@ -52,31 +52,60 @@ const namesOf = (setup: Setup, kinds: readonly string[]): string[] => [
   ...new Set([...traitsOf(setup), ...kinds.map(stepName), ...combinationsOf(setup, kinds)]),
 ];
 
-/** Few histories put these promises to the test. Those that have this setup and these steps are likely to. */
-const rarePromises: Partial<Record<PromiseName, (setup: Setup, kinds: readonly string[]) => boolean>> = {
-  "a paused run takes nothing": (setup, kinds) =>
-    setup.mode === "inline" && !isKafka(setup) && setup.queue !== "auto-delete" && kinds.includes("pause"),
-  "a FIFO group keeps its order": ({ broker, tenants, mode }, kinds) =>
-    broker === "sqs" && tenants.length > 0 && mode === "inline" && kinds.includes("backlog"),
-  "no handler begins before the time that it asked for": (_, kinds) => kinds.includes("suspend"),
-  "a stored webhook does not block the event that it needs": (_, kinds) => kinds.includes("premature"),
-  "an outage does not fill the quarantine": (_, kinds) => kinds.includes("outage"),
-  "an effect that may have arrived is not repaired": (_, kinds) => kinds.includes("repair-effect"),
-  "the next relay waits too": (_, kinds) => kinds.includes("retry-after"),
-  "a scheduled call says when work is due": ({ scheduled, relay, ways }) =>
-    scheduled && relay === "service" && ways.includes("accept"),
-  "a relay waits as long as it is asked to": ({ destinations, relay }, kinds) =>
-    destinations === "function" && relay === "service" && kinds.includes("destination"),
-  "only what a destination does not take goes to quarantine": ({ relay }, kinds) =>
-    relay === "service" && kinds.includes("destination"),
-  "no attempt begins after maxElapsedMs or the lifetime": ({ relay, maxElapsedMs }, kinds) =>
-    relay === "service" && maxElapsedMs !== undefined && kinds.includes("destination"),
+/** What is likely to put a promise to the test: this step, in a setup that fits. */
+interface Trial {
+  readonly step?: StepKind;
+  readonly fits?: (setup: Setup) => boolean;
+}
+
+const hasRelay = ({ relay }: Setup): boolean => relay === "service";
+
+/** Few histories put these promises to the test. */
+const rarePromises: Partial<Record<PromiseName, Trial>> = {
+  "a paused run takes nothing": {
+    step: "pause",
+    fits: (setup) => setup.mode === "inline" && !isKafka(setup) && setup.queue !== "auto-delete",
+  },
+  "a FIFO group keeps its order": {
+    step: "backlog",
+    fits: ({ broker, tenants, mode }) => broker === "sqs" && tenants.length > 0 && mode === "inline",
+  },
+  "no handler begins before the time that it asked for": { step: "suspend" },
+  "a stored webhook does not block the event that it needs": { step: "premature" },
+  "an outage does not fill the quarantine": { step: "outage" },
+  "an effect that may have arrived is not repaired": { step: "repair-effect" },
+  "the next relay waits too": { step: "retry-after" },
+  "a scheduled call says when work is due": {
+    fits: (setup) => setup.scheduled && hasRelay(setup) && setup.ways.includes("accept"),
+  },
+  "a relay waits as long as it is asked to": {
+    step: "destination",
+    fits: (setup) => setup.destinations === "function" && hasRelay(setup),
+  },
+  "only what a destination does not take goes to quarantine": { step: "destination", fits: hasRelay },
+  "no attempt begins after maxElapsedMs or the lifetime": {
+    step: "destination",
+    fits: (setup) => hasRelay(setup) && setup.maxElapsedMs !== undefined,
+  },
 };
+
+/** The first round nearly always tests these without a plan for it. */
+const usualPromises: Partial<Record<PromiseName, Trial>> = {
+  "a relay that runs until drained leaves nothing": { fits: ({ relay }) => relay === "job" },
+  "an explanation is true": { step: "explain" },
+  "what waits for a frozen process is reported": {
+    step: "freeze",
+    fits: ({ replicas, form, mode }) => replicas > 1 && form === "tx" && mode === "inline",
+  },
+};
+
+const trials = { ...rarePromises, ...usualPromises };
 
 function planned({ setup, steps }: Plan): string[] {
   const kinds = steps.map(({ kind }) => kind);
-  const likely = Object.entries(rarePromises).filter(
-    ([, isLikely]) => setup.from === undefined && isLikely(setup, kinds),
+  const likely = Object.entries(trials).filter(
+    ([, { step = "send", fits }]) =>
+      setup.from === undefined && kinds.includes(step) && (fits?.(setup) ?? true),
   );
   return [...namesOf(setup, kinds), ...likely.map(([promise]) => `promise: ${promise}`)];
 }
@@ -132,25 +161,40 @@ export function createPicker(candidates: readonly Plan[]): (gaps: readonly strin
   };
 }
 
+/** How often a spare history takes the step that a promise needs. */
+const repeats = 4;
+
+/** A history for one gap. If a promise needs a step, the history takes that step several times, and no other. */
+function spareFor(gap: string, pick: (gaps: readonly string[]) => Plan): Plan {
+  const plan = pick([gap]);
+  const { step } = trials[gap.replace("promise: ", "") as PromiseName] ?? {};
+  if (step === undefined) return plan;
+  const round: StepKind[] = [step, "send"];
+  return handMade(plan, {}, ["send", ...Array.from({ length: repeats }, () => round).flat(), "settle"]);
+}
+
 /**
- * Yields `count` plans that have all traits and steps, and as many pairs of them as possible. The choice does not depend on the
- * machine. Whether a step is possible does, so up to `spare` more follow while `played` has gaps.
+ * Yields rounds of plans. Play each round to its end before you ask for the next one. The first has `count` plans with all traits and
+ * steps, and as many pairs of them as possible. That choice does not depend on the machine. Whether a step is possible does, so up to
+ * `spare` more plans follow while `played` has gaps.
  */
-export function* coveringPlans(
+export function* coveringRounds(
   candidates: readonly Plan[],
   { count, spare }: { readonly count: number; readonly spare: number },
   played: readonly Played[],
-): Generator<Plan> {
+): Generator<readonly Plan[]> {
   const pick = createPicker(candidates);
   const unplanned = new Set(candidates.flatMap(planned));
-  for (let n = 0; n < count; n++) {
+  for (const promise of Object.keys(usualPromises)) unplanned.delete(`promise: ${promise}`);
+  yield Array.from({ length: count }, () => {
     const plan = pick([...unplanned]);
     for (const name of planned(plan)) unplanned.delete(name);
-    yield plan;
-  }
-  for (let n = 0; n < spare; n++) {
-    const gaps = gapsIn(coverageOf(candidates, played));
+    return plan;
+  });
+  for (let left = spare; left > 0;) {
+    const gaps = gapsIn(coverageOf(candidates, played)).slice(0, left);
     if (gaps.length === 0) return;
-    yield pick(gaps);
+    left -= gaps.length;
+    yield gaps.map((gap) => spareFor(gap, pick));
   }
 }

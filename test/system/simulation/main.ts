@@ -1,7 +1,7 @@
 // `npm run simulate -- --help`
 import { Command, InvalidArgumentError, Option } from "commander";
 import { doubledPromise, lostPromise } from "./check/safety.ts";
-import { candidatesFrom, coverageOf, coveringPlans, gapsIn } from "./coverage.ts";
+import { candidatesFrom, coverageOf, coveringRounds, gapsIn } from "./coverage.ts";
 import { describeHistory, shrink, type Played } from "./failure.ts";
 import { handMade, killPlanOf, planOf, stepKinds, type Plan, type StepKind } from "./history.ts";
 import { keptHistories } from "./kept.ts";
@@ -115,21 +115,24 @@ function summaryOf(journals: readonly Journal[]): string {
   ].join(", ");
 }
 
-/** Plays the kept histories first. If the chosen seeds leave a gap, half as many may follow. */
-function* plansThatCover({ seeds, release }: Options): Generator<Plan> {
-  for (const seed of keptHistories.keys()) yield planOf(seed, release);
-  yield* coveringPlans(candidates, { count: seeds, spare: Math.ceil(seeds / 2) }, played);
+/** Plays the kept histories first. If the chosen seeds leave gaps, half as many may follow. */
+function* roundsThatCover({ seeds, release }: Options): Generator<readonly Plan[]> {
+  const kept = [...keptHistories.keys()].map((seed) => planOf(seed, release));
+  for (const round of coveringRounds(candidates, { count: seeds, spare: Math.ceil(seeds / 2) }, played)) {
+    if (played.length > 0)
+      console.log(`Not exercised so far: ${gapsIn(coverageOf(candidates, played)).join("; ")}`);
+    yield [...kept.splice(0), ...round];
+  }
 }
 
 const played: Played[] = [];
 const candidates = options.cover ? candidatesFrom(options.seed, options.release) : [];
-const plans = options.cover ? undefined : plansOf(options);
-const unplayed = plans?.values() ?? plansThatCover(options);
 const stages = createStages(1_000 * options.patience, options.database);
+const opened: ReturnType<typeof stages.open>[] = [];
 const failed: number[] = [];
 
-async function playOnOneStage(): Promise<void> {
-  const stage = await stages.open();
+async function playOnStage(number: number, unplayed: Iterable<Plan>): Promise<void> {
+  const stage = await (opened[number] ??= stages.open());
   for (const plan of unplayed) {
     const journal = await simulate(plan, stage);
     played.push({ plan, journal });
@@ -150,8 +153,15 @@ async function playOnOneStage(): Promise<void> {
   }
 }
 
-const length = Math.min(options.parallel, plans?.length ?? options.seeds);
-await Promise.all(Array.from({ length }, playOnOneStage)).finally(() => stages.close());
+try {
+  for (const plans of options.cover ? roundsThatCover(options) : [plansOf(options)]) {
+    const unplayed = plans.values();
+    const length = Math.min(options.parallel, plans.length);
+    await Promise.all(Array.from({ length }, (_, number) => playOnStage(number, unplayed)));
+  }
+} finally {
+  await stages.close();
+}
 const summary = summaryOf(played.map(({ journal }) => journal));
 console.log(`${played.length - failed.length} of ${played.length} seeds hold: ${summary}`);
 if (failed.length > 0) console.log(`Failed: ${failed.join(", ")}`);

@@ -169,8 +169,13 @@ export const actions: Readonly<Record<StepKind, Action>> = {
     const all = [first, chosen[1], chosen[2]] as const;
     for (const mood of all) {
       destinations.become(name, mood);
-      await sendBurst(world, random, { count: 12, odd: 0.3, slowMs: 0 });
-      await sleep(1_000);
+      const since = world.journal.calls.length;
+      // A burst may have no effect that is refused, and a busy machine may not send it in time.
+      for (let bursts = mood === 400 ? 4 : 1; bursts > 0; bursts--) {
+        await sendBurst(world, random, { count: 12, odd: 0.3, slowMs: 0 });
+        await sleep(1_000);
+        if (world.journal.calls.slice(since).some(({ status }) => status === 400)) break;
+      }
     }
     return `${name} is ${all.join(", then ")}`;
   },
