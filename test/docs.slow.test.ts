@@ -104,10 +104,26 @@ test("the commands that documents name are the package's scripts", () => {
   }
 });
 
-test("the examples of docs/http.md, docs/advanced/nestjs.md and docs/outbox.md compile under strict", () => {
-  const examples = ["docs/http.md", "docs/advanced/nestjs.md", "docs/outbox.md"].flatMap(examplesOf);
-  assert.ok(examples.length >= 13);
-  assert.deepEqual(compileErrors(examples), []);
+test("the examples of the pages on webhooks, effects, own sources and NestJS compile under strict", () => {
+  const pages = [
+    "http",
+    "sources/webhooks",
+    "sources/writing-a-source",
+    "advanced/effects",
+    "advanced/destinations",
+    "advanced/nestjs",
+  ];
+  const examples = pages.flatMap((page) => examplesOf(`docs/${page}.md`));
+  assert.ok(examples.length >= 14);
+  assert.deepEqual(compileErrors([...examples, examplesOf("docs/outbox.md").join("\n")]), []);
+});
+
+test("each route of docs/brokers.md compiles under strict, in the consumer of that page", () => {
+  const [first = "", ...routes] = examplesOf("docs/brokers.md");
+  assert.equal(routes.length, 4);
+  const others = routes.map((route) => first.replace(/^const payments\b.*?^};\n/ms, () => route));
+  assert.ok(!others.includes(first));
+  assert.deepEqual(compileErrors([first, ...others]), []);
 });
 
 /** The consumer of docs/handlers.md, with all routes of that page and of the page on transactions. */

@@ -139,14 +139,16 @@ test("docs/sources/dead-letters.md: the NATS program applies a dead letter that 
   const database = await databaseWithE1(t);
   const store = postgres(database.pool, { schema: database.schema });
   const e2 = { producer: "payments", id: "e2", payload: payment("e2") };
-  const [, source] = /source: "(.*?)"/.exec(nats)!;
+  const source = "payments";
   await createInbox({ store, consumer: "accounting" }).process(e2, () => quarantine("not yet"), { source });
   const admin = createAdmin({ store });
   await admin.decide("retry", (await admin.listQuarantine())[0]!.id, { by: "ann", why: "mended" });
   const at = await streamAt(t, facts, { durable_name: "accounting" });
   const untilApplied = `
+    const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
     while ((await pool.query("select from account where balance = 10")).rowCount === 0)
       await new Promise((resolve) => setTimeout(resolve, 20));
+    await pool.end();
     process.kill(process.pid, "SIGTERM");
     `;
   const loop = "for await (const advisory";

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { join } from "node:path";
 import test from "node:test";
 import { createOutbox } from "../../src/outbox/outbox.ts";
 import { postgres } from "../../src/store/postgres.ts";
@@ -9,22 +8,23 @@ import { testStream } from "./nats/support.ts";
 import { testQueue } from "./rabbitmq/support.ts";
 import { service } from "../support/services/service.ts";
 
-const [, example = ""] = examplesOf("docs/advanced/destinations.md");
+const example = examplesOf("docs/advanced/destinations.md").find((text) =>
+  text.includes("kafkaDestination"),
+)!;
 
-// Behind the example: waits until nothing is to be sent, then stops as SIGTERM would.
-const untilSent = `
-  for (;;) {
-    const { rows } = await pool.query("select 1 from waiting");
-    if (rows.length === 0) break;
-    await new Promise((resolve) => setTimeout(resolve, 10));
-  }
-  await relay.stop();
-  const health = relay.health();
-  console.log(health.mails!.sent, health.orders!.sent);
-  await nats.close();
-  await pool.end();`;
+// Behind the example: sends to RabbitMQ and NATS. The other two destinations are only made, which connects to nothing.
+const sendDue = `
+  import pg from "pg";
+  import { defineConsumer } from "transactional-inbox";
+  const { ledger, audit, ...started } = destinations;
+  ledger.via();
+  audit.via();
+  const pool = (url) => new pg.Pool({ connectionString: url });
+  const shop = defineConsumer({ name: "shop", pool, routes: { orders: { handler() {} } }, destinations: started });
+  console.log((await shop.runDue({ timeLimitMs: 50_000 })).effects.sent);
+  await shop.close();`;
 
-test("the relay of docs/advanced/destinations.md sends what was asked for to RabbitMQ and NATS", async (t) => {
+test("the destinations of docs/advanced/destinations.md send what was asked for to RabbitMQ and NATS", async (t) => {
   const queue = await testQueue(t);
   const stream = queue && (await testStream(t));
   if (queue === undefined || stream === undefined) return;
@@ -38,13 +38,12 @@ test("the relay of docs/advanced/destinations.md sends what was asked for to Rab
       { id: "order/1", destination: "orders", json: { order: 1 } },
     ]),
   );
-  const relay = JSON.stringify(join(import.meta.dirname, "../../src/relay.ts"));
   const env = {
     ...{ AMQP_URL: queue.url, QUEUE: queue.queue, NATS_URL: nats.url, SUBJECT: `${stream.stream}.new` },
-    KAFKA_BROKERS: "127.0.0.1:1",
+    KAFKA_BROKER: "127.0.0.1:1",
+    QUEUE_URL: "http://127.0.0.1:1/123456789012/audit.fifo",
   };
-  const code = example.replaceAll('"transactional-inbox/relay"', relay) + untilSent;
-  assert.equal(await runExample(t, database, "destinations", code, env), "1 1\n");
+  assert.equal(await runExample(t, database, "destinations", example + sendDue, env), "2\n");
   const got = await queue.admin.get(queue.queue, { noAck: true });
   assert.ok(got !== false);
   assert.equal(got.properties.messageId, "mail/1");

@@ -6,7 +6,7 @@ import { createOutbox } from "../../src/outbox/outbox.ts";
 import { postgres } from "../../src/store/postgres.ts";
 import { inTransaction } from "../outbox/support.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
-import { exampleDatabase, examplesOf, followedBy, runExample } from "../support/run-example.ts";
+import { exampleDatabase, examplesOf, runExample, stoppedAfter } from "../support/run-example.ts";
 
 const [source = ""] = examplesOf("docs/sources/writing-a-source.md");
 const [destination = ""] = examplesOf("docs/advanced/destinations.md");
@@ -49,13 +49,11 @@ test("the source of docs/sources/writing-a-source.md applies a payment once, and
     { receipt: "r3", id: "e2", body: "not JSON" },
   ];
   const { url, calls } = await serve(t, ({ method }) => (method === "GET" ? waiting.splice(0) : {}));
-  const untilSettled = `
-    while (run.stats().settled < 3) await new Promise((resolve) => setTimeout(resolve, 10));
-    const { outcomes } = await run.stop();
-    console.log(outcomes.applied, outcomes.duplicate);
-    await pool.end();`;
   const env = { QUEUE_URL: url };
-  assert.equal(await runExample(t, database, "source", followedBy(source, untilSettled), env), "1 1\n");
+  assert.equal(
+    await runExample(t, database, "source", stoppedAfter(3, source), env),
+    "applied duplicate rejected\n",
+  );
   const { rows } = await database.pool.query("select balance::int as balance from account");
   assert.deepEqual(rows, [{ balance: 5 }]);
   const settled = calls
@@ -72,11 +70,14 @@ test("the function of docs/advanced/destinations.md sends an effect with its id"
     outbox.send(client, { id: "text/1", destination: "texts", json: { to: "a" } }),
   );
   const { url, calls } = await serve(t, () => ({ accepted: true }));
-  const untilSent = `
-    while (relay.health().texts?.sent !== 1) await new Promise((resolve) => setTimeout(resolve, 10));
-    await relay.stop();
-    await pool.end();`;
-  await runExample(t, database, "destination", destination + untilSent, { TEXTS_URL: url });
+  const sendDue = `
+    import pg from "pg";
+    import { defineConsumer } from "transactional-inbox";
+    const pool = (url) => new pg.Pool({ connectionString: url });
+    const shop = defineConsumer({ name: "shop", pool, routes: { orders: { handler() {} } }, destinations: { texts } });
+    await shop.runDue({ timeLimitMs: 50_000 });
+    await shop.close();`;
+  await runExample(t, database, "destination", destination + sendDue, { TEXTS_URL: url });
   assert.deepEqual(
     calls.map(({ body }) => body),
     ['{"to":"a"}'],

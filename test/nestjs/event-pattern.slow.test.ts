@@ -25,11 +25,13 @@ test("the @EventPattern of docs/advanced/nestjs.md gets a failed payment again, 
     import { NestFactory } from "@nestjs/core";
     import { Transport } from "@nestjs/microservices";
     import pg from "pg";
-    import { postgres, subscribe } from "transactional-inbox";
-    import { InboxModule } from "transactional-inbox/nestjs";
+    import { defineConsumer, sql, subscribe } from "transactional-inbox";
+    import { ConsumerModule } from "transactional-inbox/nestjs";
     ${controller.replace('@EventPattern("payments")', `@EventPattern("${at.topic}")`)}
     const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
-    @Module({ imports: [InboxModule.forRoot({ store: postgres(pool) })], controllers: [PaymentsController] })
+    const handler = (message) => sql\`update account set balance = balance + \${message.json().amount}\`.expecting(1);
+    const consumer = defineConsumer({ name: "accounting", pool, routes: { payments: { handler } } });
+    @Module({ imports: [ConsumerModule.forRoot({ consumer })], controllers: [PaymentsController] })
     class App {}
     subscribe("outcome", ({ message, outcome }) => {
       console.log(outcome);

@@ -3,13 +3,13 @@ import test from "node:test";
 import { compileErrors } from "../support/compile-examples.ts";
 import { exampleDatabase, examplesOf, runExample } from "../support/run-example.ts";
 
-const [lambda = ""] = examplesOf("docs/advanced/serverless.md");
+const lambda = examplesOf("docs/sources/sqs.md")[1]! + examplesOf("docs/advanced/serverless.md")[0]!;
 
 test("the scheduled function of docs/advanced/serverless.md applies a message of sqsLambda that an operator has retried", async (t) => {
   const rest = `
     import { createAdmin } from "transactional-inbox";
     const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
-    const body = '{"id":"p1","account":"b","amount":5}';
+    const body = '{"eventId":"p1","account":"b","amount":5}';
     const Records = [{ messageId: "m1", receiptHandle: "r", body, eventSourceARN: "arn:aws:sqs:eu-west-1:000000000000:payments" }];
     const admin = createAdmin({ store: await accounting.store() });
     while ((await admin.listQuarantine()).length === 0) await handler({ Records });

@@ -33,21 +33,18 @@ async function receive(
   await database.pool.query("create table applied (what text)");
   const code = `${recipes.find((recipe) => recipe.includes(`export const ${name} =`))}
     import { createHmac } from "node:crypto";
-    import { once } from "node:events";
-    import { createServer } from "node:http";
     import pg from "pg";
-    import { createInbox, postgres, sql } from "transactional-inbox";
-    import { httpReceiver, toNodeListener } from "transactional-inbox/http";
-    const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
-    const inbox = createInbox({ store: postgres(pool), consumer: "shop" });
+    import { defineConsumer, sql } from "transactional-inbox";
     const handler = ({ id, type, key }) => sql\`insert into applied values (\${[id, type, key].join(" ")})\`;
-    const receiver = httpReceiver({ ...${name}, storeAfterMs: 60_000, inbox, handler });
-    const server = createServer(toNodeListener(receiver));
-    await once(server.listen(0, "127.0.0.1"), "listening");
-    for (const { path = "/", ...sent } of ${typeof requests === "string" ? requests : JSON.stringify(requests)})
-      console.log((await fetch("http://127.0.0.1:" + server.address().port + path, { method: "POST", ...sent })).status);
-    server.close().closeAllConnections();
-    await pool.end();`;
+    const { identity: format, ...webhook } = ${name};
+    const service = await defineConsumer({
+      name: "shop",
+      pool: (url) => new pg.Pool({ connectionString: url }),
+      routes: { hooks: { webhook: { ...webhook, path: "/hooks", storeAfterMs: 60_000 }, format, handler } },
+    }).start({ port: 0, host: "127.0.0.1" });
+    for (const { path = "/hooks", ...sent } of ${typeof requests === "string" ? requests : JSON.stringify(requests)})
+      console.log((await fetch("http://127.0.0.1:" + service.port + path, { method: "POST", ...sent })).status);
+    await service.stop();`;
   const { stdout } = await runElsewhere(t, database, { name, code, env, directory });
   const { rows } = await database.pool.query<{ what: string }>(
     'select what from applied order by what collate "C"',
@@ -55,23 +52,24 @@ async function receive(
   return [stdout.trim().split("\n").join(" "), rows.map(({ what }) => what)];
 }
 
-test("the recipes compile under strict, and fit the receiver", () => {
+test("the recipes compile under strict, and fit a route", () => {
   assert.equal(recipes.length, 5);
   const used = recipes.map(
     (recipe) => `${recipe}
-      import { httpReceiver } from "transactional-inbox/http";
-      declare const inbox: import("transactional-inbox").Inbox;
-      httpReceiver({ ...${/export const (\w+)/.exec(recipe)![1]}, inbox, handler: () => [] });`,
+      import { defineConsumer } from "transactional-inbox";
+      declare const pool: { end(): void };
+      const { identity: format, ...webhook } = ${/export const (\w+)/.exec(recipe)![1]};
+      defineConsumer({ name: "shop", pool, routes: { hooks: { webhook, format, handler: () => [] } } });`,
   );
   assert.deepEqual(compileErrors(used, directory), []);
 });
 
 test("Twilio, behind a proxy", async (t) => {
-  const sent = (status: string, signedPath = "/sms?order=1"): Sent => {
+  const sent = (status: string, signedPath = "/hooks?order=1"): Sent => {
     const signed = `https://shop.example${signedPath}MessageSidSM1MessageStatus${status}To+4930123`;
     const signature = createHmac("sha1", "token").update(signed).digest("base64");
     return {
-      path: "/sms?order=1",
+      path: "/hooks?order=1",
       body: `To=%2B4930123&MessageStatus=${status}&MessageSid=SM1`,
       headers: {
         "x-twilio-signature": signature,
@@ -84,7 +82,7 @@ test("Twilio, behind a proxy", async (t) => {
     sent("sent"),
     sent("delivered"),
     sent("sent"),
-    sent("failed", "/sms?order=2"),
+    sent("failed", "/hooks?order=2"),
     { body: "MessageSid=SM2" },
   ];
   assert.deepEqual(await receive(t, "twilio", { TWILIO_AUTH_TOKEN: "token" }, requests), [

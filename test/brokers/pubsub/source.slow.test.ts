@@ -13,7 +13,13 @@ import { onTestEnd } from "../../support/cleanup.ts";
 import { compileErrors } from "../../support/compile-examples.ts";
 import { testDatabase } from "../../support/postgres.ts";
 import { localPubsub } from "../../support/pubsub-client.ts";
-import { exampleDatabase, examplesOf, followedBy, runExample } from "../../support/run-example.ts";
+import {
+  exampleDatabase,
+  examplesOf,
+  followedBy,
+  runExample,
+  stoppedAfter,
+} from "../../support/run-example.ts";
 import { until } from "../../support/wait.ts";
 import { payment, testTopic } from "./support.ts";
 
@@ -222,15 +228,11 @@ test("the examples of docs/sources/pubsub.md compile, and the first applies a pa
   if (topic === undefined) return;
   const database = await exampleDatabase(t);
   await topic.publish([payment("p1"), payment("p1")]);
-  const stop = `
-    while (run.stats().settled < 2) await new Promise((resolve) => setTimeout(resolve, 20));
-    process.kill(process.pid, "SIGTERM");
-    await run.finished;
-    await pool.end();`;
-  await runExample(t, database, "pubsub", followedBy(examples[0]!, stop), {
-    ...topic.env,
-    SUBSCRIPTION: topic.name,
-  });
+  const env = { ...topic.env, SUBSCRIPTION: topic.name };
+  assert.equal(
+    await runExample(t, database, "pubsub", stoppedAfter(2, examples[0]!), env),
+    "applied duplicate\n",
+  );
   const { rows } = await database.pool.query("select balance::int from account");
   assert.deepEqual(rows, [{ balance: 5 }]);
   assert.equal(await topic.unacknowledged(), 0);
