@@ -10,6 +10,7 @@ import { fieldsOf } from "../scripts/fields.ts";
 import { readPublicApi } from "../scripts/public-api.ts";
 import { referencePages } from "../scripts/reference-pages.ts";
 import { runHere } from "./cli/in-process.ts";
+import { listedCommands } from "./cli/listed-commands.ts";
 
 const root = resolve(import.meta.dirname, "..");
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
@@ -84,9 +85,9 @@ test("docs/reference/cli.md names every flag under its command", async () => {
   let checked = 0;
   for (const words of commands) {
     const { stdout } = await runHere([...words, "--help"]);
-    const [, below] = /^Commands:\n((?: .*\n)+)/m.exec(stdout) ?? [];
-    if (below !== undefined) {
-      for (const [, name = ""] of below.matchAll(/^ {2}([a-z-]+)/gm)) commands.push([...words, name]);
+    const below = listedCommands(stdout);
+    if (below.length > 0) {
+      commands.push(...below.map((name) => [...words, name]));
       continue;
     }
     const section = sectionOf("docs/reference/cli.md", `inbox ${words.join(" ")}`);

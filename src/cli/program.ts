@@ -37,43 +37,46 @@ import { reportError } from "./report-error.ts";
 import { warnOfDurations } from "./typed-values.ts";
 import { addOldCommands } from "../compat/commands/add-old-commands.ts";
 
-const commands: readonly ((io: Io) => Command)[] = [
-  runCommand,
-  relayCommand,
-  migrateCommand,
-  statusCommand,
-  consoleCommand,
-  doctorCommand,
-  explainCommand,
-  waitingCommand,
-  cancelCommand,
-  pauseCommand,
-  resumeCommand,
-  group("quarantine", "list, retry, repair or discard what could not be processed", [
-    quarantineListCommand,
-    quarantineShowCommand,
-    quarantineTryCommand,
-    quarantineRetryCommand,
-    quarantineRepairCommand,
-    quarantineDiscardCommand,
-    quarantinePurgeCommand,
+type MakeCommand = (io: Io) => Command;
+
+const commands: readonly MakeCommand[] = [
+  ...under("Set up and run:", [migrateCommand, runCommand, relayCommand, pauseCommand, resumeCommand]),
+  ...under("See what happens:", [
+    statusCommand,
+    doctorCommand,
+    consoleCommand,
+    explainCommand,
+    waitingCommand,
   ]),
-  decisionsCommand,
-  group("retention", "decide how long ids are kept, and delete older ones", [
-    retentionPlanCommand,
-    retentionSetCommand,
-    retentionCleanCommand,
-    retentionRetireCommand,
+  ...under("Put things right:", [
+    group("quarantine", "list, retry, repair or discard what could not be processed", [
+      quarantineListCommand,
+      quarantineShowCommand,
+      quarantineTryCommand,
+      quarantineRetryCommand,
+      quarantineRepairCommand,
+      quarantineDiscardCommand,
+      quarantinePurgeCommand,
+    ]),
+    cancelCommand,
+    group("replay", "handle messages again, on purpose", [
+      replayRunCommand,
+      replayListCommand,
+      replayRetireCommand,
+    ]),
+    reconcileCommand,
+    decisionsCommand,
   ]),
-  eraseCommand,
-  group("replay", "handle messages again, on purpose", [
-    replayRunCommand,
-    replayListCommand,
-    replayRetireCommand,
+  ...under("Delete data:", [
+    group("retention", "decide how long ids are kept, and delete older ones", [
+      retentionPlanCommand,
+      retentionSetCommand,
+      retentionCleanCommand,
+      retentionRetireCommand,
+    ]),
+    eraseCommand,
   ]),
-  reconcileCommand,
-  identifyCommand,
-  certifyCommand,
+  ...under("Check your code:", [identifyCommand, certifyCommand]),
 ];
 
 const examples = `
@@ -148,8 +151,13 @@ async function runOnce(args: readonly string[], io: Io): Promise<ExitCode> {
   }
 }
 
+/** Lists these commands under one heading of the help. */
+function under(heading: string, listed: readonly MakeCommand[]): readonly MakeCommand[] {
+  return listed.map((make) => (io) => make(io).helpGroup(heading));
+}
+
 /** A command that only has others below it. */
-function group(name: string, description: string, below: typeof commands): (io: Io) => Command {
+function group(name: string, description: string, below: readonly MakeCommand[]): MakeCommand {
   return (io) => {
     const command = new Command(name).description(description);
     for (const one of below) command.addCommand(one(io));

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import test from "node:test";
 import { redactFor } from "../../src/cli/redact.ts";
 import { runHere } from "./in-process.ts";
+import { listedCommands } from "./listed-commands.ts";
 import { runInbox } from "./run-inbox.ts";
 
 const packageFile = join(import.meta.dirname, "../../package.json");
@@ -86,13 +87,16 @@ test("the help of every command fits a terminal of 80 columns, with what all hav
   }
 });
 
+test("inbox --help lists each of its 19 commands under a heading that says what it is for", async () => {
+  const { stdout } = await runHere(["--help"], { env: {} });
+  assert.equal(new Set(listedCommands(stdout)).size, 19);
+  assert.match(stdout, /^Set up and run:\n {2}migrate /m);
+  assert.doesNotMatch(stdout, /^Commands:/m);
+});
+
 /** A command and all below it, as their help names them. */
 async function commandsBelow(path: readonly string[]): Promise<readonly (readonly string[])[]> {
   const { stdout } = await runHere([...path, "--help"], { env: {} });
-  const list = stdout.split("\nCommands:\n")[1]?.split("\n\n")[0] ?? "";
-  const names = [...list.matchAll(/^ {2}([a-z][a-z-]*)/gm)].map(([, name = ""]) => name);
-  const below = await Promise.all(
-    names.filter((name) => name !== "help").map((name) => commandsBelow([...path, name])),
-  );
+  const below = await Promise.all(listedCommands(stdout).map((name) => commandsBelow([...path, name])));
   return [path, ...below.flat()];
 }
