@@ -20,8 +20,11 @@ export interface JsonMessageInput extends Omit<MessageInput, "payload"> {
   readonly json: unknown;
 }
 
+// `{ id, json }` is as like a `Message` as it is like a `JsonMessageInput`, and TypeScript then explains its error by the newer type.
+// `Readonly` makes a new type, so the error names the missing `producer`, and not the method `json`.
+
 /** A message that you pass to the inbox: its parts, or what `createMessage` or a source made. */
-export type Given = MessageInput | JsonMessageInput | Received;
+export type Given = MessageInput | Received | Readonly<JsonMessageInput>;
 
 /** What the consumer's schema makes of a payload. `unknown` without a schema. */
 export type DataOf<Schema> = Schema extends StandardSchemaV1 ? StandardSchemaV1.InferOutput<Schema> : unknown;
@@ -95,9 +98,9 @@ export interface Inbox<Data = unknown, Db = unknown> {
    * and what it sent. Rejects with `decision-needs` for a message without an id, and if the database is unavailable.
    */
   dryRun(message: Given, handler: Handler<Data, unknown, Db>, options?: DryRunOptions): Promise<DryRun>;
-  /** The stored responses to messages that came as requests. `httpReceiver` uses them. */
+  /** @deprecated Internal. The stored responses to messages that came as requests. `httpReceiver` uses them. */
   readonly answers: Answers;
-  /** The inbox's log. `httpReceiver` uses it. */
+  /** @deprecated Internal. The inbox's log. `httpReceiver` uses it. */
   readonly log: Log;
   /** @deprecated Calls of `process` count as progress. When you stop calling this, run `inbox retention retire SOURCE`. */
   caughtUp(source: string): Promise<void>;

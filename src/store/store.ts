@@ -1,6 +1,6 @@
 import type { Message } from "../message/message.ts";
 import type { StoreCore } from "./connection.ts";
-import type { Driver } from "./drivers/driver.ts";
+import type { Driver, DriverConnection } from "./drivers/driver.ts";
 import type { BeginOptions, LaneTransaction } from "./transaction/lane-transaction.ts";
 
 /** Whose messages an operation is about. */
@@ -12,18 +12,26 @@ export interface ConsumerName {
 /** What lanes know of the pool that gives them their connections. */
 export type LanePool = Pick<Driver, "pool" | "maxConnections" | "demand" | "locksEach">;
 
-/** What `postgres(pool)` returns. Operations are functions that take it first, for example `take` in `queue/take.ts`. */
+// TypeScript cannot hide a member that programs may still read. `@deprecated` makes editors strike it out and list it last.
+
+/** The inbox's tables in one schema, from `consumer.store()` or `postgres(pool)`. Pass it on, for example to `createAdmin`. */
 export interface Store extends StoreCore {
-  /** Set if `begin` takes its connections from the pool of an ORM. */
+  /** @deprecated Internal. */
+  readonly driver: StoreCore["driver"];
+  /** @deprecated Internal. */
+  readonly sealer: StoreCore["sealer"];
+  /** @deprecated Internal. */
+  connect(timeoutMs?: number): Promise<DriverConnection>;
+  /** @deprecated Internal. Set if `begin` takes its connections from the pool of an ORM. */
   readonly lanePool?: LanePool;
-  /** Set for one of many schemas. Puts the pool of an ORM under the same watch as the store's own. */
+  /** @deprecated Internal. Set for one of many schemas. Puts the pool of an ORM under the same watch as the store's own. */
   readonly guard?: (driver: Driver) => Driver;
-  /** Set for one of many schemas. Whether a message belongs to this schema. */
+  /** @deprecated Internal. Set for one of many schemas. Whether a message belongs to this schema. */
   readonly holds?: (message: Message) => Promise<boolean>;
-  /** Set for one of many schemas. The schema that the function `schema` names for a message, or `undefined` if it names none. */
+  /** @deprecated Internal. Set for one of many schemas. The schema that the function `schema` names for a message, or `undefined` if it names none. */
   readonly schemaFor?: (message: Message) => string | undefined;
-  /** Set for a store of one schema. Makes a store whose handlers find the tables of that schema first. */
+  /** @deprecated Internal. Set for a store of one schema. Makes a store whose handlers find the tables of that schema first. */
   readonly leading?: () => Store;
-  /** Begins a transaction of the inbox. A method, so that tests can put faults into transactions. */
+  /** @deprecated Internal. Begins a transaction of the inbox. A method, so that tests can put faults into transactions. */
   begin(name: ConsumerName, options: BeginOptions): Promise<LaneTransaction>;
 }

@@ -23,13 +23,13 @@ import { storedName } from "../routing/source-names.ts";
 export type { Answer } from "../../store/ledger/responses.ts";
 export { mostPaths } from "../../store/queue/request-paths.ts";
 
-/** Identifies a request. Two with the same key are the same request only if `body` is the same too. */
+/** @deprecated Internal. Identifies a request. Two with the same key are the same request only if `body` is the same too. */
 export interface RequestMark extends RequestLocks {
   /** The message's identity. */
   readonly digest: string;
 }
 
-/** The responses of one consumer, for receivers that answer a duplicate as they answered the first request. */
+/** @deprecated Internal. The responses of one consumer, for receivers that answer a duplicate as they answered the first request. */
 export interface Answers {
   /** Where the consumer's messages wait, so that receivers of different inboxes find each other. */
   readonly place?: { readonly pool: object; readonly schema: string };

@@ -4,7 +4,7 @@ import { storedBody, type BodyRow } from "../sealer.ts";
 import { statement, type BuiltStatement } from "../statement.ts";
 import { InboxStatement } from "../transaction/own-role.ts";
 
-/** A response to an HTTP request. */
+/** @deprecated Internal. A response to an HTTP request. */
 export interface Answer {
   /** The method and target of the request, if its key is only valid for these. Otherwise empty. */
   readonly request: string;

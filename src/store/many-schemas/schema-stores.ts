@@ -16,10 +16,11 @@ export type SchemaOf = (message: SchemaSubject) => string;
 
 /** What `postgres(pool, { schema: (message) => … })` returns: a store for each schema, all through one pool. */
 export interface SchemaStores {
+  /** @deprecated Internal. */
   readonly driver: Driver;
   /** Holds what belongs to no other schema: messages that cannot be read, and those whose schema is missing or away. */
   readonly home: Store;
-  /** The option `schemas`. */
+  /** @deprecated Internal. The option `schemas`. */
   readonly pattern: string;
   /** Names the schema of a message. Throws an error that says why it has none. It may not exist. */
   schemaOf(message: SchemaSubject): string;
@@ -29,9 +30,9 @@ export interface SchemaStores {
   has(schema: string): Promise<boolean>;
   /** All schemas that hold an inbox and fit the pattern, without `home`. */
   list(): Promise<readonly string[]>;
-  /** Those of `list` that are locked or on a worker that hangs, and get no connection until they answer. */
+  /** @deprecated Internal. Those of `list` that are locked or on a worker that hangs, and get no connection until they answer. */
   silent(): readonly string[];
-  /** Whether a schema is one of them. */
+  /** @deprecated Internal. Whether a schema is one of them. */
   isSilent(schema: string): boolean;
 }
 
