@@ -32,10 +32,17 @@ try {
   await run(root, ["npm", "pack", "--ignore-scripts", "--pack-destination", work]);
   const file = join(work, readdirSync(work)[0]!);
   const url = await gitUrl();
-  await check("npm-file", ["npm", "install", "pg", file, embeddedPostgres]);
-  await check("pnpm-file", [...pnpm, "add", "pg", file]);
-  await check("npm-git", ["npm", "install", "pg", url]);
-  await check("pnpm-git", [...pnpm, "add", `--allow-build=transactional-inbox@${url}`, "pg", url]);
+  async function withNpm(): Promise<void> {
+    await check("npm-file", ["npm", "install", "pg", file, embeddedPostgres]);
+    await check("npm-git", ["npm", "install", "pg", url]);
+  }
+  async function withPnpm(): Promise<void> {
+    await check("pnpm-file", [...pnpm, "add", "pg", file]);
+    await check("pnpm-git", [...pnpm, "add", `--allow-build=transactional-inbox@${url}`, "pg", url]);
+  }
+  // Both must end before their folder is removed.
+  for (const result of await Promise.allSettled([withNpm(), withPnpm()]))
+    if (result.status === "rejected") throw result.reason;
 } finally {
   rmSync(work, { recursive: true, force: true });
 }
