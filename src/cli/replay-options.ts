@@ -35,6 +35,8 @@ export interface ReplayFlags extends Omit<RunSourceOptions, "source">, StoreOpti
   readonly handlerVersion?: string;
   readonly allowMissingTenant?: true;
   readonly allowDoubts?: true;
+  readonly allowMissingSchema?: true;
+  readonly allowSameHandler?: true;
 }
 
 export const addReplayOptions = (command: Command): Command =>
@@ -62,7 +64,15 @@ export const addReplayOptions = (command: Command): Command =>
         "--allow-missing-tenant",
         "go on although the messages lack the tenant that the original's have",
       )
-      .option("--allow-doubts", "with a declared consumer: go on although the replay may miss a decision"),
+      .option("--allow-doubts", "with a declared consumer: go on although the replay may miss a decision")
+      .option(
+        "--allow-missing-schema",
+        "with a declared consumer: leave out messages whose schema does not exist",
+      )
+      .option(
+        "--allow-same-handler",
+        "with a declared consumer: give the original's own handler the messages again",
+      ),
   );
 
 /** The policy that the flags name. Throws a usage error unless they name one. */

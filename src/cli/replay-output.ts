@@ -2,8 +2,8 @@ import type { ReplayPlan } from "../operate/replay/plan-replay.ts";
 import type { ReplayCounts } from "../operate/replay/replay.ts";
 import { counted, countsOf, factLines, type Value } from "./table.ts";
 
-/** A plan for people. */
-export function planLines(plan: ReplayPlan): readonly string[] {
+/** A plan for people. `hasRoutes`: the consumer has several routes, which its ids do not tell apart. */
+export function planLines(plan: ReplayPlan, hasRoutes = false): readonly string[] {
   const { original } = plan;
   const counts: readonly (readonly [string, number | undefined])[] = [
     ["stored, not applied", plan.stored],
@@ -14,7 +14,7 @@ export function planLines(plan: ReplayPlan): readonly string[] {
     ["original never took", original?.unknown],
     ["original has stored", original?.stored],
     ["other payload", original?.otherPayload],
-    ["not in the source", original?.withoutBody],
+    [hasRoutes ? "not in the source, of all routes" : "not in the source", original?.withoutBody],
     ["beyond the horizon", original?.beyondHorizon],
   ];
   return factLines([

@@ -41,7 +41,10 @@ export async function otherHandler(
 
 /** Takes everything from the flags and the handler's module. */
 export async function setupByFlags(io: Io, { flags, loaded, opened }: ReplayCall): Promise<ReplaySetup> {
-  if (flags.allowDoubts) throw new UsageError("--allow-doubts needs the module of a declared consumer.");
+  if (flags.allowDoubts ?? flags.allowMissingSchema ?? flags.allowSameHandler)
+    throw new UsageError(
+      "--allow-doubts, --allow-missing-schema and --allow-same-handler need the module of a declared consumer.",
+    );
   // The policy names the consumer, whatever the module says.
   const { consumer: _, ...options } = loaded?.options ?? {};
   const inbox = { ...options, lanes: options.lanes ?? defaultLanes };
@@ -55,7 +58,7 @@ export async function setupByRoute(
   module: DeclaredModule,
   { flags, policy, loaded, opened }: ReplayCall,
 ): Promise<ReplaySetup> {
-  const { stored, quarantined, schema, allowDoubts } = flags;
+  const { stored, quarantined, schema, allowDoubts, allowMissingSchema } = flags;
   const {
     name: route,
     tenant,
@@ -85,6 +88,7 @@ export async function setupByRoute(
       source: read ? (given) => ({ ...given, ...read.source }) : { stored: stored!, quarantined },
       handler: loaded?.handler,
       allowDoubts,
+      allowMissingSchema,
       onWarning: io.say,
     });
     return { ...options, declared, prepare, close };

@@ -33,6 +33,8 @@ export interface RouteReplayPlanOptions<Name extends string = string> extends Pi
   readonly source: ((route: ForSource) => ReplaySource) | StoredFor;
   /** Goes on although the replay may miss a decision. Read the cases in its refusal first. Default false. */
   readonly allowDoubts?: boolean | undefined;
+  /** Goes on although some messages have no schema, such as those of a tenant that you have removed. They are left out. Default false. */
+  readonly allowMissingSchema?: boolean | undefined;
   /** Takes the warnings of a plan. Default: the consumer's log. */
   readonly onWarning?: ((text: string) => void) | undefined;
 }
@@ -49,8 +51,10 @@ export interface RouteReplayOptions<Name extends string = string>
   extends
     Omit<RouteReplayPlanOptions<Name>, "onWarning">,
     Pick<ReplayOptions, "by" | "why" | "messagesPerSecond" | "fromStart"> {
-  /** Takes the place of the route's handler, for example to book only a difference. Default: the route's handler. */
+  /** Takes the place of the route's handler, for example to book only a difference. Required if `consumer` is the original. */
   readonly handler?: ReplayHandler | undefined;
+  /** Gives the messages to the original's own handler a second time. Set it only if you have removed what that wrote. Default false. */
+  readonly allowSameHandler?: boolean | undefined;
 }
 
 const commonNames = {
@@ -60,6 +64,7 @@ const commonNames = {
   policy: true,
   source: true,
   allowDoubts: true,
+  allowMissingSchema: true,
   allowMissingTenant: true,
 } as const;
 
@@ -74,7 +79,15 @@ export interface OpenReplay {
 export async function openReplay(
   given: RouteReplayPlanOptions & Pick<RouteReplayOptions, "handler">,
 ): Promise<OpenReplay> {
-  const { consumer, policy, source: make, handler, allowMissingTenant, allowDoubts } = given;
+  const {
+    consumer,
+    policy,
+    source: make,
+    handler,
+    allowMissingTenant,
+    allowDoubts,
+    allowMissingSchema,
+  } = given;
   const target = replayTarget(policy);
   const name = showValue(consumer.name);
   if (consumer.name !== target.of && consumer.name !== target.consumer)
@@ -106,7 +119,7 @@ export async function openReplay(
       inbox: route.options,
       allowMissingTenant,
     },
-    declared: { home, allowDoubts },
+    declared: { home, allowDoubts, allowMissingSchema },
     warn,
   };
 }
@@ -124,13 +137,14 @@ export function replayRoute(given: RouteReplayOptions): Replay {
   checkNames("", given, {
     ...commonNames,
     handler: true,
+    allowSameHandler: true,
     by: true,
     why: true,
     messagesPerSecond: true,
     fromStart: true,
   });
   let running: Replay | undefined;
-  const starting = openReplay(given).then(
+  const starting = openToRun(given).then(
     ({ options, declared }) =>
       (running = replay({ ...options, by, why, messagesPerSecond, fromStart }, { declared })),
   );
@@ -139,6 +153,17 @@ export function replayRoute(given: RouteReplayOptions): Replay {
   const stop: Replay["stop"] = async () => (await starting).stop();
   const counts: Replay["counts"] = () => running?.counts() ?? noCounts();
   return { finished, stop, counts, [Symbol.asyncDispose]: async () => void (await stop()) };
+}
+
+async function openToRun(given: RouteReplayOptions): Promise<OpenReplay> {
+  const { consumer, policy, handler, allowSameHandler } = given;
+  if (consumer.name === replayTarget(policy).of && handler === undefined && allowSameHandler !== true)
+    throw new InboxError(
+      "replay-refused",
+      `The handler of ${showValue(consumer.name)} would get these messages a second time, and double what it has booked. Give another ` +
+        "handler. If you have removed what it wrote, set allowSameHandler.",
+    );
+  return openReplay(given);
 }
 
 /** The route checks that each source reads with its format and tenant. */

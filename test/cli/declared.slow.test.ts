@@ -128,12 +128,31 @@ test("a replay reads a file with the format of the module's route", async (t) =>
     "--why",
     "a test",
   ];
-  await inbox(0, "replay", "run", module, ...reading, ...rebuild);
+  for (const policy of [rebuild, ["--compensate", "fix", ...rebuild.slice(2)]])
+    assert.match(
+      await inbox(2, "replay", "run", module, ...reading, ...policy),
+      /a second time.*--allow-same-handler/,
+    );
+  assert.equal((await bookings()).length, 2);
+  await inbox(
+    0,
+    "run",
+    module,
+    "--route",
+    "refunds",
+    "--source",
+    file("refunds.ndjson", { no: "r", back: 1 }),
+  );
+  assert.match(
+    await inbox(0, "replay", "run", module, ...reading, ...rebuild, "--allow-same-handler"),
+    /Not in the source: 1 message .* all its routes/,
+  );
   assert.deepEqual((await bookings()).toSorted(), [
     "payment 7 p",
     "payment 7 p",
     "payment 8 p",
     "payment 8 p",
+    "refund 7 r",
   ]);
 });
 
@@ -162,11 +181,17 @@ test("a replay of one route exits with 3 while a message of another route is not
       "--source",
       file(`${route}.ndjson`, line),
       ...rebuild,
+      "--allow-same-handler",
     );
   await replay(3, "refunds", { no: "r", back: "three" });
   assert.match(
     await replay(3, "payments", { id: "p", tenant: "7", cents: 1 }),
     /1 applied[^]*quarantine list/,
+  );
+  await inbox(0, "quarantine", "retry", "1", "--by", "ann", "--why", "a test");
+  assert.match(
+    await replay(3, "payments", { id: "q", tenant: "7", cents: 1 }),
+    /from "refunds" for "view".* has that name, start the consumer, or run that route's replay/,
   );
 });
 

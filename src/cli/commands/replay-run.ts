@@ -75,6 +75,11 @@ async function runReplay(io: Io, handlerPath: string | undefined, options: Optio
   if (io.manySchemas && typeof module?.definition.schema === "function" && options.schema === homeName)
     return;
   const loaded = await otherHandler(io, handlerPath);
+  if (module && !isBuilt && loaded === undefined && !options.dryRun && !options.allowSameHandler)
+    throw new UsageError(
+      `The handler of ${cell(name)} would get these messages a second time, and double what it has booked. To run another handler: ` +
+        `inbox replay run HANDLER --module ${module.path}. If you have removed what it wrote, add --allow-same-handler.`,
+    );
   const maxConnections = (options.lanes ?? loaded?.options.lanes ?? defaultLanes) + 5;
   await withStore(io, { ...options, maxConnections }, async (opened) => {
     const call = { flags: options, policy, loaded, opened };
@@ -85,11 +90,7 @@ async function runReplay(io: Io, handlerPath: string | undefined, options: Optio
       const { allowMissingTenant } = options;
       const plan = await planReplay({ store, policy, source, onWarning, allowMissingTenant }, declared);
       if (options.dryRun || handler === undefined)
-        return io.print(options.json ? JSON.stringify(plan) : planLines(plan).join("\n"));
-      if (module && !isBuilt && loaded === undefined)
-        io.say(
-          `warning: The handler of ${cell(name)} gets these messages a second time. To run another one: inbox replay run HANDLER --module ${module.path}`,
-        );
+        return io.print(options.json ? JSON.stringify(plan) : planLines(plan, hasRoutes(io)).join("\n"));
       await confirm(io, plan, options.atMost);
       const decider = await deciderOf(io, options);
       await setup.prepare?.(opened.pool);
@@ -143,7 +144,7 @@ function planWarnings(io: Io): { readonly onWarning: (text: string) => void; rea
 async function confirm(io: Io, plan: ReplayPlan, atMost: number | undefined): Promise<void> {
   const fit = `${counted(plan.wouldRun, "message", "messages")} would run under ${cell(plan.consumer)}`;
   if (atMost === undefined) {
-    for (const line of planLines(plan)) io.say(line);
+    for (const line of planLines(plan, hasRoutes(io))) io.say(line);
     const question = {
       fit,
       count: plan.wouldRun,
@@ -168,18 +169,22 @@ async function finish(
   const missing = plan.original?.withoutBody ?? 0;
   if (missing > 0)
     io.say(
-      `Not in the source: ${counted(missing, "message", "messages")} that ${cell(plan.of)} has applied.`,
+      `Not in the source: ${counted(missing, "message", "messages")} that ${cell(plan.of)} has applied.` +
+        (hasRoutes(io) ? " This counts the messages of all its routes." : ""),
     );
   if (ended === "stopped") io.say("Run the same command again to continue.");
   const isQuarantined = counts.rejected + counts.conflicts + counts.late > 0;
   // Another route's messages may have waited behind one that this run has applied. Only that route's replay takes them.
-  const mayWait = counts.stored > 0 || Object.keys(io.declared?.definition.routes ?? {}).length > 1;
+  const mayWait = counts.stored > 0 || hasRoutes(io);
   if (!isQuarantined && (!mayWait || !(await hasUnsettled(store, consumer)))) return;
   io.say(
     `See: ${printedCommand(schema, "quarantine list", { consumer })}, and ${printedCommand(schema, "waiting")}`,
   );
   io.end(exitCodes.foundSomething);
 }
+
+/** Whether the module has several routes. */
+const hasRoutes = ({ declared }: Io): boolean => Object.keys(declared?.definition.routes ?? {}).length > 1;
 
 /** A message that counts as stored may have been applied later in the run, or may be a copy of a discarded message. */
 const hasUnsettled = async (store: Store, consumer: string): Promise<boolean> =>

@@ -22,9 +22,11 @@ export type SkipReason = "unknown" | "stored" | "other-payload" | "other-version
 /**
  * What a replay does with a message. `repaired`: someone must decide, as for the original. `replayed`: the replay's
  * name has taken it, and its id is deleted. `known-or-late`: it must not count as new. Unless the ledger has its id, it is late.
- * `repaired-and-late`: it is late, and someone must still decide as for the original if it is retried.
+ * `repaired-and-late`: it is late, and someone must still decide as for the original if it is retried. `elsewhere`: a declared consumer
+ * assigns it to another schema, so it does not count here.
  */
-export type Choice = "take" | "repaired" | "replayed" | "known-or-late" | "repaired-and-late" | SkipReason;
+export type Choice =
+  "take" | "elsewhere" | "repaired" | "replayed" | "known-or-late" | "repaired-and-late" | SkipReason;
 
 /** Chooses for each of these messages, in their order. */
 export type Chooser = (messages: readonly Message[]) => Promise<readonly Choice[]>;

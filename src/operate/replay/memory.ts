@@ -33,7 +33,7 @@ const inOwnSchema =
   ({ schema, schemaFor }: Store, choose: Chooser): Chooser =>
   async (messages) =>
     (await choose(messages)).map((choice, i) =>
-      schemaFor === undefined || schemaFor(messages[i]!) === schema ? choice : "unknown",
+      schemaFor === undefined || schemaFor(messages[i]!) === schema ? choice : "elsewhere",
     );
 
 /** Chooses by the policy, and then keeps the replay from taking a message that its name has taken before, or may have. */

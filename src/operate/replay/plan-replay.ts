@@ -14,6 +14,7 @@ import type { Store } from "../../store/store.ts";
 import { DigestSet } from "../digest-set.ts";
 import { skipReason, type Chooser, type SkipReason } from "./choose.ts";
 import { recall } from "./memory.ts";
+import { watchSchemas } from "./missing-schema.ts";
 import { watchTenants } from "./missing-tenant.ts";
 import { replayTarget, type ReplayPolicy, type ReplayTarget } from "./policy.ts";
 import { openForPlan, type ReplaySource } from "./replay-source.ts";
@@ -64,7 +65,7 @@ export interface OriginalSide {
   readonly stored: number;
   /** Messages of the source that it has applied with another payload. */
   readonly otherPayload: number;
-  /** Messages that it has applied and that are not in the source, so they cannot be replayed. */
+  /** Messages that it has applied and that are not in the source, so they cannot be replayed. It counts those of all routes. */
   readonly withoutBody: number;
   /** Ids of messages that were sent before this may be deleted. The latest one, if producers have different windows. */
   readonly horizon: Date | undefined;
@@ -93,6 +94,7 @@ export interface Declared {
   /** The schema `inbox`, if the consumer has many schemas. */
   readonly home: Home | undefined;
   readonly allowDoubts: boolean | undefined;
+  readonly allowMissingSchema: boolean | undefined;
 }
 
 /**
@@ -108,6 +110,8 @@ export async function planReplay(options: ReplayPlanOptions, declared?: Declared
     isDeclared: declared !== undefined,
   });
   const tenants = options.allowMissingTenant === true ? undefined : await watchTenants(store, target.of);
+  // A correction takes only what the original has applied, and that was in a schema.
+  const schemas = target.kind === "compensate" ? undefined : watchSchemas(store, declared?.home);
   for (const warning of warnings) onWarning?.(warning);
   const comparison = await startComparison(store, target, choose);
   const opened = await openForPlan(source, target.consumer);
@@ -120,12 +124,20 @@ export async function planReplay(options: ReplayPlanOptions, declared?: Declared
       await tenants?.see(messages);
       const fresh = messages.filter((message) => seen.add(digestOf(message)));
       copies += messages.length - fresh.length;
+      schemas?.see(fresh);
       if (fresh.length > 0) await compare(store, comparison, fresh);
     },
     unreadable: (more) => void (unreadable += more),
     warn: (text) => onWarning?.(text),
   });
   await tenants?.judge();
+  const homeless = schemas?.missing();
+  if (homeless !== undefined && declared?.allowMissingSchema !== true)
+    throw new InboxError(
+      "replay-refused",
+      `${homeless} Migrate the missing schemas first. To leave these messages out, add --allow-missing-schema, or allowMissingSchema in code.`,
+    );
+  if (homeless !== undefined) onWarning?.(homeless);
   const inDoubt = doubt();
   if (inDoubt !== undefined && declared !== undefined && declared.allowDoubts !== true)
     throw new InboxError(
@@ -191,9 +203,9 @@ async function compare(store: Store, comparison: Comparison, messages: readonly 
   const originals =
     of === undefined ? [] : await findRecordsOf(store, { consumer: of, before: comparison.before }, messages);
   for (const [at, message] of messages.entries()) {
-    const original = originals[at];
-    if (of !== undefined) countOriginal(comparison, message, original);
     const choice = choices[at]!;
+    if (choice === "elsewhere") continue;
+    if (of !== undefined) countOriginal(comparison, message, originals[at]);
     if (choice === "repaired-and-late" || (choice === "known-or-late" && own[at] === undefined))
       comparison.own.late++;
     else if (choice === "take" || choice === "known-or-late") countOwn(comparison, message, own[at]);

@@ -177,7 +177,7 @@ export function replay(options: ReplayOptions, caller: ReplayCaller = {}): Repla
     if (choice === "repaired" || choice === "repaired-and-late")
       noteRepaired(identityDigest(target.consumer, message), fingerprintOf(message, mode));
     else if (choice === "replayed") replayed++;
-    else if (choice !== "take" && choice !== "known-or-late") skipped[choice]++;
+    else if (choice !== "take" && choice !== "known-or-late" && choice !== "elsewhere") skipped[choice]++;
   };
   const watch: EffectsWatch = {
     dropped: () => void effectsDropped++,

@@ -19,12 +19,12 @@ export interface StoredAtHome {
 
 /**
  * Finds the messages of a store that are in the schema `inbox`. `undefined` unless the store is a tenant's. Rejects with `replay-refused` if
- * their schema or their order is in doubt.
+ * their schema or their order is in doubt. `withOwnerless`: also finds the messages without a schema, because a declared replay reports them itself.
  */
 export async function storedAtHome(
   store: Store,
   range: StoredRange,
-  home: Home | undefined,
+  { home, withOwnerless }: { readonly home: Home | undefined; readonly withOwnerless: boolean },
 ): Promise<StoredAtHome | undefined> {
   if (home === undefined) return undefined;
   const detour = detourName(range.consumer, store.schema);
@@ -40,7 +40,7 @@ export async function storedAtHome(
     for await (const stored of readBodies(from.store, range)) {
       if (isRejected(stored.received)) continue;
       const owner = await ownerOf(stored.received);
-      if (owner === "own") yield stored;
+      if (owner === "own" || (owner === "none" && withOwnerless)) yield stored;
       else if (owner === "none") ownerless ??= stored.received;
     }
   }

@@ -33,7 +33,8 @@ export async function storedBodies(
     sources: ofRoute?.sources,
     ...tuned(options, { condition: "true" }),
   };
-  const atHome = await storedAtHome(store, range, ofRoute ? ofRoute.home : await homeOf(store, consumer));
+  const home = ofRoute ? ofRoute.home : await homeOf(store, consumer);
+  const atHome = await storedAtHome(store, range, { home, withOwnerless: ofRoute !== undefined });
   let handedOver: HandedOver | undefined;
   return {
     name: `stored:${consumer}`,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test, { type TestContext } from "node:test";
@@ -46,7 +46,11 @@ test("a correction keeps the route's tenant and effects, and refuses a source wi
   const run = await consumer.route("payments").run((route) => ndjson({ ...route, from }));
   await run.finished;
   const correction = { kind: "compensate", of: "shop", migration: "fix", effects: "send" } as const;
-  const given = { consumer, route: "payments", policy: correction, ...why } as const;
+  const given = { consumer, route: "payments", policy: correction, allowSameHandler: true, ...why } as const;
+  await assert.rejects(replay({ ...given, allowSameHandler: false, source: reading(from) }).finished, {
+    code: "replay-refused",
+    message: /a second time.*allowSameHandler/,
+  });
   const other = replay({ ...given, source: () => replayFile({ from, identity: "cloudevents" }) });
   await assert.rejects(other.finished, /must have the route's format/);
   const { counts } = await replay({ ...given, source: reading(from) }).finished;
@@ -150,7 +154,7 @@ test("the command rebuilds each of many schemas from one file, by the module's f
      export default defineConsumer({
        name: "view",
        pool: (url) => new pg.Pool({ connectionString: url }),
-       schema: ({ tenant }) => (tenant === "a" ? "tenant_two" : "tenant_one"),
+       schema: ({ tenant }) => ({ a: "tenant_two", b: "tenant_one" })[tenant] ?? "tenant_new",
        routes: { payments: {
          format: formats.json({ idPath: "/id", producer: "shop", tenantFrom: { path: "/tenant" } }),
          handler: () => sql\`update account set balance = balance + 1 where id = 'a0'\`,
@@ -160,10 +164,44 @@ test("the command rebuilds each of many schemas from one file, by the module's f
   const rebuild = (...args: string[]) =>
     inbox("replay", "run", module, "--of", "shop", "--source", from, "--at-most", "2", ...args);
   assert.match((await rebuild("--rebuild-as", "view", "--tenant", "a")).stderr, /--tenant a contradicts/);
-  const { code, stderr } = await rebuild("--rebuild-as", "view");
+  appendFileSync(from, '{"id":"r","tenant":"c"}\n');
+  const refused = await rebuild("--rebuild-as", "view");
+  assert.equal(refused.code, 1, refused.stderr);
+  assert.match(refused.stderr, /No schema would get 1 .*"r" \("tenant_new" holds no inbox\)/);
+  assert.doesNotMatch(refused.stderr, /Done/);
+  const planned = await rebuild("--rebuild-as", "view", "--allow-missing-schema", "--dry-run");
+  assert.doesNotMatch(planned.stdout, /never took/);
+  const { code, stderr } = await rebuild("--rebuild-as", "view", "--allow-missing-schema");
   assert.equal(code, 0, stderr);
+  assert.match(stderr, /tenant_one: Done: 2 messages, 2 applied\./);
+  assert.match(stderr, /tenant_two: Done: 1 message, 1 applied, left out: 1 discarded\./);
   const { rows } = await pool.query(
     "select (select sum(balance)::int from tenant_one.account) as one, (select sum(balance)::int from tenant_two.account) as two",
   );
   assert.deepEqual(rows, [{ one: 2, two: 1 }]);
+});
+
+test("a replay of stored messages refuses those without a schema, until it is told to leave them out", async (t) => {
+  const { options, closing, store, bookings } = await shop(t, ["a"]);
+  const routes = { payments: { handler: books("view") } };
+  const consumer = closing(
+    defineConsumer({ ...options, name: "view", schema: ({ tenant }) => `tenant_${tenant}`, routes }),
+  );
+  const archive = createInbox({ store, consumer: "archive" });
+  for (const tenant of ["a", "b"])
+    await archive.accept({ ...message(tenant), tenant }, { source: "payments" });
+  const given = {
+    consumer,
+    route: "payments",
+    schema: "tenant_a",
+    policy,
+    source: { stored: "archive" },
+    ...why,
+  } as const;
+  await assert.rejects(replay(given).finished, {
+    code: "replay-refused",
+    message: /"tenant_b" holds no inbox/,
+  });
+  await replay({ ...given, allowMissingSchema: true }).finished;
+  assert.deepEqual(await bookings(), ["view: a"]);
 });
