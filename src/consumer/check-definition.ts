@@ -1,4 +1,5 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
+import { receiverOptionNames } from "../brokers/http/option-names.ts";
 import { InboxError, invalidOption } from "../errors.ts";
 import { checkHandler } from "../inbox/handler.ts";
 import { inboxOptionNames } from "../inbox/options.ts";
@@ -57,20 +58,9 @@ const routeNames: OptionNames<AnyRoute> = {
   kept: true,
 };
 
-const webhookNames: OptionNames<Webhook> = {
-  path: true,
-  verify: true,
-  receiver: true,
-  principal: true,
-  keepFailed: true,
-  storeAfterMs: true,
-  settledStatus: true,
-  maxBodyBytes: true,
-  bodyTimeoutMs: true,
-  maxAnswerBytes: true,
-  secretHeaders: true,
-  as4: true,
-};
+const { inbox: _5, handler: _6, identity: _7, source: _8, ...ofReceiver } = receiverOptionNames;
+
+const webhookNames: OptionNames<Webhook> = { ...ofReceiver, path: true, receiver: true };
 
 const destinationNames: OptionNames<OwnDestination> = {
   validate: true,

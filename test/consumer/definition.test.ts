@@ -44,6 +44,16 @@ const mistakes: readonly (readonly [string, object, RegExp])[] = [
   ["a source and a webhook", withRoute({ ...stripe, source: unused }), /a source or a webhook/],
   ["a webhook without a format", withRoute({ webhook: { verify: false } }), /needs a format/],
   ["a webhook without a check", withRoute({ format: "cloudevents", webhook: {} }), /needs verify/],
+  [
+    "a misspelt option of a webhook",
+    withRoute({ ...stripe, webhook: { verify: false, keepFaild: true } }),
+    /keepFailed/,
+  ],
+  [
+    "a webhook that names its own source",
+    withRoute({ ...stripe, webhook: { verify: false, source: "a" } }),
+    /webhook.source/,
+  ],
   ["a webhook for batches", withRoute({ ...stripe, handler: batch(unused) }), /one message/],
   [
     "one former name in two routes",

@@ -17,6 +17,7 @@ import { LastDeliveries } from "./last-deliveries.ts";
 import { answerMessages } from "./answer-messages.ts";
 import { authenticate } from "./authenticate.ts";
 import { problemResponse, Refusal } from "./problem.ts";
+import { receiverOptionNames } from "./option-names.ts";
 import { publicUrl } from "./public-url.ts";
 import { readBody } from "./read-body.ts";
 import type { SignedRequest } from "./signature-schemes.ts";
@@ -44,22 +45,7 @@ export interface HttpReceiver {
  * tells the sender whether to send the message again. Throws `invalid-option`.
  */
 export function httpReceiver<Data, Db>(options: HttpReceiverOptions<Data, Db, unknown>): HttpReceiver {
-  warnOfNames("httpReceiver: ", options, {
-    inbox: true,
-    handler: true,
-    identity: true,
-    verify: true,
-    principal: true,
-    source: true,
-    keepFailed: true,
-    storeAfterMs: true,
-    settledStatus: true,
-    maxBodyBytes: true,
-    bodyTimeoutMs: true,
-    maxAnswerBytes: true,
-    secretHeaders: true,
-    as4: true,
-  });
+  warnOfNames("httpReceiver: ", options, receiverOptionNames);
   return createHttpReceiver(options as HttpReceiverOptions<Data>, tuned(options, { now: Date.now }).now);
 }
 
