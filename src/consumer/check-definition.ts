@@ -151,8 +151,11 @@ function checkRoute(name: string, route: AnyRoute): void {
     );
   if (source !== undefined && webhook !== undefined)
     throw invalidOption("A route has a source or a webhook. For both, give two routes the same handler.");
-  if (format !== undefined && (format !== "idempotency-key" || webhook === undefined))
-    toFormat(format as never);
+  const hasFormat = format !== undefined && (format !== "idempotency-key" || webhook === undefined);
+  if (hasFormat && toFormat(format as never).findsTenant === true && route.tenant !== undefined)
+    throw invalidOption(
+      "The format reads the tenant from each message, so tenant would be ignored. Give only one of them.",
+    );
   if (webhook !== undefined) checkWebhook(route, webhook);
   for (const option of ["mode", "maxInHand", "maxInHandBytes", "kept"] as const)
     if (route[option] !== undefined && webhook !== undefined)

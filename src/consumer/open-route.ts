@@ -40,8 +40,11 @@ const marked = (format: Format): Format =>
 const originalOf = (format: Format): unknown =>
   (format as { readonly [original]?: Format })[original] ?? format.name;
 
-const isFrom = (format: Format, own: Format | undefined): boolean =>
-  own !== undefined && originalOf(format) === originalOf(own);
+const isFrom = (format: Format | undefined, own: Format | undefined): boolean =>
+  (format && originalOf(format)) === (own && originalOf(own));
+
+const isTenantOf = (made: { readonly tenant?: unknown }, { tenant = "" }: AnyRoute): boolean =>
+  (made.tenant ?? "") === tenant;
 
 /** A route of an open consumer: an ordinary inbox, and the one handler that it is ever given. */
 export class OpenRoute {
@@ -120,22 +123,16 @@ export class OpenRoute {
   /** Makes a source that reads with the route's format. Rejects with `invalid-option`. */
   async makeSource(make: MakeSource): Promise<Source> {
     const { format, definition } = this;
-    let lacksTenant = definition.tenant !== undefined;
-    const given: ForSource = {
-      identity: format!,
-      get tenant() {
-        lacksTenant = false;
-        return definition.tenant;
-      },
-    };
+    const given: ForSource = { identity: format!, tenant: definition.tenant };
     try {
       const source = await make(given, this.#parts.setup);
       if (typeof source?.start !== "function") throw invalidOption("source must return a source.");
-      // A source of the user's own may make its messages without a format.
-      const hasOwnFormat = source.format !== undefined && !isFrom(source.format, format);
-      if (hasOwnFormat || lacksTenant)
+      // Only the request told the tenant of such a route's messages, so a file of them needs a tenant of its own.
+      const hasTenant = definition.webhook?.principal !== undefined || isTenantOf(source, definition);
+      if (!isFrom(source.format, format) || !hasTenant)
         throw invalidOption(
-          "The source must have the route's format and tenant, by which replays and commands go too. State them in the route, and pass them on: (route) => rabbitmq({ ...route, client, queue }).",
+          "The source must have the route's format and tenant, by which replays and commands go too. State them in the route, and pass them on: (route) => rabbitmq({ ...route, client, queue }). " +
+            "A source of your own reads with route.identity, and has the properties format: route.identity and tenant: route.tenant. If it makes its messages itself, give the route no format.",
         );
       return source;
     } catch (error) {
@@ -154,7 +151,13 @@ export class OpenRoute {
     const { path: _, receiver, principal, ...options } = webhook;
     const handler = this.handler as ForReceiver["handler"];
     const own = { inbox: this.inbox, handler, source: this.storesAs, [declared]: true };
-    if (receiver !== undefined) return receiver({ ...own, identity: this.format!, tenant });
+    if (receiver !== undefined) {
+      const made = receiver({ ...own, identity: this.format!, tenant });
+      if (!("tenant" in made) || isTenantOf(made, this.definition)) return made;
+      throw invalidOption(
+        "The receiver must have the route's tenant. State it in the route, and pass it on with ...route.",
+      );
+    }
     if (tenant !== undefined && principal !== undefined)
       throw invalidOption(
         "Give either tenant or webhook.principal, which returns the tenant of each request.",

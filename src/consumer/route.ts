@@ -1,17 +1,19 @@
 import { problemResponse } from "../brokers/http/problem.ts";
-import { invalidOption } from "../errors.ts";
 import type { DryRun, DryRunOptions } from "../inbox/calls/dry-run.ts";
 import type { JoinedResult } from "../inbox/calls/joined-result.ts";
 import type { Given } from "../inbox/inbox.ts";
 import type { Processed } from "../inbox/outcome.ts";
 import type { Run } from "../inbox/run/run.ts";
 import { errorToLog } from "../message/error-text.ts";
-import { showValue } from "../message/show-value.ts";
 import type { Log } from "../observe/log.ts";
 import type { OpenRoute } from "./open-route.ts";
 import type { MakeSource } from "./route-definition.ts";
+import { forRoute } from "./route-message.ts";
 
-/** Gives messages to one route from your own code. Each call rejects with `invalid-option` if the consumer cannot be opened. */
+/**
+ * Gives messages to one route from your own code. The route's format finds the tenant, key, type and time that you leave out. A call rejects
+ * with `invalid-option` if the format finds another producer, id or tenant than yours, or if the consumer cannot be opened.
+ */
 export interface Route {
   /** The route's name. */
   readonly name: string;
@@ -90,13 +92,4 @@ export function createRoute(name: string, open: () => Promise<OpenRoute>, log: (
       return route.inbox.dryRun(forRoute(route, message), route.handler, options);
     },
   };
-}
-
-/** The tenant is part of the id, so a message from your code must have the same as its copy from the route's source. */
-function forRoute({ name, definition: { tenant } }: OpenRoute, message: Given): Given {
-  if (tenant === undefined || "rejected" in message || message.tenant === tenant) return message;
-  if (!("bytes" in message) && message.tenant === undefined) return { ...message, tenant };
-  throw invalidOption(
-    `The route ${name} has the tenant ${showValue(tenant)}, but this message has ${showValue(message.tenant)}. Its copies would not be recognized.`,
-  );
 }

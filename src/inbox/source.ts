@@ -158,6 +158,8 @@ export interface Source {
   readonly byOffset?: boolean | undefined;
   /** The format that reads its deliveries. If a message without a type is retried, the format looks for one again. */
   readonly format?: Format | undefined;
+  /** The tenant that it gives to all its messages. A route accepts only a source that has the route's `format` and `tenant`. */
+  readonly tenant?: string | undefined;
   /** Starts delivering. Rejects if the broker cannot be reached at all. */
   start(intake: Intake): Promise<void>;
   /**

@@ -1,14 +1,16 @@
 import type { HttpReceiver } from "../brokers/http/receiver.ts";
 import type { OpenRoute } from "../consumer/open-route.ts";
+import { forRoute, partsFound } from "../consumer/route-message.ts";
 import type { Route } from "../consumer/route.ts";
 import { receive } from "../inbox/calls/receive.ts";
 import type { MessageHandler } from "../inbox/handler.ts";
-import type { Given, Inbox, JsonMessageInput } from "../inbox/inbox.ts";
+import type { Given, Inbox } from "../inbox/inbox.ts";
 import type { Processed } from "../inbox/outcome.ts";
 import { errorToLog } from "../message/error-text.ts";
-import { isRejected, type MessageInput, type Received } from "../message/message.ts";
+import { isRejected, type Received } from "../message/message.ts";
 import { Retries, type Storage } from "./retries.ts";
 import { signedRequests, type RouteWebhook } from "./signed-request.ts";
+import type { TestMessage } from "./test-kit.ts";
 
 type Receiver = ((request: Request) => Response | Promise<Response>) & Partial<Pick<HttpReceiver, "work">>;
 
@@ -38,12 +40,10 @@ export class Senders {
   }
 
   /** The same for a route. */
-  async deliverTo(
-    route: Route,
-    parts: OpenRoute,
-    given: MessageInput | JsonMessageInput,
-  ): Promise<Processed<unknown>> {
-    const message = receive({ ...given, tenant: given.tenant ?? parts.definition.tenant });
+  async deliverTo(route: Route, parts: OpenRoute, given: TestMessage): Promise<Processed<unknown>> {
+    const draft = receive({ producer: "test", ...given });
+    const { producer = "test" } = isRejected(draft) ? {} : partsFound(parts, draft);
+    const message = forRoute(parts, { producer, ...given });
     return this.#send(parts.inbox.consumer, message, () => route.process(message));
   }
 

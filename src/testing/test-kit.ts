@@ -29,7 +29,7 @@ export interface TestKitOptions {
   readonly payloadKeys?: PayloadKeys | undefined;
 }
 
-/** A message for `deliver`, with `json` or `payload`. The producer is `test` by default. */
+/** A message for `deliver`, with `json` or `payload`. The default producer is that of the route's format, or else `test`. */
 export type TestMessage = (Omit<MessageInput, "producer"> | Omit<JsonMessageInput, "producer">) & {
   /** Who produced it. */
   readonly producer?: string;
@@ -112,7 +112,7 @@ export async function createTestKit(options: TestKitOptions = {}): Promise<TestK
       if (!isOfConsumer(to))
         return senders.deliver(to as Inbox, second as MessageHandler, { producer: "test", ...third! });
       const { route, parts } = await used.open(to);
-      return senders.deliverTo(route, parts, { producer: "test", ...(second as TestMessage) });
+      return senders.deliverTo(route, parts, second as TestMessage);
     }
 
     return {

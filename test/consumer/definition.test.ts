@@ -2,7 +2,16 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { drizzle } from "drizzle-orm/node-postgres";
 import pg from "pg";
-import { batch, defineConsumer, formats, ndjson } from "../../src/index.ts";
+import {
+  batch,
+  defineConsumer,
+  formats,
+  ndjson,
+  type ForSource,
+  type MessageHandler,
+} from "../../src/index.ts";
+import { pubsubPush } from "../../src/brokers/pubsub/push.ts";
+import type { ForReceiver } from "../../src/consumer/route-definition.ts";
 import { rabbitmq } from "../../src/brokers/rabbitmq/rabbitmq.ts";
 import { httpDestination } from "../../src/relay.ts";
 import { testSchema } from "../support/postgres.ts";
@@ -13,6 +22,7 @@ const unused = (): never => assert.fail("It must not be called.");
 const base = { name: "shop", pool: unused, routes: { one: { handler } } };
 const withRoute = (one: object) => ({ ...base, routes: { one: { handler, ...one } } });
 const stripe = { format: "stripe", webhook: { verify: false } };
+const byTenant = formats.json({ idPath: "/id", producer: "shop", tenantFrom: { path: "/tenant" } });
 const crm = httpDestination({ url: "http://127.0.0.1:1/" });
 
 test("a definition calls none of its functions, and needs no secret", () => {
@@ -37,6 +47,12 @@ const mistakes: readonly (readonly [string, object, RegExp])[] = [
   ["no route", { ...base, routes: {} }, /at least one route/],
   ["a route named like a source", { ...base, routes: { "kafka:a": { handler } } }, /name of a route/],
   ["a function as the tenant", withRoute({ tenant: () => "a" }), /tenantFrom/],
+  ["a tenant beside tenantFrom", withRoute({ tenant: "a", format: byTenant }), /tenant would be ignored/],
+  [
+    "a tenant beside a wrapped tenantFrom",
+    withRoute({ tenant: "a", format: formats.firstOf(formats.decoded(unused, byTenant)) }),
+    /tenant would be ignored/,
+  ],
   ["no handler", withRoute({ handler: undefined }), /routes.one: handler must be/],
   ["a misspelt option of a route", withRoute({ formerName: ["a"] }), /routes.one: .*formerNames/],
   ["a function as the schema", withRoute({ validate: () => true }), /Standard Schema/],
@@ -128,6 +144,30 @@ test("the start refuses what the import could not see, and ends the pool", async
       withRoute({ ...stripe, webhook: { verify: { scheme: "stripe", secret: undefined } } }),
       /routes.one: verify.secret/,
     ],
+    ...[undefined, "acme"].flatMap((tenant): (readonly [object, RegExp])[] => [
+      [
+        withRoute({
+          format,
+          tenant,
+          source: (route: ForSource) => rabbitmq({ ...route, ...queue, tenant: "other" }),
+        }),
+        /format and tenant/,
+      ],
+      [
+        withRoute({
+          format,
+          tenant,
+          webhook: {
+            receiver: (route: ForReceiver) => pubsubPush({ ...route, verify: false, tenant: "other" }),
+          },
+        }),
+        /receiver must have the route's tenant/,
+      ],
+    ]),
+    [
+      withRoute({ format, source: () => ({ name: "own", start: unused }) }),
+      /A source of your own reads with/,
+    ],
     [withRoute({ retry: { maxAttempts: 0 } }), /routes.one: .*maxAttempts/],
     [
       { ...base, destinations: { crm: { via: () => httpDestination({ url: undefined! }) } } },
@@ -149,4 +189,35 @@ test("a consumer with a fixed pool refuses another URL, and never ends that pool
   assert.throws(() => consumer.with({ url: "postgres://other" }), /fixed pool/);
   await (await consumer.start(quietly)).stop();
   assert.deepEqual(await bookings(), []);
+});
+
+test("a message from code gets its parts from the route's format, and is refused if it contradicts them", async (t) => {
+  const { options, closing } = await shop(t);
+  const parts = { producer: "shop", keyPath: "/account", typePath: "/kind", tenantFrom: { path: "/tenant" } };
+  const seen: unknown[] = [];
+  const note: MessageHandler = ({ tenant, id, key, type }) => void seen.push([tenant, id, key, type]);
+  const routes = {
+    inBody: { format: formats.json({ ...parts, idPath: "/id" }), handler: note },
+    inHeader: { format: formats.rabbitmq(parts), handler: note },
+  };
+  const consumer = closing(defineConsumer({ ...options, routes }));
+  const json = { id: "p", tenant: "a", account: "ann", kind: "paid" };
+  const given = { producer: "shop", id: "p", json };
+  await consumer.route("inBody").process(given);
+  await consumer.route("inHeader").process({ ...given, id: "q", key: "own" });
+  for (const [route, change, text] of [
+    ["inBody", { id: "other" }, /the id "p", but it has "other"/],
+    ["inBody", { tenant: "b" }, /the tenant "a", but it has "b"/],
+    ["inHeader", { producer: "Shop" }, /the producer "shop", but it has "Shop"/],
+    ["inHeader", { json: {} }, /finds no tenant/],
+  ] as const)
+    for (const call of ["process", "accept"] as const)
+      await assert.rejects(consumer.route(route)[call]({ ...given, ...change }), {
+        code: "invalid-option",
+        message: text,
+      });
+  assert.deepEqual(seen, [
+    ["a", "p", "ann", "paid"],
+    ["a", "q", "own", "paid"],
+  ]);
 });

@@ -77,6 +77,7 @@ export function documents(options: DocumentsOptions): DocumentsSource {
     name: `documents:${basename(from)}`,
     temporary: true,
     format,
+    tenant,
     async start(intake) {
       const paths = await documentPaths(from, options.onNotice ?? intake.warn);
       const parts = { paths, format, items, intake, tenant, maxFileBytes, checkpoints, onNotice };

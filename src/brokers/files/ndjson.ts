@@ -78,6 +78,7 @@ export function createNdjsonSource(options: NdjsonOptions, limits: Partial<Ndjso
     name: `ndjson:${fileName}`,
     temporary: true,
     format: toFormat(identity),
+    tenant,
     async start(intake) {
       const input = typeof from === "string" ? await openFile(from) : streamInput(from, fileName);
       // Only a file can be continued.

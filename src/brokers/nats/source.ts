@@ -54,6 +54,7 @@ export function createNatsSource(options: NatsOptions, missingConsumerMs: number
   return {
     name: `nats:${settings.stream}/${settings.consumer}`,
     format: settings.format,
+    tenant: options.tenant,
     async start(intake) {
       const consumer = await findConsumer(settings, intake);
       const isQueue = await reportKept(settings.jetstream, settings.stream, intake);

@@ -55,7 +55,7 @@ export function pubsubPush<Data, Db>(options: PubsubPushOptions<Data, Db>): Http
   if (typeof unwrapped !== "boolean") refuseOption("unwrapped must be true or false", unwrapped);
   refuseInvisible("tenant", tenant);
   // The receiver's 204 and 202 are both among the statuses that Pub/Sub takes as an acknowledgement.
-  return httpReceiver({
+  const receiver = httpReceiver({
     ...(isDeclared(options) && { [declared]: true }),
     inbox,
     handler,
@@ -66,4 +66,6 @@ export function pubsubPush<Data, Db>(options: PubsubPushOptions<Data, Db>): Http
       verify === false ? false : verifyPushToken(verify, (text) => inbox.log.repeated("warn", text, text)),
     principal: tenant === undefined ? undefined : () => ({ tenant }),
   });
+  // A route compares this with its own tenant.
+  return Object.assign(receiver, { tenant });
 }

@@ -62,6 +62,7 @@ export function pubsub(options: PubsubOptions): PubsubSource {
   return {
     name: `pubsub:${channel}`,
     format,
+    tenant,
     async start(intake) {
       subscriber = await connectSubscriber(client, options.subscription);
       try {

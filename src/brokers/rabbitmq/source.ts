@@ -64,6 +64,7 @@ export function createRabbitmqSource(
   return {
     name: `rabbitmq:${queue}`,
     format: settings.format,
+    tenant: options.tenant,
     async start(intake) {
       const facts = await findQueueFacts(queue, settings, intake.warn);
       if (facts.type === "stream") throw streamRefused(queue);

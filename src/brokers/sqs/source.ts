@@ -47,6 +47,7 @@ export function createSqsSource(options: SqsSourceOptions, now: () => number): S
   return {
     name,
     format: alsoInsideSns(settings.format),
+    tenant: options.tenant,
     async start(intake) {
       api = await connectSqs(settings.client, settings.queueUrl);
       const attributes = await findAttributes(api, name, intake.warn);

@@ -71,6 +71,8 @@ export interface Format {
   readonly idTokens?: readonly string[] | undefined;
   /** The options that decide what the format reads, as a text. If it changes, files that were done are read again. */
   readonly settings?: string | undefined;
+  /** Whether it reads the tenant from each message, as with `tenantFrom`. */
+  readonly findsTenant?: boolean | undefined;
   /** Finds the type of a message that was stored without one, in its payload and headers. */
   typeOf?(stored: Pick<Message, "bytes" | "headers">): string | undefined;
   /** A delivery with more than `maxMessages` (default 10,000) is rejected as a whole (`too-large`). */

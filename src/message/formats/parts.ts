@@ -89,6 +89,7 @@ export function withParts(
     ...(readAsync && {
       readAsync: async (delivery, most) => place(await readAsync(delivery, most), delivery),
     }),
+    ...(tenant && { findsTenant: true }),
     ...(type && {
       typeOf: (stored) => textOf(type.text({ ...contentOf(stored), document: () => parsePayload(stored) })),
     }),

@@ -208,6 +208,7 @@ function endingSource(source: Source, state: State, settled: () => readonly Posi
 
   return wrappedSource(source, {
     format: source.format,
+    tenant: source.tenant,
     async start(given) {
       await source.start(given);
       intake = given;

@@ -1,0 +1,51 @@
+import { invalidOption } from "../errors.ts";
+import { receive } from "../inbox/calls/receive.ts";
+import type { Given } from "../inbox/inbox.ts";
+import { changeMessage, withOrigin } from "../message/create-message.ts";
+import { isRejected, type Message, type Received } from "../message/message.ts";
+import { showValue } from "../message/show-value.ts";
+import type { OpenRoute } from "./open-route.ts";
+
+type Parts = {
+  readonly [Part in "tenant" | "producer" | "id" | "key" | "type" | "time"]?: Message[Part] | undefined;
+};
+
+const textOf = (part: unknown): string | undefined =>
+  typeof part === "string" && part !== "" ? part : undefined;
+
+/** Returns the parts that a route states, or that its format finds in a message's payload and headers. */
+export function partsFound({ format, definition }: OpenRoute, { bytes: body, headers }: Message): Parts {
+  const [item, another] = format?.read({ body, headers, tenant: definition.tenant }) ?? [];
+  if (item?.kind !== "message" || another !== undefined) return { tenant: textOf(definition.tenant) };
+  const found = item.received;
+  // The id may belong in a header or an envelope, which a message from code does not have.
+  const { tenant, producer, id } = isRejected(found) ? { ...found.identity, id: undefined } : found;
+  return {
+    tenant: textOf(definition.tenant) ?? textOf(tenant),
+    producer: textOf(producer),
+    id,
+    key: found.key,
+    type: found.type,
+    time: isRejected(found) ? undefined : found.time,
+  };
+}
+
+/** Makes a message from your code the same as its copy from the route's source. Throws `invalid-option` if it contradicts the route. */
+export function forRoute(route: OpenRoute, given: Given): Received {
+  const message = receive(given);
+  if (isRejected(message) || (route.format ?? route.definition.tenant) === undefined) return message;
+  const found = partsFound(route, message);
+  const { producer, id, key = found.key, type = found.type, time = found.time } = message;
+  const tenant = message.tenant || found.tenant;
+  if (tenant === undefined && route.format?.findsTenant === true)
+    throw invalidOption(
+      `The format of the route ${route.name} finds no tenant in this message. Give it a tenant.`,
+    );
+  const identity = { tenant: tenant ?? "", producer, id };
+  for (const part of ["tenant", "producer", "id"] as const)
+    if (found[part] !== undefined && found[part] !== identity[part])
+      throw invalidOption(
+        `The route ${route.name} gives this message the ${part} ${showValue(found[part])}, but it has ${showValue(identity[part])}. Its copies would not be recognized.`,
+      );
+  return withOrigin(changeMessage(message, { ...identity, key, type, time }), message.origin);
+}
