@@ -4,6 +4,7 @@ import { callingTurn } from "../../orm/handler-scope.ts";
 import { WorkWatch, type BuiltWork } from "../../store/built-work.ts";
 import { shortText, type Statement } from "../../store/statement.ts";
 import { OutOfTurn } from "./turns.ts";
+import { isUnrunStatement } from "./unrun-statement.ts";
 
 interface Settings {
   readonly isDeclared: boolean;
@@ -67,6 +68,15 @@ export class DroppedWork {
     return new SecondLook();
   }
 
+  /** Judges the result of a handler that has returned no statements of the inbox. Returns the error that must fail it, if any. */
+  faultOfResult(result: unknown, hasUsedTx: boolean): InboxError | undefined {
+    if (this.#warned.has(returnedUnrun) || !isUnrunStatement(result, hasUsedTx)) return undefined;
+    if (this.#settings.isDeclared) return new InboxError("dropped-work", returnedUnrun);
+    this.#warned.add(returnedUnrun);
+    this.#settings.log.warn(`${returnedUnrun} Such messages count as applied without it.`);
+    return undefined;
+  }
+
   #warn(work: BuiltWork): void {
     if (this.#warned.size >= mostWarnings) return;
     const place = work.place();
@@ -75,6 +85,10 @@ export class DroppedWork {
     this.#settings.log.warn(`${describe(work)} Such messages count as applied without it.`);
   }
 }
+
+const returnedUnrun =
+  "A handler returned SQL as a text or a plain object, such as { text, values }, which the inbox does not run. " +
+  "Write return statement(text, values), or await tx.query(text, values).";
 
 const isRead = (work: BuiltWork): boolean => work.isRead;
 

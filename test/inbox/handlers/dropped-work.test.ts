@@ -204,3 +204,36 @@ test("a handler is not blamed for what others build while it waits", async (t) =
 test("a delay that has passed means now", () => {
   assert.equal(retryIn(-3_600_000).afterMs, 0);
 });
+
+const text = "insert into applied (message_id) values ($1)";
+
+const unrun: Readonly<Record<string, MessageHandler>> = {
+  "a query object": ({ id }) => ({ text, values: [id] }),
+  "a list of them": ({ id }) => [{ text: `-- book\n${text}`, values: [id] }],
+  "a compiled query": ({ id }) => ({ sql: text, parameters: [id] }),
+  "a bare text": () => "update applied set message_id = 'a'",
+  "a query object after a query": async ({ id }, { tx }) => {
+    await tx.query(book(id));
+    return { text, values: [id] };
+  },
+};
+
+test("a declared consumer fails a handler that returns SQL which would not run, and other inboxes warn once", async (t) => {
+  const { inbox, inboxWith, effects, logged } = await testInbox(t);
+  const declaredInbox = inboxWith(strict);
+  for (const [name, handler] of Object.entries(unrun)) {
+    const { settle, error } = await declaredInbox.process(message(name), handler);
+    assert.deepEqual([settle, codeOf(error)], ["retry", "dropped-work"], name);
+  }
+  assert.deepEqual(await effects(), {});
+  for (const [name, handler] of Object.entries(unrun))
+    assert.equal((await inbox.process(message(`old ${name}`), handler)).outcome, "applied");
+  assert.equal(logged.filter((line) => /does not run.*count as applied/.test(line)).length, 1);
+});
+
+test("a declared handler may return data that only resembles a statement", async (t) => {
+  const { inbox } = await testInbox(t, strict);
+  const read: MessageHandler = async (_, { tx }) => (await tx.query("select 'select a plan' as text")).rows;
+  for (const [at, handler] of [read, () => ({ text: "Sales", values: [1] }), () => "updated"].entries())
+    assert.equal((await inbox.process(message(String(at)), handler)).outcome, "applied");
+});
