@@ -4,10 +4,13 @@ import type { ConsumerChanges } from "../consumer/definition.ts";
 import { EntryRoutes } from "../consumer/entry-route.ts";
 import type { OpenConsumer } from "../consumer/open-consumer.ts";
 import { adminWith, type Admin } from "../operate/admin.ts";
+import type { Driver } from "../store/drivers/driver.ts";
 import { postgres } from "../store/postgres.ts";
 import type { Decider } from "../store/quarantine/decision.ts";
 import { isSchemaStores, type SchemaStores } from "../store/many-schemas/schema-stores.ts";
 import type { Store } from "../store/store.ts";
+import { tuning } from "../util/tuning.ts";
+import { withAnswerLimit } from "./answer-limit.ts";
 import { loadConfig, type Config } from "./config.ts";
 import { openPool, type OpenOptions } from "./database.ts";
 import { isSeveral } from "./each-schema.ts";
@@ -107,7 +110,11 @@ export async function withStore<Result>(
     const stores = isSeveral(schema)
       ? postgres(pool, { schema: () => "inbox", schemas: schema, payloadKeys })
       : undefined;
-    const store = stores?.home ?? postgres(pool, { schema, payloadKeys, prepare: parts?.definition.prepare });
+    // The command's own pool has the limit already.
+    const limit = parts &&
+      answerMs !== undefined && { [tuning]: { wrap: (driver: Driver) => withAnswerLimit(driver, answerMs) } };
+    const store =
+      stores?.home ?? postgres(pool, { schema, payloadKeys, prepare: parts?.definition.prepare, ...limit });
     if (metrics !== undefined)
       server = await serveMetrics(io, metrics, stores === undefined ? store : undefined);
     await warnOfUnknownConsumers(io, store, [options.consumer, options.of, options.successor]);

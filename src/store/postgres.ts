@@ -14,6 +14,7 @@ import { homeName, schemaStores, type SchemaOf, type SchemaStores } from "./many
 import { SilentSchemas } from "./many-schemas/silent-schemas.ts";
 import type { Store } from "./store.ts";
 import { warnOfNames } from "../options/known-options.ts";
+import { tuned } from "../util/tuning.ts";
 
 /** How the inbox uses a pool. */
 export interface PostgresOptions {
@@ -63,7 +64,8 @@ export function postgres(
     payloadKeys: true,
     schemas: true,
   });
-  const driver = leaveGoneServers(driverFor(pool, { prepare: options.prepare }));
+  const { wrap } = tuned(options, { wrap: (own: Driver): Driver => own });
+  const driver = wrap(leaveGoneServers(driverFor(pool, { prepare: options.prepare })));
   const { schema = "inbox" } = options;
   if (typeof schema !== "function") return storeIn(schema, driver, options);
   const { schemas = "*" } = options as ManySchemasOptions;

@@ -4,11 +4,17 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
+import { inspect } from "node:util";
+import pg from "pg";
+import postgresJs from "postgres";
+import { withStore } from "../../../src/cli/command.ts";
 import { openDatabase } from "../../../src/cli/database.ts";
 import { processIo } from "../../../src/cli/io.ts";
+import { DeclaredModule } from "../../../src/cli/load-consumer.ts";
+import { query } from "../../../src/store/connection.ts";
 import { stuckChecks } from "../../../src/doctor/stuck-checks.ts";
 import { detourName } from "../../../src/store/many-schemas/detour-name.ts";
-import { createInbox, postgres, quarantine } from "../../../src/index.ts";
+import { createInbox, defineConsumer, postgres, quarantine } from "../../../src/index.ts";
 import { runHere } from "../../cli/in-process.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { keepLog } from "../../support/log.ts";
@@ -71,6 +77,27 @@ test("a command's database gives up a statement that takes too long, and closes"
     await holder.close();
   }
 });
+
+for (const [name, makePool] of Object.entries({
+  pg: (url: string) => new pg.Pool({ connectionString: url }),
+  "postgres.js": (url: string) => postgresJs(url),
+}))
+  test(`a command gives up such a statement on a module's pool of ${name} too, and closes`, async (t) => {
+    const { url, pool } = await tenantDatabase(t, []);
+    const client = await pool.connect();
+    const lock = "select pg_advisory_xact_lock(38)";
+    const consumer = defineConsumer({ name: "shop", pool: makePool, routes: { one: { handler: () => [] } } });
+    const declared = new DeclaredModule("consumer.ts", {}, consumer);
+    const io = { ...processIo((line) => line), env: { DATABASE_URL: url }, declared };
+    try {
+      await client.query(`begin; ${lock}`);
+      const waiting = withStore(io, { schema: "inbox", answerMs: 50 }, ({ store }) => query(store, lock));
+      await assert.rejects(waiting, (error: Error) => /no answer came in 50 ms/.test(inspect(error)));
+      await declared.close();
+    } finally {
+      client.release(true);
+    }
+  });
 
 test("the doctor names the schema as a cause if messages are kept for it", () => {
   const consumer = detourName("rent", "tenant_b");
