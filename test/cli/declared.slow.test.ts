@@ -312,3 +312,23 @@ test("inbox certify tests the handler of a route, and needs its name", { timeout
   const { code, stdout, stderr } = await runInbox([...args, "--route", "payments"], { env });
   assert.equal(code, 0, stdout + stderr);
 });
+
+test("a route goes on in a file where flags have stopped, so lines whose ids are deleted are not applied again", async (t) => {
+  const { inbox, file, module, bookings, pool } = await project(t, "");
+  const handler = file(
+    "handler.mjs",
+    "export default ({ id }) => globalThis.inboxLibrary.sql`insert into public.booking (entry) values (${id})`;",
+  );
+  const first = { no: "r-1", back: 1, id: "p-1", tenant: "7", cents: 1 };
+  const source = ["--source", file("refunds.ndjson", first)];
+  const flags = ["--consumer", "shop", "--id-path", "/no", "--producer", "shop", "--tenant", "7"];
+  await inbox(0, "run", handler, ...source, ...flags);
+  assert.equal((await pool.query("delete from inbox.message")).rowCount, 1);
+  file("refunds.ndjson", first, { ...first, no: "r-2", id: "p-2" });
+  await inbox(0, "run", module, "--route", "refunds", ...source);
+  assert.deepEqual(await bookings(), ["r-1", "refund 7 r-2"]);
+  assert.match(
+    await inbox(0, "run", module, "--route", "payments", ...source),
+    /other options before[^]*2 applied/,
+  );
+});

@@ -181,7 +181,12 @@ async function read(io: Io, options: Reading, start: (source: Source) => Run): P
   let readBefore = false;
   const checkpoints: CheckpointStore = {
     async load(key) {
-      const saved = options.resume ? await loadBookmark(store, consumer, own(key)) : undefined;
+      if (!options.resume) return undefined;
+      // A route goes on where a run with flags has stopped, because the ids of old lines may be deleted. The source ignores a position that
+      // was saved with another format or tenant.
+      const saved =
+        (await loadBookmark(store, consumer, own(key))) ??
+        (reader === undefined ? undefined : await loadBookmark(store, consumer, key));
       readBefore ||= saved !== undefined;
       return saved;
     },
