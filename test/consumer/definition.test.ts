@@ -2,16 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { drizzle } from "drizzle-orm/node-postgres";
 import pg from "pg";
-import {
-  batch,
-  defineConsumer,
-  formats,
-  ndjson,
-  type ForSource,
-  type MessageHandler,
-} from "../../src/index.ts";
+import { batch, defineConsumer, formats, ndjson, type MessageHandler } from "../../src/index.ts";
 import { pubsubPush } from "../../src/brokers/pubsub/push.ts";
-import type { ForReceiver } from "../../src/consumer/route-definition.ts";
+import type { ForReceiver, ForSource } from "../../src/consumer/route-definition.ts";
 import { rabbitmq } from "../../src/brokers/rabbitmq/rabbitmq.ts";
 import { httpDestination } from "../../src/relay.ts";
 import { testSchema } from "../support/postgres.ts";

@@ -60,7 +60,7 @@ export function createKafkaSource(settings: KafkaSettings): KafkaSource {
     name: `kafka:${settings.topics.join(",")}`,
     byOffset: items === undefined,
     format: settings.format,
-    tenant: options.tenant,
+    tenant: settings.tenant,
     async start(intake) {
       consumer = new GroupConsumer(settings, items, intake);
       await consumer.start();
