@@ -154,11 +154,11 @@ test("the handlers of docs/handlers.md credit the same payments, and fail for an
     const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
     for (const route of ["payments", "deposits", "bonuses", "transfers"] as const) {
       const results = await accounting.route(route).processBatch(
-        ["a", "b", "a", "a", "unknown"].map((account, i) => ({ producer: route, id: "m" + i, key: account, json: { account, amount: i + 1 } })),
+        ["a", "b", "a", "a", "unknown"].map((account, i) => ({ producer: "bank", id: route + i, key: account, json: { account, amount: i + 1 } })),
       );
       console.log((await pool.query("select balance from account order by id")).rows.map((row) => row.balance).join(" "), results[4].outcome);
     }
-    const wrong = await accounting.route("payments").process({ producer: "p", id: "wrong", json: { account: "a" } });
+    const wrong = await accounting.route("payments").process({ producer: "bank", id: "wrong", json: { account: "a" } });
     console.log(wrong.outcome);
     await Promise.all([pool.end(), accounting.close()]);`;
   const output = await runExample(t, database, "handlers", handlerExample() + rest, {});

@@ -7,8 +7,7 @@ import type { Payment } from "./payments.ts";
 import { tellOutcomes } from "./tell-outcomes.ts";
 
 // Reads the id from a CloudEvent. A delivery that cannot be read goes to quarantine.
-const format = formats.cloudevents();
-function read(body: string): Received {
+function read(format: formats.Format, body: string): Received {
   const [item] = format.read({ body });
   if (item?.kind !== "message") throw new Error("Every delivery of this queue holds one event.");
   return item.received;
@@ -23,8 +22,8 @@ const accounting = defineConsumer({
   workerLeaseMs: 2_000,
   routes: {
     payments: {
-      source: () => brokerSource(read),
-      format,
+      source: ({ identity: format }) => ({ ...brokerSource((body) => read(format, body)), format }),
+      format: formats.cloudevents(),
       transactions: "auto",
       // The statement runs in the transaction that also stores the payment's id. The handler does not have to think about duplicates.
       handler(message) {

@@ -313,22 +313,24 @@ test("inbox certify tests the handler of a route, and needs its name", { timeout
   assert.equal(code, 0, stdout + stderr);
 });
 
-test("a route goes on in a file where flags have stopped, so lines whose ids are deleted are not applied again", async (t) => {
+test("a route reads a file again that flags have read, unless ids may be deleted", async (t) => {
   const { inbox, file, module, bookings, pool } = await project(t, "");
   const handler = file(
     "handler.mjs",
     "export default ({ id }) => globalThis.inboxLibrary.sql`insert into public.booking (entry) values (${id})`;",
   );
-  const first = { no: "r-1", back: 1, id: "p-1", tenant: "7", cents: 1 };
-  const source = ["--source", file("refunds.ndjson", first)];
+  const [early, late] = ["r-1", "r-2"].map((no) => ["--source", file(`${no}.ndjson`, { no, back: 1 })]) as [
+    string[],
+    string[],
+  ];
   const flags = ["--consumer", "shop", "--id-path", "/no", "--producer", "shop", "--tenant", "7"];
-  await inbox(0, "run", handler, ...source, ...flags);
-  assert.equal((await pool.query("delete from inbox.message")).rowCount, 1);
-  file("refunds.ndjson", first, { ...first, no: "r-2", id: "p-2" });
-  await inbox(0, "run", module, "--route", "refunds", ...source);
-  assert.deepEqual(await bookings(), ["r-1", "refund 7 r-2"]);
-  assert.match(
-    await inbox(0, "run", module, "--route", "payments", ...source),
-    /other options before[^]*2 applied/,
-  );
+  for (const source of [early, late]) await inbox(0, "run", handler, ...source, ...flags);
+  const byRoute = ["run", module, "--route", "refunds"];
+  assert.match(await inbox(0, ...byRoute, ...early), /1 duplicate/);
+  await inbox(0, "retention", "set", "30d", "--module", module, "--by", "ann", "--why", "a test");
+  await pool.query("update inbox.retention set deleted_to = now(), horizon = now() where consumer = 'shop'");
+  assert.match(await inbox(2, ...byRoute, ...late), /without a route.*--no-resume/);
+  assert.match(await inbox(0, ...byRoute, ...early), /read by an earlier run/);
+  assert.match(await inbox(0, ...byRoute, ...late, "--no-resume"), /1 duplicate/);
+  assert.deepEqual(await bookings(), ["r-1", "r-2"]);
 });

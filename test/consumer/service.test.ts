@@ -217,6 +217,7 @@ test("a returned statement of Drizzle is refused, and so is a message of another
   const { outcome, error } = await route.process(message("m1"));
   assert.notEqual(outcome, "applied");
   assert.match(String(error), /a statement of Drizzle that has not run/);
-  for (const other of [receiveMessage(message("m2")), { ...message("m3"), tenant: "other" }])
-    await assert.rejects(route.process(other), /has the tenant "acme"/);
+  const other = { ...message("m2"), tenant: "other" };
+  for (const given of [other, receiveMessage(other)])
+    await assert.rejects(route.process(given), /the tenant "acme"/);
 });

@@ -7,6 +7,7 @@ import type { Source } from "../../inbox/source.ts";
 import type { IdTime } from "../../message/id-time.ts";
 import { printable } from "../../message/show-value.ts";
 import { driverFor } from "../../store/drivers/detect.ts";
+import { listRetention } from "../../store/retention/list-retention.ts";
 import { migrateSchema } from "../../store/schema/install.ts";
 import { loadBookmark, saveBookmark } from "../../store/sources/bookmark.ts";
 import type { Store } from "../../store/store.ts";
@@ -182,11 +183,8 @@ async function read(io: Io, options: Reading, start: (source: Source) => Run): P
   const checkpoints: CheckpointStore = {
     async load(key) {
       if (!options.resume) return undefined;
-      // A route goes on where a run with flags has stopped, because the ids of old lines may be deleted. The source ignores a position that
-      // was saved with another format or tenant.
-      const saved =
-        (await loadBookmark(store, consumer, own(key))) ??
-        (reader === undefined ? undefined : await loadBookmark(store, consumer, key));
+      const saved = await loadBookmark(store, consumer, own(key));
+      if (saved === undefined && reader !== undefined) await refuseReadByFlags(options, key);
       readBefore ||= saved !== undefined;
       return saved;
     },
@@ -200,6 +198,16 @@ async function read(io: Io, options: Reading, start: (source: Source) => Run): P
     return `${summaryLine(summaryOf(run.stats()))}${percent}`;
   });
   conclude(io, result, source, { ...options, readBefore, stopped });
+}
+
+/** A route cannot use the position of a run with flags, whose format may differ. Reading again is safe only while all ids are kept. */
+async function refuseReadByFlags({ store, consumer }: Reading, key: string): Promise<void> {
+  if ((await loadBookmark(store, consumer, key)) === undefined) return;
+  if ((await listRetention(store, consumer)).every(({ deletedTo }) => deletedTo === undefined)) return;
+  throw new UsageError(
+    "An earlier run has read this source without a route. The route would read it from its start, and apply old messages again if their " +
+      "ids are deleted. Give a source with only the new messages, or add --no-resume to read all of it.",
+  );
 }
 
 /** The user must choose the name. If it came from the file's name, a renamed file would be processed again. */
