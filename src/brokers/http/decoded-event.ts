@@ -1,53 +1,69 @@
 import { isDeepStrictEqual } from "node:util";
 import { readJson } from "../../message/json-document.ts";
-import { fieldSaysNo } from "./says-no.ts";
+import { property } from "../../message/property.ts";
+import { saysNo } from "./says-no.ts";
 import { isResponse } from "./stored-response.ts";
-import { dataOf, fieldsOf, isError, refusesRequest, type Field } from "./verdict-fields.ts";
+import { fieldsOf, isError, type Field } from "./verdict-fields.ts";
 
-const namesSomething = /(?:id|ref|reference|^jti|^iat|amount|order|payment|invoice|transaction)$/i;
-const namesCall = /^(?:request|trace|correlation|debug|key|k)_?id$/i;
+const paymentStatus = /^(?:failed|failure|expired|refused|rejected|denied)$/i;
+const namesSomething = /(?:id|ref|reference|^jti|^iat|amount|order|payment|invoice|transaction|^data)$/i;
+const aboutSignature = /signature|hmac|^(?:sig|sign|hash|mac|checksum)$/i;
 /** An unsigned request must not make us decode without end. */
 const mostParts = 32;
 
 /**
- * Whether a result of `verifiedBy`'s check that reads like a no is a decoded event. It is one if it is all that the body says. A part of
- * an event looks like a refusal with an id, which anyone could copy into a body. So in a part, only a payment's `status` may say no,
- * and the part must have more of the body than its id.
+ * Whether a result of `verifiedBy`'s check that reads like a no is the event of a failed payment. Only its `status` may say no, and the body
+ * must hold the same object. Any other no is final, because anyone can send a body that equals a refusal such as `{ id, success: false }`.
  */
 export function isDecodedEvent(result: unknown, body: Uint8Array): boolean {
-  if (!isObject(result) || isError(result) || isResponse(result)) return false;
-  const events = Array.isArray(result) ? (result as unknown[]).filter((one) => one !== null) : [result];
-  if (!events.every(mayBeEvent)) return false;
-  const text = Buffer.from(body).toString();
-  const json = jsonOf(body);
-  const sent = json ?? Object.fromEntries(new URLSearchParams(text));
-  if (isDeepStrictEqual(result, sent)) return true;
-
-  const inClear = new Set(wordsOf(sent));
-  const parts = [text, ...inClear].flatMap((word) => word.match(/^[[{].*|(?:ey|W3)[\w+/-]{6,}/gs) ?? []);
-  const decoded = parts
-    .slice(0, mostParts)
-    .map((part) => jsonOf(part) ?? jsonOf(Buffer.from(part, "base64")));
-  const fields = events.flatMap((one) => fieldsOf(one as object));
-  const repeatsBody = fields.some((field) => hasName(field) && inClear.has(String(field[1])));
-  if (!repeatsBody && decoded.some((part) => isDeepStrictEqual(result, part))) return true;
-
-  const noes = fields.filter(fieldSaysNo);
-  // Without a field that says no, it is an HTTP client's answer with a refusal in its body.
-  if (noes.length === 0 || !fields.some(hasName)) return false;
-  const words = new Set([...inClear, ...wordsOf(decoded)]);
-  const data = dataOf(fields);
-  const isSent = [...data, ...noes].every(([, value]) => wordsOf(value).every((word) => words.has(word)));
-  const mayBeEncrypted = json === undefined && !repeatsBody;
-  const isOnlyStatus = noes.every(([name, value]) => /^status$/i.test(name) && typeof value === "string");
-  return isOnlyStatus && (mayBeEncrypted || (isSent && (data.length > 1 || !repeatsBody)));
+  const parts: readonly unknown[] = Array.isArray(result) ? result : [result];
+  const failed = parts.filter((part) => saysNo([part]));
+  if (failed.length === 0 || !failed.every(isFailedPayment)) return false;
+  const sent = objectsIn(body);
+  if (Array.isArray(result) && sent.some((one) => isDeepStrictEqual(one, result))) return true;
+  // The body alone must not decide how much work this is.
+  return failed.length <= mostParts && failed.every((event) => isSent(event, sent));
 }
 
-function mayBeEvent(one: unknown): boolean {
-  if (!isObject(one) || isError(one)) return false;
-  const fields = fieldsOf(one);
-  if (dataOf(fields).length === 0 || fields.some(refusesRequest)) return false;
-  return !fields.filter(fieldSaysNo).some(([, value]) => /signature|hmac/i.test(wordsOf(value).join()));
+function isFailedPayment(result: unknown): result is object {
+  if (!isObject(result) || isError(result) || isResponse(result)) return false;
+  const fields = fieldsOf(result);
+  const rest = fields.filter(
+    ([name, value]) => !(/^status$/i.test(name) && typeof value === "string" && paymentStatus.test(value)),
+  );
+  return rest.some(isId) && !rest.some(blamesSignature) && !saysNo(Object.fromEntries(rest));
+}
+
+/** Every object with the event's id must be the event. Otherwise a forged payment could carry a copy of the refusal. */
+function isSent(event: object, sent: readonly object[]): boolean {
+  const [name, id] = fieldsOf(event).find(isId)!;
+  const inner = new Set<unknown>();
+  let isFound = false;
+  for (const one of sent) {
+    if (!inner.has(one)) {
+      if (!isDeepStrictEqual(property(one, name), id)) continue;
+      if (!isDeepStrictEqual(unsigned(one), unsigned(event))) return false;
+      isFound = true;
+    }
+    for (const value of Object.values(one)) inner.add(value);
+  }
+  return isFound;
+}
+
+/** Returns the objects in a body of JSON, a form or a JWT, outer ones first. That includes JSON in a text, also as base64. */
+function objectsIn(body: Uint8Array): readonly object[] {
+  const text = Buffer.from(body).toString();
+  const json = jsonOf(body);
+  const values: unknown[] =
+    json === undefined ? [Object.fromEntries(new URLSearchParams(text)), text] : [json];
+  let partsLeft = mostParts;
+  for (const value of values) {
+    if (isObject(value)) for (const inner of Object.values(value)) values.push(inner);
+    if (typeof value !== "string") continue;
+    for (const part of value.match(/^[[{].*|(?:ey|W3)[\w+/-]{6,}/gs) ?? [])
+      if (partsLeft-- > 0) values.push(jsonOf(part) ?? jsonOf(Buffer.from(part, "base64")));
+  }
+  return values.filter(isObject);
 }
 
 function jsonOf(source: Uint8Array | string): unknown {
@@ -57,21 +73,11 @@ function jsonOf(source: Uint8Array | string): unknown {
 
 const isObject = (value: unknown): value is object => typeof value === "object" && value !== null;
 
-const hasName = ([name, value]: Field): boolean =>
-  (namesSomething.test(name) && !namesCall.test(name) && typeof value !== "boolean") ||
-  (name === "data" && isObject(value) && dataOf(fieldsOf(value)).some(hasName));
+const isId = ([name, value]: Field): boolean => namesSomething.test(name) && Boolean(value) && value !== true;
 
-/** Returns all names and values in a value, as text. */
-function wordsOf(value: unknown): string[] {
-  const words: string[] = [];
-  const objects = new Set<object>();
-  const add = (one: unknown): unknown => (isObject(one) ? objects.add(one) : words.push(String(one)));
-  add(value);
-  for (const object of objects) {
-    for (const [name, one] of Object.entries(object)) {
-      if (!Array.isArray(object)) add(name);
-      add(one);
-    }
-  }
-  return words;
-}
+const blamesSignature = ([name, value]: Field): boolean =>
+  /reason|message|code|detail/i.test(name) && typeof value === "string" && aboutSignature.test(value);
+
+/** A check may take the signature out of the event. */
+const unsigned = (event: object): object =>
+  Object.fromEntries(Object.entries(event).filter(([name]) => !aboutSignature.test(name)));

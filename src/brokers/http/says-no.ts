@@ -30,8 +30,7 @@ export function saysNo(result: unknown): boolean {
   return bodies.some(isFailureOfPayPal) || fieldsOf(result).some(fieldSaysNo);
 }
 
-/** Whether a field of a result reads like a no. */
-export function fieldSaysNo([name, value]: Field): boolean {
+function fieldSaysNo([name, value]: Field): boolean {
   if (yesField.test(name)) return typeof value === "string" ? saysNo(value) : !value;
   if (errorField.test(name)) return Array.isArray(value) ? value.length > 0 : Boolean(value);
   return (

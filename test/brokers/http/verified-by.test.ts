@@ -53,9 +53,7 @@ test("verifiedBy accepts a request if the check returns true, the event, a yes o
 const failedPayments = [
   { id: "pay_1", status: "failed" },
   { id: "pay_1", status: "expired", amount: 5 },
-  { id: "pay_1", status: "failed", error: "declined" },
-  { paymentId: "pay_1", success: false },
-  { order: "7", authorized: false, result: "refused" },
+  { paymentId: "pay_1", status: "REJECTED", reason: "no funds", error: null },
   { type: "charge", status: "failed", data: { id: "pay_1" } },
   [
     { id: "pay_1", status: "paid" },
@@ -63,19 +61,42 @@ const failedPayments = [
   ],
 ];
 
-test("what an event says about a payment never decides, however the event is encoded", async () => {
-  for (const event of failedPayments) {
-    const json = JSON.stringify(event);
-    const encoded = Buffer.from(json).toString("base64url");
-    const form = new URLSearchParams({ event: json }).toString();
-    for (const text of [json, `${encoded}.signature`, form, JSON.stringify({ signedPayload: encoded })]) {
-      const signed = { headers: new Headers(), body: Buffer.from(text) };
-      assert.equal(await verifiedBy(() => event)(signed), true, text);
-      assert.equal(await unlessThrows(() => event)(signed), true, text);
+/** The event as JSON, as a token, in a form, and in two kinds of envelope. */
+function requestsWith(event: unknown) {
+  const json = JSON.stringify(event);
+  const encoded = Buffer.from(json).toString("base64url");
+  const form = new URLSearchParams({ event: json }).toString();
+  const envelopes = [{ signedPayload: encoded }, { id: "evt_9", data: { object: event } }];
+  return [json, `${encoded}.signature`, form, ...envelopes.map((one) => JSON.stringify(one))].map((text) => ({
+    headers: new Headers(),
+    body: Buffer.from(text),
+  }));
+}
+
+test("a payment's status never decides, however the event is encoded", async () => {
+  for (const event of failedPayments)
+    for (const signed of requestsWith(event)) {
+      assert.equal(await verifiedBy(() => event)(signed), true, signed.body.toString());
+      assert.equal(await unlessThrows(() => event)(signed), true, signed.body.toString());
     }
-  }
-  const form = { headers: new Headers(), body: Buffer.from("id=pay_1&status=failed") };
+  const form = { headers: new Headers(), body: Buffer.from("id=pay_1&status=failed&signature=5f") };
   assert.equal(await verifiedBy(() => failedPayments[0])(form), true);
+});
+
+test("a forged body that equals a refusal is refused, whatever the refusal copies from the body", async () => {
+  for (const no of [
+    ...[{ success: false }, { ok: false }, { authorized: false }, { failed: true }, { statusCode: 401 }],
+    ...[{ error: "unauthorized" }, { errors: ["wrong"] }, { result: "failed" }],
+    ...["error", "invalid", "unauthorized", "failed: wrong key"].map((status) => ({ status })),
+    ...[{ success: false }, { error: "wrong" }, { reason: "Bad signature" }].map((more) => ({
+      status: "failed",
+      ...more,
+    })),
+  ])
+    for (const copied of [{ id: "evt_1" }, { id: "evt_1", type: "paid", cents: 5 }])
+      for (const refusal of [{ ...copied, ...no }, [{ ...copied, ...no }]])
+        for (const forged of requestsWith(refusal))
+          assert.equal(await verifiedBy(() => refusal)(forged), false, forged.body.toString());
 });
 
 test("a check is called once, and its refusal is final", async () => {
@@ -116,8 +137,8 @@ async function receiverWith(t: TestContext, options: object) {
     handler() {},
     ...options,
   });
-  const send = async (): Promise<number> =>
-    (await receiver(new Request("http://127.0.0.1/", { method: "POST", body: '{"id":"evt_1"}' }))).status;
+  const send = async (json: object = { id: "evt_1" }): Promise<number> =>
+    (await receiver(new Request("http://127.0.0.1/", { method: "POST", body: JSON.stringify(json) }))).status;
   return { send, warnings };
 }
 
@@ -130,6 +151,13 @@ test("a result that may be a yes or a no gets one warning, which names the expli
   assert.deepEqual([await send(), await send()], [204, 204]);
   assert.equal(warnings.length, 1);
   assert.match(warnings[0]!, /may be forged.*returns true.*unlessThrows/);
+});
+
+test("an event that cannot be told from a refusal gets 401, and a warning that names the explicit forms", async (t) => {
+  const event = { id: "evt_1", success: false };
+  const { send, warnings } = await receiverWith(t, { verify: verifiedBy(() => event) });
+  assert.equal(await send(event), 401);
+  assert.match(warnings.join(), /may be genuine.*returns true.*unlessThrows/);
 });
 
 test("a declared receiver says yes only by true, or by a principal with a name", async (t) => {
@@ -201,11 +229,14 @@ test("a refusal with an id is final, also if the id is not from the body, or a l
   assert.equal(await verifiedBy(() => ({ status: "failed", id: "evt_1" }))(requestWith({ cents: 5 })), false);
 });
 
-test("a payment's status does not decide in a part of an event, or in an event that was encrypted", async () => {
-  const check = verifiedBy(() => ({ id: "pay_1", status: "failed", amount: 5 }));
+test("a refusal by status is final unless the body holds the same object, and no other with its id", async () => {
+  const refusal = { id: "pay_1", type: "charge", status: "failed" };
+  const paid = { ...refusal, status: "paid" };
+  const check = verifiedBy(() => refusal);
+  for (const body of [paid, { ...paid, note: "failed" }, { ...paid, refusal }, [paid, refusal]])
+    for (const forged of requestsWith(body)) assert.equal(await check(forged), false, forged.body.toString());
   assert.equal(
-    await check(requestWith({ type: "charge", data: { id: "pay_1", status: "failed", amount: 5 } })),
-    true,
+    await check({ headers: new Headers(), body: Buffer.from("8f3a61c09be2d47755", "hex") }),
+    false,
   );
-  assert.equal(await check({ headers: new Headers(), body: Buffer.from("8f3a61c09be2d47755", "hex") }), true);
 });
