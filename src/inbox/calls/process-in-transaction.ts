@@ -35,8 +35,13 @@ export async function processInTransaction<Result>(
   { received, work }: JoinedWork<Result>,
 ): Promise<JoinedResult<Result>> {
   const joined = await join(context, tx, "processInTransaction");
-  await context.pause.refreshWith((schema) => joined.isPaused(schema));
+  const isPauseKnown = await context.pause.refreshWith((schema) => joined.isPaused(schema));
   if (context.pause.isOn) throw context.pause.answer.error;
+  if (!isPauseKnown) {
+    // With a pool of 1, a refusal would come again at each try, and stop a program that works today.
+    if (context.settings.isDeclared) throw new InboxError("busy", `${pauseUnknown} Roll back. ${seePause}`);
+    context.settings.log.warnOnce(`${pauseUnknown} The work runs anyway. ${seePause}`);
+  }
   if (isRejected(received)) return quarantinedResult(await quarantineReceived(context, received));
 
   const item = itemFor(context, received);
@@ -95,6 +100,11 @@ export async function processInTransaction<Result>(
 /** `items.map((item) => client.query(…))` has started its statements, so they only need to be awaited. */
 const hasPromises = (value: unknown): value is readonly unknown[] =>
   Array.isArray(value) && value.some((entry) => entry instanceof Promise);
+
+const pauseUnknown =
+  "processInTransaction cannot see whether someone has paused the consumer since your transaction began. The transaction is at " +
+  "repeatable read or serializable, and no other connection has answered.";
+const seePause = "Call it at the start of the transaction, or leave a connection of the pool free.";
 
 const cannotPutOff =
   "The work of processInTransaction returned retryIn(…) or quarantine(…), but the inbox cannot roll back your transaction. Roll back. " +

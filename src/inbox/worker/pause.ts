@@ -78,10 +78,13 @@ export class Pause {
     await this.#ask(store);
   }
 
-  /** The same with `ask`, for a caller whose transaction may have the pool's only connection. Rejects if `ask` does. */
-  async refreshWith(ask: (schema: string) => Promise<PauseSeen>): Promise<void> {
-    await this.#outer?.refreshWith(ask);
-    if (!this.#isStale()) return;
+  /**
+   * The same with `ask`, for a caller whose transaction may have the pool's only connection. Resolves with false if the answer is still
+   * outdated. Rejects if `ask` does.
+   */
+  async refreshWith(ask: (schema: string) => Promise<PauseSeen>): Promise<boolean> {
+    const isOuterKnown = (await this.#outer?.refreshWith(ask)) ?? true;
+    if (!this.#isStale() && !this.#isOutdated()) return isOuterKnown;
     const askedAt = performance.now();
     const { isOn, ageMs } = await ask(this.#store.schema);
     if (ageMs >= trustedMs) {
@@ -89,6 +92,7 @@ export class Pause {
       await (this.#reading ??= this.#read());
     }
     this.#note(isOn, askedAt - ageMs);
+    return isOuterKnown && askedAt - this.#knownAt < trustedMs;
   }
 
   /** Replaces an outdated answer with that of `ask`. If `ask` has none, the last answer is trusted again. Rejects if `ask` does. */

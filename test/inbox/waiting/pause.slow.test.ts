@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { outcomeResponse } from "../../../src/brokers/http/outcome-response.ts";
 import { codeOf } from "../../../src/errors.ts";
 import { createAdmin, createInbox, postgres } from "../../../src/index.ts";
+import { declared } from "../../../src/options/declared.ts";
 import { testDesk } from "../../cli/desk.ts";
 import { runOf } from "../memory-run.ts";
 import { message, recordEffect, testInbox } from "../support.ts";
@@ -235,6 +236,26 @@ test("a pause holds for a caller's transaction whose snapshot is older than the 
     inbox.processInTransaction(tx, message("1"), () => 1),
     { code: "consumer-paused" },
   );
+});
+
+test("an old snapshot on the only connection is busy if declared, and otherwise goes on with one warning", async (t) => {
+  const { inboxWith, pool } = await testInbox(t, {}, { max: 1 });
+  const warnings: string[] = [];
+  const logger = { ...keepLog().logger, warn: (text: string) => void warnings.push(text) };
+  const strictly = { logger, [declared]: true };
+  const [old, strict] = [inboxWith({ logger }), inboxWith(strictly)];
+  const tx = await pool.connect();
+  onTestEnd(t, () => tx.release(true));
+  await tx.query("begin isolation level repeatable read; select 1");
+  await sleep(reachMs);
+  for (const id of ["1", "2"]) {
+    const refused = strict.processInTransaction(tx, message(id), () => assert.fail("The work ran."));
+    await assert.rejects(refused, { code: "busy" });
+    assert.equal((await old.processInTransaction(tx, message(id), () => 1)).outcome, "applied");
+  }
+  assert.equal(warnings.filter((text) => text.includes("cannot see whether someone has paused")).length, 1);
+  await tx.query("rollback; begin");
+  assert.equal((await strict.processInTransaction(tx, message("1"), () => 1)).outcome, "applied");
 });
 
 test("a call is busy while the pause of its own schema cannot be read for a lock", async (t) => {
