@@ -1,5 +1,5 @@
 import type { Stuck } from "../store/stuck/stuck.ts";
-import { reportDestinations, type ReportAnswer } from "../store/workers/report.ts";
+import { onlyPauses, reportDestinations, type ReportAnswer } from "../store/workers/report.ts";
 import type { RelayContext } from "./relay-context.ts";
 
 /** How one destination is doing, as this relay sees it. */
@@ -35,6 +35,8 @@ interface Reporter {
   health(): DestinationHealth;
   /** Ends the wait of a paused destination. */
   tryNow(): Promise<void>;
+  /** The same, but effects keep the time of their next attempt. */
+  skipPauses(): void;
 }
 
 /** The health of a destination, with those of `found` that are its own. */
@@ -51,8 +53,10 @@ export function healthReport(
   const { store, guard, watch } = context;
   const lastAsked = new Map<string, string | undefined>();
   const obey = async ({ destination, tryNow }: ReportAnswer): Promise<void> => {
-    if (tryNow !== lastAsked.get(destination))
-      await reporters.find(({ name }) => name === destination)?.tryNow();
+    if (tryNow === lastAsked.get(destination)) return;
+    const reporter = reporters.find(({ name }) => name === destination);
+    if (tryNow?.startsWith(onlyPauses) === true) reporter?.skipPauses();
+    else await reporter?.tryNow();
     lastAsked.set(destination, tryNow);
   };
   return (closed) => {

@@ -14,12 +14,12 @@ export interface PauseMemoryParts {
   readonly recipients: Recipients;
 }
 
-interface AskedLesson extends Lesson {
+export interface AskedLesson extends Lesson {
   readonly until: number;
 }
 
 /** The names of a destination's own rows. Its recipients have longer names. */
-const rowNames = { outage: "", asked: "asked" };
+export const rowNames = { outage: "", asked: "asked" };
 /** Failures that come within this time are saved together. */
 const gatherMs = 100;
 /** The relays of all schemas share one memory of the home schema. If that schema is locked, only one connection waits for it. */

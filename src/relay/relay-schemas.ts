@@ -11,6 +11,7 @@ import { within } from "../util/within.ts";
 import type { Relay, RelayOptions } from "./create-relay.ts";
 import { withProblem } from "./destination-health.ts";
 import { readingOf } from "./destination-settings.ts";
+import { watchLiftedPauses } from "./lifted-pauses.ts";
 import type { RelayLimits } from "./limits.ts";
 import { relayLife } from "./relay-life.ts";
 import { RelayOnce } from "./relay-once.ts";
@@ -38,6 +39,8 @@ export function relaySchemas(limits: RelayLimits, options: RelayOptions, stores:
   const relays = new Map<string, CuttableStore & { readonly relay: SchemaRelay }>();
   /** Why the last look failed, for schemas that have no relay to report it. */
   const unseen = new Map<string, string>();
+  const workers = () => [...relays.values()].flatMap(({ relay }) => relay.parts.workers);
+  const endLiftedPauses = watchLiftedPauses(stores.home, asked, workers);
   const stopping = new AbortController();
   const poller = new Poller({ stores, queues: blank.queues, scanMs, begin, visit, failed }, stopping.signal);
   const all = async (): Promise<readonly Store[]> => (await stores.list()).map(stores.storeOf);
@@ -51,6 +54,7 @@ export function relaySchemas(limits: RelayLimits, options: RelayOptions, stores:
 
   /** A schema that was dropped is not an outage. */
   function begin(schemas: readonly string[]): void {
+    endLiftedPauses();
     const listed = new Set(schemas);
     for (const [schema, { relay }] of relays) if (!listed.has(schema)) relay.parts.context.watch.works();
     for (const schema of unseen.keys()) if (!listed.has(schema)) unseen.delete(schema);
@@ -122,7 +126,7 @@ export function relaySchemas(limits: RelayLimits, options: RelayOptions, stores:
       stores: all,
       destinations: Object.keys(destinations),
     }),
-    ...skippable(() => [...relays.values()].flatMap(({ relay }) => relay.parts.workers)),
+    ...skippable(workers),
     wake() {
       for (const [schema, { relay }] of relays) if (relay.isBusy) poller.lookIn(schema, 0);
     },

@@ -72,7 +72,8 @@ async function billing(t: TestContext, startHost: (typeof hosts)[string]) {
     admin,
     charged,
     workUntil,
-    restart: async () => host.restart?.(),
+    isPauseStored: async () =>
+      (await pool.query("select from inbox.breaker where paused_until > now()")).rowCount !== 0,
     async workFor(turns: number) {
       for (let turn = 0; turn < turns; turn++) await host.work();
     },
@@ -176,18 +177,17 @@ const scenarios: Readonly<Record<string, Scenario>> = {
   },
 
   "a pause that a destination asks for holds until an operator ends it": {
-    async play({ accept, world, admin, workUntil, workFor, restart }) {
+    async play({ accept, world, admin, workUntil, workFor, isPauseStored }) {
       world.bank = "busy";
       await accept({ first: { kind: "charge", invoice: "first" } });
       await workUntil(() => world.calls > 0);
-      await workFor(1);
+      await workUntil(isPauseStored);
       await accept(many("charge", 5));
       await workUntil(async () => (await admin.countWaiting({ consumer: "shop" })) === 0);
       await workFor(4);
       assert.equal(world.calls, 1);
       world.bank = "up";
       await admin.retryNow({ destination: "bank" }, ann);
-      await restart();
     },
     ends: { paid: 0, charged: 6, inQuarantine: [] },
   },

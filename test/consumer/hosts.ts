@@ -8,8 +8,6 @@ export interface Host {
   step<Result>(act: (consumer: Consumer) => Promise<Result>): Promise<Result>;
   /** Lets the consumer do what is due. */
   work(): Promise<void>;
-  /** Replaces the process, if one keeps running. */
-  restart?(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -18,15 +16,9 @@ const momentMs = 150;
 /** Each call of `define` stands for a new process: it shares nothing but the database. */
 export const hosts: Readonly<Record<string, (define: () => Consumer) => Promise<Host>>> = {
   async "a lasting service"(define) {
-    let consumer = define();
+    const consumer = define();
     await consumer.start(quietly);
-    const restart = async () => {
-      await consumer.close();
-      consumer = define();
-      await consumer.start(quietly);
-    };
     return {
-      restart,
       step: (act) => act(consumer),
       work: () => sleep(momentMs),
       close: () => consumer.close(),

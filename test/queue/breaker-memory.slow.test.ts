@@ -124,6 +124,22 @@ test("a running relay obeys the pause that another relay was asked for", async (
   assert.deepEqual(calls, ["first"]);
 });
 
+test("retryNow ends the pause in a running relay, and hurries only the effects that it names", async (t) => {
+  const place = await testOutbox(t);
+  const calls: string[] = [];
+  const there = answering(({ id }) => (calls.push(id) === 1 ? anHour : sent()));
+  await startRelay(t, place, { there });
+  await request(place, ["first"]);
+  const count = async (rows: string) => (await place.pool.query(`select from ${rows}`)).rowCount;
+  await until(async () => (await count("breaker where name = 'asked'")) === 1);
+  await until(async () => (await count("worker where report ? 'pausedForMs'")) === 1);
+  await until(async () => (await count("waiting where state = 'scheduled'")) === 1);
+  await request(place, ["second"]);
+  await createAdmin({ store: place.store }).retryNow({ destination: "there", messageId: "second" }, decider);
+  await until(place.attempts, (attempts) => attempts.includes("second: sent"));
+  assert.deepEqual(calls, ["first", "second"]);
+});
+
 test("an effect that is forbidden while other calls succeed goes to quarantine", async (t) => {
   const place = await testOutbox(t);
   const admin = createAdmin({ store: place.store });

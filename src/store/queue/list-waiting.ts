@@ -3,7 +3,7 @@ import { sealedOverhead } from "../sealer.ts";
 import { insertDecision, type Decider } from "../quarantine/decision.ts";
 import { openErrors } from "../quarantine/quarantine-row.ts";
 import { comparable, isRowId, within } from "../safe-text.ts";
-import { liftStoredPause } from "./breakers.ts";
+import { endPause } from "../workers/report.ts";
 import { lookAgain } from "./parked.ts";
 import { queueColumns, queueOf, type QueueFilter } from "./queue-name.ts";
 
@@ -190,7 +190,7 @@ export const countDelayed = (store: StoreCore, filter: WaitingFilter): Promise<n
 /**
  * Lets up to 1,000 scheduled messages and effects run now, and resolves with how many. Their attempts still count, and what
  * waits behind another message keeps waiting. An effect's `delayMs` ends only if the filter names that one effect by its id.
- * If someone names a destination, its stored pause ends too. Without a `decider`, the caller has recorded the decision.
+ * If someone names a destination, its pause ends too. Without a `decider`, the caller has recorded the decision.
  */
 export const retryNow = (store: StoreCore, filter: WaitingFilter, decider?: Decider): Promise<number> =>
   transaction(store, async (connection) => {
@@ -201,7 +201,7 @@ export const retryNow = (store: StoreCore, filter: WaitingFilter, decider?: Deci
     const positions = rows.map(({ position }) => position);
     const { destination } = filter;
     const isLifted =
-      decider !== undefined && destination !== undefined && (await liftStoredPause(connection, destination));
+      decider !== undefined && destination !== undefined && (await endPause(connection, destination));
     if (positions.length === 0 && !isLifted) return 0;
     if (positions.length > 0) await lookAgain(connection, positions);
     if (decider !== undefined) {

@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { textArray } from "../array.ts";
-import { query, transaction, type StoreCore } from "../connection.ts";
+import { query, transaction, type Connection, type StoreCore } from "../connection.ts";
 import { insertDecision, type Decider } from "../quarantine/decision.ts";
 import { liftStoredPause } from "../queue/breakers.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
@@ -43,6 +43,22 @@ export interface ReportAnswer {
   readonly tryNow: string | undefined;
 }
 
+/** Begins a `tryNow` that only ends the pauses. Relays before 0.5.0 also make the effects that failed due. */
+export const onlyPauses = "pauses ";
+
+/** Resolves with false if no relay is running. */
+async function askRelays(connection: Connection, destination: string, prefix = ""): Promise<boolean> {
+  const request = JSON.stringify({ tryNow: prefix + randomUUID() });
+  return (await connection.rows(tryNowSql, [comparable(destinationQueue(destination)), request])).length > 0;
+}
+
+/** Ends the stored pause of a destination, and within two seconds that of its running relays. Resolves with false if no pause is stored. */
+export async function endPause(connection: Connection, destination: string): Promise<boolean> {
+  const wasStored = await liftStoredPause(connection, destination);
+  if (wasStored) await askRelays(connection, destination, onlyPauses);
+  return wasStored;
+}
+
 /**
  * Makes the running relays of a destination try it within two seconds, even if it asked for its pause. They also make effects that
  * failed due. Effects with a `delayMs` keep waiting. It also ends the pause that is stored for the next relay or
@@ -55,12 +71,9 @@ export const tryDestinationNow = (
 ): Promise<boolean> =>
   transaction(store, async (connection) => {
     const queue = destinationQueue(destination);
-    const asked = await connection.rows(tryNowSql, [
-      comparable(queue),
-      JSON.stringify({ tryNow: randomUUID() }),
-    ]);
     const wasStored = await liftStoredPause(connection, destination);
-    if (asked.length === 0 && !wasStored) return false;
+    const wasAsked = await askRelays(connection, destination);
+    if (!wasAsked && !wasStored) return false;
     await insertDecision(connection, decider, {
       kind: "retry",
       queue,

@@ -191,7 +191,7 @@ test("a relay sends the effects of a schema that was dropped and created again",
   assert.deepEqual(calls, ["before", "after"]);
 });
 
-test("a pause that a destination asks for holds for all schemas", async (t) => {
+test("a pause that a destination asks for holds for all schemas, until an operator ends it for all", async (t) => {
   const { pool, store, logger, newInbox } = await setUp(t, ["a", "b"]);
   const request = (tenant: string) =>
     newInbox().process(
@@ -201,7 +201,7 @@ test("a pause that a destination asks for holds for all schemas", async (t) => {
   const calls: (string | null)[] = [];
   const mail = (effect: Effect) => {
     calls.push(effect.text());
-    return again("too many", { pauseMs: hourMs });
+    return calls.length === 1 ? again("too many", { pauseMs: hourMs }) : sent();
   };
   const relay = createRelay({ store, logger, destinations: { mail } });
   await relay.start();
@@ -213,6 +213,12 @@ test("a pause that a destination asks for holds for all schemas", async (t) => {
     async () => (await pool.query("select from tenant_b.worker where report ? 'pausedForMs'")).rowCount === 1,
   );
   assert.deepEqual(calls, ["a"]);
+
+  await until(
+    async () => (await pool.query("select from inbox.breaker where name = 'asked'")).rowCount === 1,
+  );
+  await createAdmin({ store: store.home }).retryNow({ destination: "mail" });
+  await until(() => calls.includes("b"));
 });
 
 test("a connection is replaced when it has sent very many different statements to schemas", async (t) => {
