@@ -12,6 +12,8 @@ export default tseslint.config(
       "examples/billing",
       "examples/nextjs",
       "examples/rabbitmq-prisma",
+      "site",
+      "**/*.cjs",
       "**/*.mjs",
       "**/*.js",
     ],

@@ -26,6 +26,13 @@ if find "$work/package" -name "*.map" | grep .; then
   echo "the package must hold no source maps" >&2
   exit 1
 fi
+bytes=$(find "$work/package" -type f -exec cat {} + | wc -c)
+echo "unpacked: $bytes bytes"
+if [ "$bytes" -gt 4500000 ]; then
+  echo "the package has grown past 4.5 MB: look for what is in it twice" >&2
+  exit 1
+fi
+node scripts/check-require.cjs
 
 project="$work/project"
 mkdir "$project"
@@ -56,6 +63,7 @@ common='
   console.log(`require works with Node ${process.version}`);
 '
 node --input-type=commonjs -e "$common"
+node --no-experimental-require-module --input-type=commonjs -e 'require("transactional-inbox").formats.json({ id: "id", producer: "shop" })'
 npx -y -p node@22 node --input-type=commonjs -e "$common"
 npx --no-install inbox --version
 npx --no-install inbox --help >help.txt

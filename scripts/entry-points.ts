@@ -15,7 +15,7 @@ export const entryPoints: Readonly<Record<string, string>> = Object.fromEntries(
 
 /**
  * The `exports` of `package.json`. Node takes the ES module for `import` and for `require`, so a process never holds two
- * copies. Jest and older bundlers do not know `module-sync`, and take CommonJS.
+ * copies. Jest and older bundlers do not know `module-sync`, and take the files of `build/common-js.ts`.
  */
 export const packageExports: Readonly<Record<string, unknown>> = {
   ...Object.fromEntries(

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
+import { readdirSync, readFileSync } from "node:fs";
 import { builtinModules } from "node:module";
-import { resolve } from "node:path";
+import { join, resolve } from "node:path";
 import test from "node:test";
 import { build } from "esbuild";
 import { forNode } from "../scripts/bundle.ts";
@@ -28,6 +29,14 @@ test("a service that consumes loads no command line, no local PostgreSQL and no 
     // What Node must read and compile at the start. If you must raise this, first look for what can be loaded later.
     assert.ok(bytes < 1_640_000, `${broker}: ${bytes} bytes`);
   }
+});
+
+test("no export is assigned again, because the package's CommonJS form would keep its first value", () => {
+  const changing = readdirSync(join(root, "src"), { recursive: true, encoding: "utf8" }).filter(
+    (path) =>
+      path.endsWith(".ts") && /^export (?:let|var) /m.test(readFileSync(join(root, "src", path), "utf8")),
+  );
+  assert.deepEqual(changing, []);
 });
 
 /** What Node loads for a program that imports these entry points. What the package imports later does not count. */

@@ -1,0 +1,37 @@
+import { execFileSync } from "node:child_process";
+import { readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { entryPoints } from "../entry-points.ts";
+import { usedDeclarations } from "./used-declarations.ts";
+
+/**
+ * The declaration files of `dist/`. They are CommonJS, because an ES module may import those, and not the other way round.
+ * The declarations of the ES modules only point to them.
+ */
+export function declarationFiles(root: string): Map<string, string> {
+  const all = join(root, ".cache", "types");
+  rmSync(all, { recursive: true, force: true });
+  const compiler = join(root, "node_modules/typescript/bin/tsc");
+  execFileSync(process.execPath, [compiler, "-p", "tsconfig.build.json", "--noCheck", "--outDir", all], {
+    cwd: root,
+    stdio: "inherit",
+  });
+  const stem = (source: string): string => source.replace(/^\.\/src\//, "").replace(/\.ts$/, "");
+  const used = usedDeclarations(Object.values(entryPoints).map(stem), (file) =>
+    readFileSync(join(all, `${file}.d.ts`), "utf8"),
+  );
+  const files = new Map([...used].map(([file, text]) => [`cjs/types/${file}.d.ts`, text]));
+  for (const [file, text] of used) {
+    if (!isTwice(file)) continue;
+    files.set(`types/${file}.d.ts`, text.replaceAll('"../', '"../../cjs/types/'));
+  }
+  for (const [name, source] of Object.entries(entryPoints)) {
+    const file = stem(source);
+    files.set(`${name}.d.ts`, `export * from "./${isTwice(file) ? "" : "cjs/"}types/${file}.js";\n`);
+    files.set(`cjs/${name}.d.ts`, `export * from "./types/${file}.js";\n`);
+  }
+  return files;
+}
+
+/** NestJS 12 has only ES modules. With `module: node16`, CommonJS declarations may not import it. */
+const isTwice = (file: string): boolean => /^nestjs\/[^/]+$/.test(file);

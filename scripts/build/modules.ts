@@ -1,0 +1,102 @@
+import { posix, relative, sep } from "node:path";
+import { build, type Metafile } from "esbuild";
+import { forNode } from "../bundle.ts";
+import { entryPoints } from "../entry-points.ts";
+import { compact } from "./compact.ts";
+
+/** An ES module of the package. */
+export interface BuiltModule {
+  /** Its place in `dist/`. */
+  readonly path: string;
+  readonly code: string;
+  readonly exports: readonly string[];
+}
+
+/** More would make the paths too long for Windows. */
+const namesInModule = 2;
+
+type Output = Metafile["outputs"][string];
+
+/**
+ * Builds a module for each entry point, and modules for the code that entry points share. A service loads about a
+ * hundred files instead of six hundred, and starts in half the time.
+ */
+export async function buildModules(root: string): Promise<BuiltModule[]> {
+  const { metafile, outputFiles } = await build({
+    ...forNode,
+    absWorkingDir: root,
+    entryPoints: { ...entryPoints, "cli/main": "src/cli/main.ts" },
+    outdir: "dist",
+    splitting: true,
+    chunkNames: "shared/[hash]",
+    metafile: true,
+    write: false,
+    logLevel: "warning",
+  });
+  const places = placesOf(metafile);
+  return outputFiles.map(({ path, text }) => {
+    const file = relative(root, path).replaceAll(sep, "/");
+    const place = places.get(file)!;
+    let code = withoutRepeatedImports(text, file, metafile);
+    for (const { path: imported, external } of metafile.outputs[file]!.imports) {
+      if (external === true) continue;
+      code = code.replaceAll(specifier(file, imported), specifier(place, places.get(imported)!));
+    }
+    return { path: place, code: compact(place, code), exports: metafile.outputs[file]!.exports };
+  });
+}
+
+/**
+ * Names each shared module after its source files, because stack traces show that name: `src/store/postgres.ts` gives
+ * `dist/src/store.postgres.js`. With a folder for each part of the path, Node took about 5% longer to load them.
+ */
+function placesOf({ inputs, outputs }: Metafile): Map<string, string> {
+  const dotted = (source: string): string => source.slice("src/".length, -".ts".length).replaceAll("/", ".");
+  const places = new Map(
+    Object.entries(outputs).map(([file, output]) => {
+      if (!file.startsWith("dist/shared/")) return [file, posix.relative("dist", file)];
+      const name = topSources(output, inputs).slice(0, namesInModule).map(dotted).join("+");
+      // A module without code of its own lists the exports of a file that is imported later.
+      return [file, `src/${name || `${dotted(output.entryPoint!)}.exports`}.js`];
+    }),
+  );
+  if (new Set(places.values()).size < places.size) throw new Error("Two modules have the same name.");
+  return places;
+}
+
+/** The source files of a module that no other one in it imports. The first brings the most code with it. */
+function topSources({ inputs: held }: Output, sources: Metafile["inputs"]): string[] {
+  const trees = Object.keys(held).map((top) => {
+    const found = new Set([top]);
+    for (const source of found)
+      for (const { path } of sources[source]!.imports) if (path in held) found.add(path);
+    return { top, found, bytes: [...found].reduce((sum, source) => sum + held[source]!.bytesInOutput, 0) };
+  });
+  trees.sort((a, b) => b.bytes - a.bytes || b.found.size - a.found.size);
+  return trees
+    .filter(({ top }, at) => !trees.slice(0, at).some(({ found }) => found.has(top)))
+    .map(({ top }) => top);
+}
+
+/** esbuild imports every module that a module needs indirectly. Node would resolve each of those paths again. */
+function withoutRepeatedImports(code: string, file: string, { outputs }: Metafile): string {
+  const loaded = new Set<string>();
+  return code.replace(
+    /^import (\{[^}]*\} from )?"(\.[^"]+)";\n/gm,
+    (statement, names: unknown, path: string) => {
+      const imported = posix.join(posix.dirname(file), path);
+      if (names === undefined && loaded.has(imported)) return "";
+      loaded.add(imported);
+      for (const one of loaded) {
+        for (const { path, kind, external } of outputs[one]!.imports)
+          if (kind === "import-statement" && external !== true) loaded.add(path);
+      }
+      return statement;
+    },
+  );
+}
+
+function specifier(from: string, to: string): string {
+  const path = posix.relative(posix.dirname(from), to);
+  return JSON.stringify(path.startsWith(".") ? path : `./${path}`);
+}
