@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { generatePrismaClient } from "./orm/prisma-client.ts";
-import { compileErrors } from "./support/compile-examples.ts";
+import { compileErrors, errorsOfEach } from "./support/compile-examples.ts";
 
 const handlerFile = (orm: string, use: string): string => `
 import { byType, createInbox, type DbOf, type HandlerContext, type MessageHandler, type OrmHandler, type Source, type Store } from "transactional-inbox";
@@ -133,5 +133,40 @@ own = { send: own.send, sendAll: own.sendAll };
 void own.cancel({}, target);
 const wrapped: Admin = oldAdmin;
 void admin.cancel({ ...target, producer: "shop" }, { by: "me", why: "paid" });`;
+  assert.deepEqual(compileErrors([file]), []);
+});
+
+const lowerLevel = `
+import { createInbox, postgres, type Inbox, type JsonMessageInput, type Route, type SchemaStores, type Store } from "transactional-inbox";
+declare const inbox: Inbox, route: Route, store: Store;`;
+
+test("the error for a URL in place of a pool, or for a message without a producer, says what is wrong", () => {
+  const url = /takes a pool, not a URL/;
+  const producer = /Property 'producer' is missing/;
+  const cases = [
+    ['postgres("postgres://localhost/shop")', url],
+    ['postgres(process.env["DATABASE_URL"], { schema: "shop" })', url],
+    ['postgres(process.env["DATABASE_URL"]!, { schema: ({ tenant }) => tenant })', url],
+    ['route.process({ id: "1", json: {} })', producer],
+    ['route.accept({ id: "1", payload: "text" })', producer],
+    ['inbox.process({ id: "1", json: {} }, () => {})', producer],
+    ['inbox.processBatch([{ id: "1", key: "a", type: "paid", json: {} }], () => {})', producer],
+    ['inbox.accept({ id: "1", json: {} })', producer],
+  ] as const;
+  const errors = errorsOfEach(cases.map(([call]) => `${lowerLevel} void ${call};`));
+  cases.forEach(([call, expected], i) => assert.match(errors[i]!.join(), expected, call));
+});
+
+test("a program compiles that reads, copies or mocks an internal member, or gives postgres a pool of any type", () => {
+  const file = `${lowerLevel}
+void [inbox.answers.keep, inbox.log.repeated, store.sealer, store.driver.pool, store.connect, store.holds];
+const spied: Inbox = { ...inbox, accept: inbox.accept }, copied: Store = { ...store };
+class Wrapper implements Pick<Inbox, "answers" | "log"> { answers = inbox.answers; log = inbox.log; }
+declare const message: JsonMessageInput, unknown: unknown, any: any, either: string | import("pg").Pool;
+void route.process(message);
+const generic = <Pool,>(pool: Pool): Store => postgres(pool);
+const first: Parameters<typeof postgres>[0] = unknown, make: (pool: unknown) => Store = postgres;
+const stores: Store[] = [postgres(unknown), postgres(any, any), postgres(either), postgres({} as never), postgres({ connect() {} })];
+const many: SchemaStores = postgres(any, { schema: ({ tenant }) => tenant });`;
   assert.deepEqual(compileErrors([file]), []);
 });

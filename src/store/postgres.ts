@@ -46,13 +46,28 @@ export interface ManySchemasOptions extends Omit<PostgresOptions, "schema"> {
 }
 
 /**
+ * Any value but a string, for which the compiler's error quotes the advice. `Lower` is `never` unless the value has the methods of a
+ * string. That is asked first, because a test of `Pool` alone would also refuse a type parameter of the caller.
+ */
+type NotUrl<Pool, Lower> = [Lower] extends [never]
+  ? { readonly toLowerCase: Lower } | NonNullable<unknown> | null | undefined
+  : unknown extends Pool
+    ? unknown
+    : [Pool] extends [string | undefined]
+      ? "postgres() takes a pool, not a URL: new pg.Pool({ connectionString })"
+      : Pool;
+
+/**
  * The inbox's tables in PostgreSQL 14 or later, through your own pool: a `pg` Pool or a `postgres` client. The schema is
  * checked on first use: `schema-missing`, `schema-outdated` and `schema-newer` say what is wrong with it. Throws
  * `invalid-option` for anything that is neither.
  */
-export function postgres(pool: unknown, options?: PostgresOptions): Store;
+export function postgres<Pool, Lower = never>(pool: NotUrl<Pool, Lower>, options?: PostgresOptions): Store;
 /** The inbox's tables in many schemas of one database, such as one for each tenant. See docs/advanced/many-schemas.md. */
-export function postgres(pool: unknown, options: ManySchemasOptions): SchemaStores;
+export function postgres<Pool, Lower = never>(
+  pool: NotUrl<Pool, Lower>,
+  options: ManySchemasOptions,
+): SchemaStores;
 export function postgres(
   pool: unknown,
   options: PostgresOptions | ManySchemasOptions = {},
