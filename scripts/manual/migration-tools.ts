@@ -1,4 +1,4 @@
-// Follows docs/migration-tools.md. Argument: a project with the package, pg, drizzle-orm, drizzle-kit and knex.
+// Follows docs/operations/migration-tools.md. Argument: a project with the package, pg, drizzle-orm, drizzle-kit and knex.
 // After the inbox's script comes a migration with a mistake, which is then corrected. Then the script is added once more.
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
@@ -9,7 +9,7 @@ import { startTestServer } from "../../test/support/server.ts";
 import { blocksOf, run, save, start, write } from "./reader.ts";
 
 const project = process.argv[2]!;
-const blocks = blocksOf("migration-tools.md");
+const blocks = blocksOf("operations/migration-tools.md");
 const server = await startTestServer();
 const env = { DATABASE_URL: server.url };
 const client = new pg.Client(server.url);

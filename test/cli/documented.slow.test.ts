@@ -14,7 +14,7 @@ import { runHere } from "./in-process.ts";
 import type { RunResult } from "./run-inbox.ts";
 
 const root = resolve(import.meta.dirname, "../..");
-const page = ["docs/quarantine.md", "docs/operations/encryption.md"]
+const page = ["docs/quarantine.md", "docs/operations/repairs.md", "docs/operations/encryption.md"]
   .map((path) => readFileSync(join(root, path), "utf8"))
   .join("");
 
@@ -40,8 +40,8 @@ const linesOf = (list: readonly object[]): string => list.map((one) => `${JSON.s
 /** Commands that end with another exit code than 0. */
 const exits: readonly (readonly [RegExp, number])[] = [
   [/^inbox run /, 3],
-  [/^inbox status$/, 3],
-  [/try 4 consumer\.ts$/, 3],
+  [/^inbox status /, 3],
+  [/try 4 /, 3],
 ];
 
 test("every command of docs/quarantine.md does what the page says", { timeout: 180_000 }, async (t) => {
@@ -49,12 +49,13 @@ test("every command of docs/quarantine.md does what the page says", { timeout: 1
   const directory = mkdtempSync(join(tmpdir(), "inbox-docs-"));
   onTestEnd(t, () => rmSync(directory, { recursive: true, force: true }));
   const [handler = ""] = examplesOf("docs/quarantine.md");
-  const [config = ""] = examplesOf("docs/operations/encryption.md");
-  const module = handler
-    .replace('"pg"', JSON.stringify(import.meta.resolve("pg")))
-    .replace("lanes: 1,", `lanes: 1, schema: "${schema}",`);
-  writeFileSync(join(directory, "consumer.ts"), module);
-  writeFileSync(join(directory, "config.ts"), config);
+  const [encrypting = ""] = examplesOf("docs/operations/encryption.md");
+  const moduleOf = (example: string): string =>
+    example
+      .replace('"pg"', JSON.stringify(import.meta.resolve("pg")))
+      .replace("defineConsumer({", `defineConsumer({ schema: "${schema}",`);
+  writeFileSync(join(directory, "consumer.ts"), moduleOf(handler));
+  writeFileSync(join(directory, "billing.ts"), moduleOf(encrypting));
   const file = join(directory, "payments.ndjson");
   writeFileSync(file, linesOf(payments));
   // The handler's tables are found by the search path.
@@ -74,7 +75,7 @@ test("every command of docs/quarantine.md does what the page says", { timeout: 1
       const { stdout } = await promisify(execFile)("/bin/sh", ["-c", line], { cwd: directory });
       return { code: 0, stdout, stderr: "" };
     }
-    const result = await runHere([...args, "--schema", schema], { env });
+    const result = await runHere(args, { env });
     if (target !== undefined) writeFileSync(target, result.stdout);
     return result;
   }
@@ -101,7 +102,7 @@ test("every command of docs/quarantine.md does what the page says", { timeout: 1
   assert.match(output("inbox quarantine retry --group 6dc00bd8af96f280 --expected"), /retry, 1 entry/);
   assert.match(output("inbox quarantine repair 4 --payload fixed.json --dry-run"), /-.*x12[\s\S]*\+.*12/);
   assert.match(output("inbox decisions"), /ann.*account 18 was opened/);
-  assert.match(output("inbox waiting --consumer"), /ready.*p-1b/);
+  assert.match(output("inbox waiting --module"), /ready.*p-1b/);
   assert.match(output("inbox explain p-2"), /applied: the handler's changes are committed/);
   assert.match(output("inbox explain p-1b"), /waits for +a worker/);
   assert.equal(readFileSync(join(directory, "entries.ndjson"), "utf8").trim().split("\n").length, 3);
@@ -115,12 +116,15 @@ test("every command of docs/quarantine.md does what the page says", { timeout: 1
   );
 });
 
-test("the functions of docs/quarantine.md do what the page says", { timeout: 60_000 }, async (t) => {
+test("the functions of docs/operations/repairs.md do what the page says", { timeout: 60_000 }, async (t) => {
   const database = await testDatabase(t);
   await installInbox(database);
   const store = postgres(database.pool, { schema: database.schema });
   for (const id of ["p-2", "p-3"]) await put(store, id, { payload: '{"card":{"number":"4111"}}' });
-  const [, example = ""] = examplesOf("docs/quarantine.md");
+  const [consumer = ""] = examplesOf("docs/quarantine.md");
+  const [program = ""] = examplesOf("docs/operations/repairs.md");
+  const example =
+    consumer.replace("export default", "const accounting =") + program.replace(/^import accounting .*/m, "");
   const stdout = await runExample(t, database, "quarantine", example, {});
   assert.match(stdout, /2 no account/);
   assert.doesNotMatch(stdout, /4111/);

@@ -50,7 +50,14 @@ async function oldCode({ pool }: TestInbox): Promise<(list: readonly MessageInpu
 }
 
 test("the recipes of docs/operations/adopting.md compile under strict", () => {
-  assert.deepEqual(compileErrors(recipes), []);
+  const inRoute = `${recipes[0]}
+    import { defineConsumer, sql, type RouteHandler } from "transactional-inbox";
+    import { z } from "zod";
+    declare const pool: import("pg").Pool;
+    const Payment = z.object({ cents: z.int() });
+    const book: RouteHandler<typeof Payment> = ({ data }) => sql\`select \${data.cents}\`;
+    defineConsumer({ name: "a", pool, routes: { payments: { validate: Payment, handler: withOldTable(book) } } });`;
+  assert.deepEqual(compileErrors([...recipes, inRoute]), []);
 });
 
 test("from a table of your own and back, with old and new code running together", async (t) => {

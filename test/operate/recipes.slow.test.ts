@@ -34,7 +34,7 @@ async function service(t: TestContext, kind: QueueKind) {
   onTestEnd(t, () => (process.chdir(back), rmSync(directory, { recursive: true, force: true })));
   const path = JSON.stringify(join(root, "test/cli/handlers/pay-account.ts"));
   const handler = `export { default, options, prepare } from ${path};`;
-  for (const name of ["handler.ts", "balances.ts"]) writeFileSync(name, handler);
+  for (const name of ["handler.ts", "view.ts"]) writeFileSync(name, handler);
   const loaded = (await importModule("handler.ts")) as { default: MessageHandler };
   const databaseUrl = new URL(url);
   databaseUrl.searchParams.set("options", `-c search_path=${schema}`);
@@ -56,9 +56,11 @@ async function service(t: TestContext, kind: QueueKind) {
       exitCode = 0,
     ) {
       const line = commandOf(page, text);
-      const [, ...args] = [...line.matchAll(/"([^"]*)"|(\S+)/g)].map(
-        ([, quoted, word]) => quoted ?? words[word!] ?? word!,
-      );
+      // The messages come from a broker of the test, which no module declares.
+      const command = "consumer.ts" in words ? line : line.replace(" --module consumer.ts", "");
+      const [, ...args] = [...command.matchAll(/"([^"]*)"|(\S+)/g)]
+        .map(([, quoted, word]) => quoted ?? words[word!] ?? word!)
+        .filter((word) => word !== "");
       const env = { DATABASE_URL: databaseUrl.href };
       const { code, stdout, stderr } = await runHere([...args, "--schema", schema], { env });
       assert.equal(code, exitCode, `${line}\n${stdout}${stderr}`);
@@ -92,7 +94,7 @@ for (const kind of brokers) {
     assert.match(await recipe(["quarantine.md", "list --groups"]), /no account/);
     assert.match(await recipe(["quarantine.md", "show 1"], { 1: missing }), /message id +p-2/);
     assert.match(
-      await recipe(["quarantine.md", "try 4 consumer.ts"], { 4: broken, "consumer.ts": "handler.ts" }, 3),
+      await recipe(["quarantine.md", "try 4"], { 4: broken, "--module": "", "consumer.ts": "handler.ts" }, 3),
       /invalid input syntax/,
     );
     await at.pool.query("insert into account (id) values ('17')");
@@ -107,7 +109,10 @@ for (const kind of brokers) {
     await until(async () => (await balance()) === 111);
     assert.match(await recipe(["quarantine.md", "explain p-2"]), /applied/);
     assert.match(
-      await recipe(["quarantine.md", "--bodies"], { ">": "--consumer", "entries.ndjson": "accounting" }),
+      await recipe(["operations/repairs.md", "--bodies"], {
+        ">": "--consumer",
+        "entries.ndjson": "accounting",
+      }),
       /"p-3"/,
     );
 

@@ -15,12 +15,10 @@ test("the examples of docs/reference/metrics.md and docs/doctor.md compile, coun
     console.log(/^inbox_messages_total.*$/m.exec(await register.metrics())?.[0]);
     await sdk.shutdown();
     await billing.close();`;
-  const given = `import { createInbox, type Store } from "transactional-inbox";
-    declare const store: Store, notify: (text: string) => Promise<void>;`;
   const outsideOfRoutes = `import type { Message } from "transactional-inbox";
     import { traced } from "transactional-inbox/opentelemetry";
     export const credit = traced((message: Message, { tx }) => tx.query(message.id));`;
-  assert.deepEqual(compileErrors([program, `${given}${told}void inbox;`, outsideOfRoutes]), []);
+  assert.deepEqual(compileErrors([program, told!, outsideOfRoutes]), []);
   const lines = (await runExample(t, await exampleDatabase(t), "watching", program, {})).split("\n");
   assert.deepEqual(lines.slice(0, 2), [
     "applied",

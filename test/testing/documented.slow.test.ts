@@ -8,23 +8,34 @@ import { compileErrors } from "../support/compile-examples.ts";
 import { testDatabase, testUrl } from "../support/postgres.ts";
 import { examplesOf, runExample } from "../support/run-example.ts";
 
-const [consumer = "", kit = "", tests = "", handler = "", orm = ""] = examplesOf("docs/testing.md");
-/** The page asks for the same handler as a default export, and `prepare`. */
-const module = `${handler}
-export default credit;
-export const prepare = (db: import("pg").Pool) =>
+const [consumer = "", kit = "", tests = ""] = examplesOf("docs/testing.md");
+/** For the command, the page asks for the consumer as a default export, and `prepare`. */
+const module = `${consumer}
+export default consumer;
+export const prepare = (db: pg.Pool) =>
   db.query("create table account (id text primary key, balance int); insert into account values ('a', 100)");`;
 /** The ORM's type reaches the handler. */
 const typed = `
 import { certification } from "transactional-inbox/testing";
+import { DataSource } from "typeorm";
+const options = async (url: string) => ({ orm: await new DataSource({ type: "postgres", url }).initialize() });
 certification({ options, messages: [], prepare: () => undefined, handler: (_, { db }) => db.increment("account", {}, "balance", 1) });`;
 /** Both files in one. */
 const withConsumer = (file: string): string =>
   `${consumer}\n${file.replace(/^import .* "\.\/accounting\.js";\n/m, "")}`;
 const program = withConsumer(tests);
 
-test("the examples of docs/testing.md compile under strict", () => {
-  assert.deepEqual(compileErrors([withConsumer(kit), program, orm + typed, module]), []);
+test("the examples of docs/testing.md and docs/operations/encryption.md compile under strict", () => {
+  assert.deepEqual(
+    compileErrors([
+      withConsumer(kit),
+      program,
+      typed,
+      module,
+      ...examplesOf("docs/operations/encryption.md"),
+    ]),
+    [],
+  );
 });
 
 test("the test of docs/testing.md certifies its handler", async (t) => {
@@ -35,13 +46,19 @@ test("the test of docs/testing.md certifies its handler", async (t) => {
 test("inbox certify certifies the handler of docs/testing.md, and prints an object for each case", async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "inbox-docs-"));
   t.after(() => rmSync(directory, { recursive: true, force: true }));
-  const [file, messages] = [join(directory, "handler.ts"), join(directory, "sample.ndjson")];
-  writeFileSync(file, module);
+  const [file, messages] = [join(directory, "consumer.ts"), join(directory, "sample.ndjson")];
+  writeFileSync(
+    file,
+    module.replace(/from "(pg|zod)"/g, (_, name: string) => `from "${import.meta.resolve(name)}"`),
+  );
   writeFileSync(messages, [5, 7].map((amount) => `{"account":"a","amount":${amount}}\n`).join(""));
   const env = { DATABASE_URL: await testUrl() };
-  const { code, stdout, stderr } = await runInbox(["certify", file, "--messages", messages, "--json"], {
-    env,
-  });
+  const { code, stdout, stderr } = await runInbox(
+    ["certify", file, "--route", "payments", "--messages", messages, "--json"],
+    {
+      env,
+    },
+  );
   assert.equal(code, 0, stdout + stderr);
   const passed = stdout
     .trim()

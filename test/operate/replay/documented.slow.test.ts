@@ -100,7 +100,7 @@ test("the Kafka example of docs/operations/replay.md brings a projection up to d
   await database.pool.query("create table balances_v3 (account text primary key, payments int)");
   await database.pool.query("insert into balances_v3 values ('a', 0)");
   const source = kafkaExample.replace("2030-01-01", "2001-01-01");
-  await runExample(t, database, "replay", `${source}\nawait pool.end();`, {
+  await runExample(t, database, "replay", source, {
     KAFKA_BROKERS: at.brokers.join(","),
     TOPIC: at.topic,
   });

@@ -24,7 +24,7 @@ async function copy(from: string, to: string): Promise<void> {
   await promisify(execFile)("bash", ["-o", "pipefail", "-c", script, "copy", from, to]);
 }
 
-test("after a move with pg_dump as in docs/deploying.md, copies are duplicates and all that waited goes on", async (t) => {
+test("after a move with pg_dump as in docs/operations/upgrading.md, copies are duplicates and all that waited goes on", async (t) => {
   const hasOldest = existsSync(new URL(`../../../.cache/postgres-${oldest}`, import.meta.url));
   const hasDump = spawnSync("pg_dump", ["--version"]).status === 0;
   if (!requireOrSkip(t, hasOldest && hasDump, `pg_dump or PostgreSQL ${oldest} is not installed`)) return;

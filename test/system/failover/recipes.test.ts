@@ -74,7 +74,7 @@ test("after a failover, the steps of docs/operations/failover.md bring back what
   await run.stop();
 });
 
-test("after a move by the steps of docs/deploying.md, RabbitMQ's copies are duplicates and its backlog is applied", async (t) => {
+test("after a move by the steps of docs/operations/upgrading.md, RabbitMQ's copies are duplicates and its backlog is applied", async (t) => {
   const queue = await openQueue(t, rabbitmq);
   if (queue === undefined) return;
   const [from, to] = await Promise.all([
@@ -94,7 +94,7 @@ test("after a move by the steps of docs/deploying.md, RabbitMQ's copies are dupl
   await queue.publish(["1"]);
   await until(() => before.stats().settled === 1);
 
-  await moved.query(documented("deploying.md", /truncate inbox\.[^`]+/));
+  await moved.query(documented("operations/upgrading.md", /truncate inbox\.[^`]+/));
   await old.query("create publication everything for all tables");
   await moved.query(`create subscription move connection '${from.url}' publication everything`);
   await queue.publish(["2"]);
