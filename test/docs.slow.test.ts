@@ -86,8 +86,8 @@ test("docs/reference/metrics.md says of every metric what it means", () => {
   );
 });
 
-test("docs/doctor.md lists everything that the doctor can find", () => {
-  const [, section = ""] = read("docs/doctor.md").split("## Findings");
+test("docs/operations/findings.md lists everything that the doctor can find", () => {
+  const [, section = ""] = read("docs/operations/findings.md").split("## Findings");
   const rows = [...section.split("\n## ")[0]!.matchAll(/^\| `([a-z-]+)` \| /gm)];
   assert.deepEqual(
     rows.map(([, code]) => code),
