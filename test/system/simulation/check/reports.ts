@@ -23,7 +23,7 @@ export function unreported(view: View, { findings, stuck }: Reports): Missing {
 
   const isStuck = stuck.some((one) => one.consumer === consumer);
   if (paused && isStuck) return { detail: "a paused consumer counts as stuck" };
-  // docs/doctor.md: only `ids()` remembers a message that waits for its sender.
+  // docs/operations/findings.md: only `ids()` remembers a message that waits for its sender.
   const isSeen = (way: string): boolean => setup.protect === "ids" || !isCall(way);
   const failing = (broken && !paused ? openMessages(view) : []).find(
     ({ body, role, way }) => role === "original" && journal.failed.has(body.id) && isSeen(way),

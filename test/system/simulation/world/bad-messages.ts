@@ -4,7 +4,7 @@ import { sendAlike, sendSound } from "./producer.ts";
 import { settle } from "./settle.ts";
 import type { World } from "./world.ts";
 
-/** docs/reference/limits.md: five failed messages count as an outage in a process that has applied nothing yet. */
+/** docs/advanced/pending.md: five failed messages count as an outage in a process that has applied nothing yet. */
 const few = 4;
 
 /** How many messages of the queue `orders` have failed in a running process that has applied none. They count towards the five. */

@@ -73,7 +73,7 @@ export async function decide(world: World, random: Random, lastWord: boolean): P
     if (kind === "give an id to" && refusal !== undefined)
       await refusalOf(world, carryOut(world, entry, "discard"));
     else if (refusal !== undefined && !cameSecond(refusal)) throw refusal;
-    // docs/quarantine.md: a malformed delivery can be discarded until it has been read.
+    // docs/operations/repairs.md: a malformed delivery can be discarded until it has been read.
     if (refusal === undefined && entry.row.code !== "malformed" && world.setup.rough && random.chance(0.3))
       await decideAgain(world, entry, kind);
   }
