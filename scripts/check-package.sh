@@ -63,7 +63,7 @@ common='
   console.log(`require works with Node ${process.version}`);
 '
 node --input-type=commonjs -e "$common"
-node --no-experimental-require-module --input-type=commonjs -e 'require("transactional-inbox").formats.json({ id: "id", producer: "shop" })'
+node --no-experimental-require-module --input-type=commonjs -e 'require("transactional-inbox").formats.json({ idPath: "/id", producer: "shop" })'
 npx -y -p node@22 node --input-type=commonjs -e "$common"
 npx --no-install inbox --version
 npx --no-install inbox --help >help.txt
