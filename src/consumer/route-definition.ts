@@ -74,6 +74,16 @@ export type RouteOverrides = Pick<
   | "lanes"
 >;
 
+/**
+ * The type of `db` where TypeScript cannot know it. It checks a call such as `byType(…)` before a function `orm` whose parameter has no
+ * type. Write `orm: (pool: pg.Pool) => drizzle(pool)`.
+ */
+// eslint-disable-next-line @typescript-eslint/no-empty-object-type -- every ORM must fit, and only the name matters
+interface UnknownUntilYouAnnotateTheParameterOfOrm {}
+
+/** `Orm` is `never` until TypeScript has inferred it. Until then any handler fits a route, and the second check decides. */
+type DbOrHint<Orm> = [Orm] extends [never] ? UnknownUntilYouAnnotateTheParameterOfOrm : DbOf<Orm>;
+
 /** One way by which messages reach a handler. Without a `source` or a `webhook`, it gets its messages from files or from your code. */
 export interface RouteDefinition<Schema = unknown, Orm = undefined, Bodies = object>
   extends RouteOverrides, Pick<RunOptions, "mode" | "maxInHand" | "maxInHandBytes" | "kept"> {
@@ -92,7 +102,11 @@ export interface RouteDefinition<Schema = unknown, Orm = undefined, Bodies = obj
   readonly validate?: Schema;
   /** Applies a new message, in the transaction that stores its id. `{ handleBatch }` gets several messages at once. */
   readonly handler:
-    | ((message: Message<DataOf<Schema>>, context: RouteContext<Orm, Bodies>) => unknown)
+    | ((
+        message: Message<DataOf<Schema>>,
+        context: ContextOfRoute<DbOrHint<Orm>, EffectsOf<Bodies>>,
+      ) => unknown)
+    | ([Orm] extends [never] ? object : never)
     | {
         readonly handleBatch: (
           messages: readonly Message<DataOf<Schema>>[],

@@ -174,3 +174,33 @@ defineConsumer({
   around: ({ db }, next) => db.execute("select 1").then(next),
   routes: { one: { handler: earlier } },
 });
+
+defineConsumer({
+  name: "byType-first",
+  pool: (url) => new pg.Pool({ connectionString: url }),
+  orm: (own) => drizzle(own),
+  routes: {
+    one: {
+      handler: byType(
+        {
+          // @ts-expect-error -- TypeScript does not know the ORM yet, and the type's name says what to do
+          paid: (_, { db }) => is<NodePgDatabase>(db),
+        },
+        { others: "ignore" },
+      ),
+    },
+  },
+});
+
+defineConsumer({
+  name: "byType-first",
+  pool: (url) => new pg.Pool({ connectionString: url }),
+  orm: (own: pg.Pool) => drizzle(own),
+  routes: { one: { handler: byType({ paid: (_, { db }) => db.execute("select 1") }, { others: "ignore" }) } },
+});
+
+defineConsumer({
+  name: "byType-first",
+  pool: (url) => new pg.Pool({ connectionString: url }),
+  routes: { one: { handler: byType({ paid: (_, { tx }) => tx.query("select 1") }, { others: "ignore" }) } },
+});
