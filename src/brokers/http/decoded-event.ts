@@ -3,17 +3,18 @@ import { readJson } from "../../message/json-document.ts";
 import { property } from "../../message/property.ts";
 import { saysNo } from "./says-no.ts";
 import { isResponse } from "./stored-response.ts";
-import { fieldsOf, isError, type Field } from "./verdict-fields.ts";
+import { dataOf, fieldsOf, isError, refusesRequest, type Field } from "./verdict-fields.ts";
 
 const paymentStatus = /^(?:failed|failure|expired|refused|rejected|denied)$/i;
 const namesSomething = /(?:id|ref|reference|^jti|^iat|amount|order|payment|invoice|transaction|^data)$/i;
 const aboutSignature = /signature|hmac|^(?:sig|sign|hash|mac|checksum)$/i;
+const aboutAccess = /^(?:40[13]|unauthori[sz]ed|forbidden|unverified|mismatch)$/i;
 /** An unsigned request must not make us decode without end. */
 const mostParts = 32;
 
 /**
- * Whether a result of `verifiedBy`'s check that reads like a no is the event of a failed payment. Only its `status` may say no, and the body
- * must hold the same object. Any other no is final, because anyone can send a body that equals a refusal such as `{ id, success: false }`.
+ * Whether a result of `verifiedBy`'s check that reads like a no is the event of a failed payment. The body must hold the same
+ * object. Anyone can send a body that equals a refusal such as `{ id, success: false }`, so with only an id, only a `status` may say no.
  */
 export function isDecodedEvent(result: unknown, body: Uint8Array): boolean {
   const parts: readonly unknown[] = Array.isArray(result) ? result : [result];
@@ -31,7 +32,8 @@ function isFailedPayment(result: unknown): result is object {
   const rest = fields.filter(
     ([name, value]) => !(/^status$/i.test(name) && typeof value === "string" && paymentStatus.test(value)),
   );
-  return rest.some(isId) && !rest.some(blamesSignature) && !saysNo(Object.fromEntries(rest));
+  if (!rest.some(isId) || rest.some(blamesRequest)) return false;
+  return dataOf(rest).length > 1 || !saysNo(Object.fromEntries(rest));
 }
 
 /** Every object with the event's id must be the event. Otherwise a forged payment could carry a copy of the refusal. */
@@ -75,8 +77,14 @@ const isObject = (value: unknown): value is object => typeof value === "object" 
 
 const isId = ([name, value]: Field): boolean => namesSomething.test(name) && Boolean(value) && value !== true;
 
-const blamesSignature = ([name, value]: Field): boolean =>
-  /reason|message|code|detail/i.test(name) && typeof value === "string" && aboutSignature.test(value);
+function blamesRequest(field: Field): boolean {
+  const [name, value] = field;
+  if (refusesRequest(field)) return true;
+  if (!/reason|message|code|detail|^err|^status$/i.test(name)) return false;
+  return [isObject(value) ? Object.values(value) : value]
+    .flat()
+    .some((one) => !isObject(one) && [aboutSignature, aboutAccess].some((no) => no.test(String(one))));
+}
 
 /** A check may take the signature out of the event. */
 const unsigned = (event: object): object =>

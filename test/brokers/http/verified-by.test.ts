@@ -55,6 +55,9 @@ const failedPayments = [
   { id: "pay_1", status: "expired", amount: 5 },
   { paymentId: "pay_1", status: "REJECTED", reason: "no funds", error: null },
   { type: "charge", status: "failed", data: { id: "pay_1" } },
+  { id: "pay_1", amount: 5, status: "failed", error: { code: "card_declined" } },
+  { paymentId: "pay_1", amount: 5, success: false },
+  { order: "7", cents: 5, authorized: false, result: "refused" },
   [
     { id: "pay_1", status: "paid" },
     { id: "pay_2", status: "failed" },
@@ -73,7 +76,7 @@ function requestsWith(event: unknown) {
   }));
 }
 
-test("a payment's status never decides, however the event is encoded", async () => {
+test("what an event says about a payment never decides, however the event is encoded", async () => {
   for (const event of failedPayments)
     for (const signed of requestsWith(event)) {
       assert.equal(await verifiedBy(() => event)(signed), true, signed.body.toString());
@@ -83,20 +86,31 @@ test("a payment's status never decides, however the event is encoded", async () 
   assert.equal(await verifiedBy(() => failedPayments[0])(form), true);
 });
 
-test("a forged body that equals a refusal is refused, whatever the refusal copies from the body", async () => {
+async function assertRefused(refusal: object): Promise<void> {
+  for (const result of [refusal, [refusal]])
+    for (const forged of requestsWith(result))
+      assert.equal(await verifiedBy(() => result)(forged), false, forged.body.toString());
+}
+
+test("a forged body that equals a refusal with an id is refused", async () => {
   for (const no of [
-    ...[{ success: false }, { ok: false }, { authorized: false }, { failed: true }, { statusCode: 401 }],
-    ...[{ error: "unauthorized" }, { errors: ["wrong"] }, { result: "failed" }],
-    ...["error", "invalid", "unauthorized", "failed: wrong key"].map((status) => ({ status })),
-    ...[{ success: false }, { error: "wrong" }, { reason: "Bad signature" }].map((more) => ({
-      status: "failed",
-      ...more,
-    })),
+    ...[{ success: false }, { authorized: false }, { failed: true }],
+    ...[{ errors: ["wrong"] }, { result: "failed" }],
+    ...["error", "invalid", "failed: wrong key"].map((status) => ({ status })),
+    ...[{ success: false }, { error: "wrong" }].map((more) => ({ status: "failed", ...more })),
+  ])
+    await assertRefused({ id: "evt_1", ...no });
+});
+
+test("a result that blames the request is final, whatever it copies from the body", async () => {
+  for (const no of [
+    ...[{ ok: false }, { valid: false }, { statusCode: 401 }, { status: "unauthorized" }],
+    ...[{ error: "unauthorized" }, { errors: ["Bad signature"] }, { error: { message: "Wrong HMAC" } }],
+    { status: "failed", reason: "Bad signature" },
+    { success: false, error: "Bad signature" },
   ])
     for (const copied of [{ id: "evt_1" }, { id: "evt_1", type: "paid", cents: 5 }])
-      for (const refusal of [{ ...copied, ...no }, [{ ...copied, ...no }]])
-        for (const forged of requestsWith(refusal))
-          assert.equal(await verifiedBy(() => refusal)(forged), false, forged.body.toString());
+      await assertRefused({ ...copied, ...no });
 });
 
 test("a check is called once, and its refusal is final", async () => {
