@@ -3,6 +3,7 @@ import { showValue } from "../message/show-value.ts";
 import { createLog, type Log } from "../observe/log.ts";
 import { declared } from "../options/declared.ts";
 import type { Relay } from "../relay/create-relay.ts";
+import { shapeOf } from "../store/drivers/shapes.ts";
 import type { SchemaStores } from "../store/many-schemas/schema-stores.ts";
 import { postgres, type PostgresOptions } from "../store/postgres.ts";
 import type { Store } from "../store/store.ts";
@@ -98,12 +99,17 @@ async function makeParts(definition: ConsumerDefinition, setup: Setup): Promise<
   };
 }
 
+const endSeconds = 5;
+
 async function poolOf({ name, pool }: ConsumerDefinition, { url, onClose }: Setup): Promise<AnyPool> {
   if (!makesPool(pool)) return pool;
   // A driver that gets no URL tries a server on this machine, which may be the wrong one.
   if (url === undefined && pool.length > 0)
     throw invalidOption(`The consumer ${showValue(name)} needs the URL of its database. Set DATABASE_URL.`);
   const made = await pool(url!);
-  if (typeof made?.end === "function") onClose(() => made.end());
+  // Without a limit, the client of `postgres` waits for a connection that was closed in the middle of a statement.
+  const limit = shapeOf(made) === "postgres.js" ? { timeout: endSeconds } : undefined;
+  if (typeof made?.end === "function")
+    onClose(() => (made.end as (limit?: object) => unknown).call(made, limit));
   return made;
 }
