@@ -39,6 +39,20 @@ test("no export is assigned again, because the package's CommonJS form would kee
   assert.deepEqual(changing, []);
 });
 
+test("the bundle of a service that does not migrate has none of the schema's steps", async () => {
+  const { outputFiles } = await build({
+    ...forNode,
+    stdin: {
+      contents: 'export { createInbox, defineConsumer, postgres } from "./src/index.ts"',
+      resolveDir: root,
+    },
+    write: false,
+  });
+  const { text } = outputFiles[0]!;
+  assert.ok(text.includes("holds no inbox"), "It still checks the schema.");
+  assert.ok(!/create (?:or replace )?function inbox\./.test(text));
+});
+
 /** What Node loads for a program that imports these entry points. What the package imports later does not count. */
 async function loadedBy(names: readonly string[]) {
   const { metafile } = await build({

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { createServer, type Server } from "node:http";
+import type { Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { toNodeListener } from "../brokers/http/node-listener.ts";
@@ -57,6 +57,8 @@ export class Entrance {
 
   /** Rejects if the port is taken. */
   async listen(port: number, host: string | undefined): Promise<void> {
+    // Loaded now, because newer versions of Node.js load all of `fetch` with it, and a function without a server needs neither.
+    const { createServer } = await import("node:http");
     const listener = toNodeListener(this.fetch);
     const server = createServer((request, response) => {
       // A connection that is kept alive would hold up the end.

@@ -6,7 +6,7 @@ import { leaveGoneServers } from "./drivers/gone-server.ts";
 import { beginTransaction } from "./transaction/lane-transaction.ts";
 import { raiseSequences } from "./raise-sequences.ts";
 import { createSealer, type PayloadKeys } from "./sealer.ts";
-import { checkSchema } from "./schema/install.ts";
+import { checkSchema } from "./schema/check-schema.ts";
 import { quoteSchema } from "./schema/schema-name.ts";
 import { beginInTime } from "./many-schemas/in-time.ts";
 import { renewConnections } from "./many-schemas/renew-connections.ts";

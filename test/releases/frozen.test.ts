@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
+import { thisVersion } from "../../src/store/schema/check-schema.ts";
 import { thisRelease } from "../../src/store/schema/release.ts";
 
 /** The SHA-256 of each released step, in order. Append to it with each release. */
@@ -44,6 +45,10 @@ test("docs/operations/upgrading.md has the schema version of this release, and o
   const [current, ...earlier] = [...page.matchAll(/^\| (\d+) \| (\d+\.\d+\.\d+)/gm)];
   assert.deepEqual(current?.slice(1), [String(thisRelease.steps.length), thisRelease.version]);
   assert.ok([current, ...earlier].some((row) => Number(row?.[1]) === released.length));
+});
+
+test("check-schema.ts has the number of steps", () => {
+  assert.equal(thisVersion.steps.length, thisRelease.steps.length);
 });
 
 test("processes of 0.1.0 may run beside every step", () => {

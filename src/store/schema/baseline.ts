@@ -13,16 +13,16 @@ import { tallySchema } from "./tally.ts";
 import { waitingSchema } from "./waiting.ts";
 import { workersSchema } from "./workers.ts";
 
-const topics = [
-  ledgerSchema,
+const topics = (): readonly string[] => [
+  ledgerSchema(),
   entitiesSchema,
   waitingSchema,
-  storingSchema,
+  storingSchema(),
   keysSchema,
   clockSchema,
   takingSchema,
   effectsSchema,
-  quarantineSchema,
+  quarantineSchema(),
   workersSchema,
   retentionSchema,
   replaySchema,
@@ -43,4 +43,4 @@ const topics = [
  * 7. A change that finds its rows by `ctid` must not read a part of `with`.
  * 8. After a `with` that changes rows, put an `unnest` of several arrays into a subquery.
  */
-export const baseline = (schema: string): string => nameSchema(topics.join(""), schema);
+export const baseline = (schema: string): string => nameSchema(topics().join(""), schema);

@@ -2,10 +2,11 @@ import { setTimeout as pause } from "node:timers/promises";
 import { hasCode, InboxError, invalidOption } from "../../errors.ts";
 import { driverFor } from "../drivers/detect.ts";
 import type { Driver, DriverConnection } from "../drivers/driver.ts";
+import { lookAt, readInstalled, refuseTooOld, schemaFlag, useAdvice, type Place } from "./check-schema.ts";
 import { keepPlacement, stepStatements } from "./citus.ts";
 import { conversion, type Stage } from "./conversion/conversion.ts";
-import { migrationTable, needsConversion, noteStep, timeoutsOff } from "./migration-table.ts";
-import { isOlder, thisRelease, type Release } from "./release.ts";
+import { migrationTable, noteStep, timeoutsOff } from "./migration-table.ts";
+import { thisRelease, type Release } from "./release.ts";
 import { carryRights, explainRights, grantRights, noteRights } from "./rights.ts";
 import { quoteSchema } from "./schema-name.ts";
 import { migrationScript, type ScriptOptions } from "./script.ts";
@@ -186,47 +187,6 @@ export async function printMigrations(options: ScriptOptions = {}): Promise<stri
   return migrationScript(options);
 }
 
-/**
- * Throws unless this release can work with the schema: `schema-missing`, `schema-outdated` if steps are missing, and
- * `schema-newer` if a later release has installed a step that needs a later release.
- */
-export async function checkSchema(
-  connection: DriverConnection,
-  name: string,
-  release: Release = thisRelease,
-): Promise<void> {
-  const schema = quoteSchema(name);
-  const place = await lookAt(connection, name);
-  if (!place.installed) {
-    throw new InboxError(
-      "schema-missing",
-      `Schema ${schema} holds no inbox. Run: npx --no-install inbox migrate${schemaFlag(name)}`,
-    );
-  }
-  if (place.unconverted) {
-    throw new InboxError(
-      "schema-outdated",
-      `Schema ${schema} is from an earlier release and must be converted. Do not use a new schema: old messages would be applied again. Stop the old processes. Run: npx --no-install inbox migrate${schemaFlag(name)}`,
-    );
-  }
-  const installed = await readInstalled(connection, schema, release).catch((error: unknown) => {
-    throw explainRights(error, useAdvice(name, place));
-  });
-  if (installed.version < release.steps.length) {
-    throw new InboxError(
-      "schema-outdated",
-      `Schema ${schema} is at version ${installed.version}, this release needs ${release.steps.length}. Run: npx --no-install inbox migrate${schemaFlag(name)}`,
-    );
-  }
-  refuseTooOld(name, installed, release);
-  if (place.atWorker) {
-    throw new InboxError(
-      "schema-missing",
-      `This server is a worker of Citus, and has only a part of schema ${schema}. Connect to the coordinator.`,
-    );
-  }
-}
-
 // Twice as long as a transaction usually takes (maxTransactionMs). Where transactions always take longer, the migration has to wait longer.
 const firstLockMs = 500;
 const longestLockMs = 10_000;
@@ -259,64 +219,12 @@ async function lockTables(
   await connection.query("set local statement_timeout = 0");
 }
 
-interface Place {
-  /** Quoted, as a grant takes them. */
-  readonly role: string;
-  readonly database: string;
-  readonly encoding: string;
-  readonly schema: boolean;
-  readonly installed: boolean;
-  readonly unconverted: boolean;
-  /** Citus shows the tables on its workers too, but not the sequences, and each server has its own advisory locks. */
-  readonly atWorker: boolean;
-}
-
-/** Reads the catalog only, which every role may. */
-async function lookAt(connection: DriverConnection, name: string): Promise<Place> {
-  const { rows } = await connection.query<Place>(
-    `select quote_ident(current_user) as role, quote_ident(current_database()) as database,
-            current_setting('server_encoding') as encoding,
-            exists (select from pg_namespace n where n.nspname = $1::text) as schema,
-            exists (select from pg_class c join pg_namespace n on n.oid = c.relnamespace
-                     where n.nspname = $1::text and c.relname = 'migration') as installed,
-            ${needsConversion("$1::text")} as unconverted,
-            coalesce(current_setting('citus.version', true), '') <> ''
-              and not exists (select from pg_class c join pg_namespace n on n.oid = c.relnamespace
-                               where n.nspname = $1::text and c.relname = 'position') as "atWorker"`,
-    [name],
-  );
-  return rows[0]!;
-}
-
 /** An id that the database cannot hold could be neither applied nor quarantined, and would be delivered again and again. */
 function checkEncoding({ database, encoding }: Place): void {
   if (encoding === "UTF8" || encoding === "SQL_ASCII") return;
   throw invalidOption(
     `The database ${database} has the encoding ${encoding}, which cannot hold every message id. Use a database with the encoding UTF8.`,
   );
-}
-
-const useAdvice = (name: string, { role }: Place): string =>
-  `Run as the role that owns the tables: npx --no-install inbox migrate${schemaFlag(name)} --role ${role}`;
-
-interface Installed {
-  readonly version: number;
-  /** What the steps need that this release does not know. */
-  readonly needs: readonly string[];
-}
-
-async function readInstalled(
-  connection: DriverConnection,
-  schema: string,
-  { steps }: Release,
-): Promise<Installed> {
-  const { rows } = await connection.query<{ version: number; oldest_release: string }>(
-    `select version, oldest_release from ${schema}.migration order by version`,
-  );
-  return {
-    version: Number(rows.at(-1)?.version ?? 0),
-    needs: rows.filter(({ version }) => version > steps.length).map((row) => row.oldest_release),
-  };
 }
 
 /** Without its versions, nothing tells which steps the tables have. */
@@ -331,14 +239,3 @@ async function refuseEmptyVersions(connection: DriverConnection, schema: string)
       "Restore the rows of the inbox's tables. In a test database, drop the schema and migrate again.",
   );
 }
-
-function refuseTooOld(name: string, { version, needs }: Installed, release: Release): void {
-  const needed = needs.find((oldest) => isOlder(release.version, oldest));
-  if (needed === undefined) return;
-  throw new InboxError(
-    "schema-newer",
-    `Schema ${quoteSchema(name)} is at version ${version} and needs transactional-inbox ${needed} or later. This is ${release.version}.`,
-  );
-}
-
-const schemaFlag = (name: string): string => (name === "inbox" ? "" : ` --schema ${name}`);

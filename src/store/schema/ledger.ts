@@ -14,7 +14,7 @@ const known = (table: "ledger" | "message"): string => `return (
        where claimed is null or c.digest <> all (claimed));`;
 
 /** Which messages are applied or stored, and the functions that claim them. */
-export const ledgerSchema = `
+export const ledgerSchema = (): string => `
 create table inbox.message (
   digest            uuid not null,
   processed_at      timestamptz,

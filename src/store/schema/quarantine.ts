@@ -5,7 +5,7 @@ const conflictCode = "effect-conflict";
 const conflictText = "The effect was requested before with another payload.";
 
 /** Messages and effects that need a decision, and every decision. */
-export const quarantineSchema = `
+export const quarantineSchema = (): string => `
 create table inbox.quarantine (
   id                    bigint generated always as identity,
   position              bigint not null,

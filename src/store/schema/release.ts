@@ -55,7 +55,7 @@ export const thisRelease: Release = {
       name: "managed-servers",
       oldestRelease: "0.1.0",
       alters: ["attempt"],
-      sql: (schema) => nameSchema(managedServers, schema),
+      sql: (schema) => nameSchema(managedServers(), schema),
     },
     {
       name: "restores",
@@ -67,7 +67,7 @@ export const thisRelease: Release = {
       name: "delivery-count",
       oldestRelease: "0.1.0",
       alters: [],
-      sql: (schema) => nameSchema(deliveryCount, schema),
+      sql: (schema) => nameSchema(deliveryCount(), schema),
     },
     {
       name: "repaired-bodies",
@@ -148,13 +148,3 @@ export const thisRelease: Release = {
     },
   ],
 };
-
-/** Whether a release is older than another one: "0.9.0" is older than "0.10.0". What follows a dash does not count. */
-export function isOlder(release: string, other: string): boolean {
-  const [own, others] = [numbersOf(release), numbersOf(other)];
-  const at = own.findIndex((number, i) => number !== others[i]);
-  return at >= 0 && own[at]! < (others[at] ?? 0);
-}
-
-const numbersOf = (release: string): readonly number[] =>
-  (release.split("-")[0] ?? "").split(".").map(Number);

@@ -9,7 +9,7 @@ const insertBodies = (state: "ready" | "behind", holdsKey: boolean): string => `
         as c (digest, tenant, producer, id, fingerprint, mode, key, type, time, headers, payload, key_id, n)`;
 
 /** The functions that store messages for later. */
-export const storingSchema = `
+export const storingSchema = (): string => `
 create function inbox.accept(
   consumer_name text, version text, lock_timeout_ms integer, digests uuid[], tenants text[], producers text[], ids text[],
   fingerprints bytea[], modes text[], keys text[], types text[], times text[], header_texts text[], payloads bytea[],

@@ -30,7 +30,7 @@ export function conversion(schema: string): Conversion {
     sql: nameSchema(sql.join("\n"), schema),
   });
   return {
-    beforeSteps: [stage("Locking the old tables", lockOld, setAside)],
+    beforeSteps: [stage("Locking the old tables", lockOld, setAside())],
     afterBaseline: [
       stage("Preparing the new tables", keepSeen, dropIdIndexes),
       ...Array.from({ length: idParts }, (_, part) =>
@@ -39,7 +39,7 @@ export function conversion(schema: string): Conversion {
       stage("Indexing ids", indexIds),
       stage("Copying windows and positions", copyRetention, copyPositions),
       stage("Copying stored and quarantined messages", copyMessages),
-      stage("Copying effects", copyEffects, buildQueues),
+      stage("Copying effects", copyEffects(), buildQueues),
       stage("Copying decisions", copyDecisions),
     ],
     afterSteps: [stage("Dropping the old tables", copyRepairs, dropOld)],

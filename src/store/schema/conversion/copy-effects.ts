@@ -8,7 +8,7 @@ export const markedHeaders = (column: string): string =>
  * Effects are stored under the digest of today, so that a second request finds them. Those that still wait are marked, and the relay
  * sends them under their former digest.
  */
-export const copyEffects = `
+export const copyEffects = (): string => `
 -- An effect waits or has an attempt, so its name is known.
 create table inbox.v13_effect_digest as
 select distinct on (e.digest) e.digest as former, inbox.digest_of('>' || e.destination, e.tenant, e.producer, e.effect_id) as digest

@@ -49,7 +49,7 @@ end
 $lock$;`;
 
 /** Frees the names that the baseline needs. Without its functions, an old process that was overlooked cannot claim or send anything. */
-export const setAside = `
+export const setAside = (): string => `
 do $aside$
 declare
   old record;

@@ -1,7 +1,7 @@
 import { sealedOverhead } from "../../sealer.ts";
 
 /** Stops `quarantine.deliveries` at the largest integer. A wider column would rewrite the table. */
-export const deliveryCount: string = `
+export const deliveryCount = (): string => `
 create or replace function inbox.quarantine_effects(positions bigint[], groups text[], shapes text[]) returns void
 language plpgsql
 as $function$

@@ -3,7 +3,7 @@ const refused =
   "insufficient_privilege or feature_not_supported or undefined_function or object_not_in_prerequisite_state or internal_error";
 
 /** Lets the inbox work where WAL functions are refused, and where all tables are published. */
-export const managedServers: string = `
+export const managedServers = (): string => `
 -- A published table refuses deletes without this. A primary key would rewrite the table.
 alter table inbox.attempt replica identity full;
 

@@ -2,7 +2,7 @@
 export const isOpenMessage = "w.state in ('ready', 'scheduled') and not starts_with(w.queue, '>')";
 
 /** Part of the step `routes`: finds what a worker can handle in a slot. */
-export const lookingBySource = `
+export const lookingBySource = (): string => `
 create function inbox.look_for(
   queue_name text, slot_number smallint, most integer, from_position bigint, from_time timestamptz, sources text[],
   out positions bigint[], out first_ready bigint, out first_due timestamptz)

@@ -10,7 +10,7 @@ const insertBodies = (state: "ready" | "behind", holdsKey: boolean): string => `
         as c (digest, tenant, producer, id, fingerprint, mode, key, type, time, headers, payload, key_id, source, n)`;
 
 /** Part of the step `routes`: stores messages with their source. */
-export const storingWithSource = `
+export const storingWithSource = (): string => `
 create function inbox.accept_from(
   consumer_name text, version text, lock_timeout_ms integer, digests uuid[], tenants text[], producers text[], ids text[],
   fingerprints bytea[], modes text[], keys text[], types text[], times text[], header_texts text[], payloads bytea[],

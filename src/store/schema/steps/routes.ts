@@ -3,7 +3,7 @@ import { isOpenMessage, lookingBySource } from "./routes-looking.ts";
 import { storingWithSource } from "./routes-storing.ts";
 import { takingBySource } from "./routes-taking.ts";
 
-const tables = `
+const tables = (): string => `
 alter table inbox.waiting add column source text collate "C" not null default '';
 comment on column inbox.waiting.source is
   'Where the message came from, which decides the handler that takes it. Empty: it was stored without a source, or is an effect.';
@@ -58,4 +58,4 @@ comment on function inbox.waiting_sources is 'The sources that have ready or sch
 
 /** Each waiting message has its source, and a worker takes only those of its own handler. */
 export const routes = (schema: string): string =>
-  nameSchema([tables, storingWithSource, lookingBySource, takingBySource].join(""), schema);
+  nameSchema([tables(), storingWithSource(), lookingBySource(), takingBySource].join(""), schema);

@@ -1,0 +1,135 @@
+// Every store runs this check, so this file must not import the steps: they would be a third of a service's bundle.
+import { InboxError } from "../../errors.ts";
+import type { DriverConnection } from "../drivers/driver.ts";
+import { version } from "../version.ts";
+import { needsConversion } from "./migration-table.ts";
+import { explainRights } from "./rights.ts";
+import { quoteSchema } from "./schema-name.ts";
+
+/** What the check needs to know of a release. */
+interface Known {
+  readonly version: string;
+  readonly steps: { readonly length: number };
+}
+
+/** This release, with the number of steps that release.ts lists. A test compares the two. */
+export const thisVersion: Known = { version, steps: { length: 21 } };
+
+/**
+ * Throws unless this release can work with the schema: `schema-missing`, `schema-outdated` if steps are missing, and
+ * `schema-newer` if a later release has installed a step that needs a later release.
+ */
+export async function checkSchema(
+  connection: DriverConnection,
+  name: string,
+  release: Known = thisVersion,
+): Promise<void> {
+  const schema = quoteSchema(name);
+  const place = await lookAt(connection, name);
+  if (!place.installed) {
+    throw new InboxError(
+      "schema-missing",
+      `Schema ${schema} holds no inbox. Run: npx --no-install inbox migrate${schemaFlag(name)}`,
+    );
+  }
+  if (place.unconverted) {
+    throw new InboxError(
+      "schema-outdated",
+      `Schema ${schema} is from an earlier release and must be converted. Do not use a new schema: old messages would be applied again. Stop the old processes. Run: npx --no-install inbox migrate${schemaFlag(name)}`,
+    );
+  }
+  const installed = await readInstalled(connection, schema, release).catch((error: unknown) => {
+    throw explainRights(error, useAdvice(name, place));
+  });
+  if (installed.version < release.steps.length) {
+    throw new InboxError(
+      "schema-outdated",
+      `Schema ${schema} is at version ${installed.version}, this release needs ${release.steps.length}. Run: npx --no-install inbox migrate${schemaFlag(name)}`,
+    );
+  }
+  refuseTooOld(name, installed, release);
+  if (place.atWorker) {
+    throw new InboxError(
+      "schema-missing",
+      `This server is a worker of Citus, and has only a part of schema ${schema}. Connect to the coordinator.`,
+    );
+  }
+}
+
+/** What the catalog says about a schema and its database. */
+export interface Place {
+  /** Quoted, as a grant takes them. */
+  readonly role: string;
+  readonly database: string;
+  readonly encoding: string;
+  readonly schema: boolean;
+  readonly installed: boolean;
+  readonly unconverted: boolean;
+  /** Citus shows the tables on its workers too, but not the sequences, and each server has its own advisory locks. */
+  readonly atWorker: boolean;
+}
+
+/** Reads the catalog only, which every role may. */
+export async function lookAt(connection: DriverConnection, name: string): Promise<Place> {
+  const { rows } = await connection.query<Place>(
+    `select quote_ident(current_user) as role, quote_ident(current_database()) as database,
+            current_setting('server_encoding') as encoding,
+            exists (select from pg_namespace n where n.nspname = $1::text) as schema,
+            exists (select from pg_class c join pg_namespace n on n.oid = c.relnamespace
+                     where n.nspname = $1::text and c.relname = 'migration') as installed,
+            ${needsConversion("$1::text")} as unconverted,
+            coalesce(current_setting('citus.version', true), '') <> ''
+              and not exists (select from pg_class c join pg_namespace n on n.oid = c.relnamespace
+                               where n.nspname = $1::text and c.relname = 'position') as "atWorker"`,
+    [name],
+  );
+  return rows[0]!;
+}
+
+/** Tells a role that lacks privileges how to get them. */
+export const useAdvice = (name: string, { role }: Place): string =>
+  `Run as the role that owns the tables: npx --no-install inbox migrate${schemaFlag(name)} --role ${role}`;
+
+interface Installed {
+  readonly version: number;
+  /** What the steps need that this release does not know. */
+  readonly needs: readonly string[];
+}
+
+/** Reads the version of a schema that holds an inbox. */
+export async function readInstalled(
+  connection: DriverConnection,
+  schema: string,
+  { steps }: Known,
+): Promise<Installed> {
+  const { rows } = await connection.query<{ version: number; oldest_release: string }>(
+    `select version, oldest_release from ${schema}.migration order by version`,
+  );
+  return {
+    version: Number(rows.at(-1)?.version ?? 0),
+    needs: rows.filter(({ version }) => version > steps.length).map((row) => row.oldest_release),
+  };
+}
+
+/** Throws `schema-newer` if an installed step needs a later release. */
+export function refuseTooOld(name: string, { version, needs }: Installed, release: Known): void {
+  const needed = needs.find((oldest) => isOlder(release.version, oldest));
+  if (needed === undefined) return;
+  throw new InboxError(
+    "schema-newer",
+    `Schema ${quoteSchema(name)} is at version ${version} and needs transactional-inbox ${needed} or later. This is ${release.version}.`,
+  );
+}
+
+/** The flag that a command needs for this schema, if any. */
+export const schemaFlag = (name: string): string => (name === "inbox" ? "" : ` --schema ${name}`);
+
+/** Whether a release is older than another one: "0.9.0" is older than "0.10.0". What follows a dash does not count. */
+export function isOlder(release: string, other: string): boolean {
+  const [own, others] = [numbersOf(release), numbersOf(other)];
+  const at = own.findIndex((number, i) => number !== others[i]);
+  return at >= 0 && own[at]! < (others[at] ?? 0);
+}
+
+const numbersOf = (release: string): readonly number[] =>
+  (release.split("-")[0] ?? "").split(".").map(Number);
