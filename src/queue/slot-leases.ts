@@ -27,7 +27,7 @@ export interface SlotLeasesParts {
   readonly onError: (error: unknown) => void;
 }
 
-export type SlotsRequest = Pick<TakeRequest, "maxMessages" | "maxBytes" | "done" | "sources">;
+export type SlotsRequest = Pick<TakeRequest, "maxMessages" | "maxBytes" | "done" | "sources" | "passOver">;
 
 interface Held extends HeldSlot {
   /** Messages that are not done. */

@@ -27,6 +27,14 @@ const maxBytesInHand = 64 * 1024 * 1024;
 const longestPauseMs = 60_000;
 const openDelays: Delays = { delayMs: firstPauseMs, factor: 2, maxDelayMs: longestPauseMs, jitter: 0 };
 
+/** What to take with one statement. */
+interface Wanted {
+  readonly most: number;
+  /** The tenants whose effects stay in the queue. */
+  readonly passOver?: readonly string[];
+  readonly isForProbe?: boolean;
+}
+
 /** Sends the effects of one destination. Destinations do not wait for each other, except briefly while a suspect runs alone. */
 export class DestinationWorker {
   readonly name: string;
@@ -230,28 +238,37 @@ export class DestinationWorker {
 
   /** Resolves with true if there may be more to take. */
   async #take(most: number): Promise<boolean> {
-    const { watch } = this.#context;
     const isForProbe = this.#pause.isOn;
     try {
-      if (this.#limiter !== undefined)
-        await this.#limiter.tendLines(this.#hand.size > 0 || !this.#slots.isEmpty);
-      const { messages, more } = await this.#slots.take({
-        maxMessages: most,
-        maxBytes: maxBytesInHand,
-        // Slots are given back together with the verdicts. Before that, their effects would be taken again.
-        done: [],
-      });
-      watch.works();
-      if (messages.length === 0) return more;
+      const inTheWay = await this.#limiter?.tendLines(this.#hand.size > 0 || !this.#slots.isEmpty);
+      // A large backlog needs many turns until it is in its line. Other tenants do not wait for that.
+      const passOver = !isForProbe && inTheWay?.length ? inTheWay : undefined;
+      const first = passOver === undefined ? 0 : (await this.#takeAndSend({ most, passOver })).count;
+      if (first === most) return true;
+      const { count, more } = await this.#takeAndSend({ most: most - first, isForProbe });
+      return first + count > 0 || more;
+    } catch (error) {
+      this.#context.watch.failed(error);
+      return false;
+    }
+  }
+
+  async #takeAndSend({ most, passOver, isForProbe }: Wanted): Promise<{ count: number; more: boolean }> {
+    const { messages, more } = await this.#slots.take({
+      maxMessages: most,
+      maxBytes: maxBytesInHand,
+      passOver,
+      // Slots are given back together with the verdicts. Before that, their effects would be taken again.
+      done: [],
+    });
+    this.#context.watch.works();
+    if (messages.length > 0) {
       this.#emptyTakes = 0;
       this.#hand.took(messages.length);
       publish("relay-taken", { destination: this.name, size: messages.length });
       this.#send(await this.#withKeys(isForProbe ? keepProbe(messages, this.#pause, this.#hand) : messages));
-      return true;
-    } catch (error) {
-      watch.failed(error);
-      return false;
     }
+    return { count: messages.length, more };
   }
 
   /** If the database fails, this gives the effects back and rejects. */

@@ -128,17 +128,22 @@ export class RateLimiter {
     });
   }
 
-  /** Moves the effects of tenants that are over their limit out of the way, and brings back those whose turn it is. `isSending`: whether this relay leases slots, which are passed over. */
-  async tendLines(isSending: boolean): Promise<void> {
+  /**
+   * Moves the effects of tenants that are over their limit out of the way, and brings back those whose turn it is. Resolves with the
+   * tenants whose effects may still be in the way. `isSending`: whether this relay leases slots, which are passed over.
+   */
+  async tendLines(isSending: boolean): Promise<readonly string[]> {
     const { context, destination, rate } = this.#parts;
-    if (rate.maxPerTenant === undefined) return;
+    if (rate.maxPerTenant === undefined) return [];
     this.#wasSending = isSending;
     const over = [...this.#over];
+    let more = false;
     if (over.length > 0) {
       const waitsMs = over.map(
         ([tenant, at]) => [tenant, Math.ceil(Math.max(0, at - performance.now()))] as const,
       );
-      const more = await holdBack(context.store, destination, new Map(waitsMs));
+      const most = context.limits.holdAtOnce;
+      more = await holdBack(context.store, destination, { waitsMs: new Map(waitsMs), most });
       for (const [tenant, at] of over) if (!more && this.#over.get(tenant) === at) this.#over.delete(tenant);
     }
     const count = Math.min(mostAsks * burstOf(rate.maxPerTenant), 1_000);
@@ -148,6 +153,7 @@ export class RateLimiter {
     this.#retrying.clear();
     if (turnInMs !== undefined && tenants.length > 0)
       await advanceLeastFailed(context.store, destination, { tenants, count });
+    return more ? over.map(([tenant]) => tenant) : [];
   }
 
   /** From now on everything is allowed. For the test kit. */

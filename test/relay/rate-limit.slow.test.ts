@@ -60,6 +60,27 @@ test("the database allows a tenth at once, the whole in a period, and follows a 
   assert.deepEqual(await allowed(), [2, 1]);
 });
 
+test("asking the limit does not read the versions of its rows that an old snapshot keeps", async (t) => {
+  const { commit } = await testOutbox(t);
+  // The versions that a transaction makes itself stay until it ends, as those behind an old snapshot do.
+  await commit(async (tx) => {
+    async function pagesRead(sql: string): Promise<number> {
+      const counter = "select pg_stat_get_xact_blocks_fetched('rate'::regclass)::int as pages";
+      const read = async () => (await tx.query<{ pages: number }>(counter)).rows[0]!.pages;
+      const before = await read();
+      await tx.query(sql);
+      return (await read()) - before;
+    }
+    await tx.query(
+      "select use_rate('>there', '', n * 500, 1000, 1000000, 1) from generate_series(1, 3000) n",
+    );
+    // It asks for nothing, so it does not clean up, which reads all versions once a minute.
+    const asking = await pagesRead("select from ration('>there', 1000, 1000000, null, '{a}', '{0}')");
+    const counting = await pagesRead("select use_rate('>there', '', 3001 * 500, 1000, 1000000, 1)");
+    assert.ok(asking + counting < 30, `${asking} and ${counting} pages`);
+  });
+});
+
 test("relays share a limit. Waiting uses no attempt, holds up no other destination, and is not stuck", async (t) => {
   const place = await testOutbox(t);
   const { store, outbox, commit, attempts, pool } = place;
@@ -123,6 +144,46 @@ test("a tenant at its limit waits in line, and other tenants pass", async (t) =>
   assert.deepEqual([await admin.stuck(), of("busy")], [[], 2]);
 });
 
+for (const [backlog, change] of [
+  ["a new backlog", "state = 'ready'"],
+  [
+    "a line whose far time has come",
+    "state = 'scheduled', due_at = now(), held_until = now(), turn_from = now(), message_key = message_id",
+  ],
+]) {
+  test(`another tenant does not wait until ${backlog} has been moved out of the way`, async (t) => {
+    const place = await testOutbox(t);
+    const { outbox, commit, pool } = place;
+    // One key, so that all of them are in one slot.
+    await commit((tx) => outbox.sendAll(tx, many(4_000, "busy", 1)));
+    await pool.query(`update waiting set ${change}`);
+    await commit((tx) => outbox.sendAll(tx, many(2, "quiet", 1)));
+    await pool.query(`
+      create table in_the_way (effects int);
+      create function count_them() returns trigger language plpgsql as $$ begin
+        if exists (select from waiting where tenant = 'quiet' and position = any (new.in_hand)) then
+          insert into in_the_way select count(*) from waiting where tenant = 'busy' and (state = 'ready' or due_at <= now());
+        end if;
+        return new;
+      end $$;
+      create trigger count_them after update on slot for each row
+        when (old.lease_token <> new.lease_token) execute function count_them()`);
+    onTestEnd(
+      t,
+      async () => void (await pool.query("drop function count_them cascade; drop table in_the_way")),
+    );
+    const { deliver, calls } = recorder();
+    // With this `max`, a relay takes 30 effects at once.
+    const there = { deliver, rateLimit: { max: 100, maxPerTenant: 2, perMs: hourMs } };
+    await startRelay(t, place, { there }, { limits: { holdAtOnce: 20 } });
+    await until(() => calls.length === 4);
+    const quiet = calls.filter(({ tenant }) => tenant === "quiet").map(({ id }) => id);
+    assert.deepEqual(quiet, ["quiet0", "quiet1"]);
+    const { rows } = await pool.query<{ most: number }>("select max(effects) as most from in_the_way");
+    assert.ok(rows[0]!.most > 100, `It was taken when only ${rows[0]!.most} effects were left to move.`);
+  });
+}
+
 for (const way of ["deliver", "deliverBatch", "recipientOf"] as const) {
   test(`with ${way}, keys keep their order under both limits, also when attempts fail`, async (t) => {
     const place = await testOutbox(t);
@@ -151,7 +212,9 @@ for (const way of ["deliver", "deliverBatch", "recipientOf"] as const) {
       ...(way === "recipientOf" && { recipientOf: (one: Effect) => one.tenant }),
     };
     const startedAt = performance.now();
-    for (const _ of [1, 2]) await startRelay(t, place, { there });
+    await startRelay(t, place, { there });
+    // For this relay the backlogs are large, so it also passes tenants over.
+    await startRelay(t, place, { there }, { limits: { holdAtOnce: 20 } });
     await until(
       () => arrived.length,
       (count) => count === 450,

@@ -4,7 +4,6 @@ import { numberArray, textArray } from "../array.ts";
 import { onlyValue, queryByIndex, type StoreCore } from "../connection.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
 
-const mostAtOnce = 10_000;
 /** Stands for the next turn if all first effects are in leased slots. */
 const passedOverMs = 10_000;
 
@@ -26,7 +25,7 @@ with turn as materialized (
             cross join lateral (select d.position from inbox.waiting d
                                  where d.queue = $1::text and d.slot = s.slot and d.state = 'scheduled'
                                    and d.due_at <= statement_timestamp() and d.tenant = any ($2::text::text[]) offset 0) d
-            limit ${mostAtOnce}))
+            limit $4::int))
      and (w.state = 'ready' or w.due_at <= statement_timestamp())
      for no key update of w skip locked
 ), line as materialized (
@@ -89,14 +88,15 @@ const advanceLeastFailedSql = advanceSqlBy("l.failures, l.position", isFirstOfKe
 export async function holdBack(
   store: StoreCore,
   destination: string,
-  waitsMs: ReadonlyMap<string, number>,
+  { waitsMs, most }: { readonly waitsMs: ReadonlyMap<string, number>; readonly most: number },
 ): Promise<boolean> {
   const values = [
     destinationQueue(destination),
     textArray([...waitsMs.keys()]),
     numberArray([...waitsMs.values()]),
+    most,
   ];
-  return (await onlyValue<number>(queryByIndex(store, holdSql, values))) > mostAtOnce / 2;
+  return (await onlyValue<number>(queryByIndex(store, holdSql, values))) > most / 2;
 }
 
 /**

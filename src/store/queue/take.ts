@@ -1,6 +1,6 @@
 import type { FingerprintMode } from "../../message/fingerprint.ts";
 import { needsDecisionHeader } from "../../message/needs-decision.ts";
-import { hexArray, numberArray } from "../array.ts";
+import { hexArray, numberArray, textArray } from "../array.ts";
 import { queryCommitted, type StoreCore } from "../connection.ts";
 import { storedBody, type Body, type BodyRow, type Sealer } from "../sealer.ts";
 import type { InHand, Lease, StoredMessage } from "./stored-message.ts";
@@ -41,6 +41,8 @@ export interface TakeRequest {
   readonly maxBytes: number;
   /** Whose messages to take. Default: all. */
   readonly sources?: Sources | undefined;
+  /** For effects: the tenants whose effects to leave in the queue. They are read, so this costs as much as they are many. */
+  readonly passOver?: readonly string[] | undefined;
   /** Leases to give back first. */
   readonly done: readonly Lease[];
 }
@@ -99,7 +101,7 @@ interface TakenRow
 export async function take(
   store: StoreCore,
   queue: string,
-  { workerId, leaseMs, maxSlots, maxMessages, maxBytes, done, sources = "all" }: TakeRequest,
+  { workerId, leaseMs, maxSlots, maxMessages, maxBytes, done, sources = "all", passOver }: TakeRequest,
 ): Promise<Taken> {
   const askedAt = performance.now();
   const rows = await queryCommitted<TakenRow>(store, queue.startsWith(">") ? takeEffectsSql : takeSql, [
@@ -111,7 +113,7 @@ export async function take(
     String(maxBytes),
     numberArray(done.map(({ slot }) => slot)),
     numberArray(done.map(({ token }) => token)),
-    sourcesParameter(sources),
+    passOver === undefined ? sourcesParameter(sources) : textArray(passOver),
   ]);
   // An empty row only says that there is more to look through.
   const taken = rows.filter(({ position }) => position !== undefined);

@@ -19,6 +19,8 @@ import { reread } from "./steps/reread.ts";
 import { noJit } from "./steps/no-jit.ts";
 import { shardMoves } from "./steps/shard-moves.ts";
 import { workerHealth } from "./steps/worker-health.ts";
+import { movingRates } from "./steps/moving-rates.ts";
+import { passedTenants } from "./steps/passed-tenants.ts";
 import { routes } from "./steps/routes.ts";
 
 /** One step of the schema. Never edited once released: a change is a new step. */
@@ -145,6 +147,18 @@ export const thisRelease: Release = {
       oldestRelease: "0.1.0",
       alters: [],
       sql: (schema) => nameSchema(majorUpgrades, schema),
+    },
+    {
+      name: "passed-tenants",
+      oldestRelease: "0.1.0",
+      alters: [],
+      sql: (schema) => nameSchema(passedTenants, schema),
+    },
+    {
+      name: "moving-rates",
+      oldestRelease: "0.1.0",
+      alters: ["rate"],
+      sql: (schema) => nameSchema(movingRates, schema),
     },
   ],
 };

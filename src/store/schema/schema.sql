@@ -400,7 +400,9 @@ create table inbox.rate (
   -- In milliseconds since 1970, the newest first. Effects within a hundredth of the period share an entry, with the time of the last one.
   times double precision[] not null default '{}'::double precision[],
   counts integer[] not null default '{}'::integer[],
-  constraint rate_pkey PRIMARY KEY (queue, tenant)
+  -- The second of the last change, since 1970, so that the newest version of a row is found first. -1: the row that is locked for the whole destination, and never changed.
+  written bigint not null default 0,
+  constraint rate_pkey PRIMARY KEY (queue, tenant, written)
 ) with (fillfactor=50);
 
 -- One row for each run of a replay, for people. What was replayed is in the ledger, under the name in consumer.
@@ -1688,7 +1690,7 @@ begin
 end
 $function$;
 
--- What can be handled now in a slot that the caller has locked, of these sources or of all (null). Null: nothing. Empty: there is more to look through. Messages whose key waits are moved behind it, once.
+-- What can be handled now in a slot that the caller has locked, of these sources or of all (null). For a destination, sources names the tenants to pass over. Null: nothing. Empty: there is more to look through. Messages whose key waits are moved behind it, once.
 CREATE OR REPLACE FUNCTION inbox.look_for(queue_name text, slot_number smallint, most integer, from_position bigint, from_time timestamp with time zone, sources text[], OUT positions bigint[], OUT first_ready bigint, OUT first_due timestamp with time zone)
  RETURNS record
  LANGUAGE plpgsql
@@ -1702,7 +1704,13 @@ declare
   parked record;
   seen record;
   blocked bigint[];
+  passed text[];
 begin
+  -- Effects have no sources. For them, the list names the tenants to pass over.
+  if starts_with(queue_name, '>') then
+    passed := sources;
+    sources := null;
+  end if;
   for parked in
     select k.tenant, k.message_key, k.due_at from "inbox".parked_key k
      where k.queue = queue_name and k.slot = slot_number and k.due_at >= from_time and k.due_at <= looked_at
@@ -1730,7 +1738,33 @@ begin
     first_ready := start;
   end if;
   for round in 1..20 loop
-    if sources is null then
+    if passed is not null then
+      -- As the next case. A key belongs to one tenant, so no effect overtakes another of its key. The marks are those of all tenants.
+      with chosen as (
+        select c.position
+          from ((select w.position from "inbox".waiting w
+                  where w.queue = queue_name and w.slot = slot_number and w.state = 'scheduled'
+                    and w.due_at >= from_time and w.due_at <= looked_at and w.tenant <> all (passed)
+                  order by w.due_at limit most)
+                union all
+                (select w.position from "inbox".waiting w
+                  where w.queue = queue_name and w.slot = slot_number and w.state = 'ready' and w.position >= start
+                    and w.tenant <> all (passed)
+                  order by w.position limit most)) c
+         where c.position < coalesce((select b.position from "inbox".effect_bundle b where b.queue = queue_name
+                                       order by b.position limit 1), 9223372036854775807)
+         order by 1 limit most
+      )
+      select (select array_agg(c.position) from chosen c) as positions,
+             (select w.position from "inbox".waiting w
+               where w.queue = queue_name and w.slot = slot_number and w.state = 'ready' and w.position >= start
+               order by w.position limit 1) as ready,
+             (select w.due_at from "inbox".waiting w
+               where w.queue = queue_name and w.slot = slot_number and w.state = 'scheduled'
+                 and w.due_at >= from_time and w.due_at <= looked_at
+               order by w.due_at limit 1) as due
+        into seen;
+    elsif sources is null then
       -- In one snapshot with the first bundle, because an effect in it may have the same key, and goes first.
       with due as materialized (
         select w.position, w.due_at from "inbox".waiting w
@@ -2115,6 +2149,8 @@ CREATE OR REPLACE FUNCTION inbox.ration(queue_name text, period_ms double precis
  RETURNS TABLE(allowed integer, wait_ms double precision, tenant_wait_ms double precision)
  LANGUAGE plpgsql
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 declare
   now_ms float8;
@@ -2127,11 +2163,12 @@ declare
 begin
   -- If the server crashes, the period is usually over before it is back. So nobody waits for the disk with this lock.
   perform pg_catalog.set_config('synchronous_commit', 'off', true);
-  insert into "inbox".rate as r (queue, tenant) values (queue_name, '')
-  on conflict (queue, tenant) do update set tenant = excluded.tenant where false;
+  insert into "inbox".rate as r (queue, tenant, written) values (queue_name, '', -1)
+  on conflict (queue, tenant, written) do update set tenant = excluded.tenant where false;
   now_ms := extract(epoch from clock_timestamp()) * 1000;
+  select r.times, r.counts into one from "inbox".rate r where r.queue = queue_name and r.tenant = '' order by r.written desc limit 1;
+  last_ms := one.times[1];
   if most is not null then
-    select r.times, r.counts into one from "inbox".rate r where r.queue = queue_name and r.tenant = '';
     room := ("inbox".rate_room(one.times, one.counts, now_ms, period_ms, most)).room;
   end if;
   for n in 1..cardinality(tenants) loop
@@ -2144,7 +2181,6 @@ begin
     end if;
     room := room - given[n];
   end loop;
-  select r.times[1] into last_ms from "inbox".rate r where r.queue = queue_name and r.tenant = '';
   one := "inbox".use_rate(queue_name, '', now_ms, period_ms, coalesce(most, 2000000000), (select sum(g)::integer from unnest(given) g));
   -- Once a minute: tenants that have sent nothing for a whole period.
   if floor(last_ms / 60000) is distinct from floor(now_ms / 60000) and one.allowed > 0 then
@@ -2951,12 +2987,19 @@ CREATE OR REPLACE FUNCTION inbox.use_rate(queue_name text, tenant_name text, now
  RETURNS record
  LANGUAGE plpgsql
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 declare
   used record;
   went_back float8;
+  was_written bigint;
+  is_written bigint;
 begin
-  select r.times, r.counts into used from "inbox".rate r where r.queue = queue_name and r.tenant = tenant_name;
+  select r.times, r.counts, r.written into used from "inbox".rate r
+   where r.queue = queue_name and r.tenant = tenant_name and r.written >= 0 order by r.written desc limit 1;
+  was_written := used.written;
+  is_written := greatest(was_written, floor(now_ms / 1000));
   went_back := greatest(used.times[1] - now_ms, 0);
   select coalesce(array_agg(l.at - went_back order by l.place), '{}') as times, coalesce(array_agg(l.n order by l.place), '{}') as counts
     into used
@@ -2969,9 +3012,11 @@ begin
     used.times := now_ms || used.times;
     used.counts := allowed || used.counts;
   end if;
-  if allowed > 0 or went_back > 0 then
-    insert into "inbox".rate (queue, tenant, times, counts) values (queue_name, tenant_name, used.times, used.counts)
-    on conflict (queue, tenant) do update set times = excluded.times, counts = excluded.counts;
+  if allowed > 0 and was_written is null then
+    insert into "inbox".rate (queue, tenant, times, counts, written) values (queue_name, tenant_name, used.times, used.counts, is_written);
+  elsif allowed > 0 or went_back > 0 then
+    update "inbox".rate r set times = used.times, counts = used.counts, written = is_written
+     where r.queue = queue_name and r.tenant = tenant_name and r.written = was_written;
   end if;
   wait_ms := ("inbox".rate_room(used.times, used.counts, now_ms, period_ms, most)).wait_ms;
 end

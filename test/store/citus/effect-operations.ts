@@ -92,7 +92,9 @@ export const effectOperations: Operations = {
     await inTransaction((tx) => createOutbox({ store, producer: "orders" }).sendAll(tx, effects));
     const limit = { destination: "limited", rate: { max: 30, maxPerTenant: 10, perMs: 3_600_000 } };
     const allowed = async (name: string) => (await ration(store, limit, [{ name, count: 2 }]))[0]!.allowed;
-    await holdBack(store, "limited", new Map([["a", 0]]));
+    await openDestination(store, "limited");
+    await takeEffects(store, "limited", { passOver: ["a"] });
+    await holdBack(store, "limited", { waitsMs: new Map([["a", 0]]), most: 100 });
     await advanceLeastFailed(store, "limited", { tenants: ["a"], count: 1 });
     return [await allowed("a"), await allowed("b"), (await advanceLines(store, "limited", 1)) !== undefined];
   },
