@@ -39,7 +39,7 @@ export function createContext(
   const pace = new Pace(settings, limits.slowStart);
   const tally = new OutcomeTally({ store, consumer, everyMs: limits.tallyEveryMs, log });
   const ids = watchIds({ consumer, tally, log });
-  const breakers = new HandlerBreakers(settings.retry.maxOutageMs, { store, queue: consumer, log });
+  const breakers = new HandlerBreakers(settings, { store, queue: consumer, log });
   const upkeep = new Upkeep({
     breakers: breakers.memory,
     ids,

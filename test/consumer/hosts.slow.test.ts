@@ -152,6 +152,21 @@ const scenarios: Readonly<Record<string, Scenario>> = {
     ends: { paid: 60, charged: 0, inQuarantine: [] },
   },
 
+  "seven failures in a row send nothing to quarantine, however old the process is": {
+    async play({ accept, world, admin, workUntil, workFor }) {
+      await accept(many("created", 7));
+      await workUntil(async () => (await admin.countWaiting()) === 0);
+      await admin.pause("shop", ann);
+      world.isBroken = true;
+      await accept(many("paid", 7, 3));
+      await admin.resume("shop", ann);
+      await workUntil(() => world.failures >= 7);
+      await workFor(12);
+      world.isBroken = false;
+    },
+    ends: { paid: 21, charged: 0, inQuarantine: [] },
+  },
+
   "an outage of a destination sends nothing to quarantine": {
     async play({ accept, world, workUntil, workFor }) {
       world.bank = "down";

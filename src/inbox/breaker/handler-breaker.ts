@@ -6,6 +6,7 @@ import {
   type Lesson,
 } from "../../queue/breaker-memory.ts";
 import { Breaker, shortDigest, toSave, type BreakerState, type Recalled } from "../../queue/breaker.ts";
+import type { InboxSettings } from "../options.ts";
 
 /** So many different messages must fail in a row: usually, if none was applied before, and if SQL does not fit the tables. */
 const inARow = { usual: 10, fromStart: 5, schema: 3 };
@@ -43,10 +44,12 @@ export class HandlerBreaker implements Learner {
   /** When the handler was last known to work. */
   #appliedAt = -Infinity;
   #hasApplied = false;
+  readonly #isDeclared: boolean;
 
   /** `longestMs`: after so long, failures count although nothing is applied. */
-  constructor(longestMs: number, now = (): number => performance.now()) {
+  constructor(longestMs: number, now = (): number => performance.now(), isDeclared = false) {
     this.#longestMs = longestMs;
+    this.#isDeclared = isDeclared;
     this.#now = now;
     this.#breaker = new Breaker(longestMs, now);
   }
@@ -126,7 +129,8 @@ export class HandlerBreaker implements Learner {
     // Otherwise each restart during the fault would cost the first messages an attempt.
     if (wasSpared && !this.takesAll) return 1;
     if (isMisfit(error)) return inARow.schema;
-    return this.#hasApplied ? inARow.usual : inARow.fromStart;
+    // A declared route has one limit, so that its quarantine does not depend on the age of a process.
+    return this.#hasApplied && !this.#isDeclared ? inARow.usual : inARow.fromStart;
   }
 }
 
@@ -135,14 +139,17 @@ const isMisfit = (error: unknown): boolean => [...causes(error)].some((link) => 
 
 /** The breakers of a consumer: one for each source, because each may have its own handler. */
 export class HandlerBreakers {
-  readonly #longestMs: number;
+  readonly #create: () => HandlerBreaker;
   readonly #bySource = new Map<string, HandlerBreaker>();
   /** Keeps them for the next process. */
   readonly memory: BreakerMemory;
   #recovered = 0;
 
-  constructor(longestMs: number, parts: Pick<BreakerMemoryParts, "store" | "queue" | "log">) {
-    this.#longestMs = longestMs;
+  constructor(
+    { retry, isDeclared }: Pick<InboxSettings, "retry" | "isDeclared">,
+    parts: Pick<BreakerMemoryParts, "store" | "queue" | "log">,
+  ) {
+    this.#create = () => new HandlerBreaker(retry.maxOutageMs, undefined, isDeclared);
     this.memory = new BreakerMemory({ ...parts, ...memoryTimes, learnerOf: (source) => this.of(source) });
   }
 
@@ -175,7 +182,7 @@ export class HandlerBreakers {
 
   of(source: string): HandlerBreaker {
     let breaker = this.#bySource.get(source);
-    if (breaker === undefined) this.#bySource.set(source, (breaker = new HandlerBreaker(this.#longestMs)));
+    if (breaker === undefined) this.#bySource.set(source, (breaker = this.#create()));
     return breaker;
   }
 }

@@ -212,6 +212,10 @@ const unrun: Readonly<Record<string, MessageHandler>> = {
   "a list of them": ({ id }) => [{ text: `-- book\n${text}`, values: [id] }],
   "a compiled query": ({ id }) => ({ sql: text, parameters: [id] }),
   "a bare text": () => "update applied set message_id = 'a'",
+  "a bare text after a query": async ({ id }, { tx }) => {
+    await tx.query(book(id));
+    return "update applied set message_id = 'a'";
+  },
   "a query object after a query": async ({ id }, { tx }) => {
     await tx.query(book(id));
     return { text, values: [id] };
