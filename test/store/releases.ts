@@ -24,8 +24,9 @@ export interface Releases {
 /** Every claim uses them. The steps of this release alter other tables. */
 const alters = ["message", "message_closed"];
 
-/** Appends a release to the end of release.ts, as if someone had written it there. */
+/** Appends a release to the end of release.ts, as if someone had written it there and in check-schema.ts. */
 const nextRelease = (version: string, column: string, oldestRelease: string): string => `
+import { thisVersion as ${column}Version } from "./check-schema.ts";
 Object.assign(thisRelease, {
   version: "${version}",
   steps: [...thisRelease.steps, {
@@ -35,6 +36,7 @@ Object.assign(thisRelease, {
     sql: (schema) => \`${alters.map((table) => `alter table \${schema}.${table} add column ${column} text;`).join(" ")}\`,
   }],
 });
+Object.assign(${column}Version, thisRelease);
 `;
 
 /** Builds a program of this repository from a released commit, and from two that might follow the last commit. */
