@@ -20,7 +20,13 @@ if (first === "sources") {
   await relayBench(others);
 } else if (first === "rate-limit") {
   const { benchRateLimit } = await import("./relay/rate-limit.ts");
-  await benchRateLimit();
+  await benchRateLimit(others);
+} else if (first === "cold-start") {
+  const { benchColdStart } = await import("./cold-start.ts");
+  await benchColdStart(newerNode());
+} else if (first === "service") {
+  const { benchService } = await import("./service/main.ts");
+  await benchService(others);
 } else if (first === "draw") {
   const { drawAll } = await import("./curves/draw.ts");
   drawAll();

@@ -10,7 +10,8 @@ export const versions = {
   "pg-transactional-outbox": "0.5.7",
 } as const;
 
-const directory = resolve(".cache", "peers");
+/** Where they are installed. */
+export const directory = resolve(".cache", "peers");
 
 export function installPeers(): void {
   const wanted = Object.entries(versions).map(([name, version]) => `${name}@${version}`);

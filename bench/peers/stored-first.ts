@@ -25,6 +25,8 @@ export interface StoredFirst {
   readonly name: string;
   /** How many payments `store` takes at once. */
   readonly atOnce: number;
+  /** It stops storing once it has this many. Default: when the time is over. */
+  readonly most?: number;
   open(place: Place): Promise<Queue>;
 }
 
@@ -32,7 +34,7 @@ const callers = 8;
 const patienceMs = 120_000;
 
 /** Stores messages for the given time, then handles all of them. The rate counts the time of both. */
-export const storedFirst = ({ name, atOnce, open }: StoredFirst): Contender => ({
+export const storedFirst = ({ name, atOnce, most = Infinity, open }: StoredFirst): Contender => ({
   name,
   async run(options) {
     const { schema, drop } = await freshSchema(options.url, options.accounts);
@@ -46,6 +48,7 @@ export const storedFirst = ({ name, atOnce, open }: StoredFirst): Contender => (
       for await (const { payments } of shared) {
         await queue.store(payments);
         messages += payments.length;
+        if (messages >= most) break;
       }
     };
     await Promise.all(Array.from({ length: callers }, store));

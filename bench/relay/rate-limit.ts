@@ -5,10 +5,13 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
+import { parseArgs } from "node:util";
 import { bundle } from "../../scripts/bundle.ts";
 import { createOutbox, migrate, postgres } from "../../src/index.ts";
 import type { RateLimit } from "../../src/relay.ts";
-import { benchPool, benchServer, freshSchema, quantile } from "../setup.ts";
+import { benchPool, benchServer, freshSchema, median, quantile } from "../setup.ts";
+import { fillTenant } from "./fill.ts";
+import { destination } from "./job.ts";
 import type { LimitedPlan } from "./limited-relay.ts";
 
 /** A request as the HTTP server saw it. Times by `performance.now()`. */
@@ -23,19 +26,48 @@ interface Stage {
   readonly arrivals: readonly Arrival[];
   readonly relays: readonly ChildProcess[];
   readonly request: (tenant: string, count: number) => Promise<void>;
+  /** As `request`, but by SQL, which is faster. The bodies of these effects do not name their tenant. */
+  readonly fill: (tenant: string, count: number) => Promise<void>;
 }
 
 const runMs = 30_000;
+const forTenants: RateLimit = { max: 100, maxPerTenant: 50 };
 
-/** `npm run bench -- rate-limit`: what a destination sees of three relays with a rate limit. */
-export async function benchRateLimit(): Promise<void> {
+/** `npm run bench -- rate-limit [--quick]`: what a destination sees of three relays with a rate limit. `--quick`: only the two backlogs, once. */
+export async function benchRateLimit(args: readonly string[]): Promise<void> {
+  const { values } = parseArgs({ args: [...args], options: { quick: { type: "boolean", default: false } } });
   const server = await benchServer();
   try {
-    await onStage(server.url, { max: 100 }, oneKilled);
-    await onStage(server.url, { max: 100, maxPerTenant: 50 }, busyTenant);
+    if (!values.quick) {
+      console.log(await onStage(server.url, { max: 100 }, oneKilled));
+      console.log(await onStage(server.url, forTenants, busyTenant));
+    }
+    console.log(await twoBacklogs(server.url, values.quick ? 1 : 3));
   } finally {
     await server.stop();
   }
+}
+
+async function twoBacklogs(url: string, rounds: number): Promise<string> {
+  const behind = (backlog: number): Promise<number> =>
+    onStage(url, forTenants, (stage) => longestWait(stage, backlog));
+  const pairs: { readonly small: number; readonly large: number }[] = [];
+  while (pairs.length < rounds) pairs.push({ small: await behind(20_000), large: await behind(200_000) });
+  const ms = (size: "small" | "large"): number => Math.round(median(pairs.map((pair) => pair[size])));
+  const ratio = median(pairs.map(({ small, large }) => large / small));
+  return `Another tenant's longest wait: ${ms("large")} ms behind 200,000 effects, ${ms("small")} ms behind 20,000. Ratio ${ratio.toFixed(2)}`;
+}
+
+/** The longest wait of a tenant that requests five effects a second, from the moment when another tenant's backlog is committed. */
+async function longestWait({ arrivals, request, fill }: Stage, backlog: number): Promise<number> {
+  await fill("busy", backlog);
+  const requested = runMs / 2 / 200;
+  for (let n = 0; n < requested; n++) await Promise.all([request("quiet", 1), sleep(200)]);
+  const quiet = (): readonly Arrival[] => arrivals.filter(({ tenant }) => tenant === "quiet");
+  for (const deadline = performance.now() + 10 * runMs; quiet().length < requested; await sleep(100)) {
+    if (performance.now() > deadline) throw new Error(`${quiet().length} of ${requested} effects arrived.`);
+  }
+  return Math.max(...quiet().map(({ at, requestedAt }) => at - requestedAt));
 }
 
 async function oneKilled({ arrivals, relays, request }: Stage): Promise<string> {
@@ -72,11 +104,11 @@ function ratesOf(arrivals: readonly Arrival[], from: number): string {
   return `${busiest} in the busiest second, ${average.toFixed(1)} on average`;
 }
 
-async function onStage(
+async function onStage<Result>(
   url: string,
   rateLimit: RateLimit,
-  play: (stage: Stage) => Promise<string>,
-): Promise<void> {
+  play: (stage: Stage) => Promise<Result>,
+): Promise<Result> {
   const { schema, drop } = await freshSchema(url, 1);
   const pool = benchPool(url, schema, 2, false);
   await migrate(pool, { schema });
@@ -103,7 +135,7 @@ async function onStage(
     const body = { tenant, requestedAt: performance.now() };
     const effects = Array.from({ length: count }, () => {
       const id = ids++;
-      return { destination: "api", tenant, id: String(id), key: String(id % 1_000), json: body };
+      return { destination, tenant, id: String(id), key: String(id % 1_000), json: body };
     });
     const client = await pool.connect();
     await client.query("begin");
@@ -113,7 +145,8 @@ async function onStage(
   }
   try {
     await Promise.all(relays.map((relay) => once(relay, "message")));
-    process.stdout.write(`${await play({ arrivals, relays, request })}\n`);
+    const fill: Stage["fill"] = (tenant, count) => fillTenant(url, schema, tenant, count);
+    return await play({ arrivals, relays, request, fill });
   } finally {
     for (const relay of relays) relay.kill("SIGKILL");
     hook.close().closeAllConnections();

@@ -1,9 +1,8 @@
-import { once } from "node:events";
-import { connect, createServer, type AddressInfo } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import pg from "pg";
 import { batch, createInbox, migrate, postgres, receiveMessage, sql } from "../../src/index.ts";
+import { delayed } from "../delayed.ts";
 import { quantile, seeded } from "../setup.ts";
 import { bareStatements, byHand, seenTable, withInbox, type Backlog } from "./consumers.ts";
 import { countCosts, type Costs } from "./costs.ts";
@@ -117,18 +116,4 @@ async function application(
   }
   client.release();
   return { p99Ms: quantile(times, 0.99), failed, count: times.length };
-}
-
-/** The URL of a proxy in this process that holds back what clients send. */
-async function delayed({ url, delayMs }: Job): Promise<string> {
-  if (delayMs === 0) return url;
-  const { hostname, port } = new URL(url);
-  const proxy = createServer({ noDelay: true }, (client) => {
-    const server = connect({ host: hostname, port: Number(port || 5432), noDelay: true });
-    client.on("data", (bytes) => setTimeout(() => server.write(bytes), delayMs));
-    server.pipe(client);
-    for (const socket of [client, server]) socket.on("error", () => undefined).unref();
-  });
-  await once(proxy.listen(0, "127.0.0.1").unref(), "listening");
-  return Object.assign(new URL(url), { host: `127.0.0.1:${(proxy.address() as AddressInfo).port}` }).href;
 }

@@ -1,0 +1,15 @@
+// One process of the service. It tells its port when it has started, and answers each message with the receipts sent since the last.
+import pg from "pg";
+import { delayed } from "../delayed.ts";
+import { startByHand } from "./by-hand.ts";
+import { startDeclared } from "./declared.ts";
+import type { Plan } from "./plan.ts";
+
+const plan = JSON.parse(process.argv[2]!) as Plan;
+const pool = new pg.Pool({ connectionString: await delayed(plan), max: 10 });
+const receipts: string[] = [];
+const start = plan.side === "inbox" ? startDeclared : startByHand;
+const port = await start({ pool, queue: plan.queue, send: ({ payment }) => void receipts.push(payment) });
+process.once("disconnect", () => process.exit());
+process.on("message", () => process.send!(receipts.splice(0)));
+process.send!({ port });
