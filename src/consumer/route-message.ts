@@ -30,6 +30,10 @@ export function partsFound({ format, definition }: OpenRoute, { bytes: body, hea
   };
 }
 
+/** Whether messages also come from outside, and nothing there gives them a tenant. */
+const hasCopiesWithoutTenant = ({ format, definition: { source, webhook } }: OpenRoute): boolean =>
+  format?.findsTenant !== true && (source ?? webhook) !== undefined && webhook?.principal === undefined;
+
 /** Makes a message from your code the same as its copy from the route's source. Throws `invalid-option` if it contradicts the route. */
 export function forRoute(route: OpenRoute, given: Given): Received {
   const message = receive(given);
@@ -40,6 +44,10 @@ export function forRoute(route: OpenRoute, given: Given): Received {
   if (tenant === undefined && route.format?.findsTenant === true)
     throw invalidOption(
       `The format of the route ${route.name} finds no tenant in this message. Give it a tenant.`,
+    );
+  if (tenant && found.id !== undefined && found.tenant === undefined && hasCopiesWithoutTenant(route))
+    throw invalidOption(
+      `The route ${route.name} gives this message no tenant, but it has ${showValue(tenant)}. Its copies would not be recognized.`,
     );
   const identity = { tenant: tenant ?? "", producer, id };
   for (const part of ["tenant", "producer", "id"] as const)

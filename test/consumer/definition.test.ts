@@ -192,6 +192,11 @@ test("a message from code gets its parts from the route's format, and is refused
   const routes = {
     inBody: { format: formats.json({ ...parts, idPath: "/id" }), handler: note },
     inHeader: { format: formats.rabbitmq(parts), handler: note },
+    hook: {
+      webhook: { verify: false as const },
+      format: formats.json({ producer: "shop", idPath: "/id" }),
+      handler: note,
+    },
   };
   const consumer = closing(defineConsumer({ ...options, routes }));
   const json = { id: "p", tenant: "a", account: "ann", kind: "paid" };
@@ -202,6 +207,7 @@ test("a message from code gets its parts from the route's format, and is refused
     ["inBody", { id: "other" }, /the id "p", but it has "other"/],
     ["inBody", { tenant: "b" }, /the tenant "a", but it has "b"/],
     ["inHeader", { producer: "Shop" }, /the producer "shop", but it has "Shop"/],
+    ["hook", { tenant: "a" }, /no tenant, but it has "a"/],
     ["inHeader", { json: {} }, /finds no tenant/],
   ] as const)
     for (const call of ["process", "accept"] as const)

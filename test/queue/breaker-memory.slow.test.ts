@@ -124,6 +124,26 @@ test("a running relay obeys the pause that another relay was asked for", async (
   assert.deepEqual(calls, ["first"]);
 });
 
+test("retryNow for a whole destination also sends the effects that its relay has put off again", async (t) => {
+  const place = await testOutbox(t);
+  const calls: string[] = [];
+  const there = answering(({ id }) => (calls.push(id) === 1 ? anHour : sent()));
+  await startRelay(t, place, { there });
+  await request(place, ["first"]);
+  const count = async (rows: string) => (await place.pool.query(`select from ${rows}`)).rowCount;
+  await until(async () => (await count("breaker where name = 'asked'")) === 1);
+  await until(async () => (await count("worker where report ? 'pausedForMs'")) === 1);
+  await until(async () => (await count("waiting where state = 'scheduled'")) === 1);
+  // As if the relay had put the effect off again right after the command.
+  await place.pool.query(`
+    create function put_off() returns trigger language plpgsql as 'begin new.due_at := old.due_at; return new; end';
+    create sequence hurries;
+    create trigger put_off before update of due_at on waiting for each row
+      when (new.due_at < old.due_at and nextval('hurries') = 1) execute function put_off()`);
+  await createAdmin({ store: place.store }).retryNow({ destination: "there" }, decider);
+  await until(place.attempts, (attempts) => attempts.includes("first: sent"));
+});
+
 test("retryNow ends the pause in a running relay, and hurries only the effects that it names", async (t) => {
   const place = await testOutbox(t);
   const calls: string[] = [];

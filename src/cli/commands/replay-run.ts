@@ -62,7 +62,7 @@ async function runReplay(io: Io, handlerPath: string | undefined, options: Optio
   const isOriginal = options.projection === undefined && options.rebuildAs !== name;
   const policy = policyOf(isOriginal && name !== undefined ? { of: name, ...options } : options);
   const isBuilt = name === replayTarget(policy).consumer;
-  if (handlerPath === undefined && !options.dryRun && !isBuilt)
+  if (handlerPath === undefined && !options.dryRun && !module)
     throw new UsageError("Give the module with the handler, or --dry-run.");
   // A correction takes only what the original has applied in each schema. A declared consumer knows the schema of each message.
   const hasOneSource = (options.source ?? options.kafka ?? options.storedSchema) !== undefined;

@@ -199,9 +199,12 @@ export const retryNow = (store: StoreCore, filter: WaitingFilter, decider?: Deci
       filter.messageId !== undefined && (await onlyValue<boolean>(connection.rows(namesOneSql, values)));
     const rows = await connection.rows<{ readonly position: string }>(hurrySql, [...values, namesOne]);
     const positions = rows.map(({ position }) => position);
-    const { destination } = filter;
+    const { destination, messageId, producer, tenant, key, type, code } = filter;
+    const hurries = (messageId ?? producer ?? tenant ?? key ?? type ?? code) === undefined ? "all" : "none";
     const isLifted =
-      decider !== undefined && destination !== undefined && (await endPause(connection, destination));
+      decider !== undefined &&
+      destination !== undefined &&
+      (await endPause(connection, destination, hurries));
     if (positions.length === 0 && !isLifted) return 0;
     if (positions.length > 0) await lookAgain(connection, positions);
     if (decider !== undefined) {

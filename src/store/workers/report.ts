@@ -52,10 +52,17 @@ async function askRelays(connection: Connection, destination: string, prefix = "
   return (await connection.rows(tryNowSql, [comparable(destinationQueue(destination)), request])).length > 0;
 }
 
-/** Ends the stored pause of a destination, and within two seconds that of its running relays. Resolves with false if no pause is stored. */
-export async function endPause(connection: Connection, destination: string): Promise<boolean> {
+/**
+ * Ends the stored pause of a destination, and within two seconds that of its running relays. Resolves with false if no pause is stored.
+ * Until they hear of it, the relays put off effects that are due. With `hurries: "all"`, they make those due again.
+ */
+export async function endPause(
+  connection: Connection,
+  destination: string,
+  hurries: "all" | "none",
+): Promise<boolean> {
   const wasStored = await liftStoredPause(connection, destination);
-  if (wasStored) await askRelays(connection, destination, onlyPauses);
+  if (wasStored) await askRelays(connection, destination, hurries === "all" ? "" : onlyPauses);
   return wasStored;
 }
 

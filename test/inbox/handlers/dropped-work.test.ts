@@ -216,6 +216,10 @@ const unrun: Readonly<Record<string, MessageHandler>> = {
     await tx.query(book(id));
     return "update applied set message_id = 'a'";
   },
+  "a text and its values after a query": async ({ id }, { tx }) => {
+    await tx.query(book(id));
+    return [text, [id]];
+  },
   "a query object after a query": async ({ id }, { tx }) => {
     await tx.query(book(id));
     return { text, values: [id] };
@@ -233,6 +237,17 @@ test("a declared consumer fails a handler that returns SQL which would not run, 
   for (const [name, handler] of Object.entries(unrun))
     assert.equal((await inbox.process(message(`old ${name}`), handler)).outcome, "applied");
   assert.equal(logged.filter((line) => /does not run.*count as applied/.test(line)).length, 1);
+});
+
+test("a declared consumer fails a handler that returns a function", async (t) => {
+  const { inbox } = await testInbox(t, strict);
+  const { error } = await inbox.process(
+    message("a"),
+    ({ id }) =>
+      () =>
+        book(id),
+  );
+  assert.equal(codeOf(error), "dropped-work");
 });
 
 test("a declared handler may return data that only resembles a statement", async (t) => {
