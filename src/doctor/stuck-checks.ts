@@ -83,7 +83,8 @@ export const stuckChecks = {
     return ifAny(partsOf(rows), (list) => ({
       problem: `Attempts keep failing: ${list}.`,
       why:
-        "They are tried again by themselves. Later ones with the same key wait behind them." + busyIn(rows),
+        "They are tried again by themselves. Later ones with the same key may wait behind them." +
+        busyIn(rows),
       fix: "Remove the cause. The console's page Problems shows the errors. A message that blocks its lane is listed only there:",
       commands: ["inbox console", ...waitingCommands(rows, state)],
     }));

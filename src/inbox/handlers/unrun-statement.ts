@@ -3,7 +3,8 @@ const sqlStart =
   /^(?:\s|--[^\n]*\n|\/\*[^*]*\*\/)*(?:insert\s+into|update\s[^]*\sset|delete\s+from|merge\s+into|with\s[^]*\sas|select|call|truncate)\b/i;
 
 /** A change, beyond doubt. */
-const change = /^\s*(?:insert\s+into\s|delete\s+from\s|merge\s+into\s|update\s[^=]*\sset\s+\S+\s*=)/i;
+const change =
+  /^(?:\s|--[^\n]*\n|\/\*[^*]*\*\/)*(?:(?:insert\s+into|delete\s+from|merge\s+into)\s|update\s[^=]*\sset\s[^=]*=|with\s[^(]*\sas\s[^(]*\()/i;
 
 /** The query objects of pg and sql-template-tag, and what Slonik, Kysely, Knex and Drizzle compile. */
 type Compiled = Partial<Record<"text" | "sql" | "values" | "parameters" | "bindings" | "params", unknown>>;

@@ -216,6 +216,10 @@ const unrun: Readonly<Record<string, MessageHandler>> = {
     await tx.query(book(id));
     return "update applied set message_id = 'a'";
   },
+  "a text with a comment and a with clause after a query": async ({ id }, { tx }) => {
+    await tx.query(book(id));
+    return "-- book\nwith one as (select 1) update applied set (message_id) = row('a')";
+  },
   "a text and its values after a query": async ({ id }, { tx }) => {
     await tx.query(book(id));
     return [text, [id]];
