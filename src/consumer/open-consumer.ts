@@ -109,7 +109,7 @@ async function poolOf({ name, pool }: ConsumerDefinition, { url, onClose }: Setu
   const made = await pool(url!);
   // Without a limit, the client of `postgres` waits for a connection that was closed in the middle of a statement.
   const limit = shapeOf(made) === "postgres.js" ? { timeout: endSeconds } : undefined;
-  if (typeof made?.end === "function")
-    onClose(() => (made.end as (limit?: object) => unknown).call(made, limit));
+  const closable: { end(limit?: object): unknown } = made;
+  if (typeof made?.end === "function") onClose(() => closable.end(limit));
   return made;
 }
