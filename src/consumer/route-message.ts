@@ -30,6 +30,8 @@ export function partsFound({ format, definition }: OpenRoute, { bytes: body, hea
   };
 }
 
+const statesTenant = (given: Given): boolean => "tenant" in given && given.tenant !== undefined;
+
 /** Whether messages also come from outside, and nothing there gives them a tenant. */
 const hasCopiesWithoutTenant = ({ format, definition: { source, webhook } }: OpenRoute): boolean =>
   format?.findsTenant !== true && (source ?? webhook) !== undefined && webhook?.principal === undefined;
@@ -45,7 +47,11 @@ export function forRoute(route: OpenRoute, given: Given): Received {
     throw invalidOption(
       `The format of the route ${route.name} finds no tenant in this message. Give it a tenant.`,
     );
-  if (tenant && found.id !== undefined && found.tenant === undefined && hasCopiesWithoutTenant(route))
+  if (tenant === undefined && route.definition.webhook?.principal !== undefined && !statesTenant(given))
+    throw invalidOption(
+      `The webhooks of the route ${route.name} get their tenant from its principal. Give this message the same tenant, or "" if they have none.`,
+    );
+  if (tenant && found.tenant === undefined && hasCopiesWithoutTenant(route))
     throw invalidOption(
       `The route ${route.name} gives this message no tenant, but it has ${showValue(tenant)}. Its copies would not be recognized.`,
     );

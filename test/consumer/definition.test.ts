@@ -192,6 +192,16 @@ test("a message from code gets its parts from the route's format, and is refused
   const routes = {
     inBody: { format: formats.json({ ...parts, idPath: "/id" }), handler: note },
     inHeader: { format: formats.rabbitmq(parts), handler: note },
+    signed: {
+      webhook: { verify: false as const },
+      format: formats.standardWebhooks({ producer: "shop" }),
+      handler: note,
+    },
+    known: {
+      webhook: { principal: () => ({ tenant: "a" }) },
+      format: formats.standardWebhooks({ producer: "shop" }),
+      handler: note,
+    },
     hook: {
       webhook: { verify: false as const },
       format: formats.json({ producer: "shop", idPath: "/id" }),
@@ -208,6 +218,8 @@ test("a message from code gets its parts from the route's format, and is refused
     ["inBody", { tenant: "b" }, /the tenant "a", but it has "b"/],
     ["inHeader", { producer: "Shop" }, /the producer "shop", but it has "Shop"/],
     ["hook", { tenant: "a" }, /no tenant, but it has "a"/],
+    ["signed", { tenant: "a" }, /no tenant, but it has "a"/],
+    ["known", {}, /from its principal/],
     ["inHeader", { json: {} }, /finds no tenant/],
   ] as const)
     for (const call of ["process", "accept"] as const)

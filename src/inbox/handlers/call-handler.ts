@@ -123,7 +123,7 @@ export async function callHandler<Subject>(
   if (context.dropped.isInDoubt(watch, returned)) return mustRunAlone;
   const dropped =
     context.dropped.faultOf(watch, item ?? first) ??
-    (returned === undefined ? context.dropped.faultOfResult(value, byOrm || sealed.used) : undefined);
+    (returned === undefined ? context.dropped.faultOfResult(value) : undefined);
   if (dropped !== undefined) throw new Blame(dropped, item);
   // An empty list is a result if a query may have found no rows. Otherwise it is a list of no statements.
   if (returned === undefined || (returned.length === 0 && sealed.used)) return value;

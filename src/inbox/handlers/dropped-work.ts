@@ -69,10 +69,10 @@ export class DroppedWork {
   }
 
   /** Judges the result of a handler that has returned no statements of the inbox. Returns the error that must fail it, if any. */
-  faultOfResult(result: unknown, hasUsedTx: boolean): InboxError | undefined {
+  faultOfResult(result: unknown): InboxError | undefined {
     if (this.#settings.isDeclared && typeof result === "function")
       return new InboxError("dropped-work", "A handler returned a function, which the inbox does not call.");
-    if (this.#warned.has(returnedUnrun) || !isUnrunStatement(result, hasUsedTx)) return undefined;
+    if (this.#warned.has(returnedUnrun) || !isUnrunStatement(result)) return undefined;
     if (this.#settings.isDeclared) return new InboxError("dropped-work", returnedUnrun);
     this.#warned.add(returnedUnrun);
     this.#settings.log.warn(`${returnedUnrun} Such messages count as applied without it.`);

@@ -1,27 +1,38 @@
-/** The first words of a statement, after any comments. */
-const sqlStart =
-  /^(?:\s|--[^\n]*\n|\/\*[^*]*\*\/)*(?:insert\s+into|update\s[^]*\sset|delete\s+from|merge\s+into|with\s[^]*\sas|select|call|truncate)\b/i;
+const comments = String.raw`^(?:\s|--[^\n]*\n|/\*[^*]*\*/)*`;
+const name = String.raw`[\w".]+`;
+const table = String.raw`${name}(?:\s+(?:as\s+)?\w+)?`;
 
-/** A change, beyond doubt. */
-const change =
-  /^(?:\s|--[^\n]*\n|\/\*[^*]*\*\/)*(?:(?:insert\s+into|delete\s+from|merge\s+into)\s|update\s[^=]*\sset\s[^=]*=|with\s[^(]*\sas\s[^(]*\()/i;
+/** The first word of a statement. */
+const sqlStart = new RegExp(
+  String.raw`${comments}(?:insert|update|delete|merge|with|select|call|truncate)\b`,
+  "i",
+);
+
+/** So much of a change that a sentence, such as "Delete from my tab", does not match. */
+const change = new RegExp(
+  `${comments}(?:${[
+    String.raw`insert\s+into\s+${name}\s*(?:\([^)]*\)\s*)?(?:values\s*\(|select\s)`,
+    String.raw`update\s+${table}\s+set\s+(?:${name}|\([^)]*\))\s*=`,
+    String.raw`delete\s+from\s+${table}\s+where\s+${name}\s*(?:[=<>]|in\s*\()`,
+    String.raw`with\s+${name}\s+as\s*\(\s*(?:select|insert|update|delete)\s`,
+  ].join("|")})`,
+  "i",
+);
 
 /** The query objects of pg and sql-template-tag, and what Slonik, Kysely, Knex and Drizzle compile. */
 type Compiled = Partial<Record<"text" | "sql" | "values" | "parameters" | "bindings" | "params", unknown>>;
 
-/**
- * Whether a handler's result looks like a statement, or like a list with one. The inbox runs only those of `sql` and
- * `statement`. If the handler has used its transaction, a text without values is taken for data that it has read, unless it
- * is a change and is not in a list of rows.
- */
-export function isUnrunStatement(result: unknown, hasUsedTx: boolean): boolean {
-  if (result === undefined) return false;
-  for (const one of Array.isArray(result) ? (result as unknown[]).flat() : [result]) {
-    const { text, sql, values, parameters, bindings, params } = (one ?? {}) as Compiled;
-    const written = typeof one === "string" ? one : (text ?? sql);
-    if (typeof written !== "string" || !sqlStart.test(written)) continue;
-    if (!hasUsedTx || Array.isArray(values ?? parameters ?? bindings ?? params)) return true;
-    if ((one === result || typeof one === "string") && change.test(written)) return true;
-  }
-  return false;
+/** Whether a handler's result looks like a statement, or like a list with one. The inbox runs only those of `sql` and `statement`. */
+export const isUnrunStatement = (result: unknown): boolean =>
+  Array.isArray(result) ? (result as unknown[]).flat().some(isStatement) : isStatement(result);
+
+function isStatement(one: unknown): boolean {
+  if (typeof one === "string") return change.test(one);
+  if (typeof one !== "object" || one === null) return false;
+  const { text, sql, values, parameters, bindings, params } = one as Compiled;
+  const written = text ?? sql;
+  if (typeof written !== "string") return false;
+  if (Array.isArray(values ?? parameters ?? bindings ?? params)) return sqlStart.test(written);
+  // An object with other fields is a row, and its text is data.
+  return Object.keys(one).length === 1 && change.test(written);
 }

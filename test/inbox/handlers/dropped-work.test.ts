@@ -211,6 +211,7 @@ const unrun: Readonly<Record<string, MessageHandler>> = {
   "a query object": ({ id }) => ({ text, values: [id] }),
   "a list of them": ({ id }) => [{ text: `-- book\n${text}`, values: [id] }],
   "a compiled query": ({ id }) => ({ sql: text, parameters: [id] }),
+  "a list of texts without values": () => [{ text: "delete from applied where message_id = 'a'" }],
   "a bare text": () => "update applied set message_id = 'a'",
   "a bare text after a query": async ({ id }, { tx }) => {
     await tx.query(book(id));
@@ -257,6 +258,12 @@ test("a declared consumer fails a handler that returns a function", async (t) =>
 test("a declared handler may return data that only resembles a statement", async (t) => {
   const { inbox } = await testInbox(t, strict);
   const read: MessageHandler = async (_, { tx }) => (await tx.query("select 'select a plan' as text")).rows;
-  for (const [at, handler] of [read, () => ({ text: "Sales", values: [1] }), () => "updated"].entries())
+  const memos = ["With thanks as always (Ann)", "Delete from my tab", "Update me and set a date", "Call me"];
+  const results = [
+    ...memos.flatMap((memo) => [memo, { text: memo }, [{ text: memo }]]),
+    { id: 7, text: "update account set balance = 0" },
+    { text: "Sales", values: [1] },
+  ];
+  for (const [at, handler] of [read, ...results.map((result) => () => result)].entries())
     assert.equal((await inbox.process(message(String(at)), handler)).outcome, "applied");
 });
