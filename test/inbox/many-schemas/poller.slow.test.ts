@@ -186,7 +186,9 @@ test("a relay sends the effects of a schema that was dropped and created again",
   );
   await pool.query("alter schema tenant_a rename to former_a");
   await addTenant(pool, "a");
-  await ask("after");
+  // The relay may have listed the schemas while this one was missing, and that list holds for a second.
+  await until(async () => (await store.list()).includes("tenant_a"));
+  assert.equal((await ask("after")).outcome, "applied");
   await until(() => calls.length === 2);
   assert.deepEqual(calls, ["before", "after"]);
 });
