@@ -111,6 +111,10 @@ export function sendOfOneKey(world: World, random: Random, count: number): Promi
   );
 }
 
+/** In SQS the FIFO group is the key. With tenants, it differs from the key that the same body gets by another way. */
+const sharesKeys = ({ sharedKeys, broker, tenants }: World["setup"]): boolean =>
+  sharedKeys && (broker !== "sqs" || tenants.length === 0);
+
 /** Sends a new message for each key that has one in flight. If ways share their keys, it may take another way. */
 export async function sendFollowers(world: World, random: Random): Promise<Sent[]> {
   const { journal, setup } = world;
@@ -119,7 +123,7 @@ export async function sendFollowers(world: World, random: Random): Promise<Sent[
   const followers = [...new Map(open.map((one) => [one.body.key, one])).values()]
     .slice(-24)
     .map(({ way, body }) => {
-      const burst = sound(setup.sharedKeys ? otherWay : way);
+      const burst = sound(sharesKeys(setup) ? otherWay : way);
       return record(world, burst.way, "original", {
         ...newBody(world, random, burst),
         key: body.key,
@@ -148,7 +152,7 @@ function newBody({ setup, journal, clock }: World, random: Random, burst: Burst)
   return {
     id: `m${version}`,
     tenant,
-    key: `${setup.sharedKeys ? "all" : burst.way}/${tenant}/${key}`,
+    key: `${sharesKeys(setup) ? "all" : burst.way}/${tenant}/${key}`,
     type,
     time: { none: undefined, zoned: time, zoneless: time.slice(0, -1) }[setup.times],
     version,
