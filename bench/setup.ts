@@ -110,3 +110,9 @@ export function quantile(values: readonly number[], part: number): number {
   const sorted = [...values].sort((a, b) => a - b);
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * part))] ?? Number.NaN;
 }
+
+/** Throws unless a contender has applied each of its payments once. */
+export async function checkTotal(pool: pg.Pool, name: string, messages: number): Promise<void> {
+  const effects = await total(pool);
+  if (effects !== messages) throw new Error(`${name}: ${effects} effects for ${messages} messages`);
+}

@@ -3,7 +3,7 @@ import { defineConsumer, migrate, type RouteDefinition } from "../../src/index.t
 import { arrivals, type Arrival } from "../contenders/arrivals.ts";
 import type { Contender } from "../contenders/contender.ts";
 import { memorySource } from "../contenders/memory-source.ts";
-import { benchPool, freshSchema, total } from "../setup.ts";
+import { benchPool, checkTotal, freshSchema, total } from "../setup.ts";
 
 const patienceMs = 120_000;
 
@@ -32,8 +32,7 @@ export const inboxRoute = (name: string, payments: RouteDefinition): Contender =
     const ms = performance.now() - started;
 
     await consumer.close();
-    const effects = await total(pool);
-    if (effects !== messages) throw new Error(`${name}: ${effects} effects for ${messages} messages`);
+    await checkTotal(pool, name, messages);
     await pool.end();
     await drop();
     return { messages, ms, latencies: [] };

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type pg from "pg";
 import { arrivals } from "../contenders/arrivals.ts";
 import type { Contender } from "../contenders/contender.ts";
-import { benchPool, freshSchema, total, type Payment } from "../setup.ts";
+import { benchPool, checkTotal, freshSchema, total, type Payment } from "../setup.ts";
 
 /** What a queue gets: a schema with the table `account`, and a pool that finds it. */
 export interface Place {
@@ -63,8 +63,7 @@ export const storedFirst = ({ name, atOnce, most = Infinity, open }: StoredFirst
     const ms = performance.now() - started;
 
     await queue.close();
-    const effects = await total(pool);
-    if (effects !== messages) throw new Error(`${name}: ${effects} effects for ${messages} messages`);
+    await checkTotal(pool, name, messages);
     await pool.end();
     await drop();
     return { messages, ms, latencies: [] };

@@ -17,10 +17,5 @@ function limited(connection: DriverConnection, answerMs: number): DriverConnecti
     answer.then(stop, stop);
     return answer;
   };
-  return new Proxy(connection, {
-    get(_, name): unknown {
-      const value: unknown = name === "query" ? query : Reflect.get(connection, name);
-      return typeof value === "function" ? value.bind(connection) : value;
-    },
-  });
+  return { ...connection, query };
 }

@@ -72,10 +72,9 @@ export class DroppedWork {
   faultOfResult(result: unknown): InboxError | undefined {
     if (this.#settings.isDeclared && typeof result === "function")
       return new InboxError("dropped-work", "A handler returned a function, which the inbox does not call.");
-    if (this.#warned.has(returnedUnrun) || !isUnrunStatement(result)) return undefined;
+    if (!isUnrunStatement(result)) return undefined;
     if (this.#settings.isDeclared) return new InboxError("dropped-work", returnedUnrun);
-    this.#warned.add(returnedUnrun);
-    this.#settings.log.warn(`${returnedUnrun} Such messages count as applied without it.`);
+    this.#settings.log.warnOnce(`${returnedUnrun} Such messages count as applied without it.`);
     return undefined;
   }
 
