@@ -3,8 +3,19 @@ import { once } from "node:events";
 import { drizzle } from "drizzle-orm/node-postgres";
 import type pg from "pg";
 import type * as Library from "../../src/index.ts";
-import type { Delivery, HandlerTx, Source, Statement, Tx } from "../../src/index.ts";
-import { claimStatement } from "../../src/store/ledger/claim.ts";
+import {
+  defineConsumer,
+  type Delivery,
+  type Handler,
+  type HandlerTx,
+  type Message,
+  type RouteDefinition,
+  type Source,
+  type Statement,
+  type Tx,
+} from "../../src/index.ts";
+import { createIdentify } from "../../src/inbox/identify.ts";
+import { claimStatement, type Claim } from "../../src/store/ledger/claim.ts";
 import type { Body, Workload } from "./workloads.ts";
 
 /** A backlog without end. */
@@ -71,23 +82,20 @@ export const byHand: Consumer = async (pool, workload, backlog) => {
   await Promise.all(Array.from({ length: pool.options.max }, loop));
 };
 
-/** `inbox.run` with default options. */
-export const withInbox: Consumer = async (pool, workload, backlog) => {
-  const { orm, returned, batch } = workload;
-  const { library, transactions } = backlog;
-  const { createInbox, postgres, receiveMessage, sql } = library;
-  const handle = returned ? (body: Body) => returned(body, sql) : handlerOf(workload, backlog);
-  function delivery(): Delivery {
-    const body = backlog.next();
-    const message = {
-      producer: "shop",
-      id: randomUUID(),
-      key: String(body.key),
-      payload: JSON.stringify(body),
-    };
-    return { received: receiveMessage(message), redelivered: false };
-  }
-  const source: Source = {
+function nextMessage(backlog: Backlog, hasKey: boolean): Delivery["received"] {
+  const body = backlog.next();
+  const key = hasKey ? String(body.key) : undefined;
+  return backlog.library.receiveMessage({
+    producer: "shop",
+    id: randomUUID(),
+    key,
+    payload: JSON.stringify(body),
+  });
+}
+
+function sourceOf(backlog: Backlog, hasKeys: boolean): Source {
+  const delivery = (): Delivery => ({ received: nextMessage(backlog, hasKeys), redelivered: false });
+  return {
     name: "backlog",
     async start(intake) {
       void (async () => {
@@ -100,54 +108,101 @@ export const withInbox: Consumer = async (pool, workload, backlog) => {
     async stop() {},
     async close() {},
   };
+}
+
+function inboxHandler(workload: Workload, backlog: Backlog): Handler {
+  const { returned, batch } = workload;
+  const { library } = backlog;
+  if (batch)
+    return library.batch((messages) =>
+      batch(
+        messages.map((message) => message.json() as Body),
+        library.sql,
+      ),
+    );
+  const handle = returned ? (body: Body) => returned(body, library.sql) : handlerOf(workload, backlog);
+  return (message, { tx, db }) => handle(message.json() as Body, tx, db as never);
+}
+
+/** A declared route. A handler that returns its statement has `transactions: "auto"`, and all other options are the defaults. */
+export const withRoute: Consumer = async (pool, workload, backlog) => {
   const over = once(backlog.over, "abort");
-  const inbox = createInbox({
-    store: postgres(pool),
-    consumer: "books",
-    orm: (await orm?.(pool))?.orm,
-    ...(transactions && { transactions }),
+  const orm = (await workload.orm?.(pool))?.orm;
+  const orders = {
+    handler: inboxHandler(workload, backlog),
+    transactions: backlog.transactions ?? (workload.returned && "auto"),
+  } as RouteDefinition;
+  const books = defineConsumer({
+    name: "books",
+    pool,
+    orm: (orm && (() => orm)) as undefined,
+    routes: { orders },
   });
-  const run = inbox.run(
-    source,
-    batch
-      ? library.batch((messages) =>
-          batch(
-            messages.map((message) => message.json() as Body),
-            sql,
-          ),
-        )
-      : (message, { tx, db }) => handle(message.json() as Body, tx, db as never),
-  );
+  const run = await books.route("orders").run(() => sourceOf(backlog, true));
   await over;
   await run.stop();
+  await books.close();
 };
 
-/** Sends what the inbox sends for a message in its own transaction, and does none of its other work. No lane can be faster. */
-export const bareStatements: Consumer = async (pool, workload, backlog) => {
-  const handle = handlerOf(workload, backlog);
-  const { driver } = backlog.library.postgres(pool);
-  const name = { consumer: "books", handlerVersion: "1" };
-  const same = { tenant: "", producer: "shop", fingerprint: { mode: "j", digest: "0".repeat(16) } } as const;
-  async function loop(): Promise<void> {
-    const connection = await driver.connect(5_000);
-    const tx: Tx = {
-      query: (given: string | Statement, values?: readonly unknown[]) =>
-        typeof given === "string"
-          ? connection.query(given, values, {})
-          : connection.query(given.text, given.values, { name: given.name }),
-    };
-    let committed: Promise<unknown> | undefined;
-    while (!backlog.over.aborted) {
+/** `inbox.run`, which earlier commits have too. */
+export const withCalls =
+  ({ hasKeys }: { readonly hasKeys: boolean }): Consumer =>
+  async (pool, workload, backlog) => {
+    const { library, transactions } = backlog;
+    const over = once(backlog.over, "abort");
+    const inbox = library.createInbox({
+      store: library.postgres(pool),
+      consumer: "books",
+      orm: (await workload.orm?.(pool))?.orm,
+      ...(transactions && { transactions }),
+    });
+    const run = inbox.run(sourceOf(backlog, hasKeys), inboxHandler(workload, backlog));
+    await over;
+    await run.stop();
+  };
+
+/**
+ * Sends what the inbox sends for a message in its own transaction, and does none of its other work. No lane can be faster.
+ * `readsMessages`: it also checks, hashes and parses each message.
+ */
+export const bareStatements =
+  ({ readsMessages }: { readonly readsMessages: boolean }): Consumer =>
+  async (pool, workload, backlog) => {
+    const handle = handlerOf(workload, backlog);
+    const { driver } = backlog.library.postgres(pool);
+    const name = { consumer: "books", handlerVersion: "1" };
+    const fingerprint = { mode: "j", digest: "0".repeat(16) } as const;
+    const identify = createIdentify(name.consumer, "j", undefined, false);
+    function next(): readonly [Claim, Body] {
+      if (readsMessages) {
+        const message = nextMessage(backlog, false) as Message;
+        return [identify(message), message.json() as Body];
+      }
       const id = randomUUID();
-      const claims = [{ ...same, id, digest: id.replaceAll("-", "") }];
-      const { text, values } = claimStatement("inbox", name, { claimLockTimeoutMs: 100, keys: [id] }, claims);
-      void connection.query("begin");
-      await connection.query(text, values);
-      await handle(backlog.next(), tx, undefined as never);
-      committed = connection.query("commit").then(() => backlog.done++);
+      return [
+        { tenant: "", producer: "shop", fingerprint, id, digest: id.replaceAll("-", "") },
+        backlog.next(),
+      ];
     }
-    await committed;
-    connection.release();
-  }
-  await Promise.all(Array.from({ length: pool.options.max - 1 }, loop));
-};
+    async function loop(): Promise<void> {
+      const connection = await driver.connect(5_000);
+      const tx: Tx = {
+        query: (given: string | Statement, values?: readonly unknown[]) =>
+          typeof given === "string"
+            ? connection.query(given, values, {})
+            : connection.query(given.text, given.values, { name: given.name }),
+      };
+      let committed: Promise<unknown> | undefined;
+      while (!backlog.over.aborted) {
+        const [claim, body] = next();
+        const { text, values } = claimStatement("inbox", name, { claimLockTimeoutMs: 100 }, [claim]);
+        void connection.query("begin");
+        await connection.query(text, values);
+        await handle(body, tx, undefined as never);
+        committed = connection.query("commit").then(() => backlog.done++);
+      }
+      await committed;
+      connection.release();
+    }
+    await Promise.all(Array.from({ length: pool.options.max - 1 }, loop));
+  };

@@ -15,16 +15,25 @@ interface Pair {
   readonly inbox: Figures;
 }
 
+/** Each consumer keeps the promises of those before it, and one more. */
+const promises: readonly (readonly [promise: string, consumer: Job["consumer"]])[] = [
+  ["the id commits with the change", "bare"],
+  ["ids are checked, and payloads compared", "bare, with messages"],
+  ["handlers are supervised, and deliveries acknowledged", "calls, without keys"],
+  ["handlers of a key never overlap", "calls"],
+  ["a dropped statement fails its message", "inbox"],
+];
+
 /** Node.js needs some 20,000 messages until it has compiled their path. */
 const compilingMs = 12_000;
 
 /**
  * `npm run bench -- workloads [--only WORD] [--delay MS] [--statements plain|named] [--rounds N] [--replicas N] [--own] [--against bare|COMMIT]
- * [--bare] [--count] [--quick] [--json]`: the inbox against transactions by hand. Both sides send plain statements, or both name them.
+ * [--bare] [--promises] [--count] [--quick] [--json]`: the inbox against transactions by hand. Both sides send plain statements, or both name them.
  *
  * `--replicas`: processes on each side, with the same keys and rows. `--own`: with `transactions: "own"`. `--against`: compares with only the
  * inbox's statements, or with the inbox of another commit. `--bare`: only the inbox's statements, in its place. `--count`: also counts the
- * bytes and async resources of a message.
+ * bytes and async resources of a message. `--promises`: begins with `--bare`, and adds one promise at a time.
  */
 export async function benchWorkloads(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({
@@ -39,6 +48,7 @@ export async function benchWorkloads(args: readonly string[]): Promise<void> {
       against: { type: "string" },
       count: { type: "boolean", default: false },
       bare: { type: "boolean", default: false },
+      promises: { type: "boolean", default: false },
       quick: { type: "boolean", default: false },
       json: { type: "boolean", default: false },
     },
@@ -54,14 +64,18 @@ export async function benchWorkloads(args: readonly string[]): Promise<void> {
   const other: Pick<Job, "consumer" | "library"> =
     against === undefined || against === "bare"
       ? { consumer: against ?? "by hand" }
-      : { consumer: "inbox", library: await libraryAt(against) };
+      : { consumer: "calls", library: await libraryAt(against) };
   const cases = names
     .flatMap((workload) => values.statements.map((statements) => ({ workload, statements })))
     .filter(({ workload, statements }) => statements === "plain" || workloads[workload]!.named !== false)
     .filter(({ workload }) => {
       const { returned, batch, orm } = workloads[workload]!;
-      return !(values.bare || against === "bare") || (returned ?? batch ?? orm) === undefined;
+      return (
+        !(values.bare || values.promises || against === "bare") || (returned ?? batch ?? orm) === undefined
+      );
     });
+  const measured = values.promises ? promises : ([[undefined, values.bare ? "bare" : "inbox"]] as const);
+  const transactions = values.own || values.promises ? "own" : undefined;
   const rounds = Number(values.rounds ?? (values.quick ? 1 : 3));
   const times = values.quick ? { warmUpMs: 0, ms: 500 } : { warmUpMs: 1_000, ms: 3_000 };
   const children = new Map<string, readonly ChildProcess[]>();
@@ -107,7 +121,7 @@ export async function benchWorkloads(args: readonly string[]): Promise<void> {
   try {
     for (const delayMs of values.delay.map(Number)) {
       for (const { workload, statements } of cases) {
-        const pairs: Pair[] = [];
+        const results = measured.map(([promise, consumer]) => ({ promise, consumer, pairs: [] as Pair[] }));
         for (let seed = 1; seed <= rounds; seed++) {
           const job = {
             workload,
@@ -117,20 +131,16 @@ export async function benchWorkloads(args: readonly string[]): Promise<void> {
             counts: values.count,
             ...times,
           };
-          pairs.push({
-            hand: await run({ ...job, ...other }),
-            inbox: await run({
-              ...job,
-              consumer: values.bare ? "bare" : "inbox",
-              transactions: values.own ? "own" : undefined,
-            }),
-          });
+          const hand = await run({ ...job, ...other });
+          for (const { consumer, pairs } of results)
+            pairs.push({ hand, inbox: await run({ ...job, consumer, transactions }) });
         }
-        console.log(
-          values.json
-            ? JSON.stringify({ workload, statements, delayMs, pairs })
-            : `${workload}, ${statements}, ${delayMs} ms: ${summary(pairs, against ?? "by hand")}${delayMs > 0 && against === undefined ? limitOf(workload) : ""}`,
-        );
+        for (const { promise, pairs } of results)
+          console.log(
+            values.json
+              ? JSON.stringify({ workload, promise, statements, delayMs, pairs })
+              : `${workload}${promise === undefined ? "" : ` (${promise})`}, ${statements}, ${delayMs} ms: ${summary(pairs, against ?? "by hand")}${delayMs > 0 && against === undefined ? limitOf(workload) : ""}`,
+          );
       }
     }
   } finally {

@@ -4,11 +4,18 @@ import pg from "pg";
 import { batch, createInbox, migrate, postgres, receiveMessage, sql } from "../../src/index.ts";
 import { delayed } from "../delayed.ts";
 import { quantile, seeded } from "../setup.ts";
-import { bareStatements, byHand, seenTable, withInbox, type Backlog } from "./consumers.ts";
+import { bareStatements, byHand, seenTable, withCalls, withRoute, type Backlog } from "./consumers.ts";
 import { countCosts, type Costs } from "./costs.ts";
 import { workloads, type Workload } from "./workloads.ts";
 
-const consumers = { "by hand": byHand, inbox: withInbox, bare: bareStatements };
+const consumers = {
+  "by hand": byHand,
+  bare: bareStatements({ readsMessages: false }),
+  "bare, with messages": bareStatements({ readsMessages: true }),
+  "calls, without keys": withCalls({ hasKeys: false }),
+  calls: withCalls({ hasKeys: true }),
+  inbox: withRoute,
+};
 
 /** One run of one consumer. */
 export interface Job {
