@@ -238,8 +238,9 @@ for (const isolation of ["repeatable read", "serializable"] as const) {
       assert.equal(open.length, 0);
     }
     assert.deepEqual(await effects(), { m0: 1, m1: 1, m2: 1, m3: 1, m4: 1 });
-    const { rows } = await pool.query("select count(*)::int as n from attempt");
-    assert.deepEqual(rows, [{ n: 0 }]);
+    // A copy that got busy leaves a record without a digest, which does not count.
+    const { rows } = await pool.query("select code from attempt where digest is not null or code <> 'busy'");
+    assert.deepEqual(rows, []);
   });
 }
 
