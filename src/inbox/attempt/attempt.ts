@@ -75,7 +75,9 @@ export async function attempt(context: LaneContext, given: Batch, trial: Trial):
       return given.map((item) => [item]);
     const tx = (reached.tx = await begin(context, given, { way, lane, turn: handles ? turn : undefined }));
     if (handles && turn?.hasSeveral === true) {
-      const parts = withFreeKeys(context, given, { lane, held: await tx.tryKeys() });
+      const held = await tx.tryKeys();
+      if (held.size > 0) context.pace.missedKey();
+      const parts = withFreeKeys(context, given, { lane, held });
       if (parts.length !== 1) return await tx.rollback().then(() => parts);
       reached.batch = parts[0]!;
     } else if (wait?.hasMissed === true) await wait.lock(tx, true);

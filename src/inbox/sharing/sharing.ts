@@ -66,11 +66,11 @@ export class Sharing {
     const locks = share.locks(lanes);
     const { shared, plain } = this.#wayOf(handler);
     if (shared) {
-      const { batches, size } = this.#pace;
+      const { batches, size, keysCollide: fewKeys } = this.#pace;
       // Any other handler could be waiting for the batch behind it.
       const inTurns = lanes > 1 && this.#pace.inTurns && plain !== undefined;
       const distinctKeys = typeof handler === "function" && this.profileOf(handler).hasCallbacks;
-      return { lanes, batches: inTurns ? 2 : batches, size, distinctKeys, locks, inTurns };
+      return { lanes, batches: inTurns ? 2 : batches, size, distinctKeys, fewKeys, locks, inTurns };
     }
     const size = this.#duplicates < manyDuplicates ? 1 : Math.min(this.#duplicates, this.#settings.maxBatch);
     return { lanes, batches: this.#settings.lanes, size, distinctKeys: false, locks, inTurns: false };
@@ -106,6 +106,7 @@ export class Sharing {
 
   /** Has the handler's statements reviewed if that is due, and returns a promise only then. Never rejects. */
   review({ store, name, settings }: LaneContext, handler: Handler): Promise<void> | undefined {
+    if (settings.transactions !== "auto") return undefined;
     const profile = this.profileOf(handler);
     if (!profile.needsReview || this.#decided(handler) !== undefined) return undefined;
     return profile.reviewBy(async (texts) => {
@@ -141,6 +142,7 @@ export class Sharing {
   }
 
   #wayOf(handler: Handler): Way {
+    if (this.#settings.transactions === "own") return ownWay;
     const decided = this.#decided(handler);
     if (decided !== undefined) return decided.mode === "own" ? ownWay : asked;
     const { plain } = this.profileOf(handler);

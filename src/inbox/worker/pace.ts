@@ -26,6 +26,8 @@ const firstCalmMs = 500;
 const longestCalmMs = 30_000;
 /** When sharing begins again, the lanes still hold the rows of single messages. Conflicts say nothing until those have ended. */
 const changeOverMs = 100;
+/** How long after the last held key other processes are expected to want the same keys. */
+const collidingMs = 5_000;
 
 /**
  * Decides how large shared transactions are, and how many run at a time. They take as many messages as fit into `maxTransactionMs`, judged
@@ -48,6 +50,7 @@ export class Pace {
   #calmMs = firstCalmMs;
   #changedAt = -Infinity;
   #resumedAt = -Infinity;
+  #keyMissedAt = -Infinity;
 
   constructor(options: PaceOptions, slowStart = true) {
     if (!slowStart) this.#timed = options.maxBatch;
@@ -84,6 +87,16 @@ export class Pace {
   /** Whether conflicts have ended sharing for now. */
   get contended(): boolean {
     return this.#bound === 1 && this.#options.maxBatch > 1;
+  }
+
+  /** Whether other processes want the same keys. The fewer keys a transaction then locks, the fewer messages are tried in vain. */
+  get keysCollide(): boolean {
+    return performance.now() - this.#keyMissedAt < collidingMs;
+  }
+
+  /** Called when another process had a key of a shared transaction. */
+  missedKey(): void {
+    this.#keyMissedAt = performance.now();
   }
 
   /** Called when a transaction with `size` messages ended well. */

@@ -11,6 +11,8 @@ export interface LanePlan {
   readonly size: number;
   /** Whether a key may appear only once in a batch. */
   readonly distinctKeys: boolean;
+  /** Whether a batch takes all messages of a few keys, rather than the oldest messages of many. */
+  readonly fewKeys?: boolean;
   /** How many keys all batches together may lock. */
   readonly locks: number;
   /** Whether batches write one after another. The next one claims its messages meanwhile. */
@@ -23,7 +25,7 @@ const mostKeyMisses = 10;
 /** Takes the oldest free message, and others that may go with it, in the order they arrived. Their lines stay taken. */
 export function takeBatch(
   lines: KeyLines,
-  { lanes, batches, size, distinctKeys, locks }: LanePlan,
+  { lanes, batches, size, distinctKeys, fewKeys, locks }: LanePlan,
 ): readonly Queued[] {
   const first = lines.next!.item;
   if (size === 1) return [lines.take().queue.shift()!];
@@ -34,8 +36,12 @@ export function takeBatch(
     Math.ceil(lines.size / batches),
   );
   const taken: Line[] = [lines.take()];
-  while (taken.length < mostLines && lines.next !== undefined && goTogether(first, lines.next.item))
+  let room = fewKeys && lanes > 1 && !distinctKeys ? size : Infinity;
+  while (taken.length < mostLines && lines.next !== undefined && goTogether(first, lines.next.item)) {
+    room -= taken.at(-1)!.queue.length;
+    if (room <= 0) break;
     taken.push(lines.take());
+  }
 
   const keys = distinctKeys ? new Set<string>() : undefined;
   const candidates: Queued[] = [];

@@ -2,6 +2,7 @@ import { hasCode, InboxError } from "../../errors.ts";
 import { query, type StoreCore } from "../connection.ts";
 import type { DriverConnection } from "../drivers/driver.ts";
 import { unclearAnswer } from "../stated-answer.ts";
+import { restoreLockTimeoutSql } from "./lock-waits.ts";
 
 /** A column that takes the lock of one key if it is free. It is null without a key. */
 export const keyColumn = (parameter: string): string =>
@@ -30,38 +31,33 @@ export function heldIn(rows: readonly unknown[], keys: readonly string[]): Reado
 export type KeyAnswer = "locked" | "held" | "stale";
 
 /**
- * Takes the lock if it is free, and otherwise decides whether to queue for it. `do` takes no parameters, so they travel as settings.
+ * Takes the lock if it is free, and otherwise decides whether to queue for it. `do` takes no parameters, so the key travels as a setting.
  *
  * Above read committed, a transaction that has waited gives the lock up again for a new snapshot. With two in the queue, they would hand it to each other
  * forever. So only one may queue there: the one that gets a second lock of the key.
  */
 const askSql = `
 select t.locked,
-       set_config('transactional_inbox.key', hashtextextended($1::text, 0)::text, true),
-       set_config('transactional_inbox.key_wait',
+       set_config('transactional_inbox.key',
                   case when t.locked = 'true' then ''
-                       when current_setting('transaction_isolation') like 'read%' then $2::text
-                       when pg_try_advisory_xact_lock(hashtextextended($1::text, 1)) then $2::text
-                       else '' end, true)
-  from (select ${keyColumn("$1")} offset 0) t`;
+                       when current_setting('transaction_isolation') like 'read%' then t.key
+                       when pg_try_advisory_xact_lock(hashtextextended($1::text, 1)) then t.key
+                       else '' end, true),
+       set_config('lock_timeout', $2::text, true)
+  from (select ${keyColumn("$1")}, hashtextextended($1::text, 0)::text as key,
+               set_config('transactional_inbox.lock_timeout', current_setting('lock_timeout'), true) offset 0) t`;
 
-/** It catches its timeout, or each one would write an error to the server's log. */
+/** It catches its timeout, or each one would write an error to the server's log. It is compiled each time, so it has a single expression. */
 const waitSql = `
 do $wait$
-declare
-  usual constant text := current_setting('lock_timeout');
 begin
-  if current_setting('transactional_inbox.key_wait') <> '' then
-    perform set_config('lock_timeout', current_setting('transactional_inbox.key_wait'), true);
-    perform pg_advisory_xact_lock(current_setting('transactional_inbox.key')::bigint);
-    perform set_config('lock_timeout', usual, true);
-  end if;
+  perform pg_advisory_xact_lock(nullif(current_setting('transactional_inbox.key'), '')::bigint);
 exception when lock_not_available or deadlock_detected then
 end
 $wait$`;
 
 /** The isolation level may be the session's default. */
-const answerSql = `select ${keyColumn("$1")}, current_setting('transaction_isolation') as isolation`;
+const answerSql = `${restoreLockTimeoutSql}, ${keyColumn("$1")}, current_setting('transaction_isolation') as isolation`;
 
 /** What `waitForKey` needs to know. */
 export interface KeyRequest {

@@ -153,6 +153,50 @@ test("a shared transaction runs the messages whose keys are free, and the others
   );
 });
 
+test("after a held key, shared transactions take all messages of a few keys, in order", async (t) => {
+  const kit = await testInbox(t);
+  const options = { limits: { slowStart: false }, maxTransactionMs: 60_000, maxBatch: 20, lanes: 2 };
+  const { inbox } = await replica(t, kit, options);
+  const batches: number[][] = [];
+  const handler = batch((messages) => (batches.push(messages.map(({ id }) => Number(id))), sql`select 1`));
+  const send = (from: number) =>
+    inbox.processBatch(
+      range(400).map((n) => keyed(String(from + n), `k${n % 40}`)),
+      handler,
+    );
+  const keysOf = (ids: number[]) => new Set(ids.map((id) => id % 40)).size;
+  await send(0);
+  assert.equal(keysOf(batches.splice(0)[0]!), 20);
+
+  const frozen = await freeze(t, kit, ["k0"]);
+  const all = send(400);
+  await until(() => batches.flat().length === 390);
+  await frozen.release();
+  await all;
+  assert.ok(batches.some((ids) => ids.length === 20 && keysOf(ids) <= 3));
+  for (const key of range(40))
+    assert.deepEqual(
+      batches.flat().filter((id) => id % 40 === key),
+      range(10).map((n) => 400 + key + 40 * n),
+    );
+});
+
+test("a handler that has waited for its key has the lock_timeout of its session", async (t) => {
+  const kit = await testInbox(t);
+  const pool = await testPool(t, { schema: kit.schema, max: 2 });
+  pool.on("connect", (client) => void client.query("set lock_timeout = '77s'"));
+  const inbox = kit.inboxWith({ store: postgres(pool, { schema: kit.schema }), ...patient });
+  const frozen = await freeze(t, kit, ["k"]);
+  const processed = inbox.process(
+    keyed("m", "k"),
+    async (_, { tx }) => (await tx.query("show lock_timeout")).rows[0],
+  );
+  const blocked = "select from pg_locks where not granted and $1 = any (pg_blocking_pids(pid))";
+  await until(async () => (await kit.pool.query(blocked, [frozen.pid])).rowCount === 1);
+  await frozen.release();
+  assert.deepEqual((await processed).result, { lock_timeout: "77s" });
+});
+
 test("a shared transaction with one held key answers its duplicates once, and applies the rest later", async (t) => {
   const kit = await testInbox(t);
   const { inbox } = await replica(t, kit, { limits: { slowStart: false } });
