@@ -1,6 +1,7 @@
 import { invalidOption } from "../errors.ts";
 import { receive } from "../inbox/calls/receive.ts";
 import type { Given } from "../inbox/inbox.ts";
+import type { Source } from "../inbox/source.ts";
 import { changeMessage, withOrigin } from "../message/create-message.ts";
 import { isRejected, type Message, type Received } from "../message/message.ts";
 import { showValue } from "../message/show-value.ts";
@@ -36,10 +37,22 @@ const statesTenant = (given: Given): boolean => "tenant" in given && given.tenan
 const hasCopiesWithoutTenant = ({ format, definition: { source, webhook } }: OpenRoute): boolean =>
   format?.findsTenant !== true && (source ?? webhook) !== undefined && webhook?.principal === undefined;
 
+const needsTenant = ({ name }: OpenRoute, what: "message" | "source"): Error =>
+  invalidOption(
+    `The webhooks of the route ${name} get their tenant from its principal. Give this ${what} the same tenant, or "" if they have none.`,
+  );
+
+/** Throws `invalid-option` if a source would apply the route's webhooks a second time, without their tenant. */
+export function checkSourceTenant(route: OpenRoute, { tenant }: Source): void {
+  if (route.definition.webhook?.principal === undefined || route.format?.findsTenant === true) return;
+  if (tenant === undefined) throw needsTenant(route, "source");
+}
+
 /** Makes a message from your code the same as its copy from the route's source. Throws `invalid-option` if it contradicts the route. */
 export function forRoute(route: OpenRoute, given: Given): Received {
   const message = receive(given);
-  if (isRejected(message) || (route.format ?? route.definition.tenant) === undefined) return message;
+  if (isRejected(message) || (route.definition.format ?? route.definition.tenant) === undefined)
+    return message;
   const found = partsFound(route, message);
   const { producer, id, key = found.key, type = found.type, time = found.time } = message;
   const tenant = message.tenant || found.tenant;
@@ -48,9 +61,7 @@ export function forRoute(route: OpenRoute, given: Given): Received {
       `The format of the route ${route.name} finds no tenant in this message. Give it a tenant.`,
     );
   if (tenant === undefined && route.definition.webhook?.principal !== undefined && !statesTenant(given))
-    throw invalidOption(
-      `The webhooks of the route ${route.name} get their tenant from its principal. Give this message the same tenant, or "" if they have none.`,
-    );
+    throw needsTenant(route, "message");
   if (tenant && found.tenant === undefined && hasCopiesWithoutTenant(route))
     throw invalidOption(
       `The route ${route.name} gives this message no tenant, but it has ${showValue(tenant)}. Its copies would not be recognized.`,

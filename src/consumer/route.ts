@@ -8,7 +8,7 @@ import { errorToLog } from "../message/error-text.ts";
 import type { Log } from "../observe/log.ts";
 import type { OpenRoute } from "./open-route.ts";
 import type { MakeSource } from "./route-definition.ts";
-import { forRoute } from "./route-message.ts";
+import { checkSourceTenant, forRoute } from "./route-message.ts";
 
 /**
  * Gives messages to one route from your own code. The route's format finds the tenant, key, type and time that you leave out. A call rejects
@@ -85,7 +85,9 @@ export function createRoute(name: string, open: () => Promise<OpenRoute>, log: (
     },
     async run(make) {
       const route = await open();
-      return route.run(await route.makeSource(make));
+      const source = await route.makeSource(make);
+      checkSourceTenant(route, source);
+      return route.run(source);
     },
     async dryRun(message, options) {
       const route = await open();

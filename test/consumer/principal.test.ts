@@ -1,0 +1,51 @@
+import assert from "node:assert/strict";
+import { Readable } from "node:stream";
+import { test, type TestContext } from "node:test";
+import { defineConsumer, formats, ndjson, type MessageHandler } from "../../src/index.ts";
+import { shop } from "./support.ts";
+
+const body = '{"id":"p"}\n';
+const refusal = { code: "invalid-option", message: /from its principal/ };
+
+/** Applies one request of the tenant `a`. Returns its route, and the tenants that the handler has seen. */
+async function afterRequest(t: TestContext, name: "api" | "hook") {
+  const { options, closing } = await shop(t);
+  const tenants: string[] = [];
+  const handler: MessageHandler = ({ tenant }) => void tenants.push(tenant);
+  const webhook = { principal: () => ({ tenant: "a", producer: "shop" }) };
+  const routes = {
+    api: { webhook, format: "idempotency-key" as const, handler },
+    hook: { webhook, format: formats.json({ producer: "shop", idPath: "/id" }), handler },
+  };
+  const route = closing(defineConsumer({ ...options, routes })).route(name);
+  const headers = { "idempotency-key": '"p"' };
+  await route.fetch(new Request("http://localhost/", { method: "POST", headers, body }));
+  return { route, tenants };
+}
+
+test("a message from code needs a tenant on a route for idempotency keys", async (t) => {
+  const { route, tenants } = await afterRequest(t, "api");
+  const copy = { producer: "shop", id: "p", payload: body };
+  await assert.rejects(route.process(copy), refusal);
+  await assert.rejects(route.accept(copy), refusal);
+  await route.process({ ...copy, id: "q", tenant: "" });
+  await route.process({ ...copy, id: "r", tenant: "b" });
+  assert.deepEqual(tenants, ["a", "", "b"]);
+});
+
+test("a file needs a tenant if the route's webhooks get theirs from a principal", async (t) => {
+  const { route, tenants } = await afterRequest(t, "hook");
+  async function read(tenant: string | undefined): Promise<void> {
+    const run = await route.run((own) =>
+      ndjson({ ...own, tenant, from: Readable.from([Buffer.from(body)]) }),
+    );
+    await run.finished;
+  }
+  await assert.rejects(
+    read(undefined).finally(() => assert.deepEqual(tenants, ["a"])),
+    refusal,
+  );
+  await read("a");
+  await read("");
+  assert.deepEqual(tenants, ["a", ""]);
+});
