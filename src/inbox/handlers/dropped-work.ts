@@ -1,4 +1,4 @@
-import { InboxError } from "../../errors.ts";
+import { InboxError, isPermanent } from "../../errors.ts";
 import type { Log } from "../../observe/log.ts";
 import { callingTurn } from "../../orm/handler-scope.ts";
 import { WorkWatch, type BuiltWork } from "../../store/built-work.ts";
@@ -72,6 +72,11 @@ export class DroppedWork {
   faultOfResult(result: unknown): InboxError | undefined {
     if (this.#settings.isDeclared && typeof result === "function")
       return new InboxError("dropped-work", "A handler returned a function, which the inbox does not call.");
+    if (this.#settings.isDeclared && isPermanent(result))
+      return new InboxError(
+        "dropped-work",
+        "A handler returned a PermanentError. Throw it, or return quarantine(reason).",
+      );
     if (!isUnrunStatement(result)) return undefined;
     if (this.#settings.isDeclared) return new InboxError("dropped-work", returnedUnrun);
     this.#settings.log.warnOnce(`${returnedUnrun} Such messages count as applied without it.`);

@@ -4,6 +4,7 @@ import { setImmediate } from "node:timers/promises";
 import {
   batch,
   byType,
+  PermanentError,
   quarantine,
   retryIn,
   sql,
@@ -253,6 +254,12 @@ test("a declared consumer fails a handler that returns a function", async (t) =>
         book(id),
   );
   assert.equal(codeOf(error), "dropped-work");
+});
+
+test("a declared consumer fails a handler that returns a PermanentError", async (t) => {
+  const { inbox } = await testInbox(t, strict);
+  const { settle, error } = await inbox.process(message("a"), () => new PermanentError("no account"));
+  assert.deepEqual([settle, codeOf(error)], ["retry", "dropped-work"]);
 });
 
 test("a declared handler may return data that only resembles a statement", async (t) => {
