@@ -33,12 +33,16 @@ interface Stage {
 const runMs = 30_000;
 const forTenants: RateLimit = { max: 100, maxPerTenant: 50 };
 
-/** `npm run bench -- rate-limit [--quick]`: what a destination sees of three relays with a rate limit. `--quick`: only the two backlogs, once. */
+/**
+ * `npm run bench -- rate-limit [--backlogs | --quick]`: what a destination sees of three relays with a rate limit. `--backlogs`: only the
+ * two backlogs, as the median of three rounds. `--quick`: the same with one round.
+ */
 export async function benchRateLimit(args: readonly string[]): Promise<void> {
-  const { values } = parseArgs({ args: [...args], options: { quick: { type: "boolean", default: false } } });
+  const flag = { type: "boolean", default: false } as const;
+  const { values } = parseArgs({ args: [...args], options: { backlogs: flag, quick: flag } });
   const server = await benchServer();
   try {
-    if (!values.quick) {
+    if (!values.backlogs && !values.quick) {
       console.log(await onStage(server.url, { max: 100 }, oneKilled));
       console.log(await onStage(server.url, forTenants, busyTenant));
     }

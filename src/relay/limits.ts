@@ -8,4 +8,4 @@ export interface RelayLimits {
   readonly holdAtOnce: number;
 }
 
-export const relayLimits: RelayLimits = Object.freeze({ pollMs: 25, pauseAfter: 5, holdAtOnce: 10_000 });
+export const relayLimits: RelayLimits = Object.freeze({ pollMs: 25, pauseAfter: 5, holdAtOnce: 2_000 });

@@ -137,14 +137,15 @@ export class RateLimiter {
     if (rate.maxPerTenant === undefined) return [];
     this.#wasSending = isSending;
     const over = [...this.#over];
-    let more = false;
+    let inTheWay: readonly string[] = [];
     if (over.length > 0) {
       const waitsMs = over.map(
         ([tenant, at]) => [tenant, Math.ceil(Math.max(0, at - performance.now()))] as const,
       );
       const most = context.limits.holdAtOnce;
-      more = await holdBack(context.store, destination, { waitsMs: new Map(waitsMs), most });
-      for (const [tenant, at] of over) if (!more && this.#over.get(tenant) === at) this.#over.delete(tenant);
+      inTheWay = await holdBack(context.store, destination, { waitsMs: new Map(waitsMs), most });
+      for (const [tenant, at] of over)
+        if (!inTheWay.includes(tenant) && this.#over.get(tenant) === at) this.#over.delete(tenant);
     }
     const count = Math.min(mostAsks * burstOf(rate.maxPerTenant), 1_000);
     const turnInMs = await advanceLines(context.store, destination, count);
@@ -153,7 +154,7 @@ export class RateLimiter {
     this.#retrying.clear();
     if (turnInMs !== undefined && tenants.length > 0)
       await advanceLeastFailed(context.store, destination, { tenants, count });
-    return more ? over.map(([tenant]) => tenant) : [];
+    return inTheWay;
   }
 
   /** From now on everything is allowed. For the test kit. */

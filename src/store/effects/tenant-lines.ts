@@ -8,24 +8,27 @@ import { destinationQueue } from "../queue/queue-name.ts";
 const passedOverMs = 10_000;
 
 /**
- * By waiting_ready and waiting_scheduled. The far time grows with the age of an effect, so a long line is seldom written again. An
+ * By waiting_tenant. The far time grows with the age of an effect, so a long line is seldom written again. An
  * effect in hand may be among them: its verdict replaces this. Here and below, the select that locks has no join, which fails on Citus.
  */
 const holdSql = `
 with turn as materialized (
   select t.tenant, statement_timestamp() + t.wait_ms * interval '1 millisecond' as at
     from unnest($2::text::text[], $3::text::float8[]) as t (tenant, wait_ms)
+), found as materialized (
+  select turn.tenant, f.position from turn
+   cross join lateral (
+         select d.position from generate_series(0, 63) s (slot)
+          cross join lateral (select d.position from inbox.waiting d
+                               where d.queue = $1::text and d.slot = s.slot and d.tenant = turn.tenant
+                                 and d.state in ('ready', 'scheduled') and starts_with(d.queue, '>')
+                                 and coalesce(d.due_at, '-infinity') <= statement_timestamp()
+                               order by coalesce(d.due_at, '-infinity'), d.position limit $4::int) d
+          limit $4::int) f
 ), free as materialized (
   select w.position, w.tenant, greatest(statement_timestamp() - w.stored_at, interval '1 minute') as age
     from inbox.waiting w
-   where w.position = any (array(
-           select r.position from inbox.waiting r where r.queue = $1::text and r.state = 'ready' and r.tenant = any ($2::text::text[])
-            union all
-           select d.position from generate_series(0, 63) s (slot)
-            cross join lateral (select d.position from inbox.waiting d
-                                 where d.queue = $1::text and d.slot = s.slot and d.state = 'scheduled'
-                                   and d.due_at <= statement_timestamp() and d.tenant = any ($2::text::text[]) offset 0) d
-            limit $4::int))
+   where w.position = any (array(select found.position from found))
      and (w.state = 'ready' or w.due_at <= statement_timestamp())
      for no key update of w skip locked
 ), line as materialized (
@@ -34,9 +37,8 @@ with turn as materialized (
   update inbox.waiting w
      set state = 'scheduled', due_at = line.far, held_until = line.far, turn_from = line.at, holds_key = w.message_key is not null
     from line where w.position = line.position
-  returning 1
 )
-select count(*)::int as held from held`;
+select found.tenant from found group by found.tenant having count(*) = $4::int`;
 
 /** By waiting_held. A statement of its own, because Citus takes no recursion in one that writes. */
 const tenantsSql = `
@@ -84,19 +86,23 @@ const isFirstOfKey = `not exists (
    where e.queue = $1::text and e.message_key = l.message_key and e.tenant = t.tenant and e.holds_key and e.position < l.position offset 0)`;
 const advanceLeastFailedSql = advanceSqlBy("l.failures, l.position", isFirstOfKey);
 
-/** Puts what these tenants could send now into their lines. `waitsMs`: by tenant, until its turn. Resolves with whether there may be more. */
+/**
+ * Puts what these tenants could send now into their lines, with an equal share of `most` for each. `waitsMs`: by tenant, until its turn.
+ * Resolves with the tenants that may have more. Effects that another relay is moving count, because they are still in the way.
+ */
 export async function holdBack(
   store: StoreCore,
   destination: string,
   { waitsMs, most }: { readonly waitsMs: ReadonlyMap<string, number>; readonly most: number },
-): Promise<boolean> {
+): Promise<readonly string[]> {
   const values = [
     destinationQueue(destination),
     textArray([...waitsMs.keys()]),
     numberArray([...waitsMs.values()]),
-    most,
+    Math.ceil(most / waitsMs.size),
   ];
-  return (await onlyValue<number>(queryByIndex(store, holdSql, values))) > most / 2;
+  const rows = await queryByIndex<{ tenant: string }>(store, holdSql, values);
+  return rows.map(({ tenant }) => tenant);
 }
 
 /**

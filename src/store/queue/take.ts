@@ -41,7 +41,7 @@ export interface TakeRequest {
   readonly maxBytes: number;
   /** Whose messages to take. Default: all. */
   readonly sources?: Sources | undefined;
-  /** For effects: the tenants whose effects to leave in the queue. They are read, so this costs as much as they are many. */
+  /** For effects: the tenants whose effects to leave in the queue. */
   readonly passOver?: readonly string[] | undefined;
   /** Leases to give back first. */
   readonly done: readonly Lease[];
