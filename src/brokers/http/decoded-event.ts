@@ -7,8 +7,6 @@ import { dataOf, fieldsOf, isError, refusesRequest, type Field } from "./verdict
 
 const paymentStatus = /^(?:failed|failure|expired|refused|rejected|denied)$/i;
 const namesSomething = /(?:id|ref|reference|^jti|^iat|amount|order|payment|invoice|transaction|^data)$/i;
-const aboutMoney = /amount|cents$|^(?:total|price|currency)$/i;
-const aboutState = /^(?:payment|transaction)?_?(?:status|state)$/i;
 const aboutSignature = /signature|hmac|^(?:sig|sign|hash|mac|checksum)$/i;
 const aboutAccess = /^(?:40[13]|unauthori[sz]ed|forbidden|unverified|mismatch)$/i;
 /** An unsigned request must not make us decode without end. */
@@ -16,8 +14,7 @@ const mostParts = 32;
 
 /**
  * Whether a result of `verifiedBy`'s check that reads like a no is the event of a failed payment. The body must hold the same
- * object, or the payment that it was rebuilt from. Anyone can send a body that equals a refusal such as `{ id, success: false }`, so with
- * only an id, only a `status` may say no.
+ * object. Anyone can send a body that equals a refusal such as `{ id, success: false }`, so with only an id, only a `status` may say no.
  */
 export function isDecodedEvent(result: unknown, body: Uint8Array): boolean {
   const parts: readonly unknown[] = Array.isArray(result) ? result : [result];
@@ -26,12 +23,15 @@ export function isDecodedEvent(result: unknown, body: Uint8Array): boolean {
   const sent = objectsIn(body);
   if (Array.isArray(result) && sent.some((one) => isDeepStrictEqual(one, result))) return true;
   // The body alone must not decide how much work this is.
-  return failed.length <= mostParts && failed.every((event) => isSent(event, sent) || isRebuilt(event, sent));
+  return failed.length <= mostParts && failed.every((event) => isSent(event, sent));
 }
 
 function isFailedPayment(result: unknown): result is object {
   if (!isObject(result) || isError(result) || isResponse(result)) return false;
-  const rest = fieldsOf(result).filter((field) => !isFailedStatus(field));
+  const fields = fieldsOf(result);
+  const rest = fields.filter(
+    ([name, value]) => !(/^status$/i.test(name) && typeof value === "string" && paymentStatus.test(value)),
+  );
   if (!rest.some(isId) || rest.some(blamesRequest)) return false;
   return dataOf(rest).length > 1 || !saysNo(Object.fromEntries(rest));
 }
@@ -39,42 +39,17 @@ function isFailedPayment(result: unknown): result is object {
 /** Every object with the event's id must be the event. Otherwise a forged payment could carry a copy of the refusal. */
 function isSent(event: object, sent: readonly object[]): boolean {
   const [name, id] = fieldsOf(event).find(isId)!;
-  const found = outermost(sent, (one) => isDeepStrictEqual(property(one, name), id));
-  return found.length > 0 && found.every((one) => isDeepStrictEqual(unsigned(one), unsigned(event)));
-}
-
-/**
- * A check may rename, convert or drop fields. Its result must then name money, which a verdict has no need of, and only its status may
- * say no. The body must give that status to the same id. An encrypted body cannot show that.
- */
-function isRebuilt(event: object, sent: readonly object[]): boolean {
-  const fields = fieldsOf(event);
-  const rest = fields.filter((field) => !isFailedStatus(field));
-  const status = fields.find(isFailedStatus)?.[1];
-  const id = rest.find((field) => isId(field) && !aboutMoney.test(field[0]))?.[1];
-  const namesMoney = rest.some(([name, value]) => aboutMoney.test(name) && Boolean(value));
-  if (!namesMoney || saysNo(Object.fromEntries(rest))) return false;
-  const found = outermost(sent, (one) => Object.values(one).some((value) => isSameText(value, id)));
-  return found.length > 0 && found.every((one) => hasStatus(one, status));
-}
-
-function hasStatus(payment: object, status: unknown): boolean {
-  const states = Object.entries(payment).filter(([name]) => aboutState.test(name));
-  return states.length > 0 && states.every(([, value]) => isSameText(value, status));
-}
-
-/** Returns the objects that fit, without the objects inside them. */
-function outermost(sent: readonly object[], fits: (one: object) => boolean): readonly object[] {
   const inner = new Set<unknown>();
-  const found: object[] = [];
+  let isFound = false;
   for (const one of sent) {
     if (!inner.has(one)) {
-      if (!fits(one)) continue;
-      found.push(one);
+      if (!isDeepStrictEqual(property(one, name), id)) continue;
+      if (!isDeepStrictEqual(unsigned(one), unsigned(event))) return false;
+      isFound = true;
     }
     for (const value of Object.values(one)) inner.add(value);
   }
-  return found;
+  return isFound;
 }
 
 /** Returns the objects in a body of JSON, a form or a JWT, outer ones first. That includes JSON in a text, also as base64. */
@@ -101,19 +76,6 @@ function jsonOf(source: Uint8Array | string): unknown {
 const isObject = (value: unknown): value is object => typeof value === "object" && value !== null;
 
 const isId = ([name, value]: Field): boolean => namesSomething.test(name) && Boolean(value) && value !== true;
-
-const isFailedStatus = ([name, value]: Field): boolean =>
-  /^status$/i.test(name) && typeof value === "string" && paymentStatus.test(value);
-
-const isPlain = (value: unknown): value is string | number =>
-  typeof value === "string" || typeof value === "number";
-
-function isSameText(one: unknown, other: unknown): boolean {
-  if (!isPlain(one) || !isPlain(other)) return false;
-  const [a, b] = [String(one), String(other)];
-  // The lengths come first, because an unsigned body can have a very long id and very many values.
-  return a.length === b.length && a.toLowerCase() === b.toLowerCase();
-}
 
 function blamesRequest(field: Field): boolean {
   const [name, value] = field;

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { inspect } from "node:util";
-import { z } from "zod";
 import { httpReceiver, unlessThrows, verifiedBy } from "../../../src/brokers/http/http.ts";
 import { property } from "../../../src/message/property.ts";
 import { declared } from "../../../src/options/declared.ts";
@@ -256,53 +255,13 @@ test("a refusal by status is final unless the body holds the same object, and no
   );
 });
 
-const payment = { id: 17, account: "ann", amount: "5.00", created_at: "2026-01-01T00:00:00Z" };
-const failed = { ...payment, status: "failed" };
-
-class Payment {
-  readonly id = 17;
-  readonly status = "failed";
-  readonly amount = { cents: 500n };
-}
-
-const rebuilt = [
-  z.object({ id: z.number(), status: z.string(), amount: z.coerce.number() }).parse(failed),
-  { ...failed, created_at: new Date(failed.created_at), tags: [] },
-  { cents: 500, paymentId: "17", status: "FAILED" },
-  new Payment(),
-  [new Payment()],
-];
-
-test("a failed payment is let in although its check has renamed, converted or dropped fields", async () => {
-  for (const event of rebuilt)
-    for (const signed of [failed, { ...payment, state: "failed" }].flatMap(requestsWith))
-      assert.equal(await verifiedBy(() => event)(signed), true, inspect([event, signed.body.toString()]));
-});
-
-test("a rebuilt payment is refused unless the body gives it the same status", async () => {
-  const paid = { ...payment, status: "paid" };
-  const bodies = [
-    payment,
-    paid,
-    { ...paid, failed },
-    [paid, failed],
-    { ...failed, state: "paid" },
-    { ...failed, id: 18 },
-  ];
-  for (const event of rebuilt)
-    for (const forged of bodies.flatMap(requestsWith))
-      assert.equal(await verifiedBy(() => event)(forged), false, inspect([event, forged.body.toString()]));
-});
-
-test("a refusal of a failed payment is final if it names no money, or says no in another way too", async () => {
-  for (const more of [
-    { type: "charge" },
-    { amount: 0 },
-    { amount: 5, success: false },
-    { amount: 5, error: "too old" },
-    { amount: 5, reason: "Bad signature" },
-  ]) {
-    const verify = verifiedBy(() => ({ id: 17, status: "failed", ...more }));
-    assert.equal(await verify(requestWith({ ...failed, ...more })), false, inspect(more));
-  }
+test("a refusal that names the payment and its amount is final, although a forged body has its status", async () => {
+  const paid = { id: "p-1", type: "payment.succeeded", account: "ann", amount: 900 };
+  for (const refusal of [
+    { id: "p-1", amount: 900, status: "rejected" },
+    { orderId: "p-1", amount: 9, status: "failed" },
+  ])
+    for (const name of ["status", "state"])
+      for (const forged of requestsWith({ ...paid, [name]: refusal.status }))
+        assert.equal(await verifiedBy(() => refusal)(forged), false, forged.body.toString());
 });
