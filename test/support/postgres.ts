@@ -3,6 +3,7 @@ import { subscribe } from "node:diagnostics_channel";
 import pg from "pg";
 import { hasCode } from "../../src/errors.ts";
 import { migrate } from "../../src/store/schema/install.ts";
+import { Permits } from "../../src/util/permits.ts";
 import { onTestEnd, type Scope } from "./cleanup.ts";
 import { reusableSchema, type ReusableSchema } from "./reusable-schema.ts";
 import { startTestServer } from "./server.ts";
@@ -116,8 +117,11 @@ export async function testPool(t: Scope, options: TestPoolOptions = {}): Promise
 
 /** Installs the inbox's tables in a test's schema, over connections that know the catalog already: it takes half the time. */
 export async function installInbox({ url, schema }: Pick<TestDatabase, "url" | "schema">): Promise<void> {
-  await withAdmins(url, (pool) => migrate(pool, { schema }));
+  await installs.with(() => withAdmins(url, (pool) => migrate(pool, { schema })));
 }
+
+/** Fewer than the pool's connections: a migration gives up if it has to wait ten seconds for one. */
+const installs = new Permits(3);
 
 /** Runs a statement that belongs to no test's pool. */
 const admin = async (statement: string, url?: string): Promise<void> =>
