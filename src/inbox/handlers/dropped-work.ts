@@ -70,16 +70,10 @@ export class DroppedWork {
 
   /** Judges the result of a handler that has returned no statements of the inbox. Returns the error that must fail it, if any. */
   faultOfResult(result: unknown): InboxError | undefined {
-    if (this.#settings.isDeclared && typeof result === "function")
-      return new InboxError("dropped-work", "A handler returned a function, which the inbox does not call.");
-    if (this.#settings.isDeclared && isPermanent(result))
-      return new InboxError(
-        "dropped-work",
-        "A handler returned a PermanentError. Throw it, or return quarantine(reason).",
-      );
-    if (!isUnrunStatement(result)) return undefined;
-    if (this.#settings.isDeclared) return new InboxError("dropped-work", returnedUnrun);
-    this.#settings.log.warnOnce(`${returnedUnrun} Such messages count as applied without it.`);
+    const slip = slipIn(result);
+    if (slip === undefined) return undefined;
+    if (this.#settings.isDeclared) return new InboxError("dropped-work", slip);
+    this.#settings.log.warnOnce(`${slip} Such messages count as applied without it.`);
     return undefined;
   }
 
@@ -95,6 +89,15 @@ export class DroppedWork {
 const returnedUnrun =
   "A handler returned SQL as a text or a plain object, such as { text, values }, which the inbox does not run. " +
   "Write return statement(text, values), or await tx.query(text, values).";
+
+/** Says what is wrong with a result that its handler cannot have meant as data. */
+function slipIn(result: unknown): string | undefined {
+  if (typeof (Array.isArray(result) ? result[0] : result) === "function")
+    return "A handler returned a function, which the inbox does not call.";
+  if (isPermanent(result))
+    return "A handler returned a PermanentError. Throw it, or return quarantine(reason).";
+  return isUnrunStatement(result) ? returnedUnrun : undefined;
+}
 
 const isRead = (work: BuiltWork): boolean => work.isRead;
 

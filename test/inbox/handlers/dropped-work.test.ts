@@ -262,6 +262,17 @@ test("a declared consumer fails a handler that returns a PermanentError", async 
   assert.deepEqual([settle, codeOf(error)], ["retry", "dropped-work"]);
 });
 
+test("an inbox that is not declared applies a returned function or PermanentError, and warns once of each", async (t) => {
+  const { inbox, logged } = await testInbox(t);
+  const results = [[() => 1], new PermanentError("no account"), () => 1, new PermanentError("again")];
+  for (const [n, result] of results.entries())
+    assert.equal((await inbox.process(message(`m${n}`), () => result)).outcome, "applied");
+  assert.deepEqual(
+    logged.flatMap((text) => /returned a (\w+)/.exec(text)?.[1] ?? []),
+    ["function", "PermanentError"],
+  );
+});
+
 test("a declared handler may return data that only resembles a statement", async (t) => {
   const { inbox } = await testInbox(t, strict);
   const read: MessageHandler = async (_, { tx }) => (await tx.query("select 'select a plan' as text")).rows;
