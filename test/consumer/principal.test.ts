@@ -49,3 +49,15 @@ test("a file needs a tenant if the route's webhooks get theirs from a principal"
   await read("");
   assert.deepEqual(tenants, ["a", ""]);
 });
+
+test("a request with an idempotency key is not applied if its handler returns an error or plain SQL", async (t) => {
+  const { options, closing } = await shop(t);
+  const results = [new Error("no"), { text: "update account set balance = $1", values: [1] }, "done"];
+  const webhook = { principal: () => ({ tenant: "a", producer: "shop" }) };
+  const api = { webhook, format: "idempotency-key" as const, handler: (): unknown => results.shift() };
+  const route = closing(defineConsumer({ ...options, routes: { api } })).route("api");
+  for (const isApplied of [false, false, true]) {
+    const request = { method: "POST", headers: { "idempotency-key": '"p"' }, body };
+    assert.equal((await route.fetch(new Request("http://localhost/", request))).ok, isApplied);
+  }
+});

@@ -1,5 +1,6 @@
 import type { Answer, RequestMark } from "../../inbox/calls/answers.ts";
 import { isQuarantine, isRetryIn, statementsOf, type MessageHandler } from "../../inbox/handler.ts";
+import { slipIn } from "../../inbox/handlers/dropped-work.ts";
 import type { Processed } from "../../inbox/outcome.ts";
 import type { ReceiverCallOptions } from "../../inbox/routing/known-handlers.ts";
 import type { Message } from "../../message/message.ts";
@@ -61,7 +62,8 @@ export async function processKeeping<Data>(
     const keep = await answers.keep(message, answer);
     if (statements !== undefined) return [...statements, keep];
     await tx.query(keep);
-    return undefined;
+    // The inbox must see a result that it would refuse.
+    return slipIn(value) === undefined ? undefined : value;
   };
   const processed = await inbox.process(message, keeping, call);
   return { processed, answer: processed.outcome === "applied" ? answer : undefined };

@@ -1,4 +1,4 @@
-import { InboxError, isPermanent } from "../../errors.ts";
+import { InboxError } from "../../errors.ts";
 import type { Log } from "../../observe/log.ts";
 import { callingTurn } from "../../orm/handler-scope.ts";
 import { WorkWatch, type BuiltWork } from "../../store/built-work.ts";
@@ -91,11 +91,12 @@ const returnedUnrun =
   "Write return statement(text, values), or await tx.query(text, values).";
 
 /** Says what is wrong with a result that its handler cannot have meant as data. */
-function slipIn(result: unknown): string | undefined {
-  if (typeof (Array.isArray(result) ? result[0] : result) === "function")
-    return "A handler returned a function, which the inbox does not call.";
-  if (isPermanent(result))
-    return "A handler returned a PermanentError. Throw it, or return quarantine(reason).";
+export function slipIn(result: unknown): string | undefined {
+  const parts: readonly unknown[] = Array.isArray(result) ? result : [result];
+  for (const part of parts) {
+    if (typeof part === "function") return "A handler returned a function, which the inbox does not call.";
+    if (part instanceof Error) return "A handler returned an error. Throw it, or return quarantine(reason).";
+  }
   return isUnrunStatement(result) ? returnedUnrun : undefined;
 }
 

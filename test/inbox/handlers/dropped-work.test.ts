@@ -256,20 +256,26 @@ test("a declared consumer fails a handler that returns a function", async (t) =>
   assert.equal(codeOf(error), "dropped-work");
 });
 
-test("a declared consumer fails a handler that returns a PermanentError", async (t) => {
+test("a declared consumer fails a handler that returns an error", async (t) => {
   const { inbox } = await testInbox(t, strict);
-  const { settle, error } = await inbox.process(message("a"), () => new PermanentError("no account"));
-  assert.deepEqual([settle, codeOf(error)], ["retry", "dropped-work"]);
+  for (const [n, result] of [
+    new PermanentError("no account"),
+    new Error("no"),
+    [1, new Error("no")],
+  ].entries()) {
+    const { settle, error } = await inbox.process(message(`m${n}`), () => result);
+    assert.deepEqual([settle, codeOf(error)], ["retry", "dropped-work"]);
+  }
 });
 
-test("an inbox that is not declared applies a returned function or PermanentError, and warns once of each", async (t) => {
+test("an inbox that is not declared applies a returned function or error, and warns once of each", async (t) => {
   const { inbox, logged } = await testInbox(t);
   const results = [[() => 1], new PermanentError("no account"), () => 1, new PermanentError("again")];
   for (const [n, result] of results.entries())
     assert.equal((await inbox.process(message(`m${n}`), () => result)).outcome, "applied");
   assert.deepEqual(
-    logged.flatMap((text) => /returned a (\w+)/.exec(text)?.[1] ?? []),
-    ["function", "PermanentError"],
+    logged.flatMap((text) => /returned an? (\w+)/.exec(text)?.[1] ?? []),
+    ["function", "error"],
   );
 });
 
