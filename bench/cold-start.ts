@@ -90,6 +90,8 @@ async function bundleBytes(file: string): Promise<number> {
     platform: "node",
     format: "esm",
     external: ["pg-native"],
+    // The paths of our own tsconfig.json would lead to src/, and not to the package.
+    tsconfigRaw: {},
     write: false,
     logLevel: "error",
   });

@@ -12,6 +12,7 @@ const looksLikeModuleSyntax = /^(?:import|export) |import\.meta\.|\/\* later \*\
 export function compact(path: string, code: string): string {
   const source = ts.createSourceFile(path, code, ts.ScriptTarget.Latest, false, ts.ScriptKind.JS);
   const edits: Edit[] = [];
+  const computed = computedTexts(source);
   const visit = (node: ts.Node): void => {
     const from = node.getStart(source);
     const text = (): string => code.slice(from, node.end);
@@ -23,6 +24,10 @@ export function compact(path: string, code: string): string {
       if (!path.startsWith("cli/") && looksLikeModuleSyntax.test(text()))
         throw new Error(`A string in ${path} looks like an import or an export: ${text()}`);
       edits.push([from, node.end, text()]);
+    } else if (computed.has(node)) {
+      edits.push([from, from, "/* @__PURE__ */ (() => "]);
+      ts.forEachChild(node, visit);
+      edits.push([node.end, node.end, ")()"]);
     } else ts.forEachChild(node, visit);
   };
   ts.forEachChild(source, visit);
@@ -33,6 +38,17 @@ export function compact(path: string, code: string): string {
     return before + text;
   });
   return parts.join("") + shortened(code.slice(done));
+}
+
+/** The module's constants that are templates, such as SQL. A bundler keeps an unused template unless it is marked as pure. */
+function computedTexts(source: ts.SourceFile): Set<ts.Node> {
+  return new Set(
+    source.statements
+      .filter(ts.isVariableStatement)
+      .flatMap(({ declarationList }) => declarationList.declarations)
+      .flatMap(({ initializer }) => initializer ?? [])
+      .filter(ts.isTemplateExpression),
+  );
 }
 
 const shortened = (code: string): string =>

@@ -3,6 +3,7 @@ import { build, type Metafile } from "esbuild";
 import { forNode } from "../bundle.ts";
 import { entryPoints } from "../entry-points.ts";
 import { compact } from "./compact.ts";
+import { inLayers, layerEntries } from "./layers.ts";
 
 /** An ES module of the package. */
 export interface BuiltModule {
@@ -19,13 +20,15 @@ type Output = Metafile["outputs"][string];
 
 /**
  * Builds a module for each entry point, and modules for the code that entry points share. A service loads about a
- * hundred files instead of six hundred, and starts in half the time.
+ * dozen files instead of six hundred.
  */
 export async function buildModules(root: string): Promise<BuiltModule[]> {
+  const entries = { ...entryPoints, "cli/main": "src/cli/main.ts" };
   const { metafile, outputFiles } = await build({
     ...forNode,
     absWorkingDir: root,
-    entryPoints: { ...entryPoints, "cli/main": "src/cli/main.ts" },
+    entryPoints: { ...entries, ...layerEntries },
+    plugins: [await inLayers(root, entries)],
     outdir: "dist",
     splitting: true,
     chunkNames: "shared/[hash]",
@@ -34,14 +37,16 @@ export async function buildModules(root: string): Promise<BuiltModule[]> {
     logLevel: "warning",
   });
   const places = placesOf(metafile);
-  return outputFiles.map(({ path, text }) => {
+  return outputFiles.flatMap(({ path, text }) => {
     const file = relative(root, path).replaceAll(sep, "/");
     const place = places.get(file)!;
-    let code = withoutRepeatedImports(text, file, metafile);
+    if (place.startsWith("layer/")) return [];
+    let code = withPlainNamespaces(withoutRepeatedImports(text, file, metafile));
     for (const { path: imported, external } of metafile.outputs[file]!.imports) {
       if (external === true) continue;
       code = code.replaceAll(specifier(file, imported), specifier(place, places.get(imported)!));
     }
+    code = code.replaceAll(' from "saxes";', ` from ${specifier(place, "cjs/saxes.js")};`);
     return { path: place, code: compact(place, code), exports: metafile.outputs[file]!.exports };
   });
 }
@@ -93,6 +98,15 @@ function withoutRepeatedImports(code: string, file: string, { outputs }: Metafil
       }
       return statement;
     },
+  );
+}
+
+/** esbuild fills a namespace such as `formats` by a call, which a bundler must keep. It can leave out an unused object. */
+function withPlainNamespaces(code: string): string {
+  return code.replace(
+    /^var (\w+) = \{\};\n__export\(\1, (\{[^}]*\})\);$/gm,
+    (_, name: string, members: string) =>
+      `var ${name} = ${members.replace(/(\w+): \(\) => (\w+)/g, "get $1() { return $2; }")};`,
   );
 }
 
