@@ -27,7 +27,7 @@ test("a service that consumes loads no command line, no local PostgreSQL and no 
     // `formats.as4()` and `printMigrations()` of the first release answer at once, so their parts cannot be loaded later.
     assert.deepEqual(packages, ["saxes"], broker);
     // What Node must read and compile at the start. If you must raise this, first look for what can be loaded later.
-    assert.ok(bytes < 1_660_000, `${broker}: ${bytes} bytes`);
+    assert.ok(bytes < 1_645_000, `${broker}: ${bytes} bytes`);
   }
 });
 

@@ -18,7 +18,6 @@ import { quickClaims } from "./steps/quick-claims.ts";
 import { reread } from "./steps/reread.ts";
 import { noJit } from "./steps/no-jit.ts";
 import { shardMoves } from "./steps/shard-moves.ts";
-import { tenantIndex } from "./steps/tenant-index.ts";
 import { workerHealth } from "./steps/worker-health.ts";
 import { movingRates } from "./steps/moving-rates.ts";
 import { passedTenants } from "./steps/passed-tenants.ts";
@@ -152,7 +151,7 @@ export const thisRelease: Release = {
     {
       name: "passed-tenants",
       oldestRelease: "0.1.0",
-      alters: [],
+      alters: ["waiting"],
       sql: (schema) => nameSchema(passedTenants, schema),
     },
     {
@@ -160,12 +159,6 @@ export const thisRelease: Release = {
       oldestRelease: "0.1.0",
       alters: ["rate"],
       sql: (schema) => nameSchema(movingRates, schema),
-    },
-    {
-      name: "tenant-index",
-      oldestRelease: "0.1.0",
-      alters: ["waiting"],
-      sql: (schema) => nameSchema(tenantIndex, schema),
     },
   ],
 };

@@ -1,5 +1,8 @@
-/** Lets a relay take the effects of other tenants while it moves the backlog of one tenant into its line. */
+/** Lets a relay find the effects of a tenant, or of all other tenants, without reading a backlog that is ahead of them. */
 export const passedTenants: string = `
+create index waiting_tenant on inbox.waiting (queue, slot, tenant, coalesce(due_at, '-infinity'), position)
+  where state in ('ready', 'scheduled') and starts_with(queue, '>');
+
 create or replace function inbox.look_for(
   queue_name text, slot_number smallint, most integer, from_position bigint, from_time timestamptz, sources text[],
   out positions bigint[], out first_ready bigint, out first_due timestamptz)
@@ -50,17 +53,31 @@ begin
   for round in 1..20 loop
     if passed is not null then
       -- As the next case. A key belongs to one tenant, so no effect overtakes another of its key. The marks are those of all tenants.
-      with chosen as (
-        select c.position
-          from ((select w.position from inbox.waiting w
-                  where w.queue = queue_name and w.slot = slot_number and w.state = 'scheduled'
-                    and w.due_at >= from_time and w.due_at <= looked_at and w.tenant <> all (passed)
-                  order by w.due_at limit most)
-                union all
-                (select w.position from inbox.waiting w
-                  where w.queue = queue_name and w.slot = slot_number and w.state = 'ready' and w.position >= start
-                    and w.tenant <> all (passed)
-                  order by w.position limit most)) c
+      -- By waiting_tenant, in the gaps between the passed names, so that their effects are not read. name || chr(1) is the next name.
+      with effects as not materialized (
+        select w.tenant, coalesce(w.due_at, '-infinity') as due, w.position from inbox.waiting w
+         where w.queue = queue_name and w.slot = slot_number and w.state in ('ready', 'scheduled') and starts_with(w.queue, '>')
+      ), gaps as (
+        select lag(p.name || chr(1), 1, '') over (order by p.name collate "C") as low, p.name as high
+          from unnest(array_append(passed, null)) as p (name)
+      ), tenants as (
+        select distinct t.tenant from gaps g
+         cross join lateral (
+           (select e.tenant from effects e where e.tenant >= g.low and e.tenant < g.high and e.due <= looked_at
+             order by e.tenant, e.due limit most)
+           union all
+           (select e.tenant from effects e where e.tenant >= g.low and g.high is null and e.due <= looked_at
+             order by e.tenant, e.due limit most)) t
+      ), chosen as (
+        select c.position from tenants t
+         cross join lateral (
+           (select e.position from effects e
+             where e.tenant = t.tenant and e.due > '-infinity' and e.due >= from_time and e.due <= looked_at
+             order by e.due, e.position limit most)
+           union all
+           -- The ready ones. With "due =", the planner could get the order from the primary key, and read the backlog.
+           (select e.position from effects e where e.tenant = t.tenant and e.due <= '-infinity' and e.position >= start
+             order by e.due, e.position limit most)) c
          where c.position < coalesce((select b.position from inbox.effect_bundle b where b.queue = queue_name
                                        order by b.position limit 1), 9223372036854775807)
          order by 1 limit most
