@@ -12,7 +12,7 @@ test("a consumer loads few built files, and a bundler can leave out the formats 
     const code = modules.get(file)!;
     assert.ok(!/^__export\(/m.test(code), `${file} fills a namespace by a call`);
     for (const [, path] of code.matchAll(/^import .*"(\.[^"]+)";$/gm))
-      if (!path!.includes("/cjs/")) files.add(posix.join(posix.dirname(file), path!));
+      files.add(posix.join(posix.dirname(file), path!));
   }
   assert.ok(files.size > 2 && files.size <= 25, [...files].join(", "));
 });

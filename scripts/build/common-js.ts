@@ -7,7 +7,6 @@ export function commonJsFiles(modules: readonly BuiltModule[]): Map<string, stri
   const files = new Map([
     ["cjs/package.json", '{ "type": "commonjs" }\n'],
     ["cjs/load-module.js", readFileSync(new URL("load-module.cjs", import.meta.url), "utf8")],
-    ["cjs/saxes.js", readFileSync(new URL("saxes.cjs", import.meta.url), "utf8")],
   ]);
   for (const name of Object.keys(entryPoints)) {
     const { path, exports } = modules.find((module) => module.path === `${name}.js`)!;

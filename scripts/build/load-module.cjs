@@ -17,7 +17,6 @@ const loaded = new Map();
 module.exports = (path) => load(join(__dirname, "..", path));
 
 function load(file) {
-  if (dirname(file) === __dirname) return requirePackage(file);
   if (loaded.has(file)) return loaded.get(file);
   const meta = { url: pathToFileURL(file).href, dirname: dirname(file) };
   const code = asFunctionBody(readFileSync(file, "utf8"));

@@ -46,7 +46,6 @@ export async function buildModules(root: string): Promise<BuiltModule[]> {
       if (external === true) continue;
       code = code.replaceAll(specifier(file, imported), specifier(place, places.get(imported)!));
     }
-    code = code.replaceAll(' from "saxes";', ` from ${specifier(place, "cjs/saxes.js")};`);
     return { path: place, code: compact(place, code), exports: metafile.outputs[file]!.exports };
   });
 }
