@@ -127,17 +127,14 @@ test("a tenant at its limit waits in line, and other tenants pass", async (t) =>
   const { store, outbox, commit } = place;
   await commit((tx) => outbox.sendAll(tx, many(3_000, "busy", 50)));
   const { deliver, of } = recorder();
-  const relay = await startRelay(t, place, {
-    there: { deliver, rateLimit: { maxPerTenant: 2, perMs: hourMs } },
-  });
+  const there = { deliver, rateLimit: { maxPerTenant: 2, perMs: hourMs } };
+  const relay = await startRelay(t, place, { there }, { limits: { holdAtOnce: 10_000 } });
   await commit((tx) => outbox.sendAll(tx, many(2, "quiet", 1)));
   await until(() => of("quiet") === 2 && of("busy") === 2);
   const admin = createAdmin({ store });
-  const count = (state: "scheduled" | "behind") => admin.countWaiting({ state });
-  // The backlog moves in two steps. Between them, a relay may put effects behind an earlier effect of their key.
   await until(
     async () =>
-      (await count("scheduled")) + (await count("behind")) === 2_998 &&
+      (await admin.countWaiting({ state: "scheduled" })) === 2_998 &&
       relay.health()["there"]!.rateLimited === "tenants",
   );
   const [row] = await admin.listWaiting({ limit: 1 });
