@@ -142,7 +142,6 @@ export class Sharing {
   }
 
   #wayOf(handler: Handler): Way {
-    if (this.#settings.transactions === "own") return ownWay;
     const decided = this.#decided(handler);
     if (decided !== undefined) return decided.mode === "own" ? ownWay : asked;
     const { plain } = this.profileOf(handler);
