@@ -1,11 +1,11 @@
 import type { Log } from "../../observe/log.ts";
 import { isDeclared } from "../../options/declared.ts";
+import { isError } from "../../util/is-error.ts";
 import type { HttpReceiverOptions, ReceiverSettings } from "./http-options.ts";
 import type { Principal } from "./idempotency-key.ts";
 import { Refusal } from "./problem.ts";
 import { saysNo } from "./says-no.ts";
 import { isResponse } from "./stored-response.ts";
-import { isError } from "./verdict-fields.ts";
 import { explicitForms, withLog, type ArrivedRequest } from "./verify.ts";
 
 /** Calls `verify` and `principal`, once each. Resolves with who has sent the request, or rejects with a `Refusal`. */

@@ -1,6 +1,7 @@
 import { property } from "../../message/property.ts";
+import { isError } from "../../util/is-error.ts";
 import { isResponse } from "./stored-response.ts";
-import { fieldsOf, isError, type Field } from "./verdict-fields.ts";
+import { fieldsOf, type Field } from "./verdict-fields.ts";
 
 /** A verdict with one of these fields says yes only if the field is true. */
 const yesField =

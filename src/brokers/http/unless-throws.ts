@@ -1,7 +1,8 @@
 import { invalidOption } from "../../errors.ts";
+import { isError } from "../../util/is-error.ts";
 import type { SignedRequest } from "./signature-schemes.ts";
 import { isResponse } from "./stored-response.ts";
-import { dataOf, fieldsOf, isError, refusesRequest } from "./verdict-fields.ts";
+import { dataOf, fieldsOf, refusesRequest } from "./verdict-fields.ts";
 import { warnOfCheck, type ArrivedRequest } from "./verify.ts";
 
 /** The results of a check that answers instead of throwing. */

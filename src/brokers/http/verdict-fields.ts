@@ -1,4 +1,4 @@
-import { isNativeError } from "node:util/types";
+import { isError } from "../../util/is-error.ts";
 
 /** A field of a check's result. */
 export type Field = readonly [name: string, value: unknown];
@@ -9,9 +9,6 @@ const aboutRequest =
 const explaining =
   /^(?:err|errors?|error_?(?:code|message|description)|status(?:_?code|_?text)?|verification_?status|result|verdict|reasons?|message|code|details?)$/i;
 const flag = /^(?:is_?)?(?:success|successful|authori[sz]ed|allowed|passed|invalid|failed|failure)$/i;
-
-/** Whether a value is an error, also one from another realm. */
-export const isError = (value: unknown): boolean => value instanceof Error || isNativeError(value);
 
 /** Includes the getters with which a class gives its verdict. */
 export function fieldsOf(result: object): readonly Field[] {

@@ -1,9 +1,9 @@
 import { readJson } from "../../message/json-document.ts";
+import { isError } from "../../util/is-error.ts";
 import { isDecodedEvent } from "./decoded-event.ts";
 import { saysNo } from "./says-no.ts";
 import type { SignedRequest } from "./signature-schemes.ts";
 import { isResponse } from "./stored-response.ts";
-import { isError } from "./verdict-fields.ts";
 import { explicitForms, guesses, warnOfCheck, type ArrivedRequest } from "./verify.ts";
 
 /**

@@ -3,6 +3,7 @@ import type { Log } from "../../observe/log.ts";
 import { callingTurn } from "../../orm/handler-scope.ts";
 import { WorkWatch, type BuiltWork } from "../../store/built-work.ts";
 import { shortText, type Statement } from "../../store/statement.ts";
+import { isError } from "../../util/is-error.ts";
 import { OutOfTurn } from "./turns.ts";
 import { isUnrunStatement } from "./unrun-statement.ts";
 
@@ -95,7 +96,7 @@ export function slipIn(result: unknown): string | undefined {
   const parts: readonly unknown[] = Array.isArray(result) ? result : [result];
   for (const part of parts) {
     if (typeof part === "function") return "A handler returned a function, which the inbox does not call.";
-    if (part instanceof Error) return "A handler returned an error. Throw it, or return quarantine(reason).";
+    if (isError(part)) return "A handler returned an error. Throw it, or return quarantine(reason).";
   }
   return isUnrunStatement(result) ? returnedUnrun : undefined;
 }

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
+import { runInNewContext } from "node:vm";
 import {
   batch,
   byType,
@@ -262,6 +263,7 @@ test("a declared consumer fails a handler that returns an error", async (t) => {
     new PermanentError("no account"),
     new Error("no"),
     [1, new Error("no")],
+    runInNewContext("new Error()") as Error,
   ].entries()) {
     const { settle, error } = await inbox.process(message(`m${n}`), () => result);
     assert.deepEqual([settle, codeOf(error)], ["retry", "dropped-work"]);
