@@ -1,6 +1,6 @@
 import { InboxError } from "../errors.ts";
 import type { Admin } from "../operate/admin.ts";
-import { repairedMessage, type RepairInput } from "../operate/repair-message.ts";
+import type { RepairInput } from "../operate/repair-message.ts";
 import { confirmCount, deciderOf, type DecisionOptions } from "./command.ts";
 import { exitCodes } from "./exit-codes.ts";
 import type { Io } from "./io.ts";
@@ -100,9 +100,9 @@ async function planRepairs(admin: Admin, group: string, changes: RepairInput): P
   const taken = new Map<string, string>();
   for (const entry of await allEntries(admin, { group }, ({ messageId }) => messageId === undefined)) {
     const whole = await admin.entry(entry);
-    if (whole === undefined) continue;
+    if (whole?.status !== "open") continue;
     try {
-      const { tenant, producer, id } = repairedMessage(whole, changes);
+      const { tenant, producer, id } = await admin.repairedMessage(entry, changes);
       const name = JSON.stringify([whole.consumer, tenant, producer, id]);
       const other = taken.get(name);
       if (other === undefined) taken.set(name, entry);

@@ -87,7 +87,11 @@ function retryButton(kind: "retry" | "apply", retryable: number, open: number): 
 function notRetryable(visit: Visit, filter: Query): Html {
   const { code, group } = filter;
   // Only the command can repair a whole group.
-  const repair = commandLine(visit, ["quarantine", "repair"], { group, "id-from": "header:message-id" });
+  const repair = commandLine(visit, ["quarantine", "repair"], {
+    group,
+    "id-from": "header:message-id",
+    module: visit.routes && "…",
+  });
   return html`<p>They cannot be retried as they are. <a href="${link(visit, "entries", filter)}">Decide one by one</a>, or discard them.</p>
 ${code === "no-identity" && group !== undefined && longCommand([...repair, "--dry-run"])}`;
 }

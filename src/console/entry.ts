@@ -128,6 +128,8 @@ async function decidePart(visit: Visit, shown: ShownEntry, sent: Sent | undefine
     html`<p>This effect may have arrived. Ask its destination before you change the payload.</p>
 <label class="pick"><input type="checkbox" name="not-arrived"${sent?.form.has("not-arrived") === true && html` checked`}> It has not arrived</label>`;
   const late = code === "late" ? "--late" : undefined;
+  // Without the module, the command would not read the repair with its route.
+  const module = visit.routes && "…";
   return html`<form class="panel" id="decide" method="post" action="${link(visit, `entry/${id}`)}" aria-labelledby="decide-title">
 <h2 id="decide-title">Decide</h2>
 ${isUnread && html`<p>If you change nothing, Retry reads the delivery again with the format of its source.</p>`}
@@ -137,7 +139,7 @@ ${identity}
 ${arrival}
 <div class="row"><button class="main" name="do" value="retry">Retry</button> <button name="do" value="discard">Discard</button></div>
 ${waits}
-${longCommand(needsId ? commandLine(visit, ["quarantine", "repair", id], { id: "…", why: "…" }) : commandLine(visit, ["quarantine", "retry", id, late], { why: "…" }))}</form>`;
+${longCommand(needsId ? commandLine(visit, ["quarantine", "repair", id], { id: "…", module, why: "…" }) : commandLine(visit, ["quarantine", "retry", id, late], { why: "…" }))}</form>`;
 }
 
 function entryFacts(visit: Visit, shown: ShownEntry): Html {

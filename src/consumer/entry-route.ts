@@ -1,14 +1,18 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
-import { invalidOption } from "../errors.ts";
+import { InboxError, invalidOption } from "../errors.ts";
 import { createInbox } from "../inbox/create-inbox.ts";
 import type { DryRun, DryRunOptions } from "../inbox/calls/dry-run.ts";
 import type { Message } from "../message/message.ts";
 import { showValue } from "../message/show-value.ts";
+import { repairedMessage, type RepairChecks, type RouteRepair } from "../operate/repair-message.ts";
+import { homeName, isSchemaStores } from "../store/many-schemas/schema-stores.ts";
 import { entrySource } from "../store/quarantine/entry-source.ts";
+import type { QuarantineEntry } from "../store/quarantine/find-entry.ts";
 import type { QuarantineRow } from "../store/quarantine/quarantine-row.ts";
 import type { Store } from "../store/store.ts";
 import type { OpenConsumer } from "./open-consumer.ts";
 import type { OpenRoute } from "./open-route.ts";
+import { repairByRoute } from "./route-repair.ts";
 
 /** Finds the route of each quarantine entry in one schema of a declared consumer. */
 export class EntryRoutes {
@@ -38,18 +42,30 @@ export class EntryRoutes {
     );
   }
 
-  /** Returns what a repaired payload must match: the schemas of the entry's route or destination. */
-  readonly checksOf = async (
-    entry: QuarantineRow,
-  ): Promise<{
-    readonly payloadSchema: StandardSchemaV1 | undefined;
-    readonly handler: object | undefined;
-  }> => {
+  /** Returns what a repair must match: the schemas of the entry's route or destination, and the route's format and tenant. */
+  readonly checksOf = async (entry: QuarantineEntry): Promise<RepairChecks> => {
     const route = this.owns(entry.consumer) ? await this.routeOf(entry) : undefined;
     const declared = route?.definition ?? this.#parts.definition.destinations?.[entry.destination ?? ""];
     const payloadSchema = (declared as { readonly validate?: StandardSchemaV1 } | undefined)?.validate;
-    return { payloadSchema, handler: route?.definition.handler };
+    return {
+      payloadSchema,
+      handler: route?.definition.handler,
+      byRoute: route && ((changes) => this.#inOwnSchema(entry, repairByRoute(route, entry, changes))),
+    };
   };
+
+  /** Throws `decision-needs` if the repaired message would change another tenant's tables. Only the schema `inbox` hands messages on. */
+  #inOwnSchema(entry: QuarantineEntry, repair: RouteRepair): RouteRepair {
+    const { store: stores } = this.#parts;
+    const { schema } = this.#store;
+    if (!isSchemaStores(stores) || schema === homeName) return repair;
+    const message = repairedMessage(entry, repair.changes);
+    if (stores.storeOf(schema).schemaFor?.(message) === schema) return repair;
+    throw new InboxError(
+      "decision-needs",
+      `Entry ${entry.id} cannot be repaired. The repaired message does not belong in the schema "${schema}". Discard the entry, and send the message again.`,
+    );
+  }
 
   /** Runs the handler of the entry's route on a message, and rolls everything back. */
   async dryRun(entry: QuarantineRow, message: Message, options?: DryRunOptions): Promise<DryRun> {

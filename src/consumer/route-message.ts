@@ -3,6 +3,7 @@ import { receive } from "../inbox/calls/receive.ts";
 import type { Given } from "../inbox/inbox.ts";
 import type { Source } from "../inbox/source.ts";
 import { changeMessage, withOrigin } from "../message/create-message.ts";
+import type { Format, RawDelivery } from "../message/formats/format.ts";
 import { isRejected, type Message, type Received } from "../message/message.ts";
 import { showValue } from "../message/show-value.ts";
 import type { OpenRoute } from "./open-route.ts";
@@ -14,11 +15,23 @@ type Parts = {
 const textOf = (part: unknown): string | undefined =>
   typeof part === "string" && part !== "" ? part : undefined;
 
+/** Reads a payload and its headers as a route's delivery. Returns `undefined` unless the format finds exactly one message. */
+export function readByRoute(
+  route: OpenRoute,
+  content: Pick<RawDelivery, "body" | "headers">,
+  format: Format | undefined = route.format,
+): Received | undefined {
+  const [item, another] = format?.read({ ...content, tenant: route.definition.tenant }) ?? [];
+  return item?.kind === "message" && another === undefined ? item.received : undefined;
+}
+
 /** Returns the parts that a route states, or that its format finds in a message's payload and headers. */
-export function partsFound({ format, definition }: OpenRoute, { bytes: body, headers }: Message): Parts {
-  const [item, another] = format?.read({ body, headers, tenant: definition.tenant }) ?? [];
-  if (item?.kind !== "message" || another !== undefined) return { tenant: textOf(definition.tenant) };
-  const found = item.received;
+export const partsFound = (route: OpenRoute, { bytes: body, headers }: Message): Parts =>
+  partsOf(route, readByRoute(route, { body, headers }));
+
+/** `partsFound` for a result of `readByRoute`. */
+export function partsOf({ definition }: OpenRoute, found: Received | undefined): Parts {
+  if (found === undefined) return { tenant: textOf(definition.tenant) };
   // The id may belong in a header or an envelope, which a message from code does not have.
   const { tenant, producer, id } = isRejected(found) ? { ...found.identity, id: undefined } : found;
   return {
@@ -34,7 +47,7 @@ export function partsFound({ format, definition }: OpenRoute, { bytes: body, hea
 const statesTenant = (given: Given): boolean => "tenant" in given && given.tenant !== undefined;
 
 /** Whether messages also come from outside, and nothing there gives them a tenant. */
-const hasCopiesWithoutTenant = ({ format, definition: { source, webhook } }: OpenRoute): boolean =>
+export const hasCopiesWithoutTenant = ({ format, definition: { source, webhook } }: OpenRoute): boolean =>
   format?.findsTenant !== true && (source ?? webhook) !== undefined && webhook?.principal === undefined;
 
 const needsTenant = ({ name }: OpenRoute, what: "message" | "source"): Error =>

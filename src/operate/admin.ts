@@ -51,7 +51,7 @@ import { explain, type Explanation, type ExplainRequest } from "./explain.ts";
 import type { Found } from "./find.ts";
 import { createRedaction, type RedactionOptions } from "./redact.ts";
 import { retentionStatus, type RetentionStatus } from "./retention/retention-status.ts";
-import { bodyOf, repairedMessage, repairOf, type RepairChecks, type RepairInput } from "./repair-message.ts";
+import { bodyOf, repairOf, triedMessage, type RepairChecks, type RepairInput } from "./repair-message.ts";
 import { showEntry, showRepair, type RepairPreview, type ShownEntry } from "./show-entry.ts";
 import { consumerStates, type ConsumerState } from "../store/consumer-states.ts";
 import { pauseConsumer } from "./pause-consumer.ts";
@@ -319,7 +319,7 @@ export function adminWith(
     },
     async repairedMessage(id, changes = {}) {
       const entry = await openEntry(id);
-      return repairedMessage(entry, restored(entry, changes));
+      return triedMessage(entry, restored(entry, changes), await checksOf?.(entry));
     },
     decisions: (limit = 100) => listDecisions(store, limit),
 

@@ -3,6 +3,7 @@ import { InboxError, invalidOption } from "../errors.ts";
 import { schemasOfType } from "../inbox/handlers/by-type.ts";
 import type { Fault } from "../message/check-message.ts";
 import { createMessage } from "../message/create-message.ts";
+import type { FingerprintMode } from "../message/fingerprint.ts";
 import { fault, isFault } from "../message/formats/format.ts";
 import { idField } from "../message/formats/json-field.ts";
 import { idHeader } from "../message/formats/no-id.ts";
@@ -51,7 +52,7 @@ export function bodyOf({ id, body }: QuarantineEntry): Body {
 export function repairedMessage(entry: QuarantineEntry, changes: RepairInput): Message {
   const arrived = arrivedIdentity(entry);
   const { payload, headers } = bodyOf(entry);
-  const id = changes.id ?? (changes.idFrom === undefined ? arrived.id : idFrom(entry, changes.idFrom));
+  const id = newId(entry, changes) ?? arrived.id;
   try {
     return createMessage({
       tenant: changes.tenant ?? arrived.tenant,
@@ -69,6 +70,20 @@ export function repairedMessage(entry: QuarantineEntry, changes: RepairInput): M
     throw new InboxError("decision-needs", `Entry ${entry.id} cannot be repaired. ${text}`, { cause });
   }
 }
+
+/** The message that a repair would give, or a retry if it changes nothing. Throws as `repairedMessage` does. */
+export function triedMessage(
+  entry: QuarantineEntry,
+  given: RepairInput,
+  checks: RepairChecks | undefined,
+): Message {
+  const isRepair = Object.values(given).some((part) => part !== undefined);
+  return repairedMessage(entry, (isRepair ? checks?.byRoute?.(given).changes : undefined) ?? given);
+}
+
+/** The id that a repair names, if it names one. Throws `decision-needs` if the entry does not have it. */
+export const newId = (entry: QuarantineEntry, changes: RepairInput): string | undefined =>
+  changes.id ?? (changes.idFrom === undefined ? undefined : idFrom(entry, changes.idFrom));
 
 /** The id in a header or a field of an entry. Throws `decision-needs` if it is not there. */
 function idFrom(entry: QuarantineEntry, place: string): string {
@@ -95,14 +110,24 @@ function idInField(payload: Uint8Array | null, pointer: string): string | Fault 
 export interface RepairChecks {
   readonly payloadSchema: StandardSchemaV1 | undefined;
   readonly handler: object | undefined;
+  /** Adds what the entry's route finds in the repair. Throws `decision-needs` if the repair contradicts the route. */
+  readonly byRoute?: ((changes: RepairInput) => RouteRepair) | undefined;
+}
+
+/** A repair with the parts that its route finds. */
+export interface RouteRepair {
+  readonly changes: RepairInput;
+  /** How copies are compared with the repaired payload. Default: as with the entry's payload. */
+  readonly fingerprintMode?: FingerprintMode | undefined;
 }
 
 /** What replaces an entry's message. Throws `decision-needs` if nothing changes, and `invalid-payload` by the schema. */
 export async function repairOf(
   entry: QuarantineEntry,
-  changes: RepairInput,
-  { payloadSchema, handler }: RepairChecks,
+  given: RepairInput,
+  { payloadSchema, handler, byRoute }: RepairChecks,
 ): Promise<Repair> {
+  const { changes, fingerprintMode = entry.fingerprintMode } = byRoute?.(given) ?? { changes: given };
   const message = repairedMessage(entry, changes);
   const { tenant, producer, id, key, type, headers, bytes: payload } = message;
   if (isSame(entry, message)) {
@@ -127,7 +152,7 @@ export async function repairOf(
   }
   const identity = { tenant, producer, id };
   const digest = identityDigest(queueOf(entry)!, identity);
-  const fingerprint = message.fingerprint(entry.fingerprintMode);
+  const fingerprint = message.fingerprint(fingerprintMode);
   const { origin } = bodyOf(entry);
   return { identity, digest, key, type, headers, payload, fingerprint, origin };
 }
@@ -162,7 +187,7 @@ function isSame(entry: QuarantineEntry, message: Message): boolean {
 }
 
 /** The entry's identity, or the usable parts of what arrived in its place. */
-function arrivedIdentity(entry: QuarantineEntry): Pick<RepairInput, "tenant" | "producer" | "id"> {
+export function arrivedIdentity(entry: QuarantineEntry): Pick<RepairInput, "tenant" | "producer" | "id"> {
   const { tenant, producer, messageId, rawIdentity } = entry;
   if (messageId !== undefined || rawIdentity === undefined) return { tenant, producer, id: messageId };
   const raw = readJson(rawIdentity);

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { EntryRoutes } from "../../consumer/entry-route.ts";
-import { printable } from "../../message/show-value.ts";
+import { printable, showValue } from "../../message/show-value.ts";
 import { adminWith } from "../../operate/admin.ts";
 import { bodyJson } from "../body-output.ts";
 import { deciderOf, decisionCommand, withStore, type DecisionOptions } from "../command.ts";
@@ -21,8 +21,9 @@ interface Options extends DecisionOptions, RepairOptions {
 
 const notes = `
 The entry keeps what arrived. With --module, the payload must match the schema
-of the entry's route or destination. With --handler, it must match the
-payloadSchema that this module exports, and the schema of its type in byType.
+of the entry's route or destination, and the route's format reads the id, tenant,
+key and type from it. With --handler, it must match the payloadSchema that this
+module exports, and the schema of its type in byType.
 
 An effect that may have arrived, as after a timeout, is repaired only with
 --not-arrived. Ask its destination first.
@@ -84,6 +85,9 @@ export const quarantineRepairCommand = (io: Io): Command =>
         io.print(json ? JSON.stringify(repaired) : diff.trimEnd());
         const name = printable(`${message.producer} ${message.id}`);
         io.say(`Entry ${printable(id)} ${dryRun ? "would" : "will"} be processed again as ${name}.`);
+        const others = (["tenant", "key", "type"] as const).filter((part) => message[part]);
+        if (others.length > 0)
+          io.say(`It has ${others.map((part) => `the ${part} ${showValue(message[part])}`).join(", ")}.`);
       });
     });
 

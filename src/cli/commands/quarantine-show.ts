@@ -42,20 +42,25 @@ export const quarantineShowCommand = (io: Io): Command =>
           io.say(
             `Do not process it again. To discard it: ${printedCommand(options.schema, `quarantine discard ${id}`)} --why "..."`,
           );
-        else if (fate?.is === "undecided" || fate?.is === "alike") io.say(nextStep(entry, options.schema));
+        else if (fate?.is === "undecided" || fate?.is === "alike")
+          io.say(nextStep(entry, options.schema, io.declared?.path));
       }),
     );
 
 /** The decision that most often helps. */
-function nextStep({ id, code, consumer, messageId }: ShownEntry, schema: string): string {
+function nextStep(
+  { id, code, consumer, messageId }: ShownEntry,
+  schema: string,
+  module: string | undefined,
+): string {
   const needsId = consumer !== undefined && (messageId === undefined || code === "payload-conflict");
   const needsPayload = code === "malformed" || code === "invalid-payload";
   const retry = code === "late" ? `retry ${id} --late` : `retry ${id}`;
   const change = needsPayload ? `repair ${id} --payload FILE` : needsId ? `repair ${id} --id ID` : retry;
   const again = code === "malformed" && messageId === undefined;
   if (again)
-    return `If the format is mended: ${printedCommand(schema, `quarantine ${retry}`)} --why "...". Otherwise run: ${printedCommand(schema, `quarantine ${change}`)} --why "...", or discard it.`;
-  return `To process it: ${printedCommand(schema, `quarantine ${change}`)} --why "...". Otherwise discard it.`;
+    return `If the format is mended: ${printedCommand(schema, `quarantine ${retry}`, { module })} --why "...". Otherwise run: ${printedCommand(schema, `quarantine ${change}`, { module })} --why "...", or discard it.`;
+  return `To process it: ${printedCommand(schema, `quarantine ${change}`, { module })} --why "...". Otherwise discard it.`;
 }
 
 const jsonOf = ({ body, repaired, ...rest }: ShownEntry): Record<string, unknown> => ({

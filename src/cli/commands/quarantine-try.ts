@@ -4,7 +4,7 @@ import { withTenantPath } from "../../store/many-schemas/home.ts";
 import { createInbox } from "../../inbox/create-inbox.ts";
 import type { DryRun, DryRunAnswer } from "../../inbox/calls/dry-run.ts";
 import { printable } from "../../message/show-value.ts";
-import { repairedMessage } from "../../operate/repair-message.ts";
+import { triedMessage } from "../../operate/repair-message.ts";
 import { entryMissing } from "../../store/quarantine/decide.ts";
 import { storeCommand, withStore, type StoreOptions } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
@@ -48,11 +48,12 @@ export const quarantineTryCommand = (io: Io): Command =>
         const named = loaded?.options.consumer ?? consumer;
         if (named !== consumer)
           throw new UsageError(`Entry ${entry.id} belongs to ${consumer}, and the handler to ${named}.`);
-        const message = repairedMessage(entry, changes);
+        const routes = parts && new EntryRoutes(parts, store);
+        const message = triedMessage(entry, changes, await routes?.checksOf(entry));
         const shown = { values: options.values };
         const result =
           loaded === undefined
-            ? await new EntryRoutes(parts!, store).dryRun(entry, message, shown)
+            ? await routes!.dryRun(entry, message, shown)
             : await createInbox({
                 ...loaded.options,
                 store: await withTenantPath(store),

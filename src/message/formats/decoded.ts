@@ -25,8 +25,21 @@ export function decoded(decode: Decoder, choice: FormatChoice): Format {
     delivery.body === null
       ? format.read(delivery, maxMessages)
       : undecoded(delivery, () => decodeBody(delivery));
-  return { ...format, read, readAsync: async (delivery, maxMessages) => read(delivery, maxMessages) };
+  const decoding: Decoding = {
+    ...format,
+    [inner]: behindDecoder(format),
+    read,
+    readAsync: async (delivery, maxMessages) => read(delivery, maxMessages),
+  };
+  return decoding;
 }
+
+const inner = Symbol("format behind the decoder");
+
+type Decoding = Format & { readonly [inner]?: Format };
+
+/** Returns the format that reads payloads which are decoded already. */
+export const behindDecoder = (format: Format): Format => (format as Decoding)[inner] ?? format;
 
 function bodyOf(value: unknown): RawDelivery["body"] {
   if (value === null || typeof value === "string" || value instanceof Uint8Array) return value;

@@ -1,0 +1,184 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test, type TestContext } from "node:test";
+import { inboxConsole } from "../../src/console/console.ts";
+import { defineConsumer, formats, sql, type Consumer } from "../../src/index.ts";
+import { runHere } from "../cli/in-process.ts";
+import { onTestEnd } from "../support/cleanup.ts";
+import { shop } from "./support.ts";
+
+// The module must use the same copy of the package as the commands, which are bundled with this test.
+Object.assign(globalThis, { repairLibrary: { defineConsumer, formats, sql } });
+
+const moduleWith = (options: string): string => `
+import pg from "${import.meta.resolve("pg")}";
+import { z } from "${import.meta.resolve("zod")}";
+const { defineConsumer, formats, sql } = globalThis.repairLibrary;
+const parts = { keyPath: "/account", typePath: "/type" };
+const ofBank = { ...parts, producer: "bank", idPath: "/id" };
+const byOrg = formats.json({ ...ofBank, tenantFrom: { path: "/org" } });
+const route = (format, tenant) => ({
+  format,
+  tenant,
+  webhook: { verify: false },
+  validate: z.object({ cents: z.int() }),
+  handler: ({ tenant, id, key, type, data }) =>
+    sql\`insert into public.booking (entry) values (\${[tenant, id, key, type, data.cents].join(" ")})\`,
+});
+export default defineConsumer({
+  name: "shop",
+  pool: (url) => new pg.Pool({ connectionString: url }),
+  logger: { debug() {}, info() {}, warn() {}, error() {} },
+  ${options}
+  routes: {
+    orgs: route(byOrg),
+    fixed: route(formats.json(ofBank), "7"),
+    plain: route(formats.json(ofBank)),
+    packed: route(formats.decoded((body) => Buffer.from(body.toString(), "hex"), byOrg)),
+    events: route(formats.cloudevents({ keyPath: "/account" })),
+  },
+});`;
+
+const payment = { id: "p", org: "7", account: "ann", type: "payment", cents: 5 };
+
+async function project(t: TestContext, options = "", tenants: readonly string[] = []) {
+  const { url, bookings, closing, admin } = await shop(t, tenants);
+  const directory = mkdtempSync(join(tmpdir(), "inbox-repair-"));
+  onTestEnd(t, () => rmSync(directory, { recursive: true, force: true }));
+  const module = join(directory, "consumer.mjs");
+  writeFileSync(module, moduleWith(options));
+  const consumer = closing(((await import(module)) as { default: Consumer }).default.with({ url }));
+  async function inbox(exitCode: number, args: readonly string[], payload?: object): Promise<string> {
+    const file = join(directory, "payload.json");
+    if (payload !== undefined) writeFileSync(file, JSON.stringify(payload, undefined, 2));
+    const all = ["quarantine", ...args, "--module", module, ...(payload ? ["--payload", file] : [])];
+    const { code, stdout, stderr } = await runHere(all, { env: { DATABASE_URL: url } });
+    assert.equal(code, exitCode, `${all.join(" ")}\n${stdout}${stderr}`);
+    return stdout + stderr;
+  }
+  return {
+    consumer,
+    inbox,
+    repair: (exitCode: number, payload: object | undefined, ...flags: string[]) =>
+      inbox(exitCode, ["repair", "1", "--why", "a test", ...flags], payload),
+    async deliver(route: string, given: object | string, headers = {}) {
+      const text = typeof given === "string" ? given : JSON.stringify(given);
+      const body = route === "packed" ? Buffer.from(text).toString("hex") : text;
+      await consumer.route(route).fetch(new Request("http://localhost/", { method: "POST", body, headers }));
+    },
+    async applied() {
+      await consumer.runDue({ timeLimitMs: 60_000 });
+      return bookings();
+    },
+    open: () => admin.countQuarantine({ status: "open" }),
+  };
+}
+
+const broken = {
+  "no tenant": { ...payment, org: undefined },
+  "no id": { ...payment, id: undefined },
+  "broken JSON": '{"id":"p",}',
+  "another tenant, key and type": { id: "p", org: "8", account: "bob", type: "refund", cents: "5" },
+  "another id": { ...payment, id: "q", cents: "5" },
+};
+
+for (const route of ["orgs", "packed"])
+  for (const [name, delivery] of Object.entries(broken))
+    test(`a repaired message with ${name} is the same as the producer's correction (${route})`, async (t) => {
+      const { deliver, repair, inbox, applied, open } = await project(t);
+      await deliver(route, delivery);
+      assert.match(await inbox(0, ["try", "1", "--values"], payment), /7 p ann payment 5/);
+      assert.match(await repair(0, payment), /the tenant "7", the key "ann", the type "payment"/);
+      assert.deepEqual(await applied(), ["7 p ann payment 5"]);
+      await deliver(route, payment);
+      assert.deepEqual(await applied(), ["7 p ann payment 5"]);
+      assert.equal(await open(), 0);
+    });
+
+test("a repair is refused if its flags contradict the route", async (t) => {
+  for (const [route, flags, error] of [
+    ["fixed", ["--tenant", "8"], /the tenant "7", and not "8"/],
+    ["orgs", ["--tenant", "8"], /the tenant "7", and not "8"/],
+    ["plain", ["--tenant", "8"], /the tenant "", and not "8"/],
+    ["orgs", ["--id", "q"], /the id "p", and not "q"/],
+    ["orgs", ["--producer", "shop"], /the producer "bank", and not "shop"/],
+  ] as const) {
+    const { deliver, repair, open } = await project(t);
+    await deliver(route, "{");
+    assert.match(await repair(1, payment, ...flags), error);
+    assert.equal(await open(), 1);
+  }
+});
+
+test("a message without its tenant is repaired only with one, also in a group", async (t) => {
+  const { deliver, repair, inbox, applied } = await project(t);
+  await deliver("orgs", broken["no tenant"]);
+  assert.match(await inbox(0, ["show", "1"]), /quarantine repair 1 .*--module /);
+  assert.match(await repair(1, undefined, "--id", "p"), /finds no tenant/);
+  const { group } = JSON.parse(await inbox(0, ["show", "1", "--json"])) as { group: string };
+  const all = ["repair", "--group", group, "--id-from", "field:/id", "--dry-run"];
+  assert.match(await inbox(3, all), /finds no tenant/);
+  await repair(0, undefined, "--tenant", "7");
+  assert.deepEqual(await applied(), ["7 p ann payment 5"]);
+});
+
+test("a second event with one id still gets an id of its own", async (t) => {
+  const { deliver, repair, applied } = await project(t);
+  await deliver("orgs", payment);
+  await deliver("orgs", { ...payment, cents: 6 });
+  await repair(0, undefined, "--id", "p-b");
+  assert.deepEqual(await applied(), ["7 p ann payment 5", "7 p-b ann payment 6"]);
+});
+
+const event = {
+  specversion: "1.0",
+  source: "bank",
+  id: "e",
+  type: "paid",
+  data: { account: "ann", cents: 5 },
+};
+const structured = { "content-type": "application/cloudevents+json" };
+
+test("a repair keeps what came in an envelope, and reads the key from the payload", async (t) => {
+  const { deliver, repair, applied } = await project(t);
+  await deliver("events", { ...event, data: { account: "bob", cents: "5" } }, structured);
+  await repair(0, event.data);
+  assert.deepEqual(await applied(), [" e ann paid 5"]);
+});
+
+test("the repair of an unreadable envelope gives the handler only its payload", async (t) => {
+  const { deliver, repair, applied, open } = await project(t);
+  await deliver("events", "{", structured);
+  await repair(0, event);
+  assert.deepEqual(await applied(), [" e ann paid 5"]);
+  await deliver("events", event, structured);
+  assert.deepEqual(await applied(), [" e ann paid 5"]);
+  assert.equal(await open(), 0);
+});
+
+test("a repair does not move a message into the schema of another tenant", async (t) => {
+  const options = 'schema: ({ tenant }) => "tenant_" + tenant,';
+  const { deliver, repair, applied } = await project(t, options, ["7", "8"]);
+  await deliver("orgs", { ...payment, cents: "5" });
+  const schema = ["--schema", "tenant_7"];
+  assert.match(await repair(1, { ...payment, org: "8" }, ...schema), /does not belong in the schema/);
+  await repair(0, payment, ...schema);
+  assert.deepEqual(await applied(), ["7 p ann payment 5"]);
+});
+
+test("the console reads a repair with the route too", async (t) => {
+  const { consumer, deliver, applied } = await project(t);
+  await deliver("orgs", broken["another tenant, key and type"]);
+  const pages = inboxConsole({ consumer, who: () => ({ name: "ann", may: "decide" }) });
+  const response = await pages(
+    new Request("http://localhost/entry/1", {
+      method: "POST",
+      headers: { origin: "http://localhost", "sec-fetch-site": "same-origin" },
+      body: new URLSearchParams({ do: "retry", payload: JSON.stringify(payment), why: "a test" }),
+    }),
+  );
+  assert.equal(response.status, 303);
+  assert.deepEqual(await applied(), ["7 p ann payment 5"]);
+});
