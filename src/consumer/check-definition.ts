@@ -165,7 +165,9 @@ function checkRoute(name: string, route: AnyRoute): void {
 function checkWebhook({ format, handler }: AnyRoute, webhook: Webhook): void {
   checkNames("webhook.", webhook, webhookNames);
   if (format === undefined)
-    throw invalidOption('A webhook needs a format, such as "stripe", which says where a message has its id.');
+    throw invalidOption(
+      'A route with a webhook needs a format, which says where a message has its id. Beside webhook, name the sender, as in format: "stripe" or "standard-webhooks", or write format: formats.json({ producer, idPath }).',
+    );
   if (typeof handler !== "function")
     throw invalidOption("The handler of a webhook takes one message, so it cannot have handleBatch.");
   if (webhook.receiver !== undefined)

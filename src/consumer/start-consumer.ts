@@ -100,7 +100,7 @@ async function starterOf(
   const other = readers.get(source.name);
   if (other !== undefined)
     throw invalidOption(
-      `The routes ${other.name} and ${route.name} both read ${shown}, so chance would decide which handler gets a message. If these are two brokers, rename one source: { ...source, name }.`,
+      `The routes ${other.name} and ${route.name} both read ${shown}, so chance would decide which handler gets a message. Give each route its own queue, topic or subscription. Only if these are two brokers, rename one source: { ...source, name }.`,
     );
   const former = opened.routeOf(storedName(source.name)) ?? route;
   if (former !== route)
