@@ -281,6 +281,17 @@ export class KeyTurn {
     return parts;
   }
 
+  /** After a rollback, leaves its key to a new turn for the same message. Returns `undefined` if a call of the inbox may need the key. */
+  successor(context: LaneContext): KeyTurn | undefined {
+    const waiting = [...(this.#seats.get(this.#names[0]!)?.keys() ?? [])];
+    const hasCalls = this.#lent !== undefined || [this, ...waiting].some((turn) => turn.#callers.length > 0);
+    if (this.#state !== "closing" || this.#mustGiveWay || hasCalls) return undefined;
+    const next = KeyTurn.of(context, this.#batch)!;
+    next.#state = "open";
+    this.#names = none;
+    return next;
+  }
+
   /** Calls `listener` after its end. */
   onEnd(listener: () => void): void {
     (this.#onEnd ??= []).push(listener);

@@ -1,0 +1,46 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { MessageHandler } from "../../../src/index.ts";
+import { gate, message, testInbox } from "../support.ts";
+
+const raise = (code: string): string => `do $$ begin raise exception using errcode = '${code}'; end $$`;
+
+/** Calls `process` for three messages of one key. The first fails so many times, while the others wait. */
+async function threeCalls(t: Parameters<typeof testInbox>[0], code: string, failures: number) {
+  const { inbox } = await testInbox(t, { handlerTimeoutMs: 600_000 });
+  const [begun, called] = [gate(), gate()];
+  const applied: string[] = [];
+  let left = failures;
+  const handler: MessageHandler = async ({ id }, { tx }) => {
+    begun.open();
+    await called.opened;
+    if (id === "basic" && left-- > 0) await tx.query(raise(code));
+    applied.push(id);
+  };
+  const call = (id: string) => inbox.process(message(id, { key: "alice" }), handler);
+  const first = call("basic");
+  await begun.opened;
+  const calls = [first, call("pro"), call("cancelled")];
+  // Both are in the line for the key once the handler has waited for the database.
+  await inbox.process(message("other", { key: "bob" }), () => undefined);
+  called.open();
+  const outcomes = (await Promise.all(calls)).map(({ outcome }) => outcome);
+  return { outcomes, applied };
+}
+
+for (const [name, code] of [
+  ["deadlocks", "40P01"],
+  ["serialization failures", "40001"],
+] as const)
+  test(`later calls of a key do not overtake a message that begins again after ${name}`, async (t) => {
+    assert.deepEqual(await threeCalls(t, code, 2), {
+      outcomes: ["applied", "applied", "applied"],
+      applied: ["basic", "pro", "cancelled"],
+    });
+  });
+
+test("a message that gives up after many deadlocks passes its key on", async (t) => {
+  const { outcomes, applied } = await threeCalls(t, "40P01", Infinity);
+  assert.notEqual(outcomes[0], "applied");
+  assert.deepEqual(applied, ["pro", "cancelled"]);
+});
