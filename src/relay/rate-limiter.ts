@@ -1,6 +1,11 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { ration, type Rate, type Ration } from "../store/effects/ration.ts";
-import { advanceLeastFailed, advanceLines, holdBack } from "../store/effects/tenant-lines.ts";
+import {
+  advanceLeastFailed,
+  advanceLines,
+  holdBack,
+  unpackBehindLines,
+} from "../store/effects/tenant-lines.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
 import { groupBy } from "../util/group-by.ts";
 import { Permits } from "../util/permits.ts";
@@ -150,6 +155,7 @@ export class RateLimiter {
     const count = Math.min(mostAsks * burstOf(rate.maxPerTenant), 1_000);
     const turnInMs = await advanceLines(context.store, destination, count);
     this.#turnAt = turnInMs === undefined ? undefined : performance.now() + turnInMs;
+    if (turnInMs !== undefined) await unpackBehindLines(context.store, destination);
     const tenants = [...this.#retrying];
     this.#retrying.clear();
     if (turnInMs !== undefined && tenants.length > 0)

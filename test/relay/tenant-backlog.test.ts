@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
+import { relayLimits } from "../../src/relay/limits.ts";
+import { RateLimiter } from "../../src/relay/rate-limiter.ts";
 import { holdBack } from "../../src/store/effects/tenant-lines.ts";
-import { testOutbox } from "../outbox/support.ts";
+import { bundle, testOutbox } from "../outbox/support.ts";
 import { effect, openDestination, takeEffects } from "./support.ts";
 
 /** Requests so many effects for each tenant, one tenant after another. With one key, they are in one slot. */
@@ -74,4 +76,26 @@ test("a backlog is still in the way while another relay is moving its first effe
     assert.deepEqual(await hold(20), ["busy"]);
   });
   assert.deepEqual([await hold(20), await hold(20)], [["busy"], []]);
+});
+
+test("a bundle does not hold other tenants up while a tenant's line fills each take", async (t) => {
+  const place = await backlogs(t, { busy: 100 });
+  const { store, commit, outbox } = place;
+  await holdBack(store, "there", { waitsMs: new Map([["busy", 0]]), most: 1_000 });
+  await commit((tx) => bundle(place, tx, [effect("bundled", { tenant: "team" })]));
+  await commit((tx) => outbox.send(tx, effect("single", { tenant: "quiet" })));
+  const limiter = new RateLimiter({
+    context: { store, limits: relayLimits } as never,
+    destination: "there",
+    rate: { max: undefined, maxPerTenant: 50, perMs: 1_000 },
+    sharedCalls: undefined,
+    onIdle: () => undefined,
+  });
+  await limiter.tendLines(false);
+  const taken = await takeEffects(store, "there", { maxMessages: 20 });
+  assert.equal(taken.filter(({ tenant }) => tenant === "busy").length, 15);
+  assert.deepEqual(
+    taken.filter(({ tenant }) => tenant !== "busy").map(({ id }) => id),
+    ["bundled", "single"],
+  );
 });

@@ -1,7 +1,7 @@
 // A tenant that is over its rate limit gets a line: its effects are scheduled far ahead, out of the way of other tenants, and relays
 // make the first few due. The far time matters only if no relay does that any more, because the limit was removed.
 import { numberArray, textArray } from "../array.ts";
-import { onlyValue, queryByIndex, type StoreCore } from "../connection.ts";
+import { onlyValue, queryByIndex, transaction, type StoreCore } from "../connection.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
 
 /** Stands for the next turn if all first effects are in leased slots. */
@@ -133,4 +133,15 @@ export async function advanceLeastFailed(
     count,
     textArray(tenants),
   ]);
+}
+
+/**
+ * Unpacks the next bundles. Nothing behind a bundle is sent, and a take unpacks only if it finds little else. Lines can fill each take for
+ * hours, and other tenants would wait that long. The limit on waiting for a lock is that of a take.
+ */
+export async function unpackBehindLines(store: StoreCore, destination: string): Promise<void> {
+  await transaction(store, (connection) => {
+    void connection.rows("set local lock_timeout = 1000");
+    return connection.rows("select inbox.unpack($1::text, 1000)", [destinationQueue(destination)]);
+  });
 }
