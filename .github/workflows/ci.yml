@@ -33,4 +33,4 @@ jobs:
       - name: Let root read the checkout
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - name: Run all steps
-        run: bash .ci/run
+        run: bash .ci/run --all
