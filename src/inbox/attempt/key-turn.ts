@@ -39,6 +39,8 @@ export class KeyTurn {
   skipCallback: (() => Promise<void>) | undefined;
   /** Called when its code calls the inbox. */
   onCall: (() => void) | undefined;
+  /** Whether its code has called the inbox. */
+  hasCalled = false;
   #names: readonly string[];
   #batch: Batch;
   readonly #seats: Seats;
@@ -281,11 +283,14 @@ export class KeyTurn {
     return parts;
   }
 
-  /** After a rollback, leaves its key to a new turn for the same message. Returns `undefined` if a call of the inbox may need the key. */
+  /**
+   * After a rollback, leaves its key to a new turn for the same message. Returns `undefined` if its handler has called the inbox, or if an
+   * open transaction waits for a call with this key. Those rely on the key being passed on.
+   */
   successor(context: LaneContext): KeyTurn | undefined {
+    if (this.#state !== "closing" || this.hasCalled || this.#host !== undefined) return undefined;
     const waiting = [...(this.#seats.get(this.#names[0]!)?.keys() ?? [])];
-    const hasCalls = this.#lent !== undefined || [this, ...waiting].some((turn) => turn.#callers.length > 0);
-    if (this.#state !== "closing" || this.#mustGiveWay || hasCalls) return undefined;
+    if ([this, ...waiting].some((turn) => turn.#suspects.length > 0)) return undefined;
     const next = KeyTurn.of(context, this.#batch)!;
     next.#state = "open";
     this.#names = none;

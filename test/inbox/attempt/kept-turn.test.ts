@@ -44,3 +44,40 @@ test("a message that gives up after many deadlocks passes its key on", async (t)
   assert.notEqual(outcomes[0], "applied");
   assert.deepEqual(applied, ["pro", "cancelled"]);
 });
+
+test("a call from another message's callback does not overtake it either", async (t) => {
+  const { inbox } = await testInbox(t, { handlerTimeoutMs: 600_000 });
+  const [begun, called] = [gate(), gate()];
+  const applied: string[] = [];
+  let failures = 1;
+  const handler: MessageHandler = async ({ id }, { tx }) => {
+    begun.open();
+    await called.opened;
+    if (failures-- > 0) await tx.query(raise("40001"));
+    applied.push(id);
+  };
+  const first = inbox.process(message("first", { key: "alice" }), handler);
+  await begun.opened;
+  await inbox.process(message("other", { key: "bob" }), (_, { afterCommit }) => {
+    afterCommit(async () => {
+      const second = inbox.process(message("second", { key: "alice" }), handler);
+      await inbox.process(message("third", { key: "carl" }), () => undefined);
+      called.open();
+      await second;
+    });
+  });
+  await first;
+  assert.deepEqual(applied, ["first", "second"]);
+});
+
+test("a handler that has begun a call with its own key is applied after a serialization failure", async (t) => {
+  const { inbox } = await testInbox(t, { handlerTimeoutMs: 600_000 });
+  const answers: string[] = [];
+  let failures = 1;
+  const { outcome } = await inbox.process(message("payment", { key: "alice" }), async (_, { tx }) => {
+    const fee = inbox.process(message("fee", { key: "alice" }), () => undefined);
+    if (failures-- > 0) await tx.query(raise("40001"));
+    answers.push((await fee).settle);
+  });
+  assert.deepEqual([outcome, answers], ["applied", ["ack"]]);
+});
