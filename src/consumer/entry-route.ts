@@ -9,6 +9,7 @@ import { homeName, isSchemaStores } from "../store/many-schemas/schema-stores.ts
 import { entrySource } from "../store/quarantine/entry-source.ts";
 import type { QuarantineEntry } from "../store/quarantine/find-entry.ts";
 import type { QuarantineRow } from "../store/quarantine/quarantine-row.ts";
+import { listReplays } from "../store/replay/runs.ts";
 import type { Store } from "../store/store.ts";
 import type { OpenConsumer } from "./open-consumer.ts";
 import type { OpenRoute } from "./open-route.ts";
@@ -44,15 +45,24 @@ export class EntryRoutes {
 
   /** Returns what a repair must match: the schemas of the entry's route or destination, and the route's format and tenant. */
   readonly checksOf = async (entry: QuarantineEntry): Promise<RepairChecks> => {
-    const route = this.owns(entry.consumer) ? await this.routeOf(entry) : undefined;
+    const route = this.owns(entry.consumer) ? await this.routeOf(entry) : await this.#routeInReplay(entry);
     const declared = route?.definition ?? this.#parts.definition.destinations?.[entry.destination ?? ""];
     const payloadSchema = (declared as { readonly validate?: StandardSchemaV1 } | undefined)?.validate;
     return {
       payloadSchema,
-      handler: route?.definition.handler,
+      // A replay has another handler.
+      handler: this.owns(entry.consumer) ? route?.definition.handler : undefined,
       byRoute: route && ((changes) => this.#inOwnSchema(entry, repairByRoute(route, entry, changes))),
     };
   };
+
+  /** Returns the route by which a replay of this consumer has read an entry, if one has. */
+  async #routeInReplay({ id, consumer }: QuarantineRow): Promise<OpenRoute | undefined> {
+    if (consumer === undefined) return undefined;
+    const [last] = await listReplays(this.#store, { consumer, limit: 1 });
+    const source = this.owns(last?.of) ? await entrySource(this.#store, id) : undefined;
+    return source === undefined ? undefined : this.#parts.routeOf(source);
+  }
 
   /** Throws `decision-needs` if the repaired message would change another tenant's tables. Only the schema `inbox` hands messages on. */
   #inOwnSchema(entry: QuarantineEntry, repair: RouteRepair): RouteRepair {

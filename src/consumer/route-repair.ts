@@ -1,6 +1,7 @@
 import { InboxError } from "../errors.ts";
 import { fingerprintMode } from "../message/fingerprint.ts";
 import { behindDecoder } from "../message/formats/decoded.ts";
+import { readJson } from "../message/json-document.ts";
 import { isRejected, type Received } from "../message/message.ts";
 import { fingerprintOf } from "../message/same-payload.ts";
 import { showValue } from "../message/show-value.ts";
@@ -42,7 +43,19 @@ export function repairByRoute(route: OpenRoute, entry: QuarantineEntry, given: R
     );
   }
 
-  const ownTenant = after.tenant ?? (hasCopiesWithoutTenant(route) ? "" : undefined);
+  for (const part of ["tenant", "producer", "id", "key", "type"] as const) {
+    const named = (part === "id" ? newId(entry, given) : given[part]) ?? after[part];
+    if (named === undefined && isRemoved(arrived[part], payload, repaired.body))
+      throw refusal(
+        entry,
+        `The repair changes a value that was also its ${part}, and the format of the route ${route.name} finds no ${part} in the payload. ` +
+          `Say which ${part} it has now, with --${part}.`,
+      );
+  }
+  // A custom format may find tenants without saying so. Only a message that it has read shows that it finds none.
+  const wasRead = entry.messageId !== undefined || (read !== undefined && !isRejected(read));
+  const hasNoTenant = hasCopiesWithoutTenant(route) && wasRead && !arrived.tenant;
+  const ownTenant = after.tenant ?? (hasNoTenant ? "" : undefined);
   const tenant = given.tenant === undefined ? found("tenant") : agreed("tenant", given.tenant, ownTenant);
   if (tenant === undefined && !arrived.tenant && route.format?.findsTenant === true)
     throw refusal(
@@ -57,7 +70,28 @@ export function repairByRoute(route: OpenRoute, entry: QuarantineEntry, given: R
     key: given.key ?? found("key"),
     type: given.type ?? found("type"),
   };
-  return entry.messageId === undefined ? asDelivered(route, changes, read) : { changes };
+  const isTimeNew = entry.time === undefined || after.time?.getTime() !== before.time?.getTime();
+  const time = isTimeNew ? after.time : undefined;
+  return { ...(entry.messageId === undefined ? asDelivered(route, changes, read) : { changes }), time };
+}
+
+/**
+ * Whether the second JSON document holds a value less often than the first. Some formats cannot read a single payload, such as those for a list of
+ * events. Then only this shows that a repair may have changed a part.
+ */
+function isRemoved(value: string | undefined, before: Payload, after: Payload): boolean {
+  return Boolean(value) && timesIn(after, value) < timesIn(before, value);
+}
+
+type Payload = Uint8Array | string | null;
+
+function timesIn(payload: Payload, wanted: string | undefined): number {
+  const document = readJson(payload);
+  const values = typeof document === "string" ? [] : [document.value];
+  for (const value of values)
+    if (typeof value === "object" && value !== null)
+      for (const inner of Object.values(value)) values.push(inner);
+  return values.filter((value) => (typeof value === "number" ? String(value) : value) === wanted).length;
 }
 
 /** An entry without an id holds a whole delivery, which is compared byte for byte. Its repair becomes the message that a correct copy would be. */

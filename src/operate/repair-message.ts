@@ -78,7 +78,8 @@ export function triedMessage(
   checks: RepairChecks | undefined,
 ): Message {
   const isRepair = Object.values(given).some((part) => part !== undefined);
-  return repairedMessage(entry, (isRepair ? checks?.byRoute?.(given).changes : undefined) ?? given);
+  const { changes = given, time = entry.time } = (isRepair ? checks?.byRoute?.(given) : undefined) ?? {};
+  return repairedMessage({ ...entry, time }, changes);
 }
 
 /** The id that a repair names, if it names one. Throws `decision-needs` if the entry does not have it. */
@@ -119,6 +120,8 @@ export interface RouteRepair {
   readonly changes: RepairInput;
   /** How copies are compared with the repaired payload. Default: as with the entry's payload. */
   readonly fingerprintMode?: FingerprintMode | undefined;
+  /** Replaces the entry's time. */
+  readonly time?: Date | undefined;
 }
 
 /** What replaces an entry's message. Throws `decision-needs` if nothing changes, and `invalid-payload` by the schema. */
@@ -127,7 +130,7 @@ export async function repairOf(
   given: RepairInput,
   { payloadSchema, handler, byRoute }: RepairChecks,
 ): Promise<Repair> {
-  const { changes, fingerprintMode = entry.fingerprintMode } = byRoute?.(given) ?? { changes: given };
+  const { changes = given, fingerprintMode = entry.fingerprintMode, time } = byRoute?.(given) ?? {};
   const message = repairedMessage(entry, changes);
   const { tenant, producer, id, key, type, headers, bytes: payload } = message;
   if (isSame(entry, message)) {
@@ -154,7 +157,7 @@ export async function repairOf(
   const digest = identityDigest(queueOf(entry)!, identity);
   const fingerprint = message.fingerprint(fingerprintMode);
   const { origin } = bodyOf(entry);
-  return { identity, digest, key, type, headers, payload, fingerprint, origin };
+  return { identity, digest, key, type, headers, payload, fingerprint, origin, time };
 }
 
 /** Why a payload that replaces JSON, and is meant to be JSON, cannot be parsed. */

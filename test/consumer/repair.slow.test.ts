@@ -4,18 +4,18 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { inboxConsole } from "../../src/console/console.ts";
-import { defineConsumer, formats, sql, type Consumer } from "../../src/index.ts";
+import { defineConsumer, formats, quarantine, sql, type Consumer } from "../../src/index.ts";
 import { runHere } from "../cli/in-process.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { shop } from "./support.ts";
 
 // The module must use the same copy of the package as the commands, which are bundled with this test.
-Object.assign(globalThis, { repairLibrary: { defineConsumer, formats, sql } });
+Object.assign(globalThis, { repairLibrary: { defineConsumer, formats, quarantine, sql } });
 
 const moduleWith = (options: string): string => `
 import pg from "${import.meta.resolve("pg")}";
 import { z } from "${import.meta.resolve("zod")}";
-const { defineConsumer, formats, sql } = globalThis.repairLibrary;
+const { defineConsumer, formats, quarantine, sql } = globalThis.repairLibrary;
 const parts = { keyPath: "/account", typePath: "/type" };
 const ofBank = { ...parts, producer: "bank", idPath: "/id" };
 const byOrg = formats.json({ ...ofBank, tenantFrom: { path: "/org" } });
@@ -24,8 +24,10 @@ const route = (format, tenant) => ({
   tenant,
   webhook: { verify: false },
   validate: z.object({ cents: z.int() }),
-  handler: ({ tenant, id, key, type, data }) =>
-    sql\`insert into public.booking (entry) values (\${[tenant, id, key, type, data.cents].join(" ")})\`,
+  handler: ({ tenant, id, key, type, time, data }) =>
+    data.cents === 0
+      ? quarantine("no amount")
+      : sql\`insert into public.booking (entry) values (\${[tenant, id, key, type, data.cents, ...(time ? [time.toISOString()] : [])].join(" ")})\`,
 });
 export default defineConsumer({
   name: "shop",
@@ -37,6 +39,9 @@ export default defineConsumer({
     fixed: route(formats.json(ofBank), "7"),
     plain: route(formats.json(ofBank)),
     packed: route(formats.decoded((body) => Buffer.from(body.toString(), "hex"), byOrg)),
+    timed: route(formats.json({ ...ofBank, timePath: "/at" })),
+    list: route(formats.custom(({ body }) => JSON.parse(Buffer.from(body).toString()).map((event) =>
+      ({ producer: "bank", id: event.id, tenant: event.org, key: event.account, payload: JSON.stringify(event) })))),
     events: route(formats.cloudevents({ keyPath: "/account" })),
   },
 });`;
@@ -60,6 +65,9 @@ async function project(t: TestContext, options = "", tenants: readonly string[] 
   }
   return {
     consumer,
+    directory,
+    module,
+    url,
     inbox,
     repair: (exitCode: number, payload: object | undefined, ...flags: string[]) =>
       inbox(exitCode, ["repair", "1", "--why", "a test", ...flags], payload),
@@ -181,4 +189,58 @@ test("the console reads a repair with the route too", async (t) => {
   );
   assert.equal(response.status, 303);
   assert.deepEqual(await applied(), ["7 p ann payment 5"]);
+});
+
+test("a repair corrects the time of a message", async (t) => {
+  const at = new Date().toISOString();
+  for (const wrong of ["yesterday", new Date(Date.now() - 60_000).toISOString()]) {
+    const { deliver, repair, applied } = await project(t);
+    await deliver("timed", { ...payment, at: wrong, cents: "5" });
+    await repair(0, { ...payment, at });
+    assert.deepEqual(await applied(), [` p ann payment 5 ${at}`]);
+  }
+});
+
+test("if the format cannot read one event of a list, a changed tenant or key must be named", async (t) => {
+  const { deliver, repair, applied, open } = await project(t);
+  await deliver("list", [{ ...payment, org: "8", account: "bob", cents: "5" }]);
+  await repair(0, { ...payment, org: "8", account: "bob" }, "--dry-run");
+  assert.match(await repair(1, payment), /with --tenant/);
+  assert.match(await repair(1, payment, "--tenant", "7"), /with --key/);
+  await repair(0, payment, "--tenant", "7", "--key", "ann");
+  assert.deepEqual(await applied(), ["7 p ann  5"]);
+  await deliver("list", [payment]);
+  assert.deepEqual([await applied(), await open()], [["7 p ann  5"], 0]);
+});
+
+test("a second repair takes a mistyped tenant back", async (t) => {
+  const { deliver, repair, inbox, applied, open } = await project(t);
+  await deliver("orgs", { ...payment, cents: 0 });
+  await repair(0, { ...payment, org: "typo", cents: 0 });
+  assert.deepEqual(await applied(), []);
+  await inbox(0, ["repair", "2", "--why", "a typo"], payment);
+  assert.deepEqual(await applied(), ["7 p ann payment 5"]);
+  await deliver("orgs", payment);
+  assert.deepEqual([await applied(), await open()], [["7 p ann payment 5"], 0]);
+});
+
+test("a repair in a rebuild is read with the original's route", async (t) => {
+  const { deliver, repair, inbox, applied, directory, module, url } = await project(t);
+  const wrong = broken["another tenant, key and type"];
+  await deliver("orgs", wrong);
+  await repair(0, payment);
+  await applied();
+  const [source, view] = [join(directory, "all.ndjson"), join(directory, "view.mjs")];
+  writeFileSync(source, `${JSON.stringify(wrong)}\n${JSON.stringify(payment)}\n`);
+  writeFileSync(
+    view,
+    "export default ({ tenant, key }) => repairLibrary.sql`insert into public.booking (entry) values (${`view ${tenant} ${key}`})`;",
+  );
+  const rebuild = ["replay", "run", view, "--module", module, "--route", "orgs", "--rebuild-as", "view"];
+  await runHere([...rebuild, "--source", source, "--at-most", "9", "--why", "a test"], {
+    env: { DATABASE_URL: url },
+  });
+  // The producer's correction is in the source, so the repair would book the payment again.
+  assert.match(await inbox(1, ["repair", "2", "--why", "the same"], payment), /new id was applied/);
+  assert.deepEqual(await applied(), ["7 p ann payment 5", "view 7 ann"]);
 });

@@ -68,9 +68,11 @@ export const quarantineRepairCommand = (io: Io): Command =>
           { store, payloadSchema, handler: loaded?.handler, redact, redactHeaders },
           routes?.checksOf,
         );
-        const owner = routes && (await admin.entry(id))?.consumer;
-        if (owner !== undefined && routes?.owns(owner) === false)
-          io.say(`warning: The entry belongs to ${printable(owner)}, so the module cannot validate it.`);
+        const entry = routes && (await admin.entry(id));
+        if (entry?.consumer !== undefined && (await routes?.checksOf(entry))?.byRoute === undefined)
+          io.say(
+            `warning: The entry belongs to ${printable(entry.consumer)}, so the module cannot validate it, or read its tenant, key and type.`,
+          );
         const { diff, payload, ...message } = await admin.previewRepair(id, { ...changes, notArrived });
         if (
           changes.payload &&

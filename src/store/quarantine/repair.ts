@@ -6,6 +6,7 @@ import { convertedEffectMode } from "../converted-effect.ts";
 import { reserve } from "../ledger/reserve.ts";
 import { lookAgain } from "../queue/parked.ts";
 import { queueOf } from "../queue/queue-name.ts";
+import { isoOf } from "../queue/stored-parameters.ts";
 import { obstacleTo, takenIdAdvice } from "./decide.ts";
 import { insertDecision, type Decider } from "./decision.ts";
 import type { Body } from "../sealer.ts";
@@ -23,6 +24,8 @@ export interface Repair {
   readonly fingerprint: Fingerprint;
   /** Where the message came from, before the repair. */
   readonly origin?: string | undefined;
+  /** When its producer sent it. Default: the entry's time. */
+  readonly time?: Date | undefined;
 }
 
 /** An entry, and the body that it has so far. */
@@ -41,7 +44,13 @@ interface Locked {
 }
 
 /** By primary key. The message is not applied or retried until this transaction ends. */
-const lockMessageSql = "select from inbox.message m where m.digest = $1::text::uuid for update";
+const lockMessageSql =
+  'select m.position is null as "isFree" from inbox.message m where m.digest = $1::text::uuid for update';
+
+/** By quarantine_digest. Whether an earlier repair has taken this id from the message. */
+const formerIdSql = `
+select from inbox.quarantine q
+ where q.digest = $1::text::uuid and q.position = $2::text::bigint and q.status = 'repaired'`;
 
 /** The row keeps the body that it was quarantined with, and the new one. By primary keys. */
 const markSql = `
@@ -73,6 +82,7 @@ update inbox.waiting w
    set state = 'ready', attempts = 0, deferrals = 0, slot = inbox.slot_of($7::text, $2::text::uuid), digest = $2::text::uuid,
        tenant = $3::text, producer = $4::text, message_id = $5::text, message_type = $6::text, message_key = $7::text,
        fingerprint = decode($8::text, 'hex'), headers = $10::text, payload = $11::bytea, payload_key_id = $12::text,
+       message_time = coalesce($13::text, w.message_time),
        fingerprint_mode = case when w.fingerprint_mode = '${convertedEffectMode}' then w.fingerprint_mode else $9::text end
  where w.position = $1::text::bigint`;
 
@@ -98,7 +108,7 @@ export async function repair(
   const body = await store.sealer.seal({ consumer: queue, digest }, request);
   return transaction(store, async (connection) => {
     const [locked] = await connection.rows<Locked>(lockSql, [entry.id]);
-    const refused = await takeIdentity(connection, entry, request, locked?.digest);
+    const refused = await takeIdentity(connection, entry, request, locked);
     if (refused !== undefined || locked === undefined)
       throw refused ?? new InboxError("entry-missing", "The entry is gone.");
     const { position } = locked;
@@ -120,7 +130,7 @@ export async function repair(
     void lookAgain(connection, [position]);
     const { tenant, producer, id } = identity;
     const what = [digest, tenant, producer, id, type, key, fingerprint.digest, fingerprint.mode];
-    void connection.rows(replaceSql, [position, ...what, headers, payload, keyId]);
+    void connection.rows(replaceSql, [position, ...what, headers, payload, keyId, isoOf(request.time)]);
     void connection.rows(placeSql, [digest, position, locked.digest]);
     void lookAgain(connection, [position]);
     return decision;
@@ -132,7 +142,7 @@ async function takeIdentity(
   connection: Connection,
   { id, consumer, body }: Repaired,
   { digest, identity, fingerprint, origin }: Repair,
-  own: string | undefined,
+  own: Locked | undefined,
 ): Promise<InboxError | undefined> {
   // The id of an effect never changes.
   if (consumer === undefined) return obstacleTo(connection, "repair", id, { digest });
@@ -141,9 +151,12 @@ async function takeIdentity(
     { consumer, handlerVersion: "" },
     { ...identity, digest, fingerprint, origin },
   );
-  await connection.rows(lockMessageSql, [digest]);
+  const [known] = await connection.rows<{ readonly isFree: boolean }>(lockMessageSql, [digest]);
   const refused = await obstacleTo(connection, "repair", id, { digest, payload: body?.payload });
-  if (refused !== undefined || outcome === "new" || digest === own) return refused;
+  if (refused !== undefined || outcome === "new" || digest === own?.digest) return refused;
+  // The id stays in the ledger after a repair has replaced it. A second repair may take that back.
+  if (known?.isFree === true && (await connection.rows(formerIdSql, [digest, own?.position])).length > 0)
+    return undefined;
   return new InboxError(
     "already-waiting",
     `Another message with this id is in quarantine. ${takenIdAdvice(id)}`,
