@@ -288,7 +288,8 @@ export class KeyTurn {
    * open transaction waits for a call with this key. Those rely on the key being passed on.
    */
   successor(context: LaneContext): KeyTurn | undefined {
-    if (this.#state !== "closing" || this.hasCalled || this.#host !== undefined) return undefined;
+    const hasOwnKey = this.#names.length > 0 && this.#host === undefined;
+    if (!hasOwnKey || this.#state !== "closing" || this.hasCalled) return undefined;
     const waiting = [...(this.#seats.get(this.#names[0]!)?.keys() ?? [])];
     if ([this, ...waiting].some((turn) => turn.#suspects.length > 0)) return undefined;
     const next = KeyTurn.of(context, this.#batch)!;

@@ -81,3 +81,26 @@ test("a handler that has begun a call with its own key is applied after a serial
   });
   assert.deepEqual([outcome, answers], ["applied", ["ack"]]);
 });
+
+test("a message passes its key on after a lock timeout", async (t) => {
+  assert.deepEqual((await threeCalls(t, "55P03", 1)).applied, ["pro", "cancelled", "basic"]);
+});
+
+test("a call without a key begins again after its callback has ended", async (t) => {
+  const { inbox } = await testInbox(t, { handlerTimeoutMs: 600_000 });
+  const [begun, ended] = [gate(), gate()];
+  let failures = 1;
+  let followUp: Promise<{ outcome: string }> | undefined;
+  await inbox.process(message("payment", { key: "alice" }), (_, { afterCommit }) => {
+    afterCommit(async () => {
+      followUp = inbox.process(message("receipt"), async (_receipt, { tx }) => {
+        begun.open();
+        await ended.opened;
+        if (failures-- > 0) await tx.query(raise("40P01"));
+      });
+      await begun.opened;
+    });
+  });
+  ended.open();
+  assert.equal((await followUp)?.outcome, "applied");
+});
