@@ -16,71 +16,102 @@ import type { QuarantineEntry } from "../store/quarantine/find-entry.ts";
 import type { OpenRoute } from "./open-route.ts";
 import { hasCopiesWithoutTenant, partsOf, readByRoute } from "./route-message.ts";
 
-/**
- * Adds the parts that a route finds in a repaired payload. A part stays as it arrived if the repair does not change it, because it may have
- * come from the broker. Throws `decision-needs` if the producer's copy of the repaired message would be applied again.
- */
+const partNames = ["tenant", "producer", "id", "key", "type"] as const;
+
+type Parts = { readonly [Part in (typeof partNames)[number]]?: string | undefined };
+
+/** Adds the parts that a route finds in a repaired payload. Throws `decision-needs` if the producer's copy of it could be applied again. */
 export function repairByRoute(route: OpenRoute, entry: QuarantineEntry, given: RepairInput): RouteRepair {
-  const { payload, headers } = bodyOf(entry);
-  // Quarantine has a payload as its handler gets it, and so has a repair.
-  const format = route.format && behindDecoder(route.format);
-  const before = partsOf(route, readByRoute(route, { body: payload, headers }, format));
-  const repaired = {
-    body: given.payload === undefined ? payload : given.payload,
-    headers: given.headers ?? headers,
-  };
-  const read = readByRoute(route, repaired, format);
-  const after = partsOf(route, read);
-  const arrived = { ...arrivedIdentity(entry), key: entry.key, type: entry.type };
-  const found = (part: keyof typeof arrived): string | undefined =>
-    !arrived[part] || after[part] !== before[part] ? after[part] : undefined;
+  const arrived: Parts = { ...arrivedIdentity(entry), key: entry.key, type: entry.type };
+  const stated: Parts = { ...given, id: newId(entry, given) };
+  const { read, found, time } = readAgain(route, entry, { given, arrived });
+  const isRead = read !== undefined && !isRejected(read);
+  const { payload } = bodyOf(entry);
 
-  function agreed(part: string, stated: string | undefined, own: string | undefined): string | undefined {
-    if (stated === undefined || own === undefined || stated === own) return stated ?? own;
-    throw refusal(
-      entry,
-      `The route ${route.name} gives it the ${part} ${showValue(own)}, and not ${showValue(stated)}. Its copies would not be recognized.`,
-    );
-  }
-
-  for (const part of ["tenant", "producer", "id", "key", "type"] as const) {
-    const named = (part === "id" ? newId(entry, given) : given[part]) ?? after[part];
-    if (named === undefined && isRemoved(arrived[part], payload, repaired.body))
+  for (const part of partNames)
+    if ((stated[part] ?? found[part]) === undefined && isRemoved(arrived[part], payload, given.payload))
       throw refusal(
         entry,
         `The repair changes a value that was also its ${part}, and the format of the route ${route.name} finds no ${part} in the payload. ` +
           `Say which ${part} it has now, with --${part}.`,
       );
+
+  if ((stated.tenant ?? found.tenant) === undefined && !arrived.tenant) {
+    if (route.format?.findsTenant === true)
+      throw refusal(
+        entry,
+        `The format of the route ${route.name} finds no tenant in it. Add the tenant to the payload, or name it with --tenant.`,
+      );
+    // A custom format may find tenants without saying so.
+    if (entry.messageId === undefined && route.format !== undefined && isUnreadable(read))
+      throw refusal(
+        entry,
+        `The format of the route ${route.name} cannot read the repair. Name its parts with --id, --producer, --tenant, --key and --type. ` +
+          'If it has no tenant, give --tenant "".',
+      );
   }
-  // A custom format may find tenants without saying so. Only a message that it has read shows that it finds none.
-  const wasRead = entry.messageId !== undefined || (read !== undefined && !isRejected(read));
-  const hasNoTenant = hasCopiesWithoutTenant(route) && wasRead && !arrived.tenant;
-  const ownTenant = after.tenant ?? (hasNoTenant ? "" : undefined);
-  const tenant = given.tenant === undefined ? found("tenant") : agreed("tenant", given.tenant, ownTenant);
-  if (tenant === undefined && !arrived.tenant && route.format?.findsTenant === true)
+
+  function agreed(part: "tenant" | "producer" | "id", own: string | undefined): string | undefined {
+    if (stated[part] === undefined || own === undefined || stated[part] === own)
+      return stated[part] ?? found[part];
     throw refusal(
       entry,
-      `The format of the route ${route.name} finds no tenant in it. Add the tenant to the payload, or name it with --tenant.`,
+      `The route ${route.name} gives it the ${part} ${showValue(own)}, and not ${showValue(stated[part])}. Its copies would not be recognized.`,
     );
+  }
+  // The second event of a conflict gets another id than its payload has.
+  const ifNew = (part: "producer" | "id"): string | undefined =>
+    entry.messageId !== undefined && found[part] === arrived[part] ? undefined : found[part];
+  const hasNoTenant =
+    hasCopiesWithoutTenant(route) && (entry.messageId !== undefined || isRead) && !arrived.tenant;
   const changes = {
     ...given,
-    tenant,
-    producer: agreed("producer", given.producer, found("producer")),
-    id: agreed("id", newId(entry, given), found("id")),
-    key: given.key ?? found("key"),
-    type: given.type ?? found("type"),
+    tenant: agreed("tenant", found.tenant ?? route.definition.tenant ?? (hasNoTenant ? "" : undefined)),
+    producer: agreed("producer", ifNew("producer")),
+    id: agreed("id", ifNew("id")),
+    key: stated.key ?? found.key,
+    type: stated.type ?? found.type,
   };
-  const isTimeNew = entry.time === undefined || after.time?.getTime() !== before.time?.getTime();
-  const time = isTimeNew ? after.time : undefined;
   return { ...(entry.messageId === undefined ? asDelivered(route, changes, read) : { changes }), time };
 }
+
+/**
+ * Reads a repair with the route's format. A part counts only if the format finds in the old payload what the entry has. Otherwise it came from the
+ * broker or an envelope, and a field of the same name in the payload means something else. An entry without an id holds a whole delivery.
+ */
+function readAgain(
+  route: OpenRoute,
+  entry: QuarantineEntry,
+  { given, arrived }: { readonly given: RepairInput; readonly arrived: Parts },
+): { readonly read: Received | undefined; readonly found: Parts; readonly time: Date | undefined } {
+  const { payload, headers } = bodyOf(entry);
+  // Quarantine has a payload as its handler gets it, and so has a repair.
+  const format = route.format && behindDecoder(route.format);
+  const body = given.payload === undefined ? payload : given.payload;
+  const read = readByRoute(route, { body, headers: given.headers ?? headers }, format);
+  const after = partsOf(route, read);
+  if (entry.messageId === undefined) return { read, found: after, time: after.time };
+  const before = partsOf(route, readByRoute(route, { body: payload, headers }, format));
+  const counted = partNames.filter((part) => (before[part] ?? "") === (arrived[part] ?? ""));
+  // A part stays if the repair leaves its field out.
+  const kept: Parts = isUnreadable(read) ? {} : before;
+  return {
+    read,
+    found: Object.fromEntries(counted.map((part) => [part, after[part] ?? kept[part]])),
+    time: before.time?.getTime() === entry.time?.getTime() ? after.time : undefined,
+  };
+}
+
+/** That includes a format with an async function, which a repair does not wait for. */
+const isUnreadable = (read: Received | undefined): boolean =>
+  read === undefined || (isRejected(read) && read.rejected.code === "malformed");
 
 /**
  * Whether the second JSON document holds a value less often than the first. Some formats cannot read a single payload, such as those for a list of
  * events. Then only this shows that a repair may have changed a part.
  */
-function isRemoved(value: string | undefined, before: Payload, after: Payload): boolean {
-  return Boolean(value) && timesIn(after, value) < timesIn(before, value);
+function isRemoved(value: string | undefined, before: Payload, after: Payload | undefined): boolean {
+  return Boolean(value) && after !== undefined && timesIn(after, value) < timesIn(before, value);
 }
 
 type Payload = Uint8Array | string | null;

@@ -42,6 +42,14 @@ export default defineConsumer({
     timed: route(formats.json({ ...ofBank, timePath: "/at" })),
     list: route(formats.custom(({ body }) => JSON.parse(Buffer.from(body).toString()).map((event) =>
       ({ producer: "bank", id: event.id, tenant: event.org, key: event.account, payload: JSON.stringify(event) })))),
+    later: route(formats.custom(async ({ body }) => {
+      const event = JSON.parse(Buffer.from(body).toString());
+      return { producer: "bank", id: event.id, tenant: event.org };
+    })),
+    wrapped: route(formats.custom(({ body }) => {
+      const { id, data } = JSON.parse(Buffer.from(body).toString());
+      return { producer: "bank", id, payload: JSON.stringify(data ?? {}) };
+    })),
     events: route(formats.cloudevents({ keyPath: "/account" })),
   },
 });`;
@@ -243,4 +251,22 @@ test("a repair in a rebuild is read with the original's route", async (t) => {
   // The producer's correction is in the source, so the repair would book the payment again.
   assert.match(await inbox(1, ["repair", "2", "--why", "the same"], payment), /new id was applied/);
   assert.deepEqual(await applied(), ["7 p ann payment 5", "view 7 ann"]);
+});
+
+test("an unreadable delivery of an async format is repaired only with its tenant", async (t) => {
+  const { deliver, repair, applied } = await project(t);
+  await deliver("later", "{");
+  const name = ["--id", "p", "--producer", "bank"];
+  assert.match(await repair(1, payment, ...name), /cannot read the repair/);
+  await repair(0, payment, ...name, "--tenant", "7");
+  await applied();
+  await deliver("later", payment);
+  assert.deepEqual(await applied(), ["7 p   5"]);
+});
+
+test("a field of the payload does not replace the id of its envelope", async (t) => {
+  const { deliver, repair, applied } = await project(t);
+  await deliver("wrapped", { id: "event", data: { id: "order-1", cents: "5" } });
+  await repair(0, { id: "order-7", cents: 5 });
+  assert.deepEqual(await applied(), [" event   5"]);
 });
