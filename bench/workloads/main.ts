@@ -131,7 +131,7 @@ export async function benchWorkloads(args: readonly string[]): Promise<void> {
             counts: values.count,
             ...times,
           };
-          const hand = await run({ ...job, ...other });
+          const hand = await run({ ...job, ...other, transactions });
           for (const { consumer, pairs } of results)
             pairs.push({ hand, inbox: await run({ ...job, consumer, transactions }) });
         }
