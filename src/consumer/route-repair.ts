@@ -24,17 +24,19 @@ type Parts = { readonly [Part in (typeof partNames)[number]]?: string | undefine
 export function repairByRoute(route: OpenRoute, entry: QuarantineEntry, given: RepairInput): RouteRepair {
   const arrived: Parts = { ...arrivedIdentity(entry), key: entry.key, type: entry.type };
   const stated: Parts = { ...given, id: newId(entry, given) };
-  const { read, found, time } = readAgain(route, entry, { given, arrived });
+  const { read, found, doubtful, time } = readAgain(route, entry, { given, arrived });
   const isRead = read !== undefined && !isRejected(read);
   const { payload } = bodyOf(entry);
 
-  for (const part of partNames)
-    if ((stated[part] ?? found[part]) === undefined && isRemoved(arrived[part], payload, given.payload))
+  for (const part of partNames) {
+    if ((stated[part] ?? found[part]) !== undefined) continue;
+    if (doubtful.includes(part) || isRemoved(arrived[part], payload, given.payload))
       throw refusal(
         entry,
-        `The repair changes a value that was also its ${part}, and the format of the route ${route.name} finds no ${part} in the payload. ` +
+        `The repair may change its ${part}, which the format of the route ${route.name} does not find in the old payload. ` +
           `Say which ${part} it has now, with --${part}.`,
       );
+  }
 
   if ((stated.tenant ?? found.tenant) === undefined && !arrived.tenant) {
     if (route.format?.findsTenant === true)
@@ -75,22 +77,37 @@ export function repairByRoute(route: OpenRoute, entry: QuarantineEntry, given: R
   return { ...(entry.messageId === undefined ? asDelivered(route, changes, read) : { changes }), time };
 }
 
+/** What a route's format makes of a repair. */
+interface Reading {
+  readonly read: Received | undefined;
+  readonly found: Parts;
+  /** Parts that do not count, although the repair gives them a new value. */
+  readonly doubtful: readonly string[];
+  readonly time: Date | undefined;
+}
+
 /**
  * Reads a repair with the route's format. A part counts only if the format finds in the old payload what the entry has. Otherwise it came from the
- * broker or an envelope, and a field of the same name in the payload means something else. An entry without an id holds a whole delivery.
+ * broker, an envelope or an earlier repair, and the field in the payload may mean something else. An entry without an id holds a whole delivery.
  */
 function readAgain(
   route: OpenRoute,
   entry: QuarantineEntry,
   { given, arrived }: { readonly given: RepairInput; readonly arrived: Parts },
-): { readonly read: Received | undefined; readonly found: Parts; readonly time: Date | undefined } {
+): Reading {
   const { payload, headers } = bodyOf(entry);
   // Quarantine has a payload as its handler gets it, and so has a repair.
   const format = route.format && behindDecoder(route.format);
   const body = given.payload === undefined ? payload : given.payload;
   const read = readByRoute(route, { body, headers: given.headers ?? headers }, format);
   const after = partsOf(route, read);
-  if (entry.messageId === undefined) return { read, found: after, time: after.time };
+  if (entry.messageId === undefined)
+    return {
+      read,
+      found: { ...after, id: after.id ?? idWithoutTenant(read) },
+      doubtful: [],
+      time: after.time,
+    };
   const before = partsOf(route, readByRoute(route, { body: payload, headers }, format));
   const counted = partNames.filter((part) => (before[part] ?? "") === (arrived[part] ?? ""));
   // A part stays if the repair leaves its field out.
@@ -98,8 +115,18 @@ function readAgain(
   return {
     read,
     found: Object.fromEntries(counted.map((part) => [part, after[part] ?? kept[part]])),
+    doubtful: partNames.filter((part) => ![undefined, before[part], arrived[part]].includes(after[part])),
     time: before.time?.getTime() === entry.time?.getTime() ? after.time : undefined,
   };
+}
+
+/** The id of a message that lacks only its tenant or its producer. */
+function idWithoutTenant(read: Received | undefined): string | undefined {
+  const id =
+    read !== undefined && isRejected(read) && read.rejected.code === "no-identity"
+      ? read.identity.id
+      : undefined;
+  return typeof id === "string" && id !== "" ? id : undefined;
 }
 
 /** That includes a format with an async function, which a repair does not wait for. */

@@ -133,6 +133,7 @@ test("a message without its tenant is repaired only with one, also in a group", 
   await deliver("orgs", broken["no tenant"]);
   assert.match(await inbox(0, ["show", "1"]), /quarantine repair 1 .*--module /);
   assert.match(await repair(1, undefined, "--id", "p"), /finds no tenant/);
+  assert.match(await repair(1, undefined, "--id", "q", "--tenant", "7"), /the id "p", and not "q"/);
   const { group } = JSON.parse(await inbox(0, ["show", "1", "--json"])) as { group: string };
   const all = ["repair", "--group", group, "--id-from", "field:/id", "--dry-run"];
   assert.match(await inbox(3, all), /finds no tenant/);
@@ -267,6 +268,20 @@ test("an unreadable delivery of an async format is repaired only with its tenant
 test("a field of the payload does not replace the id of its envelope", async (t) => {
   const { deliver, repair, applied } = await project(t);
   await deliver("wrapped", { id: "event", data: { id: "order-1", cents: "5" } });
-  await repair(0, { id: "order-7", cents: 5 });
+  assert.match(await repair(1, { id: "order-7", cents: 5 }), /with --id/);
+  await repair(0, { id: "order-7", cents: 5 }, "--id", "event");
   assert.deepEqual(await applied(), [" event   5"]);
+});
+
+test("a payload that names another tenant than an earlier repair did must be confirmed", async (t) => {
+  const { deliver, repair, inbox, applied } = await project(t);
+  await deliver("orgs", { ...payment, org: undefined, cents: 0 });
+  await repair(0, undefined, "--tenant", "8");
+  await applied();
+  const again = ["repair", "2", "--why", "a test"];
+  assert.match(await inbox(1, again, payment), /with --tenant/);
+  await inbox(0, [...again, "--tenant", "7"], payment);
+  await applied();
+  await deliver("orgs", payment);
+  assert.deepEqual(await applied(), ["7 p ann payment 5"]);
 });
