@@ -30,7 +30,6 @@ import { waitForHandler } from "../handlers/wait-for-handler.ts";
 import { readPayloads } from "./read-payloads.ts";
 import { KeyTurn, shortWaitMs } from "./key-turn.ts";
 import { mayBegin } from "../calls/begin-limit.ts";
-import type { KeptTurn } from "./kept-turn.ts";
 import { KeyWait } from "./key-wait.ts";
 import { withFreeKeys } from "./put-back.ts";
 import { PauseLocked, renewPause } from "./renew-pause.ts";
@@ -43,8 +42,6 @@ export interface Trial {
   readonly lane: Lane | undefined;
   /** Set if an earlier try has found the key held. */
   readonly wait?: KeyWait;
-  /** Set for the single message of a call. */
-  readonly kept?: KeptTurn | undefined;
 }
 
 /** The batches to try next, or the wait for the key of this one. */
@@ -61,9 +58,9 @@ const sharedLockWaitMs = 15;
  * that is certain, and returns what to try next.
  */
 export async function attempt(context: LaneContext, given: Batch, trial: Trial): Promise<Tried> {
-  const { way, lane, wait, kept } = trial;
+  const { way, lane, wait } = trial;
   const claiming = claimingFor(context, given);
-  const turn = wait?.turn ?? kept?.take() ?? KeyTurn.of(context, given);
+  const turn = wait?.turn ?? KeyTurn.of(context, given);
   if (turn !== undefined && !turn.isSeated && !turn.take())
     return turn.hasSeveral
       ? withFreeKeys(context, given, { lane, held: turn.taken })
@@ -72,7 +69,7 @@ export async function attempt(context: LaneContext, given: Batch, trial: Trial):
   const caller = way.plain === undefined ? turn : undefined;
   // A claim of several messages that may not share only finds the duplicates.
   const handles = way.shared || given.length === 1;
-  const reached: Reached = { batch: given, lane, kept, turn, wait, conflicts: context.pace.conflicts };
+  const reached: Reached = { batch: given, lane, turn, wait, conflicts: context.pace.conflicts };
   try {
     if (given.some(hasFormerIdentity) && (await takeFormerIdentities(context, given)).merged)
       return given.map((item) => [item]);
@@ -144,7 +141,6 @@ interface Reached {
   /** Without the messages whose keys others have. */
   batch: Batch;
   readonly lane: Lane | undefined;
-  readonly kept: KeptTurn | undefined;
   /** Ends with the attempt. */
   turn: KeyTurn | undefined;
   wait: KeyWait | undefined;
@@ -181,7 +177,6 @@ async function afterError(
   const borrowing = turn?.abort();
   if (borrowing !== undefined) await waitForBorrowers(context, borrowing);
   await tx?.rollback(thrown);
-  reached.kept?.keepAfter(context, turn, error);
   turn?.end();
   if (tx === undefined) return storeAway(context, batch, error);
   if (claimed === undefined) return afterFailedClaim(context, batch, error);

@@ -39,8 +39,6 @@ export class KeyTurn {
   skipCallback: (() => Promise<void>) | undefined;
   /** Called when its code calls the inbox. */
   onCall: (() => void) | undefined;
-  /** Whether its code has called the inbox. */
-  hasCalled = false;
   #names: readonly string[];
   #batch: Batch;
   readonly #seats: Seats;
@@ -281,21 +279,6 @@ export class KeyTurn {
     this.#names = this.#names.filter((name) => !kept.has(name));
     this.end();
     return parts;
-  }
-
-  /**
-   * After a rollback, leaves its key to a new turn for the same message. Returns `undefined` if its handler has called the inbox, or if an
-   * open transaction waits for a call with this key. Those rely on the key being passed on.
-   */
-  successor(context: LaneContext): KeyTurn | undefined {
-    const hasOwnKey = this.#names.length > 0 && this.#host === undefined;
-    if (!hasOwnKey || this.#state !== "closing" || this.hasCalled) return undefined;
-    const waiting = [...(this.#seats.get(this.#names[0]!)?.keys() ?? [])];
-    if ([this, ...waiting].some((turn) => turn.#suspects.length > 0)) return undefined;
-    const next = KeyTurn.of(context, this.#batch)!;
-    next.#state = "open";
-    this.#names = none;
-    return next;
   }
 
   /** Calls `listener` after its end. */

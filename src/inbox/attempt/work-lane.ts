@@ -5,7 +5,6 @@ import type { LaneContext } from "../lane-context.ts";
 import type { Lane } from "../worker/lanes.ts";
 import { answer, settle } from "../settle.ts";
 import { attempt, type Trial } from "./attempt.ts";
-import { KeptTurn } from "./kept-turn.ts";
 import { KeyWait } from "./key-wait.ts";
 import { mayPutBack, putBack } from "./put-back.ts";
 
@@ -23,15 +22,9 @@ export async function workLane(context: LaneContext, batch: Batch, lane?: Lane):
   if (reviewing !== undefined) await reviewing;
   const { conflicts } = pace;
   const next: Batch[] = [batch];
-  const isCall = lane === undefined && batch.length === 1 && !context.failures.keepsMessages;
-  const kept = isCall ? new KeptTurn() : undefined;
   for (let part = next.shift(); part !== undefined; part = next.shift()) {
     const abandoned = sharing.abandonedCalls(context, part);
-    if (abandoned !== undefined) {
-      // These calls may be waiting for the key.
-      kept?.take()?.end();
-      await abandoned;
-    }
+    if (abandoned !== undefined) await abandoned;
     let ready = context.failures.ready(stillWanted(context, part));
     if (lane?.resting !== undefined) ready = putBack(lane, ready, () => false);
     if (ready.length === 0) continue;
@@ -45,15 +38,14 @@ export async function workLane(context: LaneContext, batch: Batch, lane?: Lane):
     const at = ready.findIndex((item) => context.suspects.has(item));
     if (way === undefined) next.unshift(...ready.map((item) => [item]));
     else if (at < 0) {
-      const tried = await attempt(context, ready, { way, lane, kept });
+      const tried = await attempt(context, ready, { way, lane });
       if (!(tried instanceof KeyWait)) next.unshift(...tried);
       else if (mayPutBack(context, lane) && batch.some(({ order }) => order !== batch[0]!.order)) {
         // The other keys of this lane must not wait with it.
         tried.end();
         putBack(lane, ready, () => true);
-      } else next.unshift(...(await afterWait(context, ready, { way, lane, kept, wait: tried })));
+      } else next.unshift(...(await afterWait(context, ready, { way, lane, wait: tried })));
     } else if (ready.length === 1) {
-      kept?.take()?.end();
       const alone = async (watched: LaneContext): Promise<readonly Batch[]> => {
         const tried = await attempt(watched, ready, { way, lane: undefined });
         return tried instanceof KeyWait
@@ -64,7 +56,6 @@ export async function workLane(context: LaneContext, batch: Batch, lane?: Lane):
     } else next.unshift(ready.slice(0, at), ready.slice(at, at + 1), ready.slice(at + 1));
     for (const item of ready) item.limit?.waitsAgain(item);
   }
-  kept?.take()?.end();
   if (lane?.resting !== undefined) next.push(...lane.resting.values());
   return next.length === 0 ? none : next.flat();
 }

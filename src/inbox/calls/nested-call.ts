@@ -56,7 +56,6 @@ export class NestedCall {
     const scope = callingTurn();
     const turn = scope instanceof NestedCall || scope instanceof CallbackScope ? scope.turn : scope;
     if (!(turn instanceof KeyTurn) || turn.chain.length === 0) return inTurn(undefined, work);
-    turn.hasCalled = true;
     turn.onCall?.();
     const call = new NestedCall(turn, scope instanceof CallbackScope ? scope : undefined);
     const answer = new Noticing<T>((resolve) => resolve(call.#watch(inTurn(call, work))));
