@@ -1,5 +1,5 @@
 import { InboxError } from "../errors.ts";
-import { fingerprintMode } from "../message/fingerprint.ts";
+import { fingerprintMode, type FingerprintMode } from "../message/fingerprint.ts";
 import { behindDecoder } from "../message/formats/decoded.ts";
 import { readJson } from "../message/json-document.ts";
 import { isRejected, type Received } from "../message/message.ts";
@@ -27,6 +27,15 @@ export function repairByRoute(route: OpenRoute, entry: QuarantineEntry, given: R
   const { read, found, doubtful, time } = readAgain(route, entry, { given, arrived });
   const isRead = read !== undefined && !isRejected(read);
   const { payload } = bodyOf(entry);
+
+  // The entry may hold a whole delivery, or what the format has made of one event. Converting that again would change its amounts.
+  const isConverted = isRead && !isSame(read.bytes, given.payload === undefined ? payload : given.payload);
+  if (entry.messageId === undefined && isConverted && stated.id === undefined)
+    throw refusal(
+      entry,
+      `The format of the route ${route.name} would unwrap or convert this payload, but a repair reaches the handler as it is. ` +
+        "Give the payload that the handler should get, and name the message with --id and --producer.",
+    );
 
   for (const part of partNames) {
     if ((stated[part] ?? found[part]) !== undefined) continue;
@@ -74,7 +83,7 @@ export function repairByRoute(route: OpenRoute, entry: QuarantineEntry, given: R
     key: stated.key ?? found.key,
     type: stated.type ?? found.type,
   };
-  return { ...(entry.messageId === undefined ? asDelivered(route, changes, read) : { changes }), time };
+  return { changes, time, fingerprintMode: entry.messageId === undefined ? modeOf(route, read) : undefined };
 }
 
 /** What a route's format makes of a repair. */
@@ -88,7 +97,7 @@ interface Reading {
 
 /**
  * Reads a repair with the route's format. A part counts only if the format finds in the old payload what the entry has. Otherwise it came from the
- * broker, an envelope or an earlier repair, and the field in the payload may mean something else. An entry without an id holds a whole delivery.
+ * broker, an envelope or an earlier repair, and the field in the payload may mean something else. An entry without an id has nothing to compare.
  */
 function readAgain(
   route: OpenRoute,
@@ -152,15 +161,14 @@ function timesIn(payload: Payload, wanted: string | undefined): number {
   return values.filter((value) => (typeof value === "number" ? String(value) : value) === wanted).length;
 }
 
-/** An entry without an id holds a whole delivery, which is compared byte for byte. Its repair becomes the message that a correct copy would be. */
-function asDelivered(route: OpenRoute, changes: RepairInput, read: Received | undefined): RouteRepair {
+/** An entry without an id is compared byte for byte. Its repair is compared as a correct copy would be. */
+function modeOf(route: OpenRoute, read: Received | undefined): FingerprintMode {
   const mode = fingerprintMode(route.options.fingerprint);
-  if (read === undefined || isRejected(read)) return { changes, fingerprintMode: mode };
-  return {
-    changes: { ...changes, payload: read.bytes, headers: read.headers },
-    fingerprintMode: fingerprintOf(read, mode).mode,
-  };
+  return read === undefined || isRejected(read) ? mode : fingerprintOf(read, mode).mode;
 }
+
+const isSame = (one: Payload, other: Payload): boolean =>
+  Buffer.from(one ?? "").equals(Buffer.from(other ?? ""));
 
 const refusal = ({ id }: QuarantineEntry, why: string): InboxError =>
   new InboxError("decision-needs", `Entry ${id} cannot be repaired. ${why}`);

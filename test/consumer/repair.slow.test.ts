@@ -165,10 +165,11 @@ test("a repair keeps what came in an envelope, and reads the key from the payloa
   assert.deepEqual(await applied(), [" e ann paid 5"]);
 });
 
-test("the repair of an unreadable envelope gives the handler only its payload", async (t) => {
+test("a repair is never converted, so an envelope is refused", async (t) => {
   const { deliver, repair, applied, open } = await project(t);
   await deliver("events", "{", structured);
-  await repair(0, event);
+  assert.match(await repair(1, event), /would unwrap or convert/);
+  await repair(0, event.data, "--id", "e", "--producer", "bank", "--type", "paid", "--tenant", "");
   assert.deepEqual(await applied(), [" e ann paid 5"]);
   await deliver("events", event, structured);
   assert.deepEqual(await applied(), [" e ann paid 5"]);
