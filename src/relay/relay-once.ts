@@ -4,6 +4,7 @@ import { errorToLog } from "../message/error-text.ts";
 import { createLog } from "../observe/log.ts";
 import type { ScheduledCall } from "../queue/scheduled-call.ts";
 import type { TimeBudget } from "../queue/time-budget.ts";
+import { advanceLines } from "../store/effects/tenant-lines.ts";
 import { refuseIfAway } from "../store/many-schemas/refuse-if-away.ts";
 import { finishDecisions } from "../store/quarantine/finish-decisions.ts";
 import { readBacklogs } from "../store/queue/backlog.ts";
@@ -130,6 +131,7 @@ export class RelayOnce {
     if (call.everyMs !== undefined) await noteSchedule(store, queues, { everyMs: call.everyMs });
     call.served({ store, log, alarm: alarmFrom(store, options.onProblem, log) });
     await finishDecisions(store, stopping);
+    let turns = await nextTurns(store, destinations);
     let backlogs = await readBacklogs(store, queues);
     let healths: ReturnType<RelayParts["health"]> = {};
     let workers: RelayParts["workers"] = [];
@@ -137,6 +139,7 @@ export class RelayOnce {
       const relay = relayParts(limits, { ...options, logger, destinations }, { store, asked });
       sending.relays.push(relay);
       await sendDue(sending, relay);
+      turns = await nextTurns(store, destinations);
       backlogs = await readBacklogs(store, queues);
       healths = relay.health();
       workers = relay.workers;
@@ -144,10 +147,28 @@ export class RelayOnce {
     for (const name of Object.keys(destinations)) {
       const pausedMs = unopened.has(name) ? firstPauseMs : (healths[name]?.pausedForMs ?? 0);
       const dueInMs = backlogs.find(({ queue }) => queue === destinationQueue(name))?.dueInMs;
+      const turnInMs = turns.get(name) ?? Infinity;
       const limitedMs = workers.find((worker) => worker.name === name)?.limiter?.closedForMs ?? 0;
-      if (dueInMs !== undefined) call.effects.noteDue(Math.max(dueInMs, pausedMs, limitedMs));
+      if (dueInMs !== undefined)
+        call.effects.noteDue(Math.max(Math.min(dueInMs, turnInMs), pausedMs, limitedMs));
     }
   }
+}
+
+/**
+ * Makes the first effect of each tenant's line due at its turn, and resolves with the milliseconds until then, by destination. A call can end
+ * with a whole line postponed, and without this no later call would see anything due.
+ */
+async function nextTurns(
+  store: Store,
+  destinations: Sending["destinations"],
+): Promise<ReadonlyMap<string, number>> {
+  const turns = new Map<string, number>();
+  for (const [name, { rateLimit }] of Object.entries(destinations)) {
+    const turnInMs = rateLimit?.maxPerTenant === undefined ? undefined : await advanceLines(store, name, 1);
+    if (turnInMs !== undefined) turns.set(name, Math.max(0, Math.ceil(turnInMs)));
+  }
+  return turns;
 }
 
 /** Runs the relay of one schema until it can send nothing more. */

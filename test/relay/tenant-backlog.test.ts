@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
+import { sent } from "../../src/relay/answer.ts";
+import { createRelay } from "../../src/relay/create-relay.ts";
 import { relayLimits } from "../../src/relay/limits.ts";
 import { RateLimiter } from "../../src/relay/rate-limiter.ts";
 import { holdBack } from "../../src/store/effects/tenant-lines.ts";
@@ -98,4 +100,18 @@ test("a bundle does not hold other tenants up while a tenant's line fills each t
     taken.filter(({ tenant }) => tenant !== "busy").map(({ id }) => id),
     ["bundled", "single"],
   );
+});
+
+test("a scheduled call continues a line that an earlier call has left postponed", async (t) => {
+  const { store, pool } = await backlogs(t, { busy: 5 });
+  await pool.query("update waiting set stored_at = now() - interval '6 hours'");
+  await holdBack(store, "there", { waitsMs: new Map([["busy", 0]]), most: 1_000 });
+  const ids: string[] = [];
+  const deliver = async ({ id }: { readonly id: string }) => (ids.push(id), sent());
+  const relay = createRelay({
+    store,
+    destinations: { there: { deliver, rateLimit: { maxPerTenant: 100 } } },
+  });
+  await relay.start({ once: true, timeLimitMs: 3_600_000 });
+  assert.deepEqual(ids, ["busy/0", "busy/1", "busy/2", "busy/3", "busy/4"]);
 });
