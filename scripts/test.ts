@@ -82,7 +82,7 @@ function groupsOf(files: readonly string[]): readonly (readonly string[])[] {
   const others = files.filter((path) => !compiling.includes(path));
   const quick = others.filter((path) => !isSlow(path));
   return [
-    ...spread(compiling, 2 * filesPerProcess),
+    ...spread(compiling, filesPerProcess),
     ...spread(others.filter(isSlow), 1),
     ...spread(quick, quick.length < longRun ? 1 : filesPerProcess),
   ];
