@@ -56,7 +56,9 @@ test("webhooks that wait for their key are stored, and applied in order", async 
   await post(receiver, "e");
   await until(async () => Object.keys(await effects()).length === 6);
   assert.equal(await post(receiver, "f"), 204, "the key is handled directly again");
-  assert.deepEqual(seen, ["a", "other", "b", "c", "d", "e", "f"]);
+  // These two were sent at the same time, so either may have arrived first.
+  const together = seen[2] === "c" ? ["c", "b"] : ["b", "c"];
+  assert.deepEqual(seen, ["a", "other", ...together, "d", "e", "f"]);
   assert.deepEqual(await effects(), once(...seen));
 });
 
