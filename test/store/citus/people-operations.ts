@@ -1,3 +1,4 @@
+import { quarantine } from "../../../src/inbox/handler.ts";
 import { rejectMessage } from "../../../src/message/reject-message.ts";
 import { entrySource } from "../../../src/store/quarantine/entry-source.ts";
 import { fateOf } from "../../../src/store/quarantine/fate.ts";
@@ -74,6 +75,20 @@ export const peopleOperations: Operations = {
       await work({ inbox }),
       (await inbox.process(payment("rejected", { fails: "always", key: "b" }), pay)).outcome,
     ];
+  },
+  "take a repaired id back": async ({ admin, inboxWith }) => {
+    const inbox = inboxWith({ consumer: "repairers" });
+    const reject = () => quarantine("not yet");
+    await inbox.process(payment("first"), reject);
+    for (const [id, handler] of [
+      ["second", reject],
+      ["first", () => undefined],
+    ] as const) {
+      const [entry] = await admin.listQuarantine({ consumer: "repairers", status: "open" });
+      await admin.repair(entry!.id, { id }, ann);
+      await inbox.work(handler, { untilDrained: true }).finished;
+    }
+    return admin.countQuarantine({ consumer: "repairers", status: "open" });
   },
   "read malformed deliveries again": async ({ admin, store, inboxWith }) => {
     const inbox = inboxWith({ consumer: "readers" });
