@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { test, type TestContext } from "node:test";
+import { suite, test, type TestContext } from "node:test";
 import { z } from "zod";
 import { defineConsumer, formats, quarantine, sql, type RouteHandler } from "../../src/index.ts";
 import { again, refused, sent } from "../../src/relay.ts";
@@ -29,6 +29,8 @@ async function billing(t: TestContext, startHost: (typeof hosts)[string]) {
     if (kind === "paid")
       return sql`update invoice set paid = paid + ${cents} where id = ${invoice}`.expecting(1);
     if (kind === "void") return outbox.cancel({ destination: "bank", id: invoice });
+    if (kind === "billing-run")
+      return numbers(30).map((i) => outbox.send({ destination: "bank", id: `in-${i}`, json: cents }));
     if (kind !== "charge" && kind !== "later") return quarantine("Unknown kind.");
     return outbox.send({
       destination: "bank",
@@ -170,7 +172,8 @@ const scenarios: Readonly<Record<string, Scenario>> = {
   "an outage of a destination sends nothing to quarantine": {
     async play({ accept, world, workUntil, workFor }) {
       world.bank = "down";
-      await accept(many("charge", 30, 1));
+      // One transaction stores all charges. Fewer than five that fail alone are no evidence of an outage.
+      await accept({ run: { kind: "billing-run", invoice: "all", cents: 1 } });
       await workUntil(() => world.calls >= 10);
       await workFor(12);
       world.bank = "up";
@@ -209,15 +212,17 @@ const scenarios: Readonly<Record<string, Scenario>> = {
 };
 
 for (const [name, { play, ends }] of Object.entries(scenarios))
-  for (const [host, startHost] of Object.entries(hosts))
-    test(`on ${host}, ${name}`, async (t) => {
-      const one = await billing(t, startHost);
-      await play(one);
-      await one.workUntil(async () => (await one.admin.countWaiting()) === 0);
-      const reached = {
-        paid: await one.paid(),
-        charged: one.charged.size,
-        inQuarantine: await one.inQuarantine(),
-      };
-      assert.deepEqual(reached, ends);
-    });
+  suite(name, { concurrency: true }, () => {
+    for (const [host, startHost] of Object.entries(hosts))
+      test(`on ${host}`, async (t) => {
+        const one = await billing(t, startHost);
+        await play(one);
+        await one.workUntil(async () => (await one.admin.countWaiting()) === 0);
+        const reached = {
+          paid: await one.paid(),
+          charged: one.charged.size,
+          inQuarantine: await one.inQuarantine(),
+        };
+        assert.deepEqual(reached, ends);
+      });
+  });
