@@ -24,7 +24,8 @@ import { answer } from "../settle.ts";
 import { createWorker, type Worker, type WorkerParts } from "../worker/worker.ts";
 import { OneSchema } from "./one-schema.ts";
 import { detourName } from "../../store/many-schemas/detour-name.ts";
-import { soon, type SchemaInboxes, type SchemasRun } from "./schemas-run.ts";
+import { forHandOvers, soon } from "./hand-over.ts";
+import type { SchemaInboxes, SchemasRun } from "./schemas-run.ts";
 import { strayHandler } from "./stray.ts";
 import { sourceOfTaken } from "../routing/source-names.ts";
 import { Detour } from "./detour.ts";
@@ -77,7 +78,12 @@ export class AllSchemas implements Worker {
       around: undefined,
       lanes: 1,
     };
-    const context = { ...run.context, settings, payloadSchema: undefined };
+    const context = {
+      ...run.context,
+      store: forHandOvers(run.context.store),
+      settings,
+      payloadSchema: undefined,
+    };
     const options = { ...run.options, listen: false };
     // Only messages without a schema come here, so their failures say nothing about the deployment, and always count.
     const home = createWorker({

@@ -7,7 +7,8 @@ import { batch } from "../handler.ts";
 import type { Inbox } from "../inbox.ts";
 import type { Processed } from "../outcome.ts";
 import { detourName } from "../../store/many-schemas/detour-name.ts";
-import { soon, type SchemasRun } from "./schemas-run.ts";
+import { soon } from "./hand-over.ts";
+import type { SchemasRun } from "./schemas-run.ts";
 import type { Sources } from "../../store/queue/routes.ts";
 import type { Item } from "../item.ts";
 

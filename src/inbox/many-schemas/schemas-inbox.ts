@@ -13,8 +13,9 @@ import type { Limits } from "../limits.ts";
 import type { InboxOptions } from "../options.ts";
 import { idempotent, type Protection } from "../protection.ts";
 import { receive } from "../calls/receive.ts";
-import type { CreateWorker } from "../worker/worker.ts";
+import { createWorker, type CreateWorker } from "../worker/worker.ts";
 import { AllSchemas } from "./all-schemas.ts";
+import { forHandOvers } from "./hand-over.ts";
 import type { SchemaInbox } from "./schemas-run.ts";
 import { missingSchema, strayHandler } from "./stray.ts";
 import { namedSource, type CallOptions } from "../routing/known-handlers.ts";
@@ -61,7 +62,9 @@ export function schemasInbox(
     const own = { consumer: name, store: stores.home, protect: idempotent(), lanes: 1 };
     // Its handler waits for the handlers of the schema. With less time, it would give them one message after another.
     const patience = { handlerTimeoutMs: longestHandlerMs, maxTransactionMs: longHandOverMs };
-    return make(limits, { ...own, ...patience, fingerprint, retry, retention, logger }).inbox;
+    return make(limits, { ...own, ...patience, fingerprint, retry, retention, logger }, (parts) =>
+      createWorker({ ...parts, context: { ...parts.context, store: forHandOvers(parts.context.store) } }),
+    ).inbox;
   };
 
   // Each schema has the progress of the source, so it is told less often.

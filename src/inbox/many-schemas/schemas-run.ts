@@ -6,7 +6,6 @@ import { ping } from "../../store/ping.ts";
 import { inTime } from "../../store/many-schemas/in-time.ts";
 import type { SchemaStores } from "../../store/many-schemas/schema-stores.ts";
 import type { Store } from "../../store/store.ts";
-import { within } from "../../util/within.ts";
 import type { Inbox } from "../inbox.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Wakers } from "../worker/wakers.ts";
@@ -50,8 +49,6 @@ export interface SchemasRun extends SchemaInboxes {
   readonly onRetired: (error: InboxError) => void;
 }
 
-const handOverMs = 10_000;
-
 /** Whether a schema answers soon. The server measures the time, so a wait for a connection does not count. */
 export const answers = (store: Store): Promise<boolean> =>
   ping(inTime(store)).then(
@@ -70,7 +67,3 @@ export async function isAway({ stores }: SchemaInboxes, schema: string): Promise
 /** Whether only this schema is paused. The source goes on for the others, so its messages cannot wait at the broker. */
 export const isPausedAlone = ({ run, inboxOf }: SchemasRun, schema: string): boolean =>
   run.mode === "inline" && inboxOf(schema).context.pause.isOn && !run.context.pause.isOn;
-
-/** Whether a schema has taken messages by now. Whoever waits for that has a connection in hand, which the schema may need. */
-export const soon = async (taken: Promise<boolean>): Promise<boolean> =>
-  (await within(taken, handOverMs, { ref: false })) && taken;

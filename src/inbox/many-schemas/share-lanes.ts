@@ -12,10 +12,17 @@ export function shareLanes(store: Store, { lanes, asking }: SchemasRun, onWait: 
     return permits.take().finally(() => onWait(-1));
   };
   return {
-    ...store,
+    ...beginInTurn(store, () => turn(lanes)),
     connect: (timeoutMs) => turn(asking).then((giveBack) => store.connect(timeoutMs).finally(giveBack)),
+  };
+}
+
+/** The same store, whose transactions each wait for a turn, and give it back at their end. */
+export function beginInTurn(store: Store, turn: () => Promise<() => void>): Store {
+  return {
+    ...store,
     async begin(name, options) {
-      const giveBack = await turn(lanes);
+      const giveBack = await turn();
       try {
         const tx = await store.begin.call(this, name, options);
         return {

@@ -83,9 +83,18 @@ export async function waitingRows(
   return lists.flat();
 }
 
-/** The ids of the consumer's stored messages. */
-export const waitingIds = async (world: World): Promise<Set<string>> =>
-  new Set((await waitingRows(world, { consumer })).map(({ messageId }) => messageId));
+/** The ids of the consumer's stored messages, with those that the default schema keeps for a tenant's schema. */
+export async function waitingIds(world: World): Promise<Set<string>> {
+  const [home, ...ofTenants] = world.database.schemas;
+  const rows: WaitingRow[] = [];
+  // First, because a message leaves the default schema after it has reached its own.
+  for (const schema of ofTenants)
+    rows.push(
+      ...(await world.admin(home!).listWaiting({ consumer: `${consumer}@${schema}`, limit: 10_000 })),
+    );
+  rows.push(...(await waitingRows(world, { consumer })));
+  return new Set(rows.map(({ messageId }) => messageId));
+}
 
 async function reportsOf(world: World, afterMs: number, withDoctor: boolean): Promise<Reports> {
   const { schemas } = world.database;
