@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { test, type TestContext } from "node:test";
-import { defineConsumer, formats, ndjson, type MessageHandler } from "../../src/index.ts";
+import { httpReceiver } from "../../src/brokers/http/http.ts";
+import { createInbox, defineConsumer, formats, ndjson, type MessageHandler } from "../../src/index.ts";
 import { shop } from "./support.ts";
 
 const body = '{"id":"p"}\n';
@@ -60,4 +61,40 @@ test("a request with an idempotency key is not applied if its handler returns an
     const request = { method: "POST", headers: { "idempotency-key": '"p"' }, body };
     assert.equal((await route.fetch(new Request("http://localhost/", request))).ok, isApplied);
   }
+});
+
+const withTenants = formats.json({ producer: "shop", idPath: "/id", tenantFrom: { path: "/tenant" } });
+
+const post = (json: object): Request =>
+  new Request("http://localhost/", { method: "POST", body: JSON.stringify(json) });
+
+test("a caller cannot send a message as another tenant, unless its principal has no tenant", async (t) => {
+  const { options, closing, admin } = await shop(t);
+  const tenants: string[] = [];
+  const handler: MessageHandler = ({ tenant }) => void tenants.push(tenant);
+  let caller: { tenant?: string; producer?: string } = { tenant: "a" };
+  const hook = { webhook: { principal: () => caller }, format: withTenants, handler };
+  const route = closing(defineConsumer({ ...options, routes: { hook } })).route("hook");
+
+  assert.equal((await route.fetch(post({ id: "p", tenant: "b" }))).status, 403);
+  assert.equal((await route.fetch(post({ tenant: "b" }))).status, 403);
+  assert.equal((await route.fetch(post({ id: "p", tenant: "a" }))).status, 204);
+  caller = { producer: "platform" };
+  assert.equal((await route.fetch(post({ id: "p", tenant: "b" }))).status, 204);
+  assert.deepEqual(tenants, ["a", "b"]);
+  assert.equal(await admin.countQuarantine(), 0);
+});
+
+test("httpReceiver takes the format's tenant in place of the principal's, and warns once", async (t) => {
+  const { options, store, logged } = await shop(t);
+  const tenants: string[] = [];
+  const receiver = httpReceiver({
+    inbox: createInbox({ store, consumer: "shop", logger: options.logger }),
+    identity: withTenants,
+    principal: () => ({ tenant: "a" }),
+    handler: ({ tenant }) => void tenants.push(tenant),
+  });
+  for (const id of ["p", "q"]) assert.equal((await receiver(post({ id, tenant: "b" }))).status, 204);
+  assert.deepEqual(tenants, ["b", "b"]);
+  assert.equal(logged.filter((line) => line.includes("another tenant")).length, 1);
 });

@@ -1,3 +1,4 @@
+import { isRejected, type Received } from "../../message/message.ts";
 import type { Log } from "../../observe/log.ts";
 import { isDeclared } from "../../options/declared.ts";
 import { isError } from "../../util/is-error.ts";
@@ -37,6 +38,24 @@ export async function authenticate<Data>(
   }
   const title = "The sender of the request is not authenticated.";
   throw new Refusal({ status: 401, code: "not-authenticated", title });
+}
+
+/** Throws a `Refusal` if a known caller sends messages of another tenant. The lower-level receiver lets them in, and warns. */
+export function checkTenant<Data>(
+  messages: readonly Received[],
+  { tenant }: Principal,
+  { options, settings }: { readonly options: HttpReceiverOptions<Data>; readonly settings: ReceiverSettings },
+): void {
+  const isOther = (one: Received): boolean => {
+    const found = isRejected(one) ? one.identity.tenant : one.tenant;
+    return typeof found === "string" && found !== "" && found !== String(tenant);
+  };
+  if (!tenant || !messages.some(isOther)) return;
+  const title = "The request has a message of another tenant than its sender's.";
+  if (isDeclared(options)) throw new Refusal({ status: 403, code: "other-tenant", title });
+  options.inbox.log.warnOnce(
+    `The format of ${settings.source} has found another tenant in a message than principal has returned. The format's tenant counts, so one tenant can send messages as another.`,
+  );
 }
 
 const warn = (log: Log, text: string): void => log.repeated("warn", text, text);

@@ -15,7 +15,7 @@ import { InTime } from "./in-time.ts";
 import { KeyedRequests } from "./keyed-requests.ts";
 import { LastDeliveries } from "./last-deliveries.ts";
 import { answerMessages } from "./answer-messages.ts";
-import { authenticate } from "./authenticate.ts";
+import { authenticate, checkTenant } from "./authenticate.ts";
 import { problemResponse, Refusal } from "./problem.ts";
 import { receiverOptionNames } from "./option-names.ts";
 import { publicUrl } from "./public-url.ts";
@@ -87,6 +87,7 @@ export function createHttpReceiver<Data>(
     };
     if (items !== undefined) {
       const messages = await decodeAll(await items.readAsync(delivery));
+      checkTenant(messages, principal, verified);
       if (settings.isWebhook) noteRequest(messages, request, { source: settings.source, keepsOrder });
       return answerMessages(messages, verified);
     }

@@ -159,10 +159,13 @@ export class WaitingRequests<Data> {
 
   #askForWorker(): void {
     const { source } = this.#settings;
+    const advice = isDeclared(this.#options)
+      ? "It waits for the consumer's start or runDue, in any process."
+      : "Call receiver.work() to apply it, unless another process or runDue does that.";
     this.#options.inbox.log.repeated(
       "warn",
       source,
-      `A message of ${source} is stored, and this process has no worker for it. Call receiver.work() to apply it, unless another process or runDue does that.`,
+      `A message of ${source} is stored, and this process has no worker for it. ${advice}`,
     );
   }
 }
