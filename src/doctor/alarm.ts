@@ -212,8 +212,21 @@ function remember(
   const told = Object.entries(problems).filter(([, one]) => one.told && now - one.seenAt < forgetMs);
   const known = Object.fromEntries(told);
   for (const name of names)
-    known[name] = { since: problems[name]?.since ?? now, told: name in known, seenAt: now };
+    known[name] = {
+      since: problems[name]?.since ?? stuckSince(problems, name) ?? now,
+      told: name in known,
+      seenAt: now,
+    };
   return known;
+}
+
+/** Since when the same queue has been stuck under another code. A cause that keeps changing must not put off the alert for ever. */
+function stuckSince(problems: KnownProblems, name: string): number | undefined {
+  const codes = Object.keys(stuckChecks);
+  const own = codes.find((code) => name.startsWith(`${code} `));
+  if (own === undefined) return undefined;
+  const earlier = codes.map((code) => problems[code + name.slice(own.length)]);
+  return earlier.find((one) => one?.told === false)?.since;
 }
 
 /** Checks the option `onProblem`. Throws `invalid-option`. */

@@ -9,6 +9,7 @@ import { test } from "node:test";
 import type pg from "pg";
 import { createInbox, PermanentError, type Finding } from "../../src/index.ts";
 import { Alarm } from "../../src/doctor/alarm.ts";
+import { findingOf } from "../../src/doctor/doctor.ts";
 import { createLog } from "../../src/observe/log.ts";
 import { createRelay, refused } from "../../src/relay.ts";
 import { payments, runCase } from "../cli/run-case.ts";
@@ -136,6 +137,21 @@ test("short outages are not told: a stopped consumer has to be away for a while"
   assert.deepEqual(
     told.map(({ code }) => code),
     ["consumer-stopped"],
+  );
+});
+
+test("a queue that stays stuck is told in time, although the cause changes between two looks", async (t) => {
+  const { store, pool } = await testStore(t);
+  const { told, onProblem } = keepTold();
+  const alarm = new Alarm({ store, onProblem, log: createLog(keepLog().logger) });
+  const finding = (code: Finding["code"], queue: string): Finding =>
+    findingOf(store, code, { problem: queue, why: "", fix: "", about: [queue] });
+  await alarm.look(0, [finding("keeps-failing", '"email"')]);
+  await longAgo(pool, "since");
+  await alarm.look(0, [finding("destination-paused", '"email"'), finding("destination-paused", '"bank"')]);
+  assert.deepEqual(
+    told.map(({ code, problem }) => `${code} ${problem}`),
+    ['destination-paused "email"'],
   );
 });
 
