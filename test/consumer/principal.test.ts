@@ -2,8 +2,16 @@ import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { test, type TestContext } from "node:test";
 import { httpReceiver } from "../../src/brokers/http/http.ts";
-import { createInbox, defineConsumer, formats, ndjson, type MessageHandler } from "../../src/index.ts";
-import { shop } from "./support.ts";
+import {
+  createInbox,
+  defineConsumer,
+  formats,
+  ndjson,
+  PermanentError,
+  type MessageHandler,
+} from "../../src/index.ts";
+import { until } from "../support/wait.ts";
+import { quietly, shop } from "./support.ts";
 
 const body = '{"id":"p"}\n';
 const refusal = { code: "invalid-option", message: /from its principal/ };
@@ -97,4 +105,33 @@ test("httpReceiver takes the format's tenant in place of the principal's, and wa
   for (const id of ["p", "q"]) assert.equal((await receiver(post({ id, tenant: "b" }))).status, 204);
   assert.deepEqual(tenants, ["b", "b"]);
   assert.equal(logged.filter((line) => line.includes("another tenant")).length, 1);
+});
+
+test("a custom format cannot take the caller's tenant away", async (t) => {
+  const { options, closing } = await shop(t);
+  const format = formats.custom(() => ({ producer: "shop", id: "p", tenant: "" }));
+  const hook = { webhook: { principal: () => ({ tenant: "a" }) }, format, handler: () => undefined };
+  const route = closing(defineConsumer({ ...options, routes: { hook } })).route("hook");
+  assert.equal((await route.fetch(post({}))).status, 403);
+});
+
+test("a request that is read only after a retry from quarantine cannot name another tenant either", async (t) => {
+  const { options, closing, admin, retryAll } = await shop(t);
+  const tenants: string[] = [];
+  const handler: MessageHandler = ({ tenant }) => void tenants.push(tenant);
+  let isKnown = false;
+  const format = formats.decoded((bytes) => {
+    if (!isKnown) throw new PermanentError("The schema is unknown.");
+    return JSON.parse(Buffer.from(bytes).toString()) as object;
+  }, withTenants);
+  const hook = { webhook: { principal: () => ({ tenant: "a" }) }, format, handler };
+  const consumer = closing(defineConsumer({ ...options, routes: { hook } }));
+  for (const tenant of ["a", "b"])
+    assert.equal((await consumer.route("hook").fetch(post({ id: "p", tenant }))).status, 202);
+  isKnown = true;
+  await retryAll();
+  await consumer.start(quietly);
+  const open = async () => (await admin.listQuarantine()).map(({ code }) => code);
+  await until(async () => tenants.length > 0 && !(await open()).join().includes("malformed"));
+  assert.deepEqual([tenants, await open()], [["a"], ["invalid-identity"]]);
 });

@@ -1,4 +1,5 @@
-import { isRejected, type Received } from "../../message/message.ts";
+import type { Received } from "../../message/message.ts";
+import { hasOtherTenant } from "../../message/other-tenant.ts";
 import type { Log } from "../../observe/log.ts";
 import { isDeclared } from "../../options/declared.ts";
 import { isError } from "../../util/is-error.ts";
@@ -46,11 +47,7 @@ export function checkTenant<Data>(
   { tenant }: Principal,
   { options, settings }: { readonly options: HttpReceiverOptions<Data>; readonly settings: ReceiverSettings },
 ): void {
-  const isOther = (one: Received): boolean => {
-    const found = isRejected(one) ? one.identity.tenant : one.tenant;
-    return typeof found === "string" && found !== "" && found !== String(tenant);
-  };
-  if (!tenant || !messages.some(isOther)) return;
+  if (!messages.some((one) => hasOtherTenant(one, tenant))) return;
   const title = "The request has a message of another tenant than its sender's.";
   if (isDeclared(options)) throw new Refusal({ status: 403, code: "other-tenant", title });
   options.inbox.log.warnOnce(

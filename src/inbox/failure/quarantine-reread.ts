@@ -1,13 +1,20 @@
 import { InboxError } from "../../errors.ts";
 import { withOrigin } from "../../message/create-message.ts";
 import { restoreExported } from "../../message/formats/exported.ts";
-import { collectItems, type Format } from "../../message/formats/format.ts";
+import {
+  collectItems,
+  fault,
+  rejectDelivery,
+  type Format,
+  type RawDelivery,
+} from "../../message/formats/format.ts";
 import { keptDelivery } from "../../message/formats/kept-delivery.ts";
 import { messagesOf } from "../../message/formats/messages-of.ts";
 import { decodeItems } from "../../message/formats/undecoded.ts";
 import { readJson } from "../../message/json-document.ts";
 import { isRejected, type Received } from "../../message/message.ts";
 import { readOrigin } from "../../message/origin.ts";
+import { hasOtherTenant } from "../../message/other-tenant.ts";
 import type { Connection } from "../../store/connection.ts";
 import { findEntry, type QuarantineEntry } from "../../store/quarantine/find-entry.ts";
 import { quarantining, type QuarantineInsert } from "../../store/quarantine/quarantine-message.ts";
@@ -28,6 +35,11 @@ import { receivedInsert } from "./quarantine-received.ts";
 /** A message that no handler will get now. */
 type Settled = readonly [Item | undefined, Pick<Processed, "outcome" | "error" | "waitsFor">];
 
+const otherTenant = fault(
+  "invalid-identity",
+  "The delivery has a message of another tenant than its sender's.",
+);
+
 /**
  * Reads a malformed delivery with today's format. Its messages are stored for a worker, as if they had just arrived. What cannot be read yet
  * gets a new entry. Rejects, and changes nothing, if a registry, a key or the database is unavailable.
@@ -35,7 +47,10 @@ type Settled = readonly [Item | undefined, Pick<Processed, "outcome" | "error" |
 export async function reread(context: LaneContext, format: Format, { id, source }: Unread): Promise<void> {
   const entry = await findEntry(context.store, id);
   if (entry?.status !== "open" || entry.body === undefined) return;
-  const all = await readAgain(format, entry, entry.body);
+  const { delivery, messages } = await readAgain(format, entry, entry.body);
+  const isForeign =
+    context.settings.isDeclared && messages.some((one) => hasOtherTenant(one, delivery.tenant));
+  const all = isForeign ? [rejectDelivery(delivery, otherTenant)] : messages;
   // A copy may have been applied since it arrived. If that id may be deleted, the message is late.
   const brokerTime = entry.firstFailedAt.getTime();
   const origin = { source, handler: () => undefined, onSettled: () => undefined };
@@ -80,7 +95,11 @@ export async function reread(context: LaneContext, format: Format, { id, source 
     announce(context, item, processed);
 }
 
-async function readAgain(format: Format, entry: QuarantineEntry, body: Body): Promise<readonly Received[]> {
+async function readAgain(
+  format: Format,
+  entry: QuarantineEntry,
+  body: Body,
+): Promise<{ readonly delivery: RawDelivery; readonly messages: readonly Received[] }> {
   const origin = readOrigin(body.origin ?? "");
   const arrivedAs = readJson(entry.rawIdentity ?? "{}");
   const tenant = typeof arrivedAs === "string" ? undefined : arrivedAs.text(["tenant"]);
@@ -92,5 +111,5 @@ async function readAgain(format: Format, entry: QuarantineEntry, body: Body): Pr
   );
   const all = messagesOf(delivery, found);
   // The other parts had their outcomes when the delivery came.
-  return part?.of === found.length && all === found ? [all[part.at]!] : all;
+  return { delivery, messages: part?.of === found.length && all === found ? [all[part.at]!] : all };
 }
