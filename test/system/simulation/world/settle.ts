@@ -89,9 +89,7 @@ export async function waitingIds(world: World): Promise<Set<string>> {
   const rows: WaitingRow[] = [];
   // First, because a message leaves the default schema after it has reached its own.
   for (const schema of ofTenants)
-    rows.push(
-      ...(await world.admin(home!).listWaiting({ consumer: `${consumer}@${schema}`, limit: 10_000 })),
-    );
+    rows.push(...(await world.admin(home).listWaiting({ consumer: `${consumer}@${schema}`, limit: 10_000 })));
   rows.push(...(await waitingRows(world, { consumer })));
   return new Set(rows.map(({ messageId }) => messageId));
 }
