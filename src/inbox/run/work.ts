@@ -23,7 +23,7 @@ export interface WorkOptions extends WorkerOptions, OnceOptions {
   readonly sources?: readonly string[] | undefined;
   /**
    * Whether to end when every message is done or waits for a decision. It waits for retries, delays and pauses, so use `once` in a
-   * scheduled function. It does not wait for a stored webhook that has used up its attempts, and is retried for days. Default: work until `stop` is called.
+   * scheduled function. It waits for only the first five attempts of a stored webhook, not for its three days of retries. Default: work until `stop` is called.
    */
   readonly untilDrained?: boolean | undefined;
   /**
