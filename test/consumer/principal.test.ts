@@ -135,3 +135,21 @@ test("a request that is read only after a retry from quarantine cannot name anot
   await until(async () => tenants.length > 0 && !(await open()).join().includes("malformed"));
   assert.deepEqual([tenants, await open()], [["a"], ["invalid-identity"]]);
 });
+
+test("a retried request gets the tenant of a corrected format, if its sender has none", async (t) => {
+  const { options, closing, retryAll } = await shop(t);
+  const tenants: string[] = [];
+  const handler: MessageHandler = ({ tenant }) => void tenants.push(tenant);
+  function consumerWith(path: string, timePath: string) {
+    const format = formats.json({ producer: "shop", idPath: "/id", tenantFrom: { path }, timePath });
+    return closing(
+      defineConsumer({ ...options, routes: { hook: { webhook: { verify: false }, format, handler } } }),
+    );
+  }
+  const request = post({ id: "p", user: "bob", org: "acme", day: "yesterday", at: new Date() });
+  assert.equal((await consumerWith("/user", "/day").route("hook").fetch(request)).status, 202);
+  await retryAll();
+  await consumerWith("/org", "/at").start(quietly);
+  await until(() => tenants.length > 0);
+  assert.deepEqual(tenants, ["acme"]);
+});

@@ -1,13 +1,7 @@
 import { InboxError } from "../../errors.ts";
 import { withOrigin } from "../../message/create-message.ts";
 import { restoreExported } from "../../message/formats/exported.ts";
-import {
-  collectItems,
-  fault,
-  rejectDelivery,
-  type Format,
-  type RawDelivery,
-} from "../../message/formats/format.ts";
+import { collectItems, fault, rejectDelivery, type Format } from "../../message/formats/format.ts";
 import { keptDelivery } from "../../message/formats/kept-delivery.ts";
 import { messagesOf } from "../../message/formats/messages-of.ts";
 import { decodeItems } from "../../message/formats/undecoded.ts";
@@ -47,10 +41,7 @@ const otherTenant = fault(
 export async function reread(context: LaneContext, format: Format, { id, source }: Unread): Promise<void> {
   const entry = await findEntry(context.store, id);
   if (entry?.status !== "open" || entry.body === undefined) return;
-  const { delivery, messages } = await readAgain(format, entry, entry.body);
-  const isForeign =
-    context.settings.isDeclared && messages.some((one) => hasOtherTenant(one, delivery.tenant));
-  const all = isForeign ? [rejectDelivery(delivery, otherTenant)] : messages;
+  const all = await readAgain(format, { entry, body: entry.body }, context.settings.isDeclared);
   // A copy may have been applied since it arrived. If that id may be deleted, the message is late.
   const brokerTime = entry.firstFailedAt.getTime();
   const origin = { source, handler: () => undefined, onSettled: () => undefined };
@@ -97,19 +88,23 @@ export async function reread(context: LaneContext, format: Format, { id, source 
 
 async function readAgain(
   format: Format,
-  entry: QuarantineEntry,
-  body: Body,
-): Promise<{ readonly delivery: RawDelivery; readonly messages: readonly Received[] }> {
+  { entry, body }: { readonly entry: QuarantineEntry; readonly body: Body },
+  isDeclared: boolean,
+): Promise<readonly Received[]> {
   const origin = readOrigin(body.origin ?? "");
   const arrivedAs = readJson(entry.rawIdentity ?? "{}");
   const tenant = typeof arrivedAs === "string" ? undefined : arrivedAs.text(["tenant"]);
   const { payload, headers, delivery: text } = body;
-  const { delivery, part } = keptDelivery({ body: payload, headers, key: entry.key, tenant, origin, text });
+  const { delivery: kept, part } = keptDelivery({ body: payload, headers, key: entry.key, origin, text });
+  // Only the kept delivery has the sender's tenant. That of the entry may be what an earlier format has found.
+  const delivery = { tenant, ...kept };
   const items = await decodeItems(await (format.readAsync?.(delivery) ?? format.read(delivery)));
   const found = collectItems(delivery, items).flatMap((item) =>
     item.kind === "message" ? [withOrigin(restoreExported(item.received), origin)] : [],
   );
   const all = messagesOf(delivery, found);
   // The other parts had their outcomes when the delivery came.
-  return { delivery, messages: part?.of === found.length && all === found ? [all[part.at]!] : all };
+  const own = part?.of === found.length && all === found ? [all[part.at]!] : all;
+  const isForeign = isDeclared && own.some((one) => hasOtherTenant(one, kept.tenant));
+  return isForeign ? [rejectDelivery(delivery, otherTenant)] : own;
 }
