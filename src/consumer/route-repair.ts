@@ -62,6 +62,19 @@ export function repairByRoute(route: OpenRoute, entry: QuarantineEntry, given: R
       );
   }
 
+  const isFromCaller = entry.messageId === undefined && route.definition.webhook?.principal !== undefined;
+  if (
+    isFromCaller &&
+    arrived.tenant &&
+    found.tenant !== undefined &&
+    stated.tenant === undefined &&
+    found.tenant !== arrived.tenant
+  )
+    throw refusal(
+      entry,
+      `It came from the tenant ${showValue(arrived.tenant)}, but its payload names ${showValue(found.tenant)}. Correct the payload, or confirm that tenant with --tenant.`,
+    );
+
   function agreed(part: "tenant" | "producer" | "id", own: string | undefined): string | undefined {
     if (stated[part] === undefined || own === undefined || stated[part] === own)
       return stated[part] ?? found[part];

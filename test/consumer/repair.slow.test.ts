@@ -36,6 +36,7 @@ export default defineConsumer({
   ${options}
   routes: {
     orgs: route(byOrg),
+    callers: { ...route(byOrg), webhook: { principal: () => ({ tenant: "8" }) } },
     fixed: route(formats.json(ofBank), "7"),
     plain: route(formats.json(ofBank)),
     packed: route(formats.decoded((body) => Buffer.from(body.toString(), "hex"), byOrg)),
@@ -285,4 +286,20 @@ test("a payload that names another tenant than an earlier repair did must be con
   await applied();
   await deliver("orgs", payment);
   assert.deepEqual(await applied(), ["7 p ann payment 5"]);
+});
+
+test("a repair gives a caller's request to another tenant only if the operator names that tenant", async (t) => {
+  const { deliver, repair, applied } = await project(t);
+  await deliver("callers", "{");
+  assert.match(await repair(1, payment), /came from the tenant "8", but its payload names "7"/);
+  assert.deepEqual(await applied(), []);
+  await repair(0, payment, "--tenant", "7");
+  assert.deepEqual(await applied(), ["7 p ann payment 5"]);
+});
+
+test("a repair that names the tenant of its caller needs no flag", async (t) => {
+  const { deliver, repair, applied } = await project(t);
+  await deliver("callers", "{");
+  await repair(0, { ...payment, org: "8" });
+  assert.deepEqual(await applied(), ["8 p ann payment 5"]);
 });
