@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { Kafka, logLevel } from "kafkajs";
+import { createTopic } from "../../test/brokers/kafka/create-topic.ts";
 
 /** A topic of eight partitions. */
 export async function kafkaTopic(
@@ -8,7 +9,7 @@ export async function kafkaTopic(
   const admin = new Kafka({ brokers: brokers.split(","), logLevel: logLevel.NOTHING }).admin();
   const topic = `bench-${randomUUID()}`;
   await admin.connect();
-  await admin.createTopics({ topics: [{ topic, numPartitions: 8 }], waitForLeaders: true });
+  await createTopic(admin, { topic, numPartitions: 8 });
   return {
     name: topic,
     async remove() {

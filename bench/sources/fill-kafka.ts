@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { Kafka, logLevel } from "kafkajs";
+import { createTopic } from "../../test/brokers/kafka/create-topic.ts";
 import { accountIn } from "../setup.ts";
 import type { Filled } from "./fill.ts";
 import { lists, publications, type Load } from "./messages.ts";
@@ -15,7 +16,7 @@ export async function fillKafka(brokers: string, load: Load): Promise<Filled> {
   const topic = `bench-${randomUUID()}`;
   await admin.connect();
   await producer.connect();
-  await admin.createTopics({ topics: [{ topic, numPartitions: partitions }], waitForLeaders: true });
+  await createTopic(admin, { topic, numPartitions: partitions });
   for (const list of lists(publications(load), atOnce)) {
     const messages = list.map(({ id, payload }) => ({
       key: `account-${accountIn(payload.toString())}`,

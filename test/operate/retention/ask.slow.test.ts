@@ -6,6 +6,7 @@ import { jetstreamManager } from "@nats-io/jetstream";
 import { connect as connectNats, nanos } from "@nats-io/transport-node";
 import { connect as connectAmqp } from "amqplib";
 import { Kafka, logLevel } from "kafkajs";
+import { createTopic } from "../../brokers/kafka/create-topic.ts";
 import { askJetStream } from "../../../src/brokers/nats/kept.ts";
 import { askKafka, kafkaFacts } from "../../../src/brokers/kafka/kept.ts";
 import { askRabbitmq } from "../../../src/brokers/rabbitmq/kept.ts";
@@ -166,9 +167,9 @@ test("Kafka tells what a topic keeps: a segment longer than its retention says, 
   onTestEnd(t, () => admin.disconnect());
   const make = async (entries: Record<string, string>): Promise<string> => {
     const topic = `keeps-${randomUUID()}`;
-    await admin.createTopics({
-      waitForLeaders: true,
-      topics: [{ topic, configEntries: Object.entries(entries).map(([name, value]) => ({ name, value })) }],
+    await createTopic(admin, {
+      topic,
+      configEntries: Object.entries(entries).map(([name, value]) => ({ name, value })),
     });
     onTestEnd(t, () => admin.deleteTopics({ topics: [topic] }));
     return topic;

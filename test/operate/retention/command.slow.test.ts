@@ -6,6 +6,7 @@ import { jetstreamManager } from "@nats-io/jetstream";
 import { connect } from "@nats-io/transport-node";
 import { connect as connectAmqp } from "amqplib";
 import { Kafka, logLevel } from "kafkajs";
+import { createTopic } from "../../brokers/kafka/create-topic.ts";
 import { runHere } from "../../cli/in-process.ts";
 import { runInbox } from "../../cli/run-inbox.ts";
 import { hoursAgo, ledgerCase } from "../reconcile/ledger-case.ts";
@@ -136,9 +137,9 @@ test("a queue of RabbitMQ and a topic of Kafka are asked together, and their pas
   await admin.connect();
   onTestEnd(t, () => admin.disconnect());
   const configEntries = Object.entries({ "retention.ms": String(5 * day), "segment.ms": String(day) });
-  await admin.createTopics({
-    waitForLeaders: true,
-    topics: [{ topic: name, configEntries: configEntries.map(([key, value]) => ({ name: key, value })) }],
+  await createTopic(admin, {
+    topic: name,
+    configEntries: configEntries.map(([key, value]) => ({ name: key, value })),
   });
   onTestEnd(t, () => admin.deleteTopics({ topics: [name] }));
   const management = new URL(rabbitmq.management!);
