@@ -107,12 +107,17 @@ test("httpReceiver takes the format's tenant in place of the principal's, and wa
   assert.equal(logged.filter((line) => line.includes("another tenant")).length, 1);
 });
 
-test("a custom format cannot take the caller's tenant away", async (t) => {
+test("a custom format cannot take the caller's tenant away, or name another by its number", async (t) => {
   const { options, closing } = await shop(t);
-  const format = formats.custom(() => ({ producer: "shop", id: "p", tenant: "" }));
+  const found = [
+    { id: "p", tenant: "" },
+    { id: "p", tenant: 7 },
+    { id: "", tenant: 7 },
+  ];
+  const format = formats.custom(() => ({ producer: "shop", ...found.shift()! }));
   const hook = { webhook: { principal: () => ({ tenant: "a" }) }, format, handler: () => undefined };
   const route = closing(defineConsumer({ ...options, routes: { hook } })).route("hook");
-  assert.equal((await route.fetch(post({}))).status, 403);
+  while (found.length > 0) assert.equal((await route.fetch(post({}))).status, 403);
 });
 
 test("a request that is read only after a retry from quarantine cannot name another tenant either", async (t) => {

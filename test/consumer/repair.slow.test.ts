@@ -303,3 +303,11 @@ test("a repair that names the tenant of its caller needs no flag", async (t) => 
   await repair(0, { ...payment, org: "8" });
   assert.deepEqual(await applied(), ["8 p ann payment 5"]);
 });
+
+test("a repair keeps a tenant that a custom format has found as a number", async (t) => {
+  const { deliver, repair, applied } = await project(t);
+  const event = { org: 7, account: "ann", cents: 5 };
+  await deliver("list", [event]);
+  await repair(0, undefined, "--id", "p");
+  assert.deepEqual(await applied(), ["7 p ann  5"]);
+});

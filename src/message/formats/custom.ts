@@ -95,13 +95,13 @@ function itemOf(delivery: RawDelivery, extracted: Extracted): readonly ReadItem[
     return refused(delivery, fault("no-identity", text));
   }
   if ("ignore" in extracted) return ignored(String(extracted.ignore));
+  const parts = customParts({ payload: delivery.body, key: keyText(delivery.key), ...extracted });
   const { id } = extracted;
   if (id === undefined || id === null || id === "") {
     const names = headerNames(delivery.headers);
     const text = noId("the id that the function returned", id, names.length > 0 ? names : undefined);
-    return refused(delivery, text, extracted);
+    return refused(delivery, text, parts);
   }
-  const parts = customParts({ payload: delivery.body, key: keyText(delivery.key), ...extracted });
   const inexact = inexactPart(parts);
   if (inexact !== undefined) return refused(delivery, inexact, parts);
   const own = "the given function";
