@@ -62,18 +62,7 @@ export function repairByRoute(route: OpenRoute, entry: QuarantineEntry, given: R
       );
   }
 
-  const isFromCaller = entry.messageId === undefined && route.definition.webhook?.principal !== undefined;
-  if (
-    isFromCaller &&
-    arrived.tenant &&
-    found.tenant !== undefined &&
-    stated.tenant === undefined &&
-    found.tenant !== arrived.tenant
-  )
-    throw refusal(
-      entry,
-      `It came from the tenant ${showValue(arrived.tenant)}, but its payload names ${showValue(found.tenant)}. Correct the payload, or confirm that tenant with --tenant.`,
-    );
+  if (entry.messageId === undefined && stated.tenant === undefined) checkCaller(route, entry, found.tenant);
 
   function agreed(part: "tenant" | "producer" | "id", own: string | undefined): string | undefined {
     if (stated[part] === undefined || own === undefined || stated[part] === own)
@@ -97,6 +86,22 @@ export function repairByRoute(route: OpenRoute, entry: QuarantineEntry, given: R
     type: stated.type ?? found.type,
   };
   return { changes, time, fingerprintMode: entry.messageId === undefined ? modeOf(route, read) : undefined };
+}
+
+/** A request without an id keeps the tenant that a `principal` has given it. Only the operator may name another, or none. */
+function checkCaller(route: OpenRoute, entry: QuarantineEntry, found: string | undefined): void {
+  if (route.definition.webhook?.principal === undefined) return;
+  const { tenant } = arrivedIdentity(entry);
+  if (!tenant)
+    throw refusal(
+      entry,
+      'It does not say which tenant has sent it. Name the tenant with --tenant, or give --tenant "" for none.',
+    );
+  if (found !== undefined && found !== tenant)
+    throw refusal(
+      entry,
+      `It came from the tenant ${showValue(tenant)}, but its payload names ${showValue(found)}. Correct the payload, or confirm that tenant with --tenant.`,
+    );
 }
 
 /** What a route's format makes of a repair. */

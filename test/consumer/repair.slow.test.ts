@@ -36,7 +36,14 @@ export default defineConsumer({
   ${options}
   routes: {
     orgs: route(byOrg),
-    callers: { ...route(byOrg), webhook: { principal: () => ({ tenant: "8" }) } },
+    callers: { ...route(byOrg), webhook: { principal: () => ({ tenant: 8 }) } },
+    optional: {
+      ...route(formats.custom(({ body }) => {
+        const event = JSON.parse(Buffer.from(body).toString());
+        return { producer: "bank", id: event.id, tenant: event.org };
+      })),
+      webhook: { principal: () => ({ tenant: "8" }) },
+    },
     fixed: route(formats.json(ofBank), "7"),
     plain: route(formats.json(ofBank)),
     packed: route(formats.decoded((body) => Buffer.from(body.toString(), "hex"), byOrg)),
@@ -310,4 +317,14 @@ test("a repair keeps a tenant that a custom format has found as a number", async
   await deliver("list", [event]);
   await repair(0, undefined, "--id", "p");
   assert.deepEqual(await applied(), ["7 p ann  5"]);
+});
+
+test("a repair of a caller's request needs a tenant if the entry has none", async (t) => {
+  const { deliver, repair, applied } = await project(t);
+  await deliver("optional", { id: "p", org: null, cents: 5 });
+  const corrected = { id: "p", cents: 5 };
+  assert.match(await repair(1, corrected), /does not say which tenant has sent it/);
+  await repair(0, corrected, "--tenant", "8");
+  await deliver("optional", corrected);
+  assert.deepEqual(await applied(), ["8 p   5"]);
 });

@@ -30,7 +30,7 @@ export async function authenticate<Data>(
   if (principal === undefined) return {};
   const found = await principal(arrived);
   if (found) {
-    if (isNamed(found) || (!isDeclared(options) && isSomeone(found))) return found;
+    if (isNamed(found) || (!isDeclared(options) && isSomeone(found))) return withTextTenant(found);
     if (isDeclared(options))
       warn(
         inbox.log,
@@ -54,6 +54,10 @@ export function checkTenant<Data>(
     `The format of ${settings.source} has found another tenant in a message than principal has returned. The format's tenant counts, so one tenant can send messages as another.`,
   );
 }
+
+/** A row of the database may have a number, which the formats read as text. */
+const withTextTenant = (found: Principal): Principal =>
+  Number.isSafeInteger(found.tenant) ? { tenant: String(found.tenant), producer: found.producer } : found;
 
 const warn = (log: Log, text: string): void => log.repeated("warn", text, text);
 
