@@ -1,4 +1,4 @@
-import { hasCode, ignore, InboxError } from "../../errors.ts";
+import { ignore, InboxError } from "../../errors.ts";
 import type { Driver } from "../drivers/driver.ts";
 import { hold, noteWaits, type Held } from "../drivers/held-connections.ts";
 import type { Silence } from "./find-silence.ts";
@@ -90,16 +90,11 @@ export class SilentSchemas {
     const due = [...this.#held].filter(({ wait }) => wait !== undefined && wait.probeAt <= this.#looks);
     const [first] = due.sort((a, b) => a.wait!.probeAt - b.wait!.probeAt);
     if (first === undefined) return;
-    const suspects = due.filter(({ schema }) => schema === first.schema);
-    const waits = new Set(suspects.map(({ wait }) => wait!));
-    // A statement that runs into its time limit has no answer either. The next one would keep its connection as long.
-    let isCancelled = false;
-    for (const { last } of suspects)
-      last?.catch((error: unknown) => (isCancelled ||= hasCode(error, "57014")));
+    const waits = new Set(due.filter(({ schema }) => schema === first.schema).map(({ wait }) => wait!));
     const silence = await this.#find(first.schema).catch(ignore);
     for (const wait of waits) wait.probeAt = this.#looks + looksForProbe;
     const stillWaits = [...this.#held].some(({ wait }) => wait !== undefined && waits.has(wait));
-    if (silence === undefined || !(stillWaits || isCancelled)) return;
+    if (silence === undefined || !stillWaits) return;
     this.#silences.set(first.schema, silence);
     this.#closeSilent();
   }

@@ -6,7 +6,7 @@ import { onTestEnd } from "../../support/cleanup.ts";
 import { keepLog } from "../../support/log.ts";
 import { testPool } from "../../support/postgres.ts";
 import { until } from "../../support/wait.ts";
-import { addTenant, lockTenant, memoryBroker, payment, sumOf, tenantDatabase } from "./support.ts";
+import { addTenant, memoryBroker, payment, sumOf, tenantDatabase } from "./support.ts";
 
 const tenants = ["a", "b"];
 /** Hand-overs that fill the pool move about one message a second, so they do not move these before `until` gives up. */
@@ -20,20 +20,17 @@ async function shop(t: TestContext, existing: readonly string[], connections: nu
   const small = await testPool(t, { url, max: connections });
   const store = postgres(small, { schema: ({ tenant }) => `tenant_${tenant}`, schemas: "tenant_*" });
   const inboxOf = (consumer: string) => createInbox({ store, consumer, logger: keepLog().logger });
-  function start(consumers: readonly string[]): void {
+  async function applyAll(consumers: readonly string[]): Promise<void> {
     const runs = consumers.map((consumer) =>
       inboxOf(consumer).run(memoryBroker().source, async ({ key }, { tx }) => {
         await tx.query(sql`update account set balance = balance + 1 where id = ${key}`);
       }),
     );
     onTestEnd(t, async () => void (await Promise.all(runs.map((run) => run.stop()))));
-  }
-  async function applyAll(consumers: readonly string[]): Promise<void> {
-    start(consumers);
     await until(async () => (await pool.query("select from inbox.waiting")).rowCount === 0);
     for (const tenant of tenants) assert.equal(await sumOf(pool, tenant), each * consumers.length);
   }
-  return { pool, inboxOf, start, applyAll };
+  return { pool, inboxOf, applyAll };
 }
 
 for (const [connections, consumers] of [
@@ -59,16 +56,4 @@ test("two consumers on a pool of 2 hand over the messages that came before their
   for (const consumer of consumers) await inboxOf(consumer).accept(tenants.flatMap(paymentsOf));
   for (const tenant of tenants) await addTenant(pool, tenant);
   await applyAll(consumers);
-});
-
-test("a schema that is locked from the start does not stop another, with as many consumers as connections", async (t) => {
-  const { pool, inboxOf, start } = await shop(t, [], 3);
-  await inboxOf("accounting").accept(paymentsOf("a"));
-  await inboxOf("stock").accept(paymentsOf("b"));
-  for (const tenant of tenants) await addTenant(pool, tenant);
-  const unlock = await lockTenant(t, pool, "a");
-  start(["accounting", "stock", "loyalty"]);
-  await until(async () => (await sumOf(pool, "b")) === each).finally(unlock);
-  await until(async () => (await pool.query("select from inbox.waiting")).rowCount === 0);
-  assert.deepEqual([await sumOf(pool, "a"), await sumOf(pool, "b")], [each, each]);
 });

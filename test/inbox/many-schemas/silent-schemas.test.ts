@@ -18,17 +18,16 @@ function setUp(t: TestContext) {
   const probes: Probe[] = [];
   const closed: string[] = [];
   const silent = new SilentSchemas((schema) => new Promise((end) => probes.push({ schema, end })));
-  /** Resolves with what answers the statement, or fails it with a code. */
-  async function send(schema: string): Promise<(code?: string) => void> {
+  /** Resolves with what answers the statement. */
+  async function send(schema: string): Promise<() => void> {
     let answer!: (result: unknown) => void;
     const connection = {
       query: () => new Promise((resolve) => (answer = resolve)),
       discard: () => void closed.push(schema),
     } as unknown as DriverConnection;
     const driver: Driver = { name: "fake", maxConnections: 10, connect: () => Promise.resolve(connection) };
-    (await silent.guard(driver, schema).connect(1)).query("select").catch(() => undefined);
-    return (code) =>
-      answer(code === undefined ? { rows: [] } : Promise.reject(Object.assign(new Error(), { code })));
+    void (await silent.guard(driver, schema).connect(1)).query("select");
+    return () => answer({ rows: [] });
   }
   async function pass(seconds: number): Promise<void> {
     for (let left = seconds; left > 0; left--) {
@@ -61,19 +60,6 @@ test("a late probe is not evidence if the statement has its answer by then", asy
   probes[0]!.end(silence("a"));
   await pass(0);
   assert.deepEqual([closed, silent.schemas()], [[], []]);
-});
-
-test("a statement that runs into its time limit has no answer, and one with another error has", async (t) => {
-  const { silent, probes, send, pass } = setUp(t);
-  for (const [i, code] of ["23505", "57014"].entries()) {
-    const fail = await send(code);
-    await pass(2);
-    fail(code);
-    await pass(1);
-    probes[i]!.end(silence(code));
-    await pass(0);
-  }
-  assert.deepEqual(silent.schemas(), ["57014"]);
 });
 
 test("all schemas of a worker that hangs have one probe, and no connection until it is answered", async (t) => {
