@@ -62,7 +62,9 @@ export function repairByRoute(route: OpenRoute, entry: QuarantineEntry, given: R
       );
   }
 
-  if (entry.messageId === undefined && stated.tenant === undefined) checkCaller(route, entry, found.tenant);
+  const hasCallers = route.definition.webhook?.principal !== undefined;
+  if (hasCallers && entry.messageId === undefined && stated.tenant === undefined)
+    checkCaller(entry, arrived.tenant, found.tenant);
 
   function agreed(part: "tenant" | "producer" | "id", own: string | undefined): string | undefined {
     if (stated[part] === undefined || own === undefined || stated[part] === own)
@@ -89,9 +91,7 @@ export function repairByRoute(route: OpenRoute, entry: QuarantineEntry, given: R
 }
 
 /** A request without an id keeps the tenant that a `principal` has given it. Only the operator may name another, or none. */
-function checkCaller(route: OpenRoute, entry: QuarantineEntry, found: string | undefined): void {
-  if (route.definition.webhook?.principal === undefined) return;
-  const { tenant } = arrivedIdentity(entry);
+function checkCaller(entry: QuarantineEntry, tenant: string | undefined, found: string | undefined): void {
   if (!tenant)
     throw refusal(
       entry,

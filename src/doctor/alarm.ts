@@ -220,7 +220,7 @@ function remember(
   return known;
 }
 
-/** Since when the same queue has been stuck under another code. A cause that keeps changing must not put off the alert for ever. */
+/** Since when the same queue has been stuck under another code. A new cause does not restart the wait for the alert. */
 function stuckSince(problems: KnownProblems, name: string): number | undefined {
   const codes = Object.keys(stuckChecks);
   const own = codes.find((code) => name.startsWith(`${code} `));
