@@ -78,12 +78,11 @@ export const cases = {
   },
   "at-once": {
     name: "different messages at once do not overwrite each other",
-    play: (play) =>
-      play.slowly(async () => {
-        const lists = byKey(play.messages);
-        for (let from = 0; from < lists.length; from += mostAtOnce)
-          await play.deliver(lists.slice(from, from + mostAtOnce));
-      }),
+    async play(play) {
+      const lists = byKey(play.messages);
+      for (let from = 0; from < lists.length; from += mostAtOnce)
+        await play.overlap(lists.slice(from, from + mostAtOnce));
+    },
     problem: "Messages that are handled at the same time overwrite each other's changes.",
     fix: 'Read rows with "select … for update" before you change them, or change them in one statement: set balance = balance + $1. To insert a row only once, use a unique index and "on conflict".',
   },

@@ -15,6 +15,8 @@ export interface FaultProxy {
   dropReplyTo(text: string | RegExp, first?: () => void): void;
   /** Passes on what the client sends that contains `text`, and keeps the answer back forever. */
   goSilentAfter(text: string): void;
+  /** Keeps back all that a client sends, from something that contains `text` on, until `release`. */
+  holdFrom(text: RegExp): Hold;
   /** No connection that there is passes anything on any more, and none ends: as if the host had lost its power. */
   goSilent(): void;
   /** Forgets a fault that has not happened. */
@@ -26,6 +28,13 @@ export interface FaultProxy {
   /** Connections of clients that are open now. */
   readonly connections: number;
   close(): Promise<void>;
+}
+
+export interface Hold {
+  /** Resolves when the first client is kept back. */
+  readonly begun: Promise<void>;
+  /** Passes on what was kept back, and keeps back nothing more. Twice is harmless. */
+  release(): void;
 }
 
 interface Fault {
@@ -43,6 +52,7 @@ export async function startFaultProxy(
   port = 0,
 ): Promise<FaultProxy> {
   let fault: Fault | null = null;
+  let hold: { readonly text: RegExp; readonly keep: (passOn: () => void) => void } | null = null;
   const sockets = new Set<Socket>();
   let silences = 0;
   const cut = (...pair: Socket[]) => pair.forEach((socket) => socket.destroy());
@@ -74,7 +84,12 @@ export async function startFaultProxy(
         }
         repliesDie = met;
       }
-      pass(upstream, bytes);
+      if (hold === null || !contains(bytes, hold.text)) return pass(upstream, bytes);
+      client.pause();
+      hold.keep(() => {
+        pass(upstream, bytes);
+        client.resume();
+      });
     });
     upstream.on("data", (bytes) => {
       if (begun < silences) return;
@@ -91,6 +106,19 @@ export async function startFaultProxy(
     else setTimeout(() => to.writable && to.write(bytes), proxy.latencyMs);
   }
 
+  function holdFrom(text: RegExp): Hold {
+    const kept: (() => void)[] = [];
+    return {
+      begun: new Promise((resolve) => {
+        hold = { text, keep: (passOn) => resolve(void kept.push(passOn)) };
+      }),
+      release() {
+        hold = null;
+        for (const passOn of kept.splice(0)) passOn();
+      },
+    };
+  }
+
   const proxy: FaultProxy = {
     host: "127.0.0.1",
     port: 0,
@@ -98,6 +126,7 @@ export async function startFaultProxy(
     cutBefore: (text, first) => void (fault = { kind: "cut", text, first }),
     dropReplyTo: (text, first) => void (fault = { kind: "drop", text, first }),
     goSilentAfter: (text) => void (fault = { kind: "silence", text }),
+    holdFrom,
     goSilent: () => void silences++,
     heal: () => void (fault = null),
     cutAll: () => cut(...sockets),

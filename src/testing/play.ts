@@ -1,5 +1,7 @@
+import type { Client } from "pg";
 import type { MessageInput } from "../message/message.ts";
 import { showValue } from "../message/show-value.ts";
+import { untilAtRest } from "./at-rest.ts";
 import type { Answer, Consumer, Deliveries, Report } from "./consumer.ts";
 import type { FaultProxy } from "./fault-proxy.ts";
 import type { OutsideCall } from "./outside-calls.ts";
@@ -11,8 +13,11 @@ export interface Play {
   deliver(lists: Deliveries["lists"], options?: { readonly together?: true }): Promise<void>;
   /** Delivers a message, and crashes when its transaction commits: before the server gets the COMMIT, or before it answers. */
   crash(message: MessageInput, when: "before" | "after"): Promise<void>;
-  /** Delays everything between the inbox and the database, so that what runs at the same time really overlaps. */
-  slowly(work: () => Promise<void>): Promise<void>;
+  /**
+   * Delivers like `deliver`, so that the lists really overlap. No transaction commits until the first message of each list has got as far
+   * as it can. Later messages meet because the network is slow.
+   */
+  overlap(lists: Deliveries["lists"]): Promise<void>;
 }
 
 /** The handler failed where it should not. The message is a sentence for people. */
@@ -25,6 +30,8 @@ export interface PlayParts {
   readonly network: FaultProxy;
   readonly messages: readonly MessageInput[];
   readonly url: string;
+  /** A connection to the same database that does not go through `network`. */
+  readonly client: Client;
   /** Gets the ids of applied messages, in their order. */
   readonly applied: string[];
   readonly outside: OutsideCall[];
@@ -35,7 +42,7 @@ const mostRounds = 3;
 /** Long enough that messages meet also on a busy machine. Many messages have many chances. */
 const latencyFor = (count: number): number => (count > 20 ? 5 : 20);
 
-export function createPlay({ consumer, network, messages, url, applied, outside }: PlayParts): Play {
+export function createPlay({ consumer, network, messages, url, client, applied, outside }: PlayParts): Play {
   async function once(deliveries: Omit<Deliveries, "url">): Promise<Report> {
     const report = await consumer.deliver({ ...deliveries, url });
     applied.push(...report.applied);
@@ -43,7 +50,7 @@ export function createPlay({ consumer, network, messages, url, applied, outside 
     return report;
   }
 
-  return {
+  const play: Play = {
     messages,
     async deliver(lists, { together } = {}) {
       let open = lists;
@@ -73,11 +80,21 @@ export function createPlay({ consumer, network, messages, url, applied, outside 
       await once({ lists: [[message]] });
       network.heal();
     },
-    async slowly(work) {
+    async overlap(lists) {
       network.latencyMs = latencyFor(messages.length);
-      await work().finally(() => (network.latencyMs = 0));
+      const commits = network.holdFrom(commit);
+      const delivered = play.deliver(lists);
+      try {
+        await Promise.race([delivered, commits.begun.then(() => untilAtRest(client))]);
+        commits.release();
+        await delivered;
+      } finally {
+        commits.release();
+        network.latencyMs = 0;
+      }
     },
   };
+  return play;
 }
 
 /** The text of a statement ends with a NUL. */

@@ -76,7 +76,7 @@ export class Stage {
       const outside: OutsideCall[] = [];
       const from = await clock();
       try {
-        await work(createPlay({ consumer, network, messages, url, applied, outside }));
+        await work(createPlay({ consumer, network, messages, url, client, applied, outside }));
       } catch (error) {
         const call = outside.find(({ address }) => !ignore.has(address));
         if (!(error instanceof HandlerFailed) || call === undefined) throw error;

@@ -77,7 +77,7 @@ const { port } = api.address() as AddressInfo;
 
 const remembered = new Set<string>();
 
-interface Mistake extends Subject, Partial<Pick<CertificationOptions, "messages">> {
+interface Mistake extends Subject {
   readonly found: string;
   readonly says: RegExp;
 }
@@ -91,10 +91,19 @@ export const wrong: Readonly<Record<string, Mistake>> = {
       const { rows } = await tx.query<{ balance: number }>(text, [account]);
       await tx.query("update account set balance = $1 where id = $2", [rows[0]!.balance + amount, account]);
     },
-    // Two messages do not overlap if the connection of one stands still for a moment.
-    messages: [1, 2, 3, 4, 5, 6].map((amount) => ({ payload: { account: "a", amount } })),
     found: "different messages at once",
-    says: /overwrite each other's changes[\s\S]*for update[\s\S]*expected: id a, balance 121/,
+    says: /overwrite each other's changes[\s\S]*for update[\s\S]*expected: id a, balance 112/,
+  },
+  "reads, adds and writes, and one connection stands still before it reads": {
+    async handler(message, { tx }) {
+      const { account, amount } = read(message);
+      if (amount === 7) await tx.query("select pg_sleep(1)");
+      const text = "select balance from account where id = $1";
+      const { rows } = await tx.query<{ balance: number }>(text, [account]);
+      await tx.query("update account set balance = $1 where id = $2", [rows[0]!.balance + amount, account]);
+    },
+    found: "different messages at once",
+    says: /overwrite each other's changes[\s\S]*expected: id a, balance 112/,
   },
   "remembers ids in memory": {
     handler(message) {
