@@ -48,7 +48,10 @@ test("the first program of docs/http.md marks a paid invoice once, and no invoic
     }
     await service.stop();`;
   const env = { STRIPE_SECRET: "s", PORT: "0" };
-  assert.equal(await runExample(t, database, "http", stripe + rest, env), "204\n204\n401\n204\n");
+  // A busy machine must not turn a 204 into a 202.
+  const patient = stripe.replace("webhook: {", "$& storeAfterMs: 600_000,");
+  assert.notEqual(patient, stripe);
+  assert.equal(await runExample(t, database, "http", patient + rest, env), "204\n204\n401\n204\n");
   const { rows } = await database.pool.query("select paid from invoice order by id");
   assert.deepEqual(rows, [{ paid: true }, { paid: false }]);
   assert.deepEqual((await database.pool.query("select last_value::int from updates")).rows, [

@@ -10,7 +10,14 @@ import { keepLog } from "../../support/log.ts";
 import { until } from "../../support/wait.ts";
 import { record } from "./support.ts";
 
-const stripe = { identity: "stripe", verify: false, source: "our stripe", keepFailed: true } as const;
+const stripe = {
+  identity: "stripe",
+  verify: false,
+  source: "our stripe",
+  keepFailed: true,
+  // A busy machine must not turn a 204 into a 202.
+  storeAfterMs: 600_000,
+} as const;
 const decision = { by: "ops", why: "test" };
 
 async function post(receiver: HttpReceiver, id: string, headers = {}): Promise<number> {
@@ -54,14 +61,22 @@ test("with keepFailed, later webhooks wait while a failed one has attempts left,
   const { inbox, inboxWith, store, pool, effects } = await testInbox(t);
   const admin = createAdmin({ store });
   const tried: string[] = [];
-  const handler: RequestHandler = (message, context) => (tried.push(message.id), billing(message, context));
+  const handler: RequestHandler = async (message, context) => {
+    // The wait after the fifth attempt grows with the age. An hour keeps the sixth from competing with `created`.
+    if (tried.push(message.id) === 5) await pool.query("update attempt set at = at - interval '1 day'");
+    await billing(message, context);
+  };
   await inboxWith({}).work(() => undefined, { untilDrained: true }).finished;
   await admin.pause(inbox.consumer, decision);
   for (const id of ["paid", "created"]) await post(httpReceiver({ ...stripe, inbox, handler }), id);
   await admin.resume(inbox.consumer, decision);
   await using _work = httpReceiver({ ...stripe, inbox: inboxWith({}), handler }).work();
-  await until(async () => (await effects())["paid"] === 1);
+  await until(async () => (await effects())["created"] === 1);
   assert.equal(tried.indexOf("created"), 5);
+  await pool.query(
+    "update waiting set due_at = now(); select look_again(array(select position from waiting))",
+  );
+  await until(async () => (await effects())["paid"] === 1);
   await until(async () => (await pool.query("select from parked_key")).rowCount === 0);
 });
 

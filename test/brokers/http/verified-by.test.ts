@@ -148,6 +148,8 @@ async function receiverWith(t: TestContext, options: object) {
     identity: "stripe",
     source: "stripe",
     verify: false,
+    // A slow request would add a warning of its own.
+    storeAfterMs: 600_000,
     handler() {},
     ...options,
   });
