@@ -200,6 +200,10 @@ const scenarios: Readonly<Record<string, Scenario>> = {
       await accept({ first: { kind: "charge", invoice: "first" } });
       await workUntil(() => world.calls > 0);
       await workUntil(isPauseStored);
+      // The effect's own wait is stored apart from the pause, and `retryNow` can only end it afterwards.
+      await workUntil(
+        async () => (await admin.countWaiting({ destination: "bank", state: "scheduled" })) === 1,
+      );
       await accept(many("charge", 5));
       await workUntil(async () => (await admin.countWaiting({ consumer: "shop" })) === 0);
       await workFor(4);

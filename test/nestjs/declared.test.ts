@@ -95,6 +95,8 @@ test("the module runs all routes with the application's providers and pool, and 
   });
   const { app, post, service } = await start(t, { consumer, pool });
   assert.ok((await post("w1")) < 300 && (await post("w1")) < 300);
+  // A webhook that cannot begin in time is answered before it is applied.
+  await booked(1);
   await service.consumer.route("typed").accept({ ...message("t1"), type: "paid", payload: '{"cents":5}' });
   await service.consumer.route("mail").accept(message("m1"));
   assert.deepEqual(await booked(2), ["nest: w1", "nest: 5"]);
