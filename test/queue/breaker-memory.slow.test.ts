@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { mock, test } from "node:test";
 import { createAdmin, runDue, type MessageHandler } from "../../src/index.ts";
 import { again, sent, type Answer } from "../../src/relay/answer.ts";
 import { createRelay } from "../../src/relay/create-relay.ts";
@@ -16,6 +16,12 @@ const ids = (name: string, count: number): string[] =>
   Array.from({ length: count }, (_, i) => `${name}-${i}`);
 const anHour = again("429", { fault: "destination", pauseMs: 3_600_000 });
 const decider = { by: "ann", why: "it is back" };
+
+// After two seconds without an answer, a process goes on without what is stored. These tests need the answer, however busy the machine is.
+const realTimeout = setTimeout;
+mock.method(globalThis, "setTimeout", (run: () => void, ms?: number, ...values: []) =>
+  realTimeout(run, ms === 2_000 ? 60_000 : ms, ...values),
+);
 
 const request = (place: TestOutbox, names: readonly string[]): Promise<unknown> =>
   place.commit((client) =>

@@ -7,6 +7,17 @@ import { message, testInbox } from "../support.ts";
 
 const stalledAfterMs = 3_000;
 
+/**
+ * Stops the clock, and returns an `until` that moves it on by the time between two of its questions. So no time passes for a run while this
+ * process or the database stands still.
+ */
+function stopClock(t: TestContext): typeof until {
+  let now = Math.ceil(performance.now());
+  const clock = t.mock.method(performance, "now", () => now);
+  onTestEnd(t, () => clock.mock.restore());
+  return (ask, holds) => until(() => ((now += 10), ask()), holds);
+}
+
 /** A replica of a queue whose lag includes what is unacknowledged, as that of NATS does. */
 function replica(t: TestContext, inbox: Inbox, queue: { lag: number }, handler: MessageHandler) {
   let intake: Intake | undefined;
@@ -40,21 +51,22 @@ test("one slow message stalls only its own replica, and a backlog that nobody wo
   const mayEnd = gate();
   const replicas = [1, 2, 3].map(() => replica(t, inboxWith({}), queue, () => mayEnd.opened));
   onTestEnd(t, () => mayEnd.open());
+  const passUntil = stopClock(t);
   const healths = () => Promise.all(replicas.map((one) => one.health()));
   const statuses = async () => (await healths()).map(({ status }) => status).join(" ");
-  await until(healths, (all) => all.every(({ idleMs }) => idleMs >= stalledAfterMs));
+  await passUntil(healths, (all) => all.every(({ idleMs }) => idleMs >= stalledAfterMs));
 
   await replicas[0]!.deliver("slow");
   assert.equal(await statuses(), "ok ok ok", "the message has only just come");
-  await until(statuses, (all) => all.startsWith("stalled"));
+  await passUntil(statuses, (all) => all.startsWith("stalled"));
   const { idleMs } = await replicas[1]!.health();
-  await until(replicas[1]!.health, (later) => later.idleMs >= idleMs + stalledAfterMs);
+  await passUntil(replicas[1]!.health, (later) => later.idleMs >= idleMs + stalledAfterMs);
   assert.equal(await statuses(), "stalled ok ok");
 
   mayEnd.open();
-  await until(statuses, (all) => all === "ok ok ok");
+  await passUntil(statuses, (all) => all === "ok ok ok");
   queue.lag = 40;
-  await until(statuses, (all) => all === "stalled stalled stalled");
+  await passUntil(statuses, (all) => all === "stalled stalled stalled");
 });
 
 test("a worker that has long been idle is stalled only when its message has waited", async (t) => {
@@ -62,9 +74,10 @@ test("a worker that has long been idle is stalled only when its message has wait
   const [begun, mayEnd] = [gate(), gate()];
   const work = inbox.work(() => (begun.open(), mayEnd.opened), { stalledAfterMs });
   onTestEnd(t, async () => void (mayEnd.open(), await work.stop()));
-  await until(() => work.health().idleMs >= stalledAfterMs);
+  const passUntil = stopClock(t);
+  await passUntil(() => work.health().idleMs >= stalledAfterMs);
   await inbox.accept(message("slow"));
   await begun.opened;
   assert.equal(work.health().status, "ok");
-  await until(() => work.health().status === "stalled");
+  await passUntil(() => work.health().status === "stalled");
 });

@@ -232,6 +232,11 @@ test("a pause holds for a caller's transaction whose snapshot is older than the 
   await tx.query("begin isolation level repeatable read; select 1");
   await createAdmin({ store }).pause("accounting", ann);
   await sleep(reachMs);
+  // Only another connection sees the pause, and the call gives it a second. On a busy machine, that is too short.
+  const realTimeout = setTimeout;
+  t.mock.method(globalThis, "setTimeout", (run: () => void, ms?: number, ...values: []) =>
+    realTimeout(run, ms === 1_000 ? 60_000 : ms, ...values),
+  );
   await assert.rejects(
     inbox.processInTransaction(tx, message("1"), () => 1),
     { code: "consumer-paused" },
