@@ -113,8 +113,11 @@ export const query = <Row>(store: StoreCore, sql: string, values?: readonly unkn
 
 // A role may have another default. After waiting for a lock, the next statement must see what was committed meanwhile.
 const begin = "begin isolation level read committed";
-// As `noJitSql`, but it takes no snapshot, so that `set transaction` may follow.
-const noJit = "set local jit = off";
+/**
+ * As `noJitSql`, but it takes no snapshot, so that `set transaction` may follow. By its comment, the certification tells the store's own
+ * transactions from those of a handler.
+ */
+export const noJit = "set local jit = off /* store */";
 
 /**
  * Runs one statement that finds its rows by indexes. Left alone, PostgreSQL reads a whole table if it expects to meet the first rows soon,

@@ -27,6 +27,8 @@ export interface Deliveries {
   readonly lists: readonly (readonly MessageInput[])[];
   /** Whether the messages of a list arrive together, and share a transaction if the handler or its options ask for that. */
   readonly together?: boolean | undefined;
+  /** Whether the case slows the handler down, so that a short `handlerTimeoutMs` must not apply. */
+  readonly slowed?: boolean | undefined;
 }
 
 /** What the inbox answered to one message. */
@@ -115,7 +117,7 @@ export function consumerOn(handler: Handler, prepare: CertifiedHandler["prepare"
   const calls = createOutsideCalls();
   const watched = calls.watched(handler);
 
-  function inboxOn({ pool, own: options }: Place): Inbox {
+  function inboxOn({ pool, own: options }: Place, slowed: boolean): Inbox {
     const store = postgres(pool);
     return createInboxWith(tuned(options, fullBatches), {
       consumer: "certified",
@@ -128,7 +130,9 @@ export function consumerOn(handler: Handler, prepare: CertifiedHandler["prepare"
       lanes: 1,
       // The speed of this machine must not decide which messages share a transaction.
       maxTransactionMs: 60_000,
-      handlerTimeoutMs: Math.min(options.handlerTimeoutMs ?? mostHandlerMs, mostHandlerMs),
+      handlerTimeoutMs: slowed
+        ? mostHandlerMs
+        : Math.min(options.handlerTimeoutMs ?? mostHandlerMs, mostHandlerMs),
       retry: { maxAttempts: 1_000, delayMs: 1, maxDelayMs: 1 },
     });
   }
@@ -143,14 +147,14 @@ export function consumerOn(handler: Handler, prepare: CertifiedHandler["prepare"
         await pool.end();
       }
     },
-    async deliver({ url, lists, together = false }) {
+    async deliver({ url, lists, together = false, slowed = false }) {
       const open = await places.open(url, lists.length);
       const applied: string[] = [];
       let answers: readonly (readonly Answer[])[] = [];
       const outside = await calls.during(new URL(url).host, async () => {
         const deliver = together ? inOneTransaction : inTurn;
         answers = await Promise.all(
-          lists.map((list, at) => deliver(inboxOn(open[at]!), watched, { list, applied })),
+          lists.map((list, at) => deliver(inboxOn(open[at]!, slowed), watched, { list, applied })),
         );
       });
       return { answers, applied, outside };

@@ -6,6 +6,8 @@ export interface FaultProxy {
   readonly port: number;
   /** Delays each direction by this much, in milliseconds. Default 0. */
   latencyMs: number;
+  /** No fault or hold meets what a client sends from something that contains `from`, up to and with something that contains `to`. */
+  spared?: { readonly from: string; readonly to: RegExp };
   /**
    * Cuts the connection when the client next sends something that contains `text`. The server never gets it. `first` is called before
    * the cut.
@@ -33,6 +35,8 @@ export interface FaultProxy {
 export interface Hold {
   /** Resolves when the first client is kept back. */
   readonly begun: Promise<void>;
+  /** How many clients are kept back now. */
+  count(): number;
   /** Passes on what was kept back, and keeps back nothing more. Twice is harmless. */
   release(): void;
 }
@@ -61,6 +65,7 @@ export async function startFaultProxy(
     if (proxy.refuses) return cut(client);
     const upstream = connect(target);
     let repliesDie: Fault | null = null;
+    let isSpared = false;
     const begun = silences;
     for (const socket of [client, upstream]) {
       sockets.add(socket);
@@ -75,6 +80,10 @@ export async function startFaultProxy(
     }
     client.on("data", (bytes) => {
       if (begun < silences) return;
+      if (proxy.spared !== undefined && (isSpared || contains(bytes, proxy.spared.from))) {
+        isSpared = !contains(bytes, proxy.spared.to);
+        return pass(upstream, bytes);
+      }
       if (fault !== null && contains(bytes, fault.text)) {
         const met = fault;
         fault = null;
@@ -112,6 +121,7 @@ export async function startFaultProxy(
       begun: new Promise((resolve) => {
         hold = { text, keep: (passOn) => resolve(void kept.push(passOn)) };
       }),
+      count: () => kept.length,
       release() {
         hold = null;
         for (const passOn of kept.splice(0)) passOn();

@@ -1,6 +1,7 @@
 import type { Client } from "pg";
 import type { MessageInput } from "../message/message.ts";
 import { showValue } from "../message/show-value.ts";
+import { noJit } from "../store/connection.ts";
 import { untilAtRest } from "./at-rest.ts";
 import type { Answer, Consumer, Deliveries, Report } from "./consumer.ts";
 import type { FaultProxy } from "./fault-proxy.ts";
@@ -10,7 +11,7 @@ import type { OutsideCall } from "./outside-calls.ts";
 export interface Play {
   readonly messages: readonly MessageInput[];
   /** Delivers lists of messages again and again, until all of them are acknowledged. Rejects if one never is. */
-  deliver(lists: Deliveries["lists"], options?: { readonly together?: true }): Promise<void>;
+  deliver(lists: Deliveries["lists"], how?: Pick<Deliveries, "together" | "slowed">): Promise<void>;
   /** Delivers a message, and crashes when its transaction commits: before the server gets the COMMIT, or before it answers. */
   crash(message: MessageInput, when: "before" | "after"): Promise<void>;
   /**
@@ -43,6 +44,8 @@ const mostRounds = 3;
 const latencyFor = (count: number): number => (count > 20 ? 5 : 20);
 
 export function createPlay({ consumer, network, messages, url, client, applied, outside }: PlayParts): Play {
+  network.spared = storesOwn;
+
   async function once(deliveries: Omit<Deliveries, "url">): Promise<Report> {
     const report = await consumer.deliver({ ...deliveries, url });
     applied.push(...report.applied);
@@ -50,12 +53,16 @@ export function createPlay({ consumer, network, messages, url, client, applied, 
     return report;
   }
 
+  /** A client may commit a transaction of its own when it opens. That must be over before a fault waits for a commit. */
+  const connect = (count: number): Promise<Report> =>
+    once({ lists: Array.from({ length: count }, () => []) });
+
   const play: Play = {
     messages,
-    async deliver(lists, { together } = {}) {
+    async deliver(lists, how = {}) {
       let open = lists;
       for (let rounds = 0; open.length > 0;) {
-        const { answers } = await once({ lists: open, together });
+        const { answers } = await once({ lists: open, ...how });
         const settled = (list: number, at: number): boolean => answers[list]![at]!.settle === "ack";
         for (const [i, list] of open.entries())
           for (const [j, message] of list.entries()) refuseFailure(message, answers[i]![j]!);
@@ -75,17 +82,19 @@ export function createPlay({ consumer, network, messages, url, client, applied, 
       const crash = (): void => {
         if (message === messages.at(-1)) consumer.kill();
       };
+      await connect(1);
       if (when === "before") network.cutBefore(commit, crash);
       else network.dropReplyTo(commit, crash);
       await once({ lists: [[message]] });
       network.heal();
     },
     async overlap(lists) {
+      await connect(lists.length);
       network.latencyMs = latencyFor(messages.length);
       const commits = network.holdFrom(commit);
-      const delivered = play.deliver(lists);
+      const delivered = play.deliver(lists, { slowed: true });
       try {
-        await Promise.race([delivered, commits.begun.then(() => untilAtRest(client))]);
+        await Promise.race([delivered, commits.begun.then(() => untilAtRest(client, commits))]);
         commits.release();
         await delivered;
       } finally {
@@ -99,6 +108,8 @@ export function createPlay({ consumer, network, messages, url, client, applied, 
 
 /** The text of a statement ends with a NUL. */
 const commit = /commit;?\0/i;
+/** Transactions without a handler, such as the look for a pause. A fault at their commit would prove nothing. */
+const storesOwn = { from: noJit, to: /(?:commit|rollback);?\0/i };
 
 function refuseFailure(message: MessageInput, answer: Answer): void {
   if (answer.endless || (answer.settle === "ack" && !final.has(answer.outcome)))
