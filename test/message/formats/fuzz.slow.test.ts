@@ -174,10 +174,15 @@ const outcome = (item: ReturnType<Format["read"]>[number]): unknown =>
 
 for (const format of [...allFormats, firstOf(...allFormats)]) {
   test(`${format.name.slice(0, 30)}: broken deliveries never make it throw, hang or make up an id`, () => {
-    fc.assert(
-      fc.property(broken, (delivery) => check(format, delivery)),
-      { numRuns: 1_000_000_000, interruptAfterTimeLimit: milliseconds, markInterruptAsFailure: false },
-    );
+    // Whole rounds, so that a slow machine checks some too.
+    const endsAt = performance.now() + milliseconds;
+    let seed = fc.readConfigureGlobal().seed ?? Date.now();
+    do {
+      fc.assert(
+        fc.property(broken, (delivery) => check(format, delivery)),
+        { numRuns: 200, seed: seed++ },
+      );
+    } while (performance.now() < endsAt);
   });
 }
 
