@@ -74,9 +74,15 @@ export class BreakerMemory {
   #triedAt = -Infinity;
   #readAt: number | undefined;
   #running: Promise<unknown> | undefined;
+  #hasAnswer = false;
 
   constructor(parts: BreakerMemoryParts) {
     this.#parts = parts;
+  }
+
+  /** Whether the database has answered at least once, if only with an error. */
+  get hasAnswer(): boolean {
+    return this.#hasAnswer;
   }
 
   /** Call it after telling a learner of an outcome. `repeat` tells it again. */
@@ -147,6 +153,8 @@ export class BreakerMemory {
       if (isStoreAway(error)) return;
       const text = `Recent failures could not be shared with other processes: ${errorToLog(error)}`;
       this.#parts.log.repeated("warn", "breaker", text);
+    } finally {
+      this.#hasAnswer = true;
     }
   }
 

@@ -198,26 +198,28 @@ export class DestinationWorker {
   async #run(): Promise<void> {
     await this.#open();
     while (!this.#stopping) {
-      await this.#recall();
+      const knowsPauses = await this.#recall();
       if (this.#stopping) return;
       const pausedMs = Math.max(this.#pause.waitMs(performance.now(), true), this.#limiter?.waitMs() ?? 0);
       const most = this.#limiter?.mostToTake ?? Infinity;
       const room = this.#pause.isOn ? this.#roomForProbe() : Math.min(this.#hand.room(), most);
-      if (pausedMs > 0) await this.#room.wait(pausedMs);
+      if (!knowsPauses) await this.#room.wait(firstPauseMs);
+      else if (pausedMs > 0) await this.#room.wait(pausedMs);
       else if (room === 0) await this.#room.wait(firstPauseMs);
       else if (!(await this.#take(room))) await this.#waitForWork();
     }
   }
 
-  /** Reads what other processes have learned about the destination. */
-  async #recall(): Promise<void> {
+  /** Reads what other processes have learned about the destination. Resolves with false if that is not known yet. */
+  async #recall(): Promise<boolean> {
     const wasWaiting = this.isWaitingOutPause || this.#hand.size > 0;
-    await this.#memory.refresh();
-    if (wasWaiting || !this.isWaitingOutPause) return;
+    const isKnown = await this.#memory.refresh();
+    if (wasWaiting || !this.isWaitingOutPause) return isKnown;
     const name = showValue(this.name);
     const seconds = (this.#pause.waitMs(performance.now(), true) / 1_000).toFixed(1);
     const text = `${name} is paused for ${seconds} s, because of its answers to another relay or an earlier call.`;
     this.#context.log.repeated("warn", `${name} still paused`, text);
+    return isKnown;
   }
 
   #roomForProbe(): number {

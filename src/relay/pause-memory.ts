@@ -58,10 +58,14 @@ export class PauseMemory {
     if (home !== store) homes.set(parts.asked, this.#ofHome);
   }
 
-  /** Call it before each take. */
-  async refresh(): Promise<void> {
+  /**
+   * Call it before each take. Resolves with false while the first answer of the relay's schema is still to come. A locked home schema
+   * must not stop the others, so that answer is not required.
+   */
+  async refresh(): Promise<boolean> {
     await this.#ofSchema.refresh();
     await this.#ofHome.refresh();
+    return this.#ofSchema.hasAnswer;
   }
 
   /** The destination or a recipient has accepted or refused an effect. `repeat` tells its pause of that again. */
