@@ -101,7 +101,9 @@ export class Pause {
     if (!this.#isOutdated()) return;
     const askedAt = performance.now();
     const { isOn, ageMs } = (await ask(this.#store.schema)) ?? { isOn: this.#isOn, ageMs: 0 };
-    this.#note(isOn, askedAt - ageMs);
+    // A slow question makes an answer look older than it is. In doubt between two old answers, the pause holds.
+    const atLeast = isOn && this.#isOutdated() ? this.#knownAt : -Infinity;
+    this.#note(isOn, Math.max(askedAt - ageMs, atLeast));
   }
 
   /** Resolves with true when the consumer is resumed, and with false if `stopping` is aborted first. */

@@ -4,6 +4,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { outcomeResponse } from "../../../src/brokers/http/outcome-response.ts";
 import { codeOf } from "../../../src/errors.ts";
 import { createAdmin, createInbox, postgres } from "../../../src/index.ts";
+import { Pause } from "../../../src/inbox/worker/pause.ts";
+import { createLog } from "../../../src/observe/log.ts";
 import { declared } from "../../../src/options/declared.ts";
 import { testDesk } from "../../cli/desk.ts";
 import { runOf } from "../memory-run.ts";
@@ -158,6 +160,17 @@ for (const isolation of ["read committed", "serializable"] as const)
     await until(call, (outcomes) => outcomes.every(({ settle }) => settle === "ack"));
     assert.deepEqual(await effects(), { 1: 1, 2: 1, 3: 1 });
   });
+
+test("a pause that a slow transaction sees is not overruled by an outdated answer", async (t) => {
+  const { store } = await testInbox(t);
+  const pause = new Pause(store, "accounting", createLog(keepLog().logger));
+  await pause.load(store);
+  await until(() => pause.isOutdated);
+  // The age includes the time that the question was under way.
+  await pause.renewWith(() => Promise.resolve({ isOn: true, ageMs: 600_000 }));
+  assert.equal(pause.isOn, true);
+  await until(async () => (await pause.refresh(), !pause.isOn));
+});
 
 test("a pause refuses calls in their order, and a refused call does not run after the pause", async (t) => {
   const { inbox, store, effects } = await testInbox(t);
