@@ -1,3 +1,4 @@
+import { hasCode } from "../errors.ts";
 import { errorToLog } from "../message/error-text.ts";
 import type { Log } from "../observe/log.ts";
 import type { StoreCore } from "../store/connection.ts";
@@ -33,6 +34,11 @@ export interface BreakerMemoryParts {
   readonly freshMs: number;
 }
 
+/** Why the stored state has not been read yet. Without an error, the first answer is still to come. */
+export interface Unread {
+  readonly error?: unknown;
+}
+
 /** What this process knows about one row. */
 interface Row {
   version: number;
@@ -61,6 +67,10 @@ const mostTries = 10;
 const mostOutcomes = 100;
 const mostRows = 30_000;
 
+/** An outage, or a statement or lock that timed out. */
+const mayPass = (error: unknown): boolean =>
+  isStoreAway(error) || hasCode(error, "57014") || hasCode(error, "55P03");
+
 /**
  * Keeps the breakers of one queue in PostgreSQL. A process without evidence of its own continues from the stored state. While all
  * goes well, this costs one read in `freshMs` at most, and no write. No method rejects, or waits for more than two seconds at a time.
@@ -74,15 +84,15 @@ export class BreakerMemory {
   #triedAt = -Infinity;
   #readAt: number | undefined;
   #running: Promise<unknown> | undefined;
-  #hasAnswer = false;
+  #unread: Unread | undefined = {};
 
   constructor(parts: BreakerMemoryParts) {
     this.#parts = parts;
   }
 
-  /** Whether the database has answered at least once, if only with an error. */
-  get hasAnswer(): boolean {
-    return this.#hasAnswer;
+  /** `undefined` once a read has succeeded, or has failed for a reason that waiting does not end. */
+  get unread(): Unread | undefined {
+    return this.#unread;
   }
 
   /** Call it after telling a learner of an outcome. `repeat` tells it again. */
@@ -150,11 +160,10 @@ export class BreakerMemory {
     } catch (error) {
       // The next failure tries again. Until then, good items do not wait for it.
       this.#isUrgent = false;
+      this.#unread &&= mayPass(error) ? { error } : undefined;
       if (isStoreAway(error)) return;
       const text = `Recent failures could not be shared with other processes: ${errorToLog(error)}`;
       this.#parts.log.repeated("warn", "breaker", text);
-    } finally {
-      this.#hasAnswer = true;
     }
   }
 
@@ -164,6 +173,7 @@ export class BreakerMemory {
     const withinMs = this.#readAt === undefined ? undefined : startedAt - this.#readAt + commitMs;
     const found = await readBreakers(store, queue, { withinMs, names: this.#toSave(this.#news) });
     this.#readAt = startedAt;
+    this.#unread = undefined;
     for (const stored of found) this.#learn(stored);
   }
 

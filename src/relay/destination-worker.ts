@@ -2,6 +2,7 @@ import { delayAfter, type Delays } from "../util/back-off.ts";
 import { setTimeout as sleep } from "node:timers/promises";
 import { showValue } from "../message/show-value.ts";
 import { publish } from "../observe/events.ts";
+import type { Unread } from "../queue/breaker-memory.ts";
 import { SlotLeases } from "../queue/slot-leases.ts";
 import { Wake } from "../util/wake.ts";
 import { retryNow } from "../store/queue/list-waiting.ts";
@@ -198,28 +199,35 @@ export class DestinationWorker {
   async #run(): Promise<void> {
     await this.#open();
     while (!this.#stopping) {
-      const knowsPauses = await this.#recall();
+      const unread = await this.#recall();
       if (this.#stopping) return;
       const pausedMs = Math.max(this.#pause.waitMs(performance.now(), true), this.#limiter?.waitMs() ?? 0);
       const most = this.#limiter?.mostToTake ?? Infinity;
       const room = this.#pause.isOn ? this.#roomForProbe() : Math.min(this.#hand.room(), most);
-      if (!knowsPauses) await this.#room.wait(firstPauseMs);
+      if (unread !== undefined) await this.#waitForPauses(unread);
       else if (pausedMs > 0) await this.#room.wait(pausedMs);
       else if (room === 0) await this.#room.wait(firstPauseMs);
       else if (!(await this.#take(room))) await this.#waitForWork();
     }
   }
 
-  /** Reads what other processes have learned about the destination. Resolves with false if that is not known yet. */
-  async #recall(): Promise<boolean> {
+  /** Reads what other processes have learned about the destination. */
+  async #recall(): Promise<Unread | undefined> {
     const wasWaiting = this.isWaitingOutPause || this.#hand.size > 0;
-    const isKnown = await this.#memory.refresh();
-    if (wasWaiting || !this.isWaitingOutPause) return isKnown;
+    const unread = await this.#memory.refresh();
+    if (wasWaiting || !this.isWaitingOutPause) return unread;
     const name = showValue(this.name);
     const seconds = (this.#pause.waitMs(performance.now(), true) / 1_000).toFixed(1);
     const text = `${name} is paused for ${seconds} s, because of its answers to another relay or an earlier call.`;
     this.#context.log.repeated("warn", `${name} still paused`, text);
-    return isKnown;
+    return unread;
+  }
+
+  /** Nothing is sent before the stored pauses are known. A read that failed counts as a take that failed. */
+  async #waitForPauses({ error }: Unread): Promise<void> {
+    if (error === undefined) return void (await this.#room.wait(firstPauseMs));
+    this.#context.watch.failed(error);
+    await this.#waitForWork();
   }
 
   #roomForProbe(): number {

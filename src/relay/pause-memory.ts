@@ -1,4 +1,4 @@
-import { BreakerMemory, type Learner, type Lesson } from "../queue/breaker-memory.ts";
+import { BreakerMemory, type Learner, type Lesson, type Unread } from "../queue/breaker-memory.ts";
 import { transaction, type StoreCore } from "../store/connection.ts";
 import { liftStoredPause } from "../store/queue/breakers.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
@@ -59,13 +59,13 @@ export class PauseMemory {
   }
 
   /**
-   * Call it before each take. Resolves with false while the first answer of the relay's schema is still to come. A locked home schema
-   * must not stop the others, so that answer is not required.
+   * Call it before each take. If it resolves with a reason, the pauses in the relay's schema are not known yet. A locked home schema
+   * must not stop the others, so its answer is not required.
    */
-  async refresh(): Promise<boolean> {
-    await this.#ofSchema.refresh();
+  async refresh(): Promise<Unread | undefined> {
+    await (this.#ofSchema.unread === undefined ? this.#ofSchema.refresh() : this.#ofSchema.recall());
     await this.#ofHome.refresh();
-    return this.#ofSchema.hasAnswer;
+    return this.#ofSchema.unread;
   }
 
   /** The destination or a recipient has accepted or refused an effect. `repeat` tells its pause of that again. */

@@ -30,10 +30,12 @@ async function pausedAndLocked(t: TestContext) {
   await locker.query("begin; lock table breaker");
   return {
     calls,
+    newRelay,
     scheduledCall,
-    readerWaits: () =>
+    /** Waits until a statement waits for the lock, and selects this of it. */
+    readerWaits: (selected = "pid") =>
       until(() =>
-        isAny(`select from pg_locks where relation = 'breaker'::regclass and not granted
+        isAny(`select ${selected} from pg_locks where relation = 'breaker'::regclass and not granted
                   and database = (select oid from pg_database where datname = current_database())`),
       ),
     unlock: () => locker.query("rollback").finally(() => locker.release()),
@@ -49,6 +51,21 @@ test("a new relay sends nothing until it has read the stored pause, however long
   assert.ok((await called).nextDueInMs! > 200_000);
   assert.deepEqual(calls, ["first"]);
 });
+
+for (const end of ["pg_cancel_backend", "pg_terminate_backend"])
+  test(`a new relay reads the stored pause again after ${end}`, async (t) => {
+    const { calls, newRelay, readerWaits, unlock } = await pausedAndLocked(t);
+    const relay = newRelay();
+    await relay.start();
+    try {
+      await readerWaits(`${end}(pid)`);
+      await sleep(1_000);
+    } finally {
+      await unlock();
+    }
+    await until(() => relay.health()["there"]?.state === "paused").finally(() => relay.stop());
+    assert.deepEqual(calls, ["first"]);
+  });
 
 test("a scheduled call ends although the stored pause cannot be read", async (t) => {
   const { calls, scheduledCall, unlock } = await pausedAndLocked(t);

@@ -22,7 +22,7 @@ const clients: Record<string, { options: object; query: Query }> = {
   "postgres.js": { options: { pool: (url: string) => postgresJs(url) }, query: onTx },
   Drizzle: {
     options: { orm: (own: pg.Pool) => drizzle(own) },
-    query: async ({ db }, text) => (await (db as unknown as NodePgDatabase).execute(sql.raw(text))).rows,
+    query: async ({ db }, text) => (await (db as NodePgDatabase).execute(sql.raw(text))).rows,
   },
   TypeORM: {
     options: {
@@ -32,7 +32,7 @@ const clients: Record<string, { options: object; query: Query }> = {
         return source;
       },
     },
-    query: ({ db }, text) => (db as unknown as EntityManager).query(text),
+    query: ({ db }, text) => (db as EntityManager).query(text),
   },
 };
 
