@@ -56,6 +56,8 @@ export class DestinationWorker {
   readonly #room = new Wake();
   #running: Promise<void> = Promise.resolve();
   #suspects: Promise<void> = Promise.resolve();
+  /** The last failure to read the pauses. It stands while the next read is running. */
+  #reported: Unread | undefined;
   #emptyTakes = 0;
   #idle = false;
   #stopping = false;
@@ -224,9 +226,11 @@ export class DestinationWorker {
   }
 
   /** Nothing is sent before the stored pauses are known. A read that failed counts as a take that failed. */
-  async #waitForPauses({ error }: Unread): Promise<void> {
-    if (error === undefined) return void (await this.#room.wait(firstPauseMs));
-    this.#context.watch.failed(error);
+  async #waitForPauses(unread: Unread): Promise<void> {
+    if (unread.error === undefined || unread === this.#reported)
+      return void (await this.#room.wait(firstPauseMs));
+    this.#reported = unread;
+    this.#context.watch.failed(unread.error);
     await this.#waitForWork();
   }
 

@@ -13,11 +13,12 @@ async function pausedAndLocked(t: TestContext) {
   const place = await testOutbox(t);
   const calls: string[] = [];
   const anHour = again("429", { fault: "destination", pauseMs: 3_600_000 });
+  const { logger, logged } = keepLog();
   const newRelay = () =>
     createRelay({
       store: place.store,
       destinations: { there: { deliver: ({ id }) => (calls.push(id), Promise.resolve(anHour)) } },
-      logger: keepLog().logger,
+      logger,
     });
   const scheduledCall = (timeLimitMs: number) => runDue({ relays: [newRelay()], timeLimitMs });
   const request = (id: string) => place.commit((client) => place.outbox.sendAll(client, [effect(id)]));
@@ -30,6 +31,7 @@ async function pausedAndLocked(t: TestContext) {
   await locker.query("begin; lock table breaker");
   return {
     calls,
+    logged,
     newRelay,
     scheduledCall,
     /** Waits until a statement waits for the lock, and selects this of it. */
@@ -54,17 +56,21 @@ test("a new relay sends nothing until it has read the stored pause, however long
 
 for (const end of ["pg_cancel_backend", "pg_terminate_backend"])
   test(`a new relay reads the stored pause again after ${end}`, async (t) => {
-    const { calls, newRelay, readerWaits, unlock } = await pausedAndLocked(t);
+    const { calls, logged, newRelay, readerWaits, unlock } = await pausedAndLocked(t);
     const relay = newRelay();
     await relay.start();
     try {
       await readerWaits(`${end}(pid)`);
-      await sleep(1_000);
+      await sleep(4_000);
     } finally {
       await unlock();
     }
     await until(() => relay.health()["there"]?.state === "paused").finally(() => relay.stop());
     assert.deepEqual(calls, ["first"]);
+    assert.equal(
+      logged.filter((line) => /The relay waits for it|A statement of the relay/.test(line)).length,
+      1,
+    );
   });
 
 test("a scheduled call ends although the stored pause cannot be read", async (t) => {
