@@ -115,10 +115,10 @@ function summaryOf(journals: readonly Journal[]): string {
   ].join(", ");
 }
 
-/** Plays the kept histories first. If the chosen seeds leave gaps, half as many may follow. */
+/** Plays the kept histories first. If the chosen seeds leave gaps, as many again may follow. */
 function* roundsThatCover({ seeds, release }: Options): Generator<readonly Plan[]> {
   const kept = [...keptHistories.keys()].map((seed) => planOf(seed, release));
-  for (const round of coveringRounds(candidates, { count: seeds, spare: Math.ceil(seeds / 2) }, played)) {
+  for (const round of coveringRounds(candidates, { count: seeds, spare: seeds }, played)) {
     if (played.length > 0)
       console.log(`Not exercised so far: ${gapsIn(coverageOf(candidates, played)).join("; ")}`);
     yield [...kept.splice(0), ...round];
