@@ -11,6 +11,7 @@ import { message, recordEffect, testInbox } from "../inbox/support.ts";
 import { testOutbox, type TestOutbox } from "../outbox/support.ts";
 import { effect, startRelay, until } from "../relay/support.ts";
 import { keepLog } from "../support/log.ts";
+import { lengthenTimers } from "../support/timers.ts";
 
 const ids = (name: string, count: number): string[] =>
   Array.from({ length: count }, (_, i) => `${name}-${i}`);
@@ -18,10 +19,7 @@ const anHour = again("429", { fault: "destination", pauseMs: 3_600_000 });
 const decider = { by: "ann", why: "it is back" };
 
 // After two seconds without an answer, a process goes on without what is stored. These tests need the answer, however busy the machine is.
-const realTimeout = setTimeout;
-mock.method(globalThis, "setTimeout", (run: () => void, ms?: number, ...values: []) =>
-  realTimeout(run, ms === 2_000 ? 60_000 : ms, ...values),
-);
+lengthenTimers(mock, 2_000);
 
 const request = (place: TestOutbox, names: readonly string[]): Promise<unknown> =>
   place.commit((client) =>

@@ -13,6 +13,7 @@ import { message, recordEffect, testInbox } from "../support.ts";
 import { payment, tenantDatabase } from "../many-schemas/support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { keepLog } from "../../support/log.ts";
+import { lengthenTimers } from "../../support/timers.ts";
 import { gate, inTime, until } from "../../support/wait.ts";
 import { effectsInOrder } from "./support.ts";
 
@@ -246,10 +247,7 @@ test("a pause holds for a caller's transaction whose snapshot is older than the 
   await createAdmin({ store }).pause("accounting", ann);
   await sleep(reachMs);
   // Only another connection sees the pause, and the call gives it a second. On a busy machine, that is too short.
-  const realTimeout = setTimeout;
-  t.mock.method(globalThis, "setTimeout", (run: () => void, ms?: number, ...values: []) =>
-    realTimeout(run, ms === 1_000 ? 60_000 : ms, ...values),
-  );
+  lengthenTimers(t.mock, 1_000);
   await assert.rejects(
     inbox.processInTransaction(tx, message("1"), () => 1),
     { code: "consumer-paused" },
