@@ -123,7 +123,7 @@ export async function openReplay(
       inbox: handler === undefined ? route.options : withHandler(route.options, handler),
       allowMissingTenant,
     },
-    basis: declaredBasis({ home, allowDoubts, allowMissingSchema }, (own) => route.inboxWith(own)),
+    basis: declaredBasis({ home, allowDoubts, allowMissingSchema }),
     warn,
   };
 }

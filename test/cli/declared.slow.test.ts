@@ -3,10 +3,21 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
+import { bundle } from "../../scripts/bundle.ts";
 import { inboxConsole } from "../../src/console/console.ts";
-import { createAdmin, defineConsumer, formats, postgres, sent, sql, type Consumer } from "../../src/index.ts";
+import {
+  createAdmin,
+  createInbox,
+  defineConsumer,
+  formats,
+  postgres,
+  sent,
+  sql,
+  type Consumer,
+} from "../../src/index.ts";
 import { shop } from "../consumer/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
+import { packageSources } from "../support/package-sources.ts";
 import { until } from "../support/wait.ts";
 import { runHere } from "./in-process.ts";
 import { runInbox } from "./run-inbox.ts";
@@ -192,6 +203,49 @@ test("a replay of one route exits with 3 while a message of another route is not
   assert.match(
     await replay(3, "payments", { id: "q", tenant: "7", cents: 1 }),
     /from "refunds" for "view".* has that name, start the consumer, or run that route's replay/,
+  );
+});
+
+test("a replay drops or refuses the effects of a bundle, which has its own copy of the package", async (t) => {
+  const { url, pool, store, admin } = await shop(t);
+  const code = `import pg from "pg";
+    import { defineConsumer, formats, sent, sql } from "transactional-inbox";
+    export default defineConsumer({
+      name: process.env.NAME,
+      pool: (url) => new pg.Pool({ connectionString: url }),
+      destinations: { bank: () => sent() },
+      routes: {
+        payments: {
+          format: formats.json({ producer: "shop", idPath: "/id" }),
+          handler({ id }, { outbox }) {
+            outbox.send({ destination: "bank", json: { id } });
+            return sql\`insert into public.booking (entry) values (\${process.env.NAME})\`;
+          },
+        },
+      },
+    });`;
+  const module = await bundle({ name: "own-copy", directory: import.meta.dirname, code }, packageSources);
+  const archive = createInbox({ store, consumer: "archive" });
+  await archive.accept({ producer: "shop", id: "p", json: { id: "p" } }, { source: "payments" });
+  const replay = (NAME: string, ...effects: readonly string[]) =>
+    runInbox(
+      ["replay", "run", "--module", module, "--stored", "archive", "--of", "shop", "--rebuild-as", NAME]
+        .concat("--at-most", "1", "--by", "ann", "--why", "a test")
+        .concat(effects),
+      { env: { DATABASE_URL: url, NAME } },
+    );
+  await createInbox({ store, consumer: "shop" }).process(
+    { producer: "shop", id: "p", json: { id: "p" } },
+    () => [],
+  );
+
+  const dropping = await replay("dropping", "--effects", "drop");
+  assert.equal(dropping.code, 0, dropping.stderr);
+  assert.match((await replay("refusing")).stderr, /effect/);
+  assert.deepEqual((await pool.query("select entry from booking")).rows, [{ entry: "dropping" }]);
+  assert.deepEqual(
+    (await admin.status()).filter(({ destination }) => destination !== undefined),
+    [],
   );
 });
 
