@@ -10,7 +10,7 @@ import { age, cell, queueName, plainTable } from "./table.ts";
 import { stuckChecks } from "../doctor/stuck-checks.ts";
 import type { Stuck } from "../store/stuck/stuck.ts";
 import type { ConsumerState } from "../store/consumer-states.ts";
-import type { RouteStatus } from "../store/queue/route-status.ts";
+import { mayBeOlder, type RouteStatus } from "../store/queue/route-status.ts";
 
 /** All that `inbox status` shows. */
 export interface Status {
@@ -118,7 +118,7 @@ function routeCells(row: RouteStatus): Readonly<Record<string, string | number |
     ready: counted("ready"),
     scheduled: counted("scheduled"),
     behind: counted("behind"),
-    oldest: age(row.oldestMs),
+    oldest: age(row.oldestMs) + (mayBeOlder(row) ? "+" : ""),
     quarantine: counted("quarantined"),
   };
 }

@@ -1,4 +1,4 @@
-import { routeStatus, type RouteStatus } from "../store/queue/route-status.ts";
+import { mayBeOlder, routeStatus, type RouteStatus } from "../store/queue/route-status.ts";
 import { commandLine } from "./command-line.ts";
 import { html, type Html } from "./html.ts";
 import { bar } from "./page.ts";
@@ -33,7 +33,7 @@ function routeRow(visit: Visit, row: RouteStatus): Row {
       quarantined === "0"
         ? "0"
         : html`<a href="${link(visit, "entries", { consumer, route })}">${quarantined}</a>`,
-      duration(row.oldestMs),
+      duration(row.oldestMs) + (mayBeOlder(row) ? "+" : ""),
     ],
   };
 }

@@ -88,6 +88,16 @@ test("with very many entries, counts by route end early and say so", async (t) =
   assert.match((await inbox("quarantine", "list", "--groups")).stdout, /payments(, refunds)?, …/);
 });
 
+test("with very many waiting messages, the oldest wait of their route is shown as a lower bound", async (t) => {
+  const { inbox, pool } = await troubled(t);
+  await pool.query(`
+    insert into inbox.waiting (position, queue, slot, state, headers, source)
+    select n, 'shop', 0, 'ready', '{}', 'payments' from generate_series(1000001, 1010001) n`);
+  const { stdout } = await inbox("status");
+  assert.match(stdout, /^payments +shop +10000\+ +0\+ +0 +\S+\+ +2$/m);
+  assert.match(stdout, /^refunds +shop +1 +0 +0 +[^\s+]+ +1$/m);
+});
+
 test("a decision about a route leaves the entries of other routes and consumers alone", async (t) => {
   const { inbox, admin, store } = await troubled(t);
   // Its source has the name that the route refunds had before.

@@ -23,6 +23,10 @@ export interface RouteStatus {
   readonly atLeast: readonly ("ready" | "scheduled" | "behind" | "quarantined")[];
 }
 
+/** Whether a message that was not counted may have waited longer than `oldestMs`. */
+export const mayBeOlder = ({ oldestMs, atLeast }: RouteStatus): boolean =>
+  oldestMs !== undefined && atLeast.some((state) => state !== "quarantined");
+
 type State = RouteStatus["atLeast"][number];
 
 interface Count {
