@@ -55,11 +55,13 @@ test("the README's service for Stripe compiles, books an event once, and lets in
   ];
   const { port = 0 } = await freePorts(["port"]);
   const sender = `
+    await billing.start();
     for (const request of ${JSON.stringify(requests)})
       console.log((await fetch("http://127.0.0.1:${port}/webhooks/stripe", request)).status);
     process.kill(process.pid, "SIGTERM");`;
   const database = await exampleDatabase(t);
-  const output = await runExample(t, database, "stripe", service + sender, {
+  const started = service.replace("export default", "const billing =") + sender;
+  const output = await runExample(t, database, "stripe", started, {
     PORT: String(port),
     STRIPE_SECRET: secret,
   });
