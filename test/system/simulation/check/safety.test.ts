@@ -225,6 +225,13 @@ test("the checker accepts what the promises allow", () => {
     (history) => [(history.setup.protect = "idempotent"), double(history)],
     (history) => [(history.setup.order = "skip"), swap(history)],
     ({ journal }) => journal.calls.push(callOf("m1", 300)),
+    ({ journal, m1 }) =>
+      journal.sent.set("other", {
+        ...m1,
+        text: "other",
+        role: "conflict",
+        body: { ...m1.body, type: "viewed" },
+      }),
   ];
   for (const change of allowed) assert.deepEqual(brokenBy(change), [], String(change));
 });

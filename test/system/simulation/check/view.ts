@@ -49,8 +49,9 @@ export function isDone({ setup, bookings, entries }: View, sent: Sent): boolean 
   if (repairedAs !== undefined && !entries.some(({ message }) => message === sent))
     return bookings.some(({ id }) => id === body.event);
   if (decision?.kind === "discard" || entries.some(({ message }) => message === sent)) return true;
+  // docs/advanced/ignored-copies.md: a copy that no handler takes is never a conflict.
+  if (body.type === "viewed" && role !== "nameless") return true;
   if (role !== "original") return false;
-  if (body.type === "viewed") return true;
   return bookings.some(
     ({ by, id, key, version }) =>
       by === consumer &&
