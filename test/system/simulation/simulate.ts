@@ -72,7 +72,9 @@ async function play(world: World): Promise<void> {
   await world.eventually("everything drains, and a healthy system reports nothing", async () => {
     await settle(world);
     const decided = await decide(world, random, true);
-    if (decided > 0) return { detail: `${decided} more entries are in quarantine` };
+    // By name, because other entries are progress, and the same ones are not.
+    const names = decided.map(({ row }) => row.messageId ?? row.code).sort();
+    if (names.length > 0) return { detail: `${names.join(", ")} came into quarantine again` };
     const left = await leftOver(world);
     // Only a later success shows that failures have ended.
     if (left?.detail.includes("failing")) await sendSound(world, random).then(() => sleep(2_000));

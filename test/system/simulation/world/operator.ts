@@ -75,8 +75,8 @@ async function examine(world: World, schema: string, row: QuarantineRow): Promis
   return { schema, row, message, effect: undefined };
 }
 
-/** Decides about entries. Without `lastWord` it leaves some, and retries some in vain. Resolves with how many it decided. */
-export async function decide(world: World, random: Random, lastWord: boolean): Promise<number> {
+/** Decides about entries. Without `lastWord` it leaves some, and retries some in vain. Resolves with those that it decided. */
+export async function decide(world: World, random: Random, lastWord: boolean): Promise<Entry[]> {
   const isOtherEvent = ({ message }: Entry): boolean => message?.body.event !== undefined;
   const entries = (await openEntries(world)).filter(
     (entry) => lastWord || random.chance(0.7) || isOtherEvent(entry),
@@ -94,7 +94,7 @@ export async function decide(world: World, random: Random, lastWord: boolean): P
     if (refusal === undefined && entry.row.code !== "malformed" && world.setup.rough && random.chance(0.3))
       await decideAgain(world, entry, kind);
   }
-  return entries.length;
+  return entries;
 }
 
 function noteDecision({ journal }: World, { row, effect, message }: Entry, kind: Choice): void {

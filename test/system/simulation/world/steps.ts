@@ -84,14 +84,14 @@ export const actions: Readonly<Record<StepKind, Action>> = {
   /** Often the same payloads come again right after the decisions, and the operator decides once more. */
   async decide(world, random) {
     if (!world.setup.rough || !world.upgraded || random.chance(0.4))
-      return `${await decide(world, random, false)} entries`;
+      return `${(await decide(world, random, false)).length} entries`;
     const sent = await sendBurst(world, random, { count: 8, faults: true, conflict: 1 });
     await settle(world);
     const payloads = (await openEntries(world)).flatMap(({ message }) => message ?? []);
     const first = await decide(world, random, false);
     await transmitAll(world, payloads);
     await sleep(1_500);
-    return `${sent}; ${first} entries; they come again; ${await decide(world, random, false)} entries`;
+    return `${sent}; ${first.length} entries; they come again; ${(await decide(world, random, false)).length} entries`;
   },
 
   async "decide-many"(world, random) {
