@@ -9,4 +9,16 @@ process.stdout.on("error", (error: NodeJS.ErrnoException) => {
   throw error;
 });
 
-process.exitCode = await runProgram(process.argv.slice(2), processIo(redactFor(process.env)));
+const args = process.argv.slice(2);
+const io = processIo(redactFor(process.env));
+process.exitCode = await runProgram(args, io);
+
+// A slow reader gets all output, however long that takes.
+if (process.stdout.writableLength > 0) await new Promise((done) => process.stdout.write("", done));
+
+// A user's module may hold a timer or a connection. Work that a handler has left running gets more time.
+const graceMs = args.includes("run") || args.includes("relay") ? 10_000 : 1_000;
+setTimeout(() => {
+  io.say("The command is done. It ends now, although your module still has a timer or a connection open.");
+  process.stderr.write("", () => process.exit());
+}, graceMs).unref();

@@ -249,6 +249,25 @@ test("a replay drops or refuses the effects of a bundle, which has its own copy 
   );
 });
 
+test("a command ends although its module keeps a timer, with all its output and its exit code", async (t) => {
+  const { url, file } = await project(t, "");
+  const module = file(
+    "timer.ts",
+    `import pg from "${import.meta.resolve("pg")}";
+    import { defineConsumer } from "transactional-inbox";
+    setInterval(() => undefined, 1_000);
+    process.stdout.write("x".repeat(5_000_000));
+    export default defineConsumer({ name: "shop", pool: (url) => new pg.Pool({ connectionString: url }), routes: { a: { handler() {} } } });`,
+  );
+  const env = { DATABASE_URL: url };
+  const { code, stdout, stderr } = await runInbox(["migrate", "--module", module], { env });
+  assert.equal(code, 0, stderr);
+  assert.equal(/^x*/.exec(stdout)![0].length, 5_000_000);
+  assert.match(stderr, /still has a timer or a connection open/);
+  assert.equal((await runInbox(["run", module, "--route", "none"], { env })).code, 2);
+  assert.doesNotMatch((await runInbox(["migrate"], { env })).stderr, /timer/);
+});
+
 test("each route has its own position in a file", async (t) => {
   const { inbox, file, bookings } = await project(t, "");
   const module = file(
