@@ -6,6 +6,8 @@ import type * as TypeScript from "typescript";
 export interface Compiled {
   readonly code: string;
   readonly map: SourceMap;
+  /** Whether a statement runs before an import. */
+  readonly isInOrder: boolean;
 }
 
 /**
@@ -21,6 +23,7 @@ export function compileTypeScript(
   if (ts === undefined) return undefined;
   const own = ts.convertCompilerOptionsFromJson(settings, ".").options;
   const tree = ts.createSourceFile("module.ts", source, ts.ScriptTarget.Latest, true);
+  const isInOrder = isCommonJs && preparesImport(ts, tree);
   const { outputText, sourceMapText, diagnostics } = ts.transpileModule(source, {
     fileName: file.endsWith("x") ? "module.tsx" : "module.ts",
     reportDiagnostics: true,
@@ -28,7 +31,7 @@ export function compileTypeScript(
       ...asEarlier(ts, tree),
       ...own,
       target: ts.ScriptTarget.ES2022,
-      ...(isCommonJs && preparesImport(ts, tree)
+      ...(isInOrder
         ? { module: ts.ModuleKind.CommonJS, esModuleInterop: true, verbatimModuleSyntax: false }
         : { module: ts.ModuleKind.Preserve }),
       jsx: own.jsx === ts.JsxEmit.React ? own.jsx : ts.JsxEmit.ReactJSX,
@@ -52,6 +55,7 @@ export function compileTypeScript(
       .replaceAll('__metadata("design:', 'Reflect.metadata?.("design:')
       .replace(/\/\/# sourceMappingURL=.*$/, ""),
     map: new SourceMap(JSON.parse(sourceMapText!) as SourceMapPayload),
+    isInOrder,
   };
 }
 
@@ -77,14 +81,23 @@ function asEarlier(ts: typeof TypeScript, tree: TypeScript.SourceFile): TypeScri
  * A statement that needs a later import only works in Babel's order.
  */
 function preparesImport(ts: typeof TypeScript, { statements }: TypeScript.SourceFile): boolean {
-  const early = statements.slice(0, statements.findLastIndex(ts.isImportDeclaration) + 1);
-  const imported = (one: TypeScript.Statement): readonly string[] =>
-    (ts.isImportDeclaration(one) && one.importClause?.getText().match(/[\w$]+/g)) || [];
   const isRun = (one: TypeScript.Statement): boolean =>
-    !ts.isImportDeclaration(one) && !ts.isExportDeclaration(one) && one.getText().includes("(");
+    ts.isExpressionStatement(one)
+      ? !ts.isStringLiteral(one.expression)
+      : ts.isExportAssignment(one) || ts.isClassDeclaration(one) || !ts.isDeclarationStatement(one);
+  /** Lists the variables that an import declares, or that a statement reads at once. */
+  function namesIn(node: TypeScript.Node): string[] {
+    if (ts.isIdentifier(node)) return [node.text];
+    if (ts.isFunctionLike(node) || ts.isPartOfTypeNode(node)) return [];
+    if (ts.isPropertyAccessExpression(node)) return namesIn(node.expression);
+    if (ts.isPropertyAssignment(node) && ts.isIdentifier(node.name)) return namesIn(node.initializer);
+    if (ts.isImportSpecifier(node)) return [node.name.text];
+    return node.getChildren().flatMap(namesIn);
+  }
+  const early = statements.slice(0, statements.findLastIndex(ts.isImportDeclaration) + 1);
   const needsLater = (one: TypeScript.Statement, at: number): boolean => {
-    const names = new Set<string>(one.getText().match(/(?<![\w$."'/])[\w$]+/g));
-    return early.slice(at).some((later) => imported(later).some((name) => names.has(name)));
+    const later = early.slice(at).filter(ts.isImportDeclaration).flatMap(namesIn);
+    return namesIn(one).some((name) => later.includes(name));
   };
   return early.some(isRun) && !early.some((one, at) => isRun(one) && needsLater(one, at));
 }

@@ -32,6 +32,8 @@ export async function importSource(file: string): Promise<unknown> {
     virtualModules: { ...own, "inbox:imports": importsOf },
     transform: (given) => transform(babel, given),
   });
+  // A package may load the project's files by itself, as TypeORM does with a pattern for its entities.
+  createRequire(file).extensions[".ts"] ??= (module, path) => void (module.exports = jiti(path) as unknown);
   const known = jiti.cache[file];
   if (known?.loaded) return known.exports as unknown;
   const source = readFileSync(file, "utf8");
@@ -52,9 +54,14 @@ function transform(babel: Jiti, given: TransformOptions): TransformResult {
   const mayDiffer =
     file.endsWith("x") ||
     /\b(?:class|enum|namespace)\s/.test(source) ||
-    (isCommonJs && /\)[^]*?\bimport\s/.test(source));
+    (isCommonJs && /[)=][^]*?\bimport\s/.test(source));
   const compiled =
     given.ts && mayDiffer ? compileTypeScript(file, source, { settings, isCommonJs }) : undefined;
+  if (compiled?.isInOrder && /"tsx"\s*:/.test(manifestOf(file)))
+    process.emitWarning(
+      `${file} has a statement above an import. This command runs it first, as tsc does, but tsx runs all imports first. ` +
+        'For the same result in both, move the statement into a module and import that, as in: import "dotenv/config"',
+    );
   const jsx =
     settings.jsx === "react" ? {} : { runtime: "automatic", importSource: settings.jsxImportSource };
   const code = babel.transform({
@@ -71,7 +78,11 @@ function transform(babel: Jiti, given: TransformOptions): TransformResult {
   });
   // jiti gives each module these two functions.
   const imports = `[require, jitiImport] = require("inbox:imports")(${JSON.stringify(file)}, require, jitiImport);`;
-  return { code: code.replace(/^(?:\s*(["'])use strict\1;)?/, (strict) => strict + imports) };
+  const linked = code.replace(
+    /\b(?:_interopRequireWildcard|__importStar)(?=\(require\()/g,
+    "require.asNamespace",
+  );
+  return { code: linked.replace(/^(?:\s*(["'])use strict\1;)?/, (strict) => strict + imports) };
 }
 
 /** Returns the `require` and the `import` of one file. */
@@ -97,7 +108,10 @@ function importsOf(file: string, required: Load & Jiti, imported: Load): readonl
     const data = now(specifier);
     return { ...(data as object), default: data };
   }
-  return [Object.assign(now, required), later];
+  return [
+    Object.assign(now, required, { asNamespace: (module: unknown) => asNamespace(module, true) }),
+    later,
+  ];
 }
 
 /** Node.js sees only some names of a CommonJS module, and takes all its exports for the default export. A compiler does neither. */
@@ -108,7 +122,12 @@ function asNamespace(module: unknown, isRequired: boolean): unknown {
       ? module
       : new Proxy(given, { get: (_, name) => (name === "default" ? module : given[name]) });
   const exports = Object(given["default"]) as Record<PropertyKey, unknown>;
-  return new Proxy(given, {
+  // Without `esModuleInterop`, `import * as express` gives the function itself.
+  const isFunction =
+    isRequired &&
+    typeof exports === "function" &&
+    Object.keys(given).every((name) => name in exports || name === "default" || name === "module.exports");
+  return new Proxy(isFunction ? exports : given, {
     get(_, name) {
       if (name === "default" && isRequired && exports["__esModule"] && name in exports) return exports[name];
       return name in given || name === "then" ? given[name] : exports[name];
@@ -119,9 +138,13 @@ function asNamespace(module: unknown, isRequired: boolean): unknown {
 /** Whether its extension or its `package.json` says that a file is an ES module. */
 export function isEsModule(file: string): boolean {
   if (/\.[cm][jt]sx?$/.test(file)) return /\.m\w+$/.test(file);
-  for (let folder = dirname(file); ; folder = dirname(folder)) {
-    const manifest = join(folder, "package.json");
-    if (existsSync(manifest)) return /"type"\s*:\s*"module"/.test(readFileSync(manifest, "utf8"));
-    if (folder === dirname(folder)) return false;
-  }
+  return /"type"\s*:\s*"module"/.test(manifestOf(file));
+}
+
+/** Returns the text of the nearest `package.json`, or an empty string. */
+function manifestOf(file: string): string {
+  const folder = dirname(file);
+  const manifest = join(folder, "package.json");
+  if (existsSync(manifest)) return readFileSync(manifest, "utf8");
+  return folder === file ? "" : manifestOf(folder);
 }

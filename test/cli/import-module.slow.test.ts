@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { test, type TestContext } from "node:test";
@@ -9,6 +10,9 @@ import { loadConsumer } from "../../src/cli/load-consumer.ts";
 import { loadHandler } from "../../src/cli/load-handler.ts";
 import { isOfThisCopy } from "../../src/consumer/define-consumer.ts";
 import { onTestEnd } from "../support/cleanup.ts";
+
+// The test runner's own loader would take the place of the commands' loader.
+delete createRequire(import.meta.url).extensions[".ts"];
 
 type Files = Readonly<Record<string, string | object>>;
 
@@ -32,6 +36,10 @@ const aliases = settings({ paths: { "@/*": ["./lib/*"] } });
 const compiledPackage = {
   "node_modules/rates/index.js":
     'Object.defineProperty(exports, "__esModule", { value: true }); exports.default = 5; Object.assign(exports, { five: 5 });',
+};
+const functionPackage = {
+  "node_modules/add/index.js": "module.exports = Object.assign((a, b) => a + b, { one: 1 });",
+  ...settings({ module: "commonjs" }),
 };
 const legacyField = `const seen: string[] = [];
 const Column = (_: object, name: string) => void seen.push(name);
@@ -91,6 +99,47 @@ const accepted: Readonly<Record<string, Files>> = {
     "url.ts": 'import { settings } from "./env"; export default settings.url;',
     "rates.json": { default: 1 },
     ...settings({ module: "nodenext" }),
+  },
+  ...Object.fromEntries(
+    Object.entries({
+      "an assignment": "globalThis.cents = 5;",
+      "a key with a later import's name": "Object.assign(globalThis, { cents: { read: 5 }.read });",
+      "a type of a later import": "const n: typeof read = 5; globalThis.cents = n;",
+      "a function that will use a later import": "const later = () => read; globalThis.cents = 5;",
+      "a condition": "if (!globalThis.cents) globalThis.cents = 5;",
+    }).map(([name, statement]) => [
+      `${name} that prepares the next import, in a CommonJS project`,
+      {
+        "a.ts": `${statement}\nimport { read } from "./b"; export default read;`,
+        "b.ts": "export const read = globalThis.cents; delete globalThis.cents;",
+        ...settings({ module: "commonjs" }),
+      },
+    ]),
+  ),
+  "a package that is a function, by `import *` in a CommonJS project": {
+    "a.ts": `import * as add from "add"; import same from "add"; const { four } = require("./b");
+      export default add(four, same(0, add.one));`,
+    "b.ts": 'import * as add from "add"; export const four = add(3, add.default(0, 1));',
+    ...functionPackage,
+  },
+  "that package after a statement that prepares the next import, in a CommonJS project": {
+    "a.ts": 'Date.now(); import * as add from "add"; export default add(4, add.one);',
+    ...functionPackage,
+  },
+  "all names of an ES module whose default is a function, in a CommonJS project": {
+    "a.ts": from("./b"),
+    "b.ts": 'export * from "rates";',
+    "node_modules/rates/package.json": { type: "module", exports: "./index.js" },
+    "node_modules/rates/index.js": "export const five = 5; export default () => 0;",
+    ...settings({ module: "commonjs" }),
+  },
+  "a package that requires the project's files, in a CommonJS project": {
+    "a.ts": `import load from "orm"; const { B } = load(__dirname + "/lib/b.ts"); const c = await import("@/c");
+      export default new B().c === c.C && load(__dirname + "/lib/c.ts").C === c.C && 5;`,
+    "lib/b.ts": 'import { C } from "@/c"; export class B { c: unknown = C; }',
+    "lib/c.ts": 'import { B } from "./b"; export class C { b = (): unknown => B; }',
+    "node_modules/orm/index.js": "module.exports = (file) => require(file);",
+    ...aliases,
   },
   "a statement that needs a later import": {
     "a.ts": 'export default Number(five); import { five } from "./b";',
@@ -208,6 +257,15 @@ for (const [name, files] of Object.entries(accepted))
 test("standard decorators are refused if the project has no TypeScript that can be called", async (t) => {
   const path = project(t, { ...accepted["standard decorators"], "node_modules/typescript/index.js": "" });
   await assert.rejects(importModule(path("a.ts")), /npm install -D @typescript\/typescript6/);
+});
+
+test("a project with tsx is warned of a statement above an import", async (t) => {
+  const warn = t.mock.method(process, "emitWarning", () => undefined);
+  const files = { ...compiler, "a.ts": `Date.now(); ${from("./b")}`, "b.ts": five };
+  await importModule(project(t, files)("a.ts"));
+  assert.equal(warn.mock.callCount(), 0);
+  await importModule(project(t, { ...files, "package.json": { devDependencies: { tsx: "4" } } })("a.ts"));
+  assert.match(String(warn.mock.calls[0]!.arguments[0]), /a\.ts has a statement above an import/);
 });
 
 test("a handler is found in each form of CommonJS", async (t) => {
