@@ -19,6 +19,7 @@ import type { ForSource } from "../../src/consumer/route-definition.ts";
 import { createMessage } from "../../src/message/create-message.ts";
 import { reconcile } from "../../src/operate/reconcile/reconcile.ts";
 import { sentInbox, sentQuery } from "../../src/operate/reconcile/sent-query.ts";
+import { listFailing } from "../../src/store/stuck/failing.ts";
 import { logSource, taken, upTo } from "../inbox/claim/log-support.ts";
 import { inTransaction } from "../outbox/support.ts";
 import { until } from "../support/wait.ts";
@@ -373,4 +374,23 @@ test("reconcile misses an id that one route has ignored, if another has failed o
   const until = new Date(Date.now() + 60_000);
   const { applied, differences } = await reconcile({ store, consumer: "shop", until, sent });
   assert.deepEqual([applied, differences.missing], [0, 1]);
+});
+
+test("an ignored copy that meets its twin's transaction is not reported as waiting for its sender", async (t) => {
+  const { options, closing, pool, store } = await shop(t);
+  const consumer = closing(defineConsumer({ ...options, routes: { payments: { handler: pays } } }));
+  const route = consumer.route("payments");
+  const viewed = event("a", "old", "viewed");
+  await route.process(viewed);
+  const twin = await pool.connect();
+  try {
+    await twin.query("begin; delete from inbox.message");
+    assert.equal((await route.process(viewed)).outcome, "busy");
+    assert.equal((await route.accept(viewed)).outcome, "busy");
+  } finally {
+    await twin.query("rollback");
+    twin.release();
+  }
+  assert.equal((await route.process(viewed)).outcome, "duplicate");
+  assert.deepEqual(await listFailing(store), []);
 });

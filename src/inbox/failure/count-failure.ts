@@ -8,13 +8,17 @@ import {
   recordHeld,
   type AttemptCount,
 } from "../../store/queue/attempts.ts";
+import { ignoring } from "../handlers/ignoring.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Failure } from "./failure-policy.ts";
 
-/** Only the ledger can tell later that such a message has been applied. */
-const isAwaited = ({ failures, settings }: LaneContext): boolean =>
-  !failures.keepsMessages && settings.protect.kind === "ids";
+/** Only the ledger can tell later that a message has been applied. Nothing is lost if a copy that no handler takes does not come again. */
+export const canBeAwaited = (context: LaneContext, item: Item): boolean =>
+  context.settings.protect.kind === "ids" && ignoring(context, item) !== true;
+
+const isAwaited = (context: LaneContext, item: Item): boolean =>
+  !context.failures.keepsMessages && canBeAwaited(context, item);
 
 /** Records a failed attempt that counts. Resolves with how many there are now. */
 export const countFailure = (
@@ -26,7 +30,7 @@ export const countFailure = (
     ...item,
     code,
     error: errorToStore(error),
-    isAwaited: isAwaited(context),
+    isAwaited: isAwaited(context, item),
   });
 
 /** Records a failed attempt that does not count, so that people see that the message waits for its sender. Never rejects. */
@@ -35,7 +39,7 @@ export async function noteUncounted(
   item: Item,
   { code, error }: Failure,
 ): Promise<void> {
-  if (!isAwaited(context) || code === "handler-deferred" || isStoreAway(error)) return;
+  if (!isAwaited(context, item) || code === "handler-deferred" || isStoreAway(error)) return;
   const attempt = { ...item, code, error: errorToStore(error) };
   await recordAwaited(context.store, context.name, attempt).catch(warnIn(context));
 }

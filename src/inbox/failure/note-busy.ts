@@ -5,6 +5,7 @@ import { findKeyHolder, KeyHeld } from "../../store/transaction/key-locks.ts";
 import { lockNameOf } from "../attempt/key-turn.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
+import { canBeAwaited } from "./count-failure.ts";
 
 /** A shorter wait is not worth a row. */
 const firstNoteMs = 3_000;
@@ -41,8 +42,8 @@ export function noteBusy(
   error: Error,
   isAnswered = false,
 ): Promise<void> | undefined {
-  // Only the ledger can tell later that a sender has come back. A handler that gives way may never repeat its call.
-  const isAwaited = isAnswered && context.settings.protect.kind === "ids" && item.caller === undefined;
+  // A handler that gives way may never repeat its call.
+  const isAwaited = isAnswered && canBeAwaited(context, item) && item.caller === undefined;
   const due = isAwaited
     ? isDue(context, `sender ${item.digest}`, 0)
     : isDue(context, item.digest, firstNoteMs);
