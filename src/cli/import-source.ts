@@ -1,11 +1,11 @@
 import { existsSync, readFileSync } from "node:fs";
 import { createRequire, isBuiltin } from "node:module";
 import { dirname, join } from "node:path";
-import { isModuleNamespaceObject } from "node:util/types";
 import type { Jiti, JSXOptions, TransformOptions, TransformResult } from "jiti";
 import * as main from "../index.ts";
 import * as relay from "../relay.ts";
 import { importPackage } from "../util/import-package.ts";
+import { asNamespace, withDefault } from "./as-namespace.ts";
 import { likeTypeScript, onSourceLines } from "./babel-plugins.ts";
 import { compileTypeScript } from "./compile-typescript.ts";
 import { meaningsIn, tsconfigOf } from "./tsconfig.ts";
@@ -104,35 +104,13 @@ function importsOf(file: string, required: Load & Jiti, imported: Load): readonl
   async function later(given: string, options: unknown): Promise<unknown> {
     const specifier = String(given);
     if (isOwnEntry(specifier)) return importPackage(specifier);
-    if (!isJson(specifier)) return asNamespace(await imported(find(specifier), options), isRequired);
-    const data = now(specifier);
-    return { ...(data as object), default: data };
+    if (isJson(specifier)) return withDefault(now(specifier));
+    return asNamespace(await imported(find(specifier), options), isRequired);
   }
   return [
     Object.assign(now, required, { asNamespace: (module: unknown) => asNamespace(module, true) }),
     later,
   ];
-}
-
-/** Node.js sees only some names of a CommonJS module, and takes all its exports for the default export. A compiler does neither. */
-function asNamespace(module: unknown, isRequired: boolean): unknown {
-  const given = Object(module) as Record<PropertyKey, unknown>;
-  if (!isModuleNamespaceObject(module))
-    return given["__esModule"] || given["default"] === module
-      ? module
-      : new Proxy(given, { get: (_, name) => (name === "default" ? module : given[name]) });
-  const exports = Object(given["default"]) as Record<PropertyKey, unknown>;
-  // Without `esModuleInterop`, `import * as express` gives the function itself.
-  const isFunction =
-    isRequired &&
-    typeof exports === "function" &&
-    Object.keys(given).every((name) => name in exports || name === "default" || name === "module.exports");
-  return new Proxy(isFunction ? exports : given, {
-    get(_, name) {
-      if (name === "default" && isRequired && exports["__esModule"] && name in exports) return exports[name];
-      return name in given || name === "then" ? given[name] : exports[name];
-    },
-  });
 }
 
 /** Whether its extension or its `package.json` says that a file is an ES module. */

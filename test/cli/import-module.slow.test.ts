@@ -122,7 +122,23 @@ const accepted: Readonly<Record<string, Files>> = {
     "b.ts": 'import * as add from "add"; export const four = add(3, add.default(0, 1));',
     ...functionPackage,
   },
-  "that package after a statement that prepares the next import, in a CommonJS project": {
+  "the keys and methods of CommonJS and JSON, by `import *` in a CommonJS project": {
+    "a.ts": `import * as fees from "./fees.js"; import * as rates from "./rates.json"; import * as cache from "./cache.js";
+      export default Object.keys({ ...fees, ...rates }).join() === "EUR,USD,CHF" && "EUR" in fees && cache.get("cents");`,
+    "fees.js": "module.exports = { EUR: 1, USD: 2 };",
+    "rates.json": { CHF: 3 },
+    "cache.js": 'module.exports = new Map([["cents", 5]]);',
+    ...settings({ module: "commonjs" }),
+  },
+  "a promise or a frozen object as the default export, in a CommonJS project": {
+    "a.ts": `import b from "./b.mjs"; import c from "./c.js"; import * as d from "./d.mjs";
+      export default (await b) + c.one + d.two;`,
+    "b.mjs": "export default Promise.resolve(2);",
+    "c.js": "module.exports = Object.freeze({ one: 1, then: 0 });",
+    "d.mjs": "export const two = 2; export default { two: 0 };",
+    ...settings({ module: "commonjs" }),
+  },
+  "a package that is a function, after a statement that prepares the next import, in a CommonJS project": {
     "a.ts": 'Date.now(); import * as add from "add"; export default add(4, add.one);',
     ...functionPackage,
   },
