@@ -2,6 +2,15 @@ import { createRequire, SourceMap, type SourceMapPayload } from "node:module";
 import type { TsConfigJson } from "get-tsconfig";
 import type * as TypeScript from "typescript";
 
+/** How a file is loaded. */
+interface Loading {
+  readonly settings: TsConfigJson.CompilerOptions;
+  /** Whether the project's own build makes CommonJS of it. */
+  readonly isCommonJs: boolean;
+  /** Whether it may use `await` at its top. It may not if it is required. */
+  readonly mayWait: boolean;
+}
+
 /** JavaScript that still has its `import` and `export`, unless their place matters. */
 export interface Compiled {
   readonly code: string;
@@ -12,12 +21,12 @@ export interface Compiled {
 
 /**
  * Compiles one file with the TypeScript of its project, and checks no types. Returns `undefined` if the project has no compiler that
- * can be called. `isCommonJs`: the project's own build makes CommonJS of it. Throws a `SyntaxError` with the place.
+ * can be called. Throws a `SyntaxError` with the place.
  */
 export function compileTypeScript(
   file: string,
   source: string,
-  { settings, isCommonJs }: { readonly settings: TsConfigJson.CompilerOptions; readonly isCommonJs: boolean },
+  { settings, isCommonJs, mayWait }: Loading,
 ): Compiled | undefined {
   const ts = compilerOf(file);
   if (ts === undefined) return undefined;
@@ -32,7 +41,7 @@ export function compileTypeScript(
       ...own,
       target: ts.ScriptTarget.ES2022,
       ...(isInOrder
-        ? { module: ts.ModuleKind.CommonJS, esModuleInterop: true, verbatimModuleSyntax: false }
+        ? { module: ts.ModuleKind.Node16, esModuleInterop: true, verbatimModuleSyntax: false }
         : { module: ts.ModuleKind.Preserve }),
       jsx: own.jsx === ts.JsxEmit.React ? own.jsx : ts.JsxEmit.ReactJSX,
       importHelpers: false,
@@ -51,7 +60,7 @@ export function compileTypeScript(
   }
   return {
     // Types are read only if someone keeps them, because a class may be declared further down.
-    code: outputText
+    code: (isInOrder && mayWait ? awaitingImports(ts, tree, outputText) : outputText)
       .replaceAll('__metadata("design:', 'Reflect.metadata?.("design:')
       .replace(/\/\/# sourceMappingURL=.*$/, ""),
     map: new SourceMap(JSON.parse(sourceMapText!) as SourceMapPayload),
@@ -100,6 +109,20 @@ function preparesImport(ts: typeof TypeScript, { statements }: TypeScript.Source
     return namesIn(one).some((name) => later.includes(name));
   };
   return early.some(isRun) && !early.some((one, at) => isRun(one) && needsLater(one, at));
+}
+
+/** Turns each `require` that TypeScript has made of an import into an awaited `import()`, because its module may use `await` at the top. */
+function awaitingImports(ts: typeof TypeScript, { statements }: TypeScript.SourceFile, code: string): string {
+  const imported = statements
+    .filter((one) => ts.isImportDeclaration(one) || ts.isExportDeclaration(one))
+    .map(({ moduleSpecifier }) => moduleSpecifier?.getText().slice(1, -1));
+  return code.replace(
+    /^((?:const|var) [\w$]+ = |__exportStar\()?(?:__import\w+\(require\(["'](.+)["']\)\)|require\(["'](.+)["']\))(?=(?:, exports\))?;$)/gm,
+    (all, before: string = "", wrapped?: string, plain?: string) =>
+      imported.includes(wrapped ?? plain)
+        ? `${before}await import(${JSON.stringify(wrapped ?? plain)})`
+        : all,
+  );
 }
 
 /** TypeScript has had `module: preserve` since 5.4. Version 7 cannot be called, so such projects keep version 6 under a second name. */

@@ -56,8 +56,10 @@ function transform(babel: Jiti, given: TransformOptions): TransformResult {
     /\b(?:class|enum|namespace)\s/.test(source) ||
     (isCommonJs && /[)=][^]*?\bimport\s/.test(source));
   const compiled =
-    given.ts && mayDiffer ? compileTypeScript(file, source, { settings, isCommonJs }) : undefined;
-  if (compiled?.isInOrder && /"tsx"\s*:/.test(manifestOf(file)))
+    given.ts && mayDiffer
+      ? compileTypeScript(file, source, { settings, isCommonJs, mayWait: given.async === true })
+      : undefined;
+  if (compiled?.isInOrder && manifestsOf(file).some((text) => /"tsx"\s*:/.test(text)))
     process.emitWarning(
       `${file} has a statement above an import. This command runs it first, as tsc does, but tsx runs all imports first. ` +
         'For the same result in both, move the statement into a module and import that, as in: import "dotenv/config"',
@@ -116,13 +118,13 @@ function importsOf(file: string, required: Load & Jiti, imported: Load): readonl
 /** Whether its extension or its `package.json` says that a file is an ES module. */
 export function isEsModule(file: string): boolean {
   if (/\.[cm][jt]sx?$/.test(file)) return /\.m\w+$/.test(file);
-  return /"type"\s*:\s*"module"/.test(manifestOf(file));
+  return /"type"\s*:\s*"module"/.test(manifestsOf(file)[0] ?? "");
 }
 
-/** Returns the text of the nearest `package.json`, or an empty string. */
-function manifestOf(file: string): string {
+/** Returns the text of each `package.json` above a file, the nearest first. */
+function manifestsOf(file: string): readonly string[] {
   const folder = dirname(file);
+  if (folder === file) return [];
   const manifest = join(folder, "package.json");
-  if (existsSync(manifest)) return readFileSync(manifest, "utf8");
-  return folder === file ? "" : manifestOf(folder);
+  return [...(existsSync(manifest) ? [readFileSync(manifest, "utf8")] : []), ...manifestsOf(folder)];
 }

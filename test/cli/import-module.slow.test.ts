@@ -116,6 +116,23 @@ const accepted: Readonly<Record<string, Files>> = {
       },
     ]),
   ),
+  "modules that wait, after a statement that prepares the next import, in a CommonJS project": {
+    "a.ts": `const none = 0; import "./waits.mjs"; import one from "./b.js"; import * as all from './waits.mjs';
+      export { two } from "./waits.mjs"; export * from "./waits.mjs"; import same = require("./c.js");
+      const later = () => import("./late.mjs");
+      export default none + one + all.two + (await later()).one + (same === require("./c.js") ? 1 : 0);`,
+    "b.ts": "export default await Promise.resolve(1);",
+    "c.js": "module.exports = {};",
+    "waits.mjs": "export const two = await 2;",
+    "late.mjs": "export const one = await 1;",
+    ...settings({ module: "nodenext" }),
+  },
+  "JSX after a statement that prepares the next import, in a CommonJS project": {
+    "a.tsx": `const h = (_: string, { n }: { n: number }) => n; globalThis.cents = 5;
+      import { read } from "./b"; export default <p n={read} />;`,
+    "b.ts": "export const read = globalThis.cents; delete globalThis.cents;",
+    ...settings({ module: "commonjs", jsx: "react", jsxFactory: "h" }),
+  },
   "a package that is a function, by `import *` in a CommonJS project": {
     "a.ts": `import * as add from "add"; import same from "add"; const { four } = require("./b");
       export default add(four, same(0, add.one));`,
@@ -280,7 +297,9 @@ test("a project with tsx is warned of a statement above an import", async (t) =>
   const files = { ...compiler, "a.ts": `Date.now(); ${from("./b")}`, "b.ts": five };
   await importModule(project(t, files)("a.ts"));
   assert.equal(warn.mock.callCount(), 0);
-  await importModule(project(t, { ...files, "package.json": { devDependencies: { tsx: "4" } } })("a.ts"));
+  const workspace = { "api/package.json": {}, "api/a.ts": files["a.ts"], "api/b.ts": five };
+  const root = { ...compiler, "package.json": { devDependencies: { tsx: "4" } } };
+  await importModule(project(t, { ...root, ...workspace })("api/a.ts"));
   assert.match(String(warn.mock.calls[0]!.arguments[0]), /a\.ts has a statement above an import/);
 });
 
