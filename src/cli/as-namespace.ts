@@ -38,7 +38,11 @@ export function withDefault(value: unknown): unknown {
     if (name === "then") return undefined;
     const found = exports[name];
     const isMethod = typeof found === "function" && name !== "constructor" && !Object.hasOwn(exports, name);
-    return isMethod ? found.bind(exports) : found;
+    return isMethod
+      ? new Proxy(found, {
+          apply: (_method, _self, args: unknown[]) => Reflect.apply(found, exports, args) as unknown,
+        })
+      : found;
   };
   // A proxy must not change a property of a frozen object.
   const isFixed = Object.isFrozen(exports) && ("default" in exports || "then" in exports);

@@ -15,8 +15,8 @@ interface Loading {
 export interface Compiled {
   readonly code: string;
   readonly map: SourceMap;
-  /** Whether a statement runs before an import. */
-  readonly isInOrder: boolean;
+  /** What runs first, if a statement stands above an import in CommonJS. */
+  readonly first: "statement" | "import" | undefined;
 }
 
 /**
@@ -32,7 +32,8 @@ export function compileTypeScript(
   if (ts === undefined) return undefined;
   const own = ts.convertCompilerOptionsFromJson(settings, ".").options;
   const tree = ts.createSourceFile("module.ts", source, ts.ScriptTarget.Latest, true);
-  const isInOrder = isCommonJs && preparesImport(ts, tree);
+  const first = isCommonJs ? firstToRun(ts, tree) : undefined;
+  const isInOrder = first === "statement";
   const { outputText, sourceMapText, diagnostics } = ts.transpileModule(source, {
     fileName: file.endsWith("x") ? "module.tsx" : "module.ts",
     reportDiagnostics: true,
@@ -41,7 +42,12 @@ export function compileTypeScript(
       ...own,
       target: ts.ScriptTarget.ES2022,
       ...(isInOrder
-        ? { module: ts.ModuleKind.Node16, esModuleInterop: true, verbatimModuleSyntax: false }
+        ? {
+            module: ts.ModuleKind.Node16,
+            moduleResolution: ts.ModuleResolutionKind.Node16,
+            esModuleInterop: true,
+            verbatimModuleSyntax: false,
+          }
         : { module: ts.ModuleKind.Preserve }),
       jsx: own.jsx === ts.JsxEmit.React ? own.jsx : ts.JsxEmit.ReactJSX,
       importHelpers: false,
@@ -64,7 +70,7 @@ export function compileTypeScript(
       .replaceAll('__metadata("design:', 'Reflect.metadata?.("design:')
       .replace(/\/\/# sourceMappingURL=.*$/, ""),
     map: new SourceMap(JSON.parse(sourceMapText!) as SourceMapPayload),
-    isInOrder,
+    first,
   };
 }
 
@@ -86,10 +92,10 @@ function asEarlier(ts: typeof TypeScript, tree: TypeScript.SourceFile): TypeScri
 }
 
 /**
- * Whether a statement such as `dotenv.config()` stands before an import. In CommonJS, `tsc` runs it first, and Babel would run it last.
+ * Looks for a statement such as `dotenv.config()` above an import. In CommonJS, `tsc` runs it first, and Babel would run it last.
  * A statement that needs a later import only works in Babel's order.
  */
-function preparesImport(ts: typeof TypeScript, { statements }: TypeScript.SourceFile): boolean {
+function firstToRun(ts: typeof TypeScript, { statements }: TypeScript.SourceFile): Compiled["first"] {
   const isRun = (one: TypeScript.Statement): boolean =>
     ts.isExpressionStatement(one)
       ? !ts.isStringLiteral(one.expression)
@@ -100,22 +106,30 @@ function preparesImport(ts: typeof TypeScript, { statements }: TypeScript.Source
     if (ts.isFunctionLike(node) || ts.isPartOfTypeNode(node)) return [];
     if (ts.isPropertyAccessExpression(node)) return namesIn(node.expression);
     if (ts.isPropertyAssignment(node) && ts.isIdentifier(node.name)) return namesIn(node.initializer);
+    if (ts.isBindingElement(node)) return node.initializer ? namesIn(node.initializer) : [];
+    if (ts.isPropertyDeclaration(node) && !(ts.getCombinedModifierFlags(node) & ts.ModifierFlags.Static))
+      return [];
     if (ts.isImportSpecifier(node)) return [node.name.text];
     return node.getChildren().flatMap(namesIn);
   }
-  const early = statements.slice(0, statements.findLastIndex(ts.isImportDeclaration) + 1);
+  const early = statements.slice(0, statements.findLastIndex((one) => importedBy(ts, one) !== undefined) + 1);
   const needsLater = (one: TypeScript.Statement, at: number): boolean => {
     const later = early.slice(at).filter(ts.isImportDeclaration).flatMap(namesIn);
     return namesIn(one).some((name) => later.includes(name));
   };
-  return early.some(isRun) && !early.some((one, at) => isRun(one) && needsLater(one, at));
+  if (!early.some(isRun)) return undefined;
+  return early.some((one, at) => isRun(one) && needsLater(one, at)) ? "import" : "statement";
 }
+
+/** Returns the module of an `import … from` or an `export … from`. */
+const importedBy = (ts: typeof TypeScript, one: TypeScript.Statement): string | undefined =>
+  ts.isImportDeclaration(one) || ts.isExportDeclaration(one)
+    ? one.moduleSpecifier?.getText().slice(1, -1)
+    : undefined;
 
 /** Turns each `require` that TypeScript has made of an import into an awaited `import()`, because its module may use `await` at the top. */
 function awaitingImports(ts: typeof TypeScript, { statements }: TypeScript.SourceFile, code: string): string {
-  const imported = statements
-    .filter((one) => ts.isImportDeclaration(one) || ts.isExportDeclaration(one))
-    .map(({ moduleSpecifier }) => moduleSpecifier?.getText().slice(1, -1));
+  const imported = statements.map((one) => importedBy(ts, one));
   return code.replace(
     /^((?:const|var) [\w$]+ = |__exportStar\()?(?:__import\w+\(require\(["'](.+)["']\)\)|require\(["'](.+)["']\))(?=(?:, exports\))?;$)/gm,
     (all, before: string = "", wrapped?: string, plain?: string) =>

@@ -54,16 +54,12 @@ function transform(babel: Jiti, given: TransformOptions): TransformResult {
   const mayDiffer =
     file.endsWith("x") ||
     /\b(?:class|enum|namespace)\s/.test(source) ||
-    (isCommonJs && /[)=][^]*?\bimport\s/.test(source));
+    (isCommonJs && /[)=][^]*?\b(?:import\s|from\s*["'])/.test(source));
   const compiled =
     given.ts && mayDiffer
       ? compileTypeScript(file, source, { settings, isCommonJs, mayWait: given.async === true })
       : undefined;
-  if (compiled?.isInOrder && manifestsOf(file).some((text) => /"tsx"\s*:/.test(text)))
-    process.emitWarning(
-      `${file} has a statement above an import. This command runs it first, as tsc does, but tsx runs all imports first. ` +
-        'For the same result in both, move the statement into a module and import that, as in: import "dotenv/config"',
-    );
+  if (compiled?.first !== undefined) warnOfOrder(file, compiled.first);
   const jsx =
     settings.jsx === "react" ? {} : { runtime: "automatic", importSource: settings.jsxImportSource };
   const code = babel.transform({
@@ -85,6 +81,15 @@ function transform(babel: Jiti, given: TransformOptions): TransformResult {
     "require.asNamespace",
   );
   return { code: linked.replace(/^(?:\s*(["'])use strict\1;)?/, (strict) => strict + imports) };
+}
+
+/** Warns if the project's own service may run a file in another order. */
+function warnOfOrder(file: string, first: "statement" | "import"): void {
+  if (first === "statement" && !manifestsOf(file).some((text) => /"tsx"\s*:/.test(text))) return;
+  process.emitWarning(
+    `${file} has a statement above an import. tsc runs the statement first, tsx the import, and this command the ${first}. ` +
+      'For the same result in all, move the statement into a module and import that, as in: import "dotenv/config"',
+  );
 }
 
 /** Returns the `require` and the `import` of one file. */

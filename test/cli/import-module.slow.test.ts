@@ -106,6 +106,8 @@ const accepted: Readonly<Record<string, Files>> = {
       "a key with a later import's name": "Object.assign(globalThis, { cents: { read: 5 }.read });",
       "a type of a later import": "const n: typeof read = 5; globalThis.cents = n;",
       "a function that will use a later import": "const later = () => read; globalThis.cents = 5;",
+      "a renamed variable": "const { read: own } = { read: 5 }; globalThis.cents = own;",
+      "a class whose instances use a later import": "class C { n = read; } globalThis.cents = 5;",
       "a condition": "if (!globalThis.cents) globalThis.cents = 5;",
     }).map(([name, statement]) => [
       `${name} that prepares the next import, in a CommonJS project`,
@@ -116,6 +118,24 @@ const accepted: Readonly<Record<string, Files>> = {
       },
     ]),
   ),
+  ...Object.fromEntries(
+    ["node", "bundler", "node16", "nodenext"].map((moduleResolution) => [
+      `a statement that prepares the next import by export, in a CommonJS project that resolves as ${moduleResolution}`,
+      {
+        "a.ts": 'globalThis.cents = 5; export { read as default } from "./b";',
+        "b.ts": "export const read = globalThis.cents; delete globalThis.cents;",
+        ...settings({
+          module: /^node./.test(moduleResolution) ? moduleResolution : "commonjs",
+          moduleResolution,
+        }),
+      },
+    ]),
+  ),
+  "a class that a CommonJS module inherits, in a CommonJS project": {
+    "a.ts": 'import * as money from "./b.js"; export default money.Cents.four + new money.Cents().one;',
+    "b.js": "module.exports = Object.create({ Cents: class { static four = 4; one = 1; } });",
+    ...settings({ module: "commonjs" }),
+  },
   "modules that wait, after a statement that prepares the next import, in a CommonJS project": {
     "a.ts": `const none = 0; import "./waits.mjs"; import one from "./b.js"; import * as all from './waits.mjs';
       export { two } from "./waits.mjs"; export * from "./waits.mjs"; import same = require("./c.js");
@@ -292,7 +312,7 @@ test("standard decorators are refused if the project has no TypeScript that can 
   await assert.rejects(importModule(path("a.ts")), /npm install -D @typescript\/typescript6/);
 });
 
-test("a project with tsx is warned of a statement above an import", async (t) => {
+test("a statement above an import gets a warning if the service may run it in another order", async (t) => {
   const warn = t.mock.method(process, "emitWarning", () => undefined);
   const files = { ...compiler, "a.ts": `Date.now(); ${from("./b")}`, "b.ts": five };
   await importModule(project(t, files)("a.ts"));
@@ -301,6 +321,10 @@ test("a project with tsx is warned of a statement above an import", async (t) =>
   const root = { ...compiler, "package.json": { devDependencies: { tsx: "4" } } };
   await importModule(project(t, { ...root, ...workspace })("api/a.ts"));
   assert.match(String(warn.mock.calls[0]!.arguments[0]), /a\.ts has a statement above an import/);
+  await importModule(
+    project(t, { ...compiler, ...accepted["a statement that needs a later import"] })("a.ts"),
+  );
+  assert.match(String(warn.mock.calls[1]!.arguments[0]), /this command the import/);
 });
 
 test("a handler is found in each form of CommonJS", async (t) => {
