@@ -20,6 +20,12 @@ export function asNamespace(module: unknown, isRequired: boolean): unknown {
   });
 }
 
+/** Whether `default` is an ordinary key of some data, and not the default export of a module. */
+export const hasDefaultKey = (value: unknown): boolean =>
+  !isModuleNamespaceObject(value) &&
+  Object.hasOwn(Object(value) as Exports, "default") &&
+  !(value as Exports)["__esModule"];
+
 /** Whether a namespace only wraps its default export, as Node.js does with `module.exports`. */
 const addsNothing = (namespace: Exports, exports: Exports): boolean =>
   (!("default" in exports) || exports["default"] === exports) &&

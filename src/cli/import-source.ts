@@ -5,7 +5,7 @@ import type { Jiti, JSXOptions, TransformOptions, TransformResult } from "jiti";
 import * as main from "../index.ts";
 import * as relay from "../relay.ts";
 import { importPackage } from "../util/import-package.ts";
-import { asNamespace, withDefault } from "./as-namespace.ts";
+import { asNamespace, hasDefaultKey, withDefault } from "./as-namespace.ts";
 import { likeTypeScript, onSourceLines } from "./babel-plugins.ts";
 import { compileTypeScript } from "./compile-typescript.ts";
 import { meaningsIn, tsconfigOf } from "./tsconfig.ts";
@@ -108,17 +108,36 @@ function importsOf(file: string, required: Load & Jiti, imported: Load): readonl
       ? createRequire(file)(required.resolve(find(specifier)))
       : required(find(specifier));
   }
+  /** A package may have two builds. If a part of the project got the other one, each part would have its own settings and classes. */
+  function build(specifier: string): string {
+    if (!isRequired || specifier in own || !/^[@\w][^:]*$/.test(specifier)) return specifier;
+    try {
+      return createRequire(file).resolve(specifier);
+    } catch {
+      // It has no build for `require`, or is missing.
+      return specifier;
+    }
+  }
+  /** Without `esModuleInterop`, `import * as` leaves a key named `default` alone. */
+  const keepsDefault = (module: unknown): boolean =>
+    isRequired && !tsconfig.config.compilerOptions?.esModuleInterop && hasDefaultKey(module);
+  const whole = (module: unknown): unknown => (keepsDefault(module) ? module : asNamespace(module, true));
   async function later(given: string, options: unknown): Promise<unknown> {
     const specifier = String(given);
     if (isOwnEntry(specifier)) return importPackage(specifier);
-    if (isJson(specifier)) return withDefault(now(specifier));
-    return asNamespace(await imported(find(specifier), options), isRequired);
+    const isData = isJson(specifier);
+    const module = isData ? now(specifier) : await imported(build(find(specifier)), options);
+    if (keepsDefault(module) && importsAll(file, specifier)) return module;
+    return isData ? withDefault(module) : asNamespace(module, isRequired);
   }
-  return [
-    Object.assign(now, required, { asNamespace: (module: unknown) => asNamespace(module, true) }),
-    later,
-  ];
+  return [Object.assign(now, required, { asNamespace: whole }), later];
 }
+
+/** Whether a file has `import * as` for this module. */
+const importsAll = (file: string, specifier: string): boolean =>
+  [...readFileSync(file, "utf8").matchAll(/\bimport\s*\*\s*as\s+[\w$]+\s+from\s*["']([^"']+)/g)].some(
+    ([, name]) => name === specifier,
+  );
 
 /** Whether its extension or its `package.json` says that a file is an ES module. */
 export function isEsModule(file: string): boolean {

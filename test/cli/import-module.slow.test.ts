@@ -136,6 +136,26 @@ const accepted: Readonly<Record<string, Files>> = {
     "b.js": "module.exports = Object.create({ Cents: class { static four = 4; one = 1; } });",
     ...settings({ module: "commonjs" }),
   },
+  "one build of a package that has two, in a CommonJS project": {
+    "a.ts": `import Money from "money"; import * as Same from "money"; import { rounding } from "./b.js"; import { one } from "only-import";
+      Money.rounding = 3; export default rounding() + new Same().one + one;`,
+    "b.js": 'exports.rounding = () => require("money").rounding;',
+    "node_modules/money/package.json": { exports: { import: "./money.mjs", require: "./money.js" } },
+    "node_modules/money/money.mjs": "export default class { one = 1; }; export const other = 0;",
+    "node_modules/money/money.js": "module.exports = class { static rounding = 0; one = 1; };",
+    "node_modules/only-import/package.json": { exports: { import: "./index.mjs" } },
+    "node_modules/only-import/index.mjs": "export const one = 1;",
+    ...settings({ module: "commonjs" }),
+  },
+  "a key named default, by `import *` in a CommonJS project": {
+    "a.ts": `import * as rates from "./rates.json"; import * as fees from "./b"; import whole from "./more.json";
+      export default rates.default + fees.default + require("./c").default + whole.default;`,
+    "b.ts": "export = { default: 1 };",
+    "c.ts": 'import * as rates from "./rates.json"; export default rates.default;',
+    "rates.json": { default: 1 },
+    "more.json": { default: 2 },
+    ...settings({ module: "commonjs" }),
+  },
   "modules that wait, after a statement that prepares the next import, in a CommonJS project": {
     "a.ts": `const none = 0; import "./waits.mjs"; import one from "./b.js"; import * as all from './waits.mjs';
       export { two } from "./waits.mjs"; export * from "./waits.mjs"; import same = require("./c.js");
