@@ -130,13 +130,16 @@ const importedBy = (ts: typeof TypeScript, one: TypeScript.Statement): string | 
 /** Turns each `require` that TypeScript has made of an import into an awaited `import()`, because its module may use `await` at the top. */
 function awaitingImports(ts: typeof TypeScript, { statements }: TypeScript.SourceFile, code: string): string {
   const imported = statements.map((one) => importedBy(ts, one));
-  return code.replace(
-    /^((?:const|var) [\w$]+ = |__exportStar\()?(?:__import\w+\(require\(["'](.+)["']\)\)|require\(["'](.+)["']\))(?=(?:, exports\))?;$)/gm,
-    (all, before: string = "", wrapped?: string, plain?: string) =>
-      imported.includes(wrapped ?? plain)
-        ? `${before}await import(${JSON.stringify(wrapped ?? plain)})`
-        : all,
-  );
+  // An `export { default } from` must not wrap what the import gives a second time.
+  return code
+    .replace(/\b__importDefault\(([\w$]+)\)\.default\b/g, "$1.default")
+    .replace(
+      /^((?:const|var) [\w$]+ = |__exportStar\()?(?:__import\w+\(require\(["'](.+)["']\)\)|require\(["'](.+)["']\))(?=(?:, exports\))?;$)/gm,
+      (all, before: string = "", wrapped?: string, plain?: string) =>
+        imported.includes(wrapped ?? plain)
+          ? `${before}await import(${JSON.stringify(wrapped ?? plain)})`
+          : all,
+    );
 }
 
 /** TypeScript has had `module: preserve` since 5.4. Version 7 cannot be called, so such projects keep version 6 under a second name. */

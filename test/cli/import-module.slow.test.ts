@@ -156,6 +156,13 @@ const accepted: Readonly<Record<string, Files>> = {
     "more.json": { default: 2 },
     ...settings({ module: "commonjs" }),
   },
+  "a default export that is passed on, after a statement that prepares the next import, in a CommonJS project":
+    {
+      "a.ts": 'import { rates } from "./b"; export default rates.default;',
+      "b.ts": 'export const currency = "EUR"; export { default as rates } from "./rates.json";',
+      "rates.json": { default: 5 },
+      ...settings({ module: "commonjs", esModuleInterop: true }),
+    },
   "modules that wait, after a statement that prepares the next import, in a CommonJS project": {
     "a.ts": `const none = 0; import "./waits.mjs"; import one from "./b.js"; import * as all from './waits.mjs';
       export { two } from "./waits.mjs"; export * from "./waits.mjs"; import same = require("./c.js");
