@@ -15,9 +15,12 @@ export interface Answer {
 /** The only value of a statement that postgres.js builds itself. `on` makes it on a connection. */
 export class NativeQuery {
   readonly on: (connection: never) => object;
+  /** Returns its values, to show them. */
+  readonly values: () => readonly unknown[];
 
-  constructor(on: NativeQuery["on"]) {
+  constructor(on: NativeQuery["on"], values: NativeQuery["values"]) {
     this.on = on;
+    this.values = values;
   }
 }
 

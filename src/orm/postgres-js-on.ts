@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { ignore, InboxError } from "../errors.ts";
+import { unwatched } from "../util/unwatched.ts";
 import { hasMethods, NativeQuery, type OrmKind, type Queries } from "./orm-kind.ts";
 
 /** A query of postgres.js. It calls its `handler` when someone waits for it, and never if it is a fragment of another. */
@@ -44,8 +45,10 @@ export function postgresJsOn(client: PostgresJs, tx: Queries): PostgresJs {
     return query;
   };
   const sql = (first: unknown, ...rest: readonly unknown[]): Query => redirected(client(first, ...rest));
+  // The client only builds the query, so this is no write through the pool.
+  const build = unwatched(Reflect.get(client, "unsafe"));
   const unsafe = (text: string, ...rest: readonly unknown[]): Query =>
-    redirected(client.unsafe(text, ...rest));
+    redirected(build.call(client, text, ...rest));
   let savepoints = 0;
 
   async function savepoint(...args: readonly unknown[]): Promise<unknown> {
@@ -90,7 +93,7 @@ async function run(client: PostgresJs, tx: Queries, query: Query): Promise<void>
     return copy;
   };
   query.active = true;
-  const answer = (await tx.query(textOf(query) as never, [new NativeQuery(native)]))
+  const answer = (await tx.query(textOf(query) as never, [new NativeQuery(native, () => valuesOf(query))]))
     .native as readonly unknown[];
   const size = query.cursorRows ?? 1;
   for (let at = 0; query.cursorFn !== undefined && at < answer.length; at += size)
@@ -109,6 +112,14 @@ function textOf({ strings, args }: Query): string {
   };
   return strings.reduce((before, part, i) => before + between(args[i - 1]) + part);
 }
+
+/** The values of a query and of its fragments, in their order. */
+const valuesOf = ({ args }: Query): readonly unknown[] =>
+  args.flatMap((value) => {
+    const fragments = [value].flat().filter(isQuery);
+    if (fragments.length > 0) return fragments.flatMap(valuesOf);
+    return value?.constructor?.name === "Identifier" ? [] : [value];
+  });
 
 /** A client of postgres.js, whose handlers get the `sql` of their transaction. */
 export const postgresJs: OrmKind<PostgresJs, PostgresJs> = {

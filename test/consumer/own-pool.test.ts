@@ -1,8 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { sql as drizzleSql } from "drizzle-orm";
+import { drizzle } from "drizzle-orm/postgres-js";
 import pg from "pg";
 import postgresJs from "postgres";
 import { createInbox, defineConsumer, postgres, type MessageHandler } from "../../src/index.ts";
+import { openRouteOf } from "../../src/consumer/route.ts";
 import { inTransaction } from "../outbox/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { books, message, shop } from "./support.ts";
@@ -72,4 +75,43 @@ test("a handler that writes through the consumer's client of postgres.js gets on
     inner,
   }));
   assert.deepEqual(counts, { template: 1, unsafe: 1, begin: 1, read: 0, tx: 0, other: 0, inner: 0 });
+});
+
+test("a handler that writes through db on postgres.js gets no warning, and a dry run shows its values", async (t) => {
+  const { options, closing, logged, url, bookings } = await shop(t);
+  const base = { ...options, pool: () => postgresJs(url) };
+  const withDrizzle = defineConsumer({
+    ...base,
+    orm: (pool) => drizzle(pool),
+    routes: {
+      a: {
+        handler: ({ id }, { db }) =>
+          db.execute(drizzleSql`insert into public.booking (entry) values (${id})`),
+      },
+    },
+  });
+  const alone = defineConsumer({
+    ...base,
+    orm: (pool) => pool,
+    routes: {
+      a: {
+        async handler({ id }, { db }) {
+          await db.unsafe("insert into public.booking (entry) values ($1)", [id]);
+          await db`update public.booking set ${db("entry")} = entry ${db`where entry = ${id}`}`;
+        },
+      },
+    },
+  });
+  for (const [at, consumer] of [withDrizzle, alone].entries()) {
+    const route = closing(consumer).route("a");
+    assert.equal((await route.process(message(`m${at}`))).outcome, "applied");
+    const { inbox, handler } = await openRouteOf(route);
+    const { statements } = await inbox.dryRun(message("dry"), handler, { values: true });
+    assert.deepEqual(
+      statements.map(({ values }) => values),
+      Array(at + 1).fill(['"dry"']),
+    );
+  }
+  assert.deepEqual(await bookings(), ["m0", "m1"]);
+  assert.deepEqual(warningsIn(logged), []);
 });

@@ -16,6 +16,7 @@ import type { LaneContext } from "../lane-context.ts";
 import { newItem } from "../new-item.ts";
 import { receive } from "./receive.ts";
 import { showValue } from "../../message/show-value.ts";
+import { NativeQuery } from "../../orm/orm-kind.ts";
 import type { NewEffect } from "../../store/effects/effect.ts";
 import { markAsDeclared } from "../../store/effects/relatives.ts";
 import type { QueryResult, Statement } from "../../store/statement.ts";
@@ -232,7 +233,9 @@ export function recordTransaction(tx: LaneTransaction, showsValues: boolean): Re
     const { text, values = [] } = statement;
     const line: { -readonly [Key in keyof DryRunStatement]: DryRunStatement[Key] } = {
       text,
-      values: values.map((value) => (showsValues ? shown(value) : kindOf(value))),
+      values: (values[0] instanceof NativeQuery ? values[0].values() : values).map((value) =>
+        showsValues ? shown(value) : kindOf(value),
+      ),
     };
     statements.push(line);
     if (controlIn(text).ends || sqlStatements(text).length > 1) {

@@ -1,5 +1,6 @@
 import { ignore } from "../../errors.ts";
 import { textOf } from "../../orm/watch-orm.ts";
+import { replaced, unwatched } from "../../util/unwatched.ts";
 import { openWatch } from "../built-work.ts";
 
 type Method = (this: unknown, ...args: unknown[]) => unknown;
@@ -13,12 +14,6 @@ export interface PoolUse {
   /** Returns an error whose stack has the line of the call. Call it at once. */
   readonly trace: () => unknown;
 }
-
-const replaced: unique symbol = Symbol.for("transactional-inbox.replaced") as never;
-
-/** Returns a method as it was before `watchPool`. The inbox takes its own connections with that. */
-export const unwatched = <Given extends object>(method: Given): Given =>
-  (method as { readonly [replaced]?: Given })[replaced] ?? method;
 
 /** Replaces a method once. Returns a function that puts it back. */
 function replace(owner: object, name: string, make: (method: Method) => Method): () => void {

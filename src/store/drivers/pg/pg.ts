@@ -6,7 +6,7 @@ import type { QueryResult } from "../../statement.ts";
 import type { Driver, DriverConnection } from "../driver.ts";
 import { connectInTime } from "../connect-in-time.ts";
 import { connectionLost, isOutOfDate, refusal, spoilsSession, storeUnavailable } from "../pending.ts";
-import { unwatched } from "../watch-pool.ts";
+import { unwatched } from "../../../util/unwatched.ts";
 import { pgBeside } from "./pg-beside.ts";
 import { pgChain } from "./pg-chain.ts";
 import { greet, idleSession, type PgClientLike, type PgPoolLike, type Session } from "./pg-client.ts";
