@@ -42,6 +42,14 @@ export const onSourceLines = (map: SourceMap) => (babel: Babel) => ({
     }),
 });
 
+/** Calls `found` if a statement such as `dotenv.config()` stands above an import. Babel runs the import first. */
+export const findingEarlyStatement = (found: () => void) => () => ({
+  pre({ ast }: { readonly ast: { readonly program: { readonly body: readonly Node[] } } }): void {
+    const types = ast.program.body.map(({ type }) => type);
+    if (types.slice(0, types.lastIndexOf("ImportDeclaration") + 1).includes("ExpressionStatement")) found();
+  },
+});
+
 const needsCompiler =
   "Standard decorators need TypeScript 5.4 to 6. Run: npm install -D @typescript/typescript6";
 

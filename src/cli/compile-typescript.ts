@@ -96,10 +96,14 @@ function asEarlier(ts: typeof TypeScript, tree: TypeScript.SourceFile): TypeScri
  * A statement that needs a later import only works in Babel's order.
  */
 function firstToRun(ts: typeof TypeScript, { statements }: TypeScript.SourceFile): Compiled["first"] {
-  const isRun = (one: TypeScript.Statement): boolean =>
-    ts.isExpressionStatement(one)
-      ? !ts.isStringLiteral(one.expression)
-      : ts.isExportAssignment(one) || ts.isClassDeclaration(one) || !ts.isDeclarationStatement(one);
+  function isRun(one: TypeScript.Statement): boolean {
+    const computes = (value: TypeScript.Node | undefined): boolean =>
+      value !== undefined && !ts.isLiteralExpression(value);
+    if (ts.isExpressionStatement(one)) return computes(one.expression);
+    if (ts.isVariableStatement(one))
+      return one.declarationList.declarations.some(({ initializer }) => computes(initializer));
+    return ts.isExportAssignment(one) || ts.isClassDeclaration(one) || !ts.isDeclarationStatement(one);
+  }
   /** Lists the variables that an import declares, or that a statement reads at once. */
   function namesIn(node: TypeScript.Node): string[] {
     if (ts.isIdentifier(node)) return [node.text];

@@ -6,7 +6,7 @@ import * as main from "../index.ts";
 import * as relay from "../relay.ts";
 import { importPackage } from "../util/import-package.ts";
 import { asNamespace, hasDefaultKey, withDefault } from "./as-namespace.ts";
-import { likeTypeScript, onSourceLines } from "./babel-plugins.ts";
+import { findingEarlyStatement, likeTypeScript, onSourceLines } from "./babel-plugins.ts";
 import { compileTypeScript } from "./compile-typescript.ts";
 import { meaningsIn, tsconfigOf } from "./tsconfig.ts";
 
@@ -68,7 +68,12 @@ function transform(babel: Jiti, given: TransformOptions): TransformResult {
       ? {
           source,
           jsx: file.endsWith("x") && (jsx as JSXOptions),
-          babel: { plugins: [likeTypeScript(settings)] },
+          babel: {
+            plugins: [
+              likeTypeScript(settings),
+              findingEarlyStatement(() => isCommonJs && given.ts && warnOfOrder(file, "import")),
+            ],
+          },
         }
       : { source: compiled.code, ts: false, babel: { plugins: [onSourceLines(compiled.map)] } }),
     // Below a `require`, each import becomes a `require` too.
@@ -85,7 +90,8 @@ function transform(babel: Jiti, given: TransformOptions): TransformResult {
 
 /** Warns if the project's own service may run a file in another order. */
 function warnOfOrder(file: string, first: "statement" | "import"): void {
-  if (first === "statement" && !manifestsOf(file).some((text) => /"tsx"\s*:/.test(text))) return;
+  const differing = first === "statement" ? /"tsx"\s*:/ : /"typescript"\s*:/;
+  if (!manifestsOf(file).some((text) => differing.test(text))) return;
   process.emitWarning(
     `${file} has a statement above an import. tsc runs the statement first, tsx the import, and this command the ${first}. ` +
       'For the same result in all, move the statement into a module and import that, as in: import "dotenv/config"',

@@ -159,12 +159,12 @@ const accepted: Readonly<Record<string, Files>> = {
   "a default export that is passed on, after a statement that prepares the next import, in a CommonJS project":
     {
       "a.ts": 'import { rates } from "./b"; export default rates.default;',
-      "b.ts": 'export const currency = "EUR"; export { default as rates } from "./rates.json";',
+      "b.ts": 'export const currency = String("EUR"); export { default as rates } from "./rates.json";',
       "rates.json": { default: 5 },
       ...settings({ module: "commonjs", esModuleInterop: true }),
     },
   "modules that wait, after a statement that prepares the next import, in a CommonJS project": {
-    "a.ts": `const none = 0; import "./waits.mjs"; import one from "./b.js"; import * as all from './waits.mjs';
+    "a.ts": `const none = Number(0); import "./waits.mjs"; import one from "./b.js"; import * as all from './waits.mjs';
       export { two } from "./waits.mjs"; export * from "./waits.mjs"; import same = require("./c.js");
       const later = () => import("./late.mjs");
       export default none + one + all.two + (await later()).one + (same === require("./c.js") ? 1 : 0);`,
@@ -341,17 +341,29 @@ test("standard decorators are refused if the project has no TypeScript that can 
 
 test("a statement above an import gets a warning if the service may run it in another order", async (t) => {
   const warn = t.mock.method(process, "emitWarning", () => undefined);
-  const files = { ...compiler, "a.ts": `Date.now(); ${from("./b")}`, "b.ts": five };
-  await importModule(project(t, files)("a.ts"));
-  assert.equal(warn.mock.callCount(), 0);
-  const workspace = { "api/package.json": {}, "api/a.ts": files["a.ts"], "api/b.ts": five };
-  const root = { ...compiler, "package.json": { devDependencies: { tsx: "4" } } };
-  await importModule(project(t, { ...root, ...workspace })("api/a.ts"));
-  assert.match(String(warn.mock.calls[0]!.arguments[0]), /a\.ts has a statement above an import/);
-  await importModule(
-    project(t, { ...compiler, ...accepted["a statement that needs a later import"] })("a.ts"),
-  );
-  assert.match(String(warn.mock.calls[1]!.arguments[0]), /this command the import/);
+  /** Loads a module of a workspace, and returns what its warning says that the command runs first. */
+  async function warningOf(
+    source: string,
+    tool: string,
+    tools: Files = compiler,
+  ): Promise<string | undefined> {
+    const root = { ...tools, "package.json": { devDependencies: { [tool]: "*" } } };
+    warn.mock.resetCalls();
+    await importModule(
+      project(t, { ...root, "api/package.json": {}, "api/a.ts": source, "api/b.ts": five })("api/a.ts"),
+    );
+    return /a\.ts has a statement above an import.*this command the (\w+)/.exec(
+      String(warn.mock.calls[0]?.arguments[0]),
+    )?.[1];
+  }
+  const early = `Date.now(); ${from("./b")}`;
+  assert.equal(await warningOf(early, "typescript"), undefined);
+  assert.equal(await warningOf(early, "tsx"), "statement");
+  assert.equal(await warningOf(`export const version = 1; ${from("./b")}`, "tsx"), undefined);
+  assert.equal(await warningOf(`Number(five); ${from("./b")}`, "typescript"), "import");
+  const version7 = { "node_modules/typescript/index.js": "" };
+  assert.equal(await warningOf(early, "typescript", version7), "import");
+  assert.equal(await warningOf(early, "tsx", {}), undefined);
 });
 
 test("a handler is found in each form of CommonJS", async (t) => {
