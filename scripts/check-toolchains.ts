@@ -29,10 +29,12 @@ const tools = [
 ] as const;
 
 const server = await startTestServer();
-const pool = new pg.Pool({ connectionString: server.url });
+// Not a pool, whose `end` does not wait for its connections: the server would stop under them.
+const client = new pg.Client({ connectionString: server.url });
 try {
+  await client.connect();
   await install();
-  await pool.query("create table booking (id text, cents int)");
+  await client.query("create table booking (id text, cents int)");
   for (const [name, project] of Object.entries(projects)) await write(name, project);
   cpSync(join(work, "node_modules/transactional-inbox/examples/nestjs"), join(work, "example"), {
     recursive: true,
@@ -47,7 +49,7 @@ try {
     }
   }
 } finally {
-  await pool.end();
+  await client.end();
   await server.stop();
   rmSync(work, { recursive: true, force: true });
 }
@@ -82,7 +84,7 @@ async function book(name: string, program: readonly string[]): Promise<void> {
   const file = join(mkdtempSync(join(work, "messages-")), "payments.ndjson");
   writeFileSync(file, line + line);
   const { stderr } = await run(join(work, name), [...program, file]);
-  const { rows } = await pool.query("select cents from booking where id = $1", [id]);
+  const { rows } = await client.query("select cents from booking where id = $1", [id]);
   assert.deepEqual(rows, [{ cents: 5 }], `${id}\n${stderr}`);
   assert.equal(stderr.match(/the module runs/g)?.length, 1, `${id}\n${stderr}`);
 }
