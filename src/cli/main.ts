@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 import { processIo } from "./io.ts";
-import { runProgram } from "./program.ts";
+import { handlesMessages, runProgram } from "./program.ts";
 import { redactFor } from "./redact.ts";
 
 // A reader that has seen enough (`inbox quarantine list | head`) closes the pipe. This is not a failure.
@@ -16,9 +16,10 @@ process.exitCode = await runProgram(args, io);
 // A slow reader gets all output, however long that takes.
 if (process.stdout.writableLength > 0) await new Promise((done) => process.stdout.write("", done));
 
-// A user's module may hold a timer or a connection. Work that a handler has left running gets more time.
-const graceMs = args.includes("run") || args.includes("relay") ? 10_000 : 1_000;
+// A user's module may hold a timer or a connection. It cannot be told from work that a handler has left running, which must end by itself.
 setTimeout(() => {
-  io.say("The command is done. It ends now, although your module still has a timer or a connection open.");
+  const open = "The command is done, but your module still has a timer or a connection open.";
+  if (handlesMessages(args, io)) return io.say(`${open} The process ends when these have ended.`);
+  io.say(`${open} The process ends now.`);
   process.stderr.write("", () => process.exit());
-}, graceMs).unref();
+}, 1_000).unref();

@@ -28,7 +28,7 @@ import { retentionSetCommand } from "./commands/retention-set.ts";
 import { runCommand } from "./commands/run.ts";
 import { statusCommand } from "./commands/status.ts";
 import { waitingCommand } from "./commands/waiting.ts";
-import { declaredIn, filtersByRoute, readCall, withDeclaredFlags } from "./declared-flags.ts";
+import { declaredIn, filtersByRoute, readCall, withDeclaredFlags, type Call } from "./declared-flags.ts";
 import { runForEachSchema } from "./each-schema.ts";
 import { UsageError, type ExitCode } from "./exit-codes.ts";
 import type { Io } from "./io.ts";
@@ -104,7 +104,7 @@ attention, 130 stopped at once by a second Ctrl-C.`;
 /** Runs the command line and resolves with the exit code. Never rejects. */
 export async function runProgram(args: readonly string[], io: Io): Promise<ExitCode> {
   try {
-    const call = readCall(createProgram({ ...io, print: ignore, say: ignore }), args);
+    const call = callOf(args, io);
     const declared = call && (await declaredIn(call, io.env));
     if (call === undefined || declared === undefined) {
       if (call?.values["route"] !== undefined && !filtersByRoute(call))
@@ -120,6 +120,13 @@ export async function runProgram(args: readonly string[], io: Io): Promise<ExitC
     return reportError(error, io);
   }
 }
+
+/** Whether the command commits the work of handlers, or sends effects. */
+export const handlesMessages = (args: readonly string[], io: Io): boolean =>
+  ["run", "relay", "replay run"].includes(callOf(args, io)?.words.join(" ") ?? "");
+
+const callOf = (args: readonly string[], io: Io): Call | undefined =>
+  readCall(createProgram({ ...io, print: ignore, say: ignore }), args);
 
 /** Builds the command `inbox` with all commands below it. */
 export function createProgram(io: Io): Command {

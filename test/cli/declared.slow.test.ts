@@ -264,8 +264,26 @@ test("a command ends although its module keeps a timer, with all its output and 
   assert.equal(code, 0, stderr);
   assert.equal(/^x*/.exec(stdout)![0].length, 5_000_000);
   assert.match(stderr, /still has a timer or a connection open/);
-  assert.equal((await runInbox(["run", module, "--route", "none"], { env })).code, 2);
+  assert.equal((await runInbox(["explain", "run", "--module", module], { env })).code, 1);
   assert.doesNotMatch((await runInbox(["migrate"], { env })).stderr, /timer/);
+});
+
+test("inbox run waits for work that a handler has left running, and says so", async (t) => {
+  const { url, file } = await project(t, "");
+  const handler = file(
+    "late.mjs",
+    `export default () => void setTimeout(() => console.log("the work has ended"), 12_000);`,
+  );
+  const source = file("one.ndjson", { specversion: "1.0", source: "shop", type: "paid", id: "1" });
+  const env = { DATABASE_URL: url };
+  await runInbox(["migrate"], { env });
+  const { code, stdout, stderr } = await runInbox(
+    ["run", handler, "--consumer", "shop", "--source", source],
+    { env },
+  );
+  assert.equal(code, 0, stderr);
+  assert.match(stderr, /The process ends when these have ended/);
+  assert.match(stdout, /the work has ended/);
 });
 
 test("each route has its own position in a file", async (t) => {
