@@ -12,6 +12,9 @@ interface Node {
   readonly value?: unknown;
   readonly computed?: boolean;
   readonly static?: boolean;
+  readonly source?: Node | null;
+  readonly declaration?: Node | null;
+  readonly declarations?: readonly { readonly init: Node | null }[];
 }
 
 interface Path {
@@ -45,10 +48,19 @@ export const onSourceLines = (map: SourceMap) => (babel: Babel) => ({
 /** Calls `found` if a statement such as `dotenv.config()` stands above an import. Babel runs the import first. */
 export const findingEarlyStatement = (found: () => void) => () => ({
   pre({ ast }: { readonly ast: { readonly program: { readonly body: readonly Node[] } } }): void {
-    const types = ast.program.body.map(({ type }) => type);
-    if (types.slice(0, types.lastIndexOf("ImportDeclaration") + 1).includes("ExpressionStatement")) found();
+    const { body } = ast.program;
+    if (body.slice(0, body.findLastIndex(({ source }) => source) + 1).some(computes)) found();
   },
 });
+
+function computes({ type, declaration, declarations }: Node): boolean {
+  if (declaration) return computes(declaration);
+  if (declarations)
+    return declarations.some(
+      ({ init }) => init && !/^(?:String|Numeric|BigInt|RegExp)Literal$/.test(init.type),
+    );
+  return /(?<!Empty)Statement$|Expression$|^ClassDeclaration$/.test(type);
+}
 
 const needsCompiler =
   "Standard decorators need TypeScript 5.4 to 6. Run: npm install -D @typescript/typescript6";

@@ -364,6 +364,20 @@ test("a statement above an import gets a warning if the service may run it in an
   const version7 = { "node_modules/typescript/index.js": "" };
   assert.equal(await warningOf(early, "typescript", version7), "import");
   assert.equal(await warningOf(early, "tsx", {}), undefined);
+  const reexport = 'export { five } from "./b";';
+  const sources = {
+    [`Date.now(); ${reexport}`]: true,
+    'Date.now(); export * from "./b";': true,
+    [`export const now = Date.now(); ${reexport}`]: true,
+    [`if (Date.now() < 0) throw new Error(); ${reexport}`]: true,
+    [`class Rate { static now = Date.now(); } ${reexport}`]: true,
+    [`export const version = 1; type Cents = number; function rate(): void {} ${reexport}`]: false,
+    [`${reexport} Date.now();`]: false,
+  };
+  for (const [source, isEarly] of Object.entries(sources)) {
+    assert.equal(await warningOf(source, "tsx"), isEarly ? "statement" : undefined, source);
+    assert.equal(await warningOf(source, "typescript", version7), isEarly ? "import" : undefined, source);
+  }
 });
 
 test("a handler is found in each form of CommonJS", async (t) => {
