@@ -19,7 +19,8 @@ if (process.stdout.writableLength > 0) await new Promise((done) => process.stdou
 // A user's module may hold a timer or a connection. It cannot be told from work that a handler has left running, which must end by itself.
 setTimeout(() => {
   const open = "The command is done, but your module still has a timer or a connection open.";
-  if (handlesMessages(args, io)) return io.say(`${open} The process ends when these have ended.`);
+  if (handlesMessages(args, io))
+    return io.say(`${open} The process ends when these have ended. Call unref() on a timer that never does.`);
   io.say(`${open} The process ends now.`);
   process.stderr.write("", () => process.exit());
 }, 1_000).unref();
