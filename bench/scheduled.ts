@@ -1,4 +1,4 @@
-import { httpReceiver } from "../src/brokers/http/http.ts";
+import { httpReceiver } from "../src/webhooks/http.ts";
 import { createInbox, migrate, postgres, runDue } from "../src/index.ts";
 import { createRelay } from "../src/relay.ts";
 import { benchPool, benchServer, freshSchema, median, quantile } from "./setup.ts";

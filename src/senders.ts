@@ -12,8 +12,8 @@ import { stripe as ofStripe } from "./message/senders/stripe.ts";
 import { twilio as ofTwilio } from "./message/senders/twilio.ts";
 
 export { defineSender, type Sender, type SenderOptions } from "./consumer/define-sender.ts";
-export type { Principal } from "./brokers/http/idempotency-key.ts";
-export type { HttpReceiver } from "./brokers/http/receiver.ts";
+export type { Principal } from "./webhooks/read/idempotency-key.ts";
+export type { HttpReceiver } from "./webhooks/receiver.ts";
 export type { SenderWebhook } from "./consumer/route-definition.ts";
 export type { Handshake, RequestToSign, SenderDefinition, SenderSettings } from "./message/senders/sender.ts";
 export { isSameSecret } from "./message/senders/signatures.ts";

@@ -34,7 +34,9 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
   doctor: ["store", "message", "observe"],
   inbox: ["orm", "options", "queue", "outbox", "doctor", "store", "message", "observe"],
   relay: ["options", "queue", "outbox", "doctor", "store", "message", "observe"],
-  brokers: ["relay", "inbox", "message", "observe"],
+  // A receiver binds its handler in the same way as a route.
+  webhooks: ["consumer/bind-handler", "brokers/read-items", "inbox", "message", "observe"],
+  brokers: ["webhooks", "relay", "inbox", "message", "observe"],
   telemetry: ["relay", "inbox", "store", "message", "observe"],
   operate: ["options", "brokers", "inbox", "outbox", "store", "message", "observe"],
   console: [
@@ -42,19 +44,20 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
     "options",
     "operate",
     "doctor",
-    "brokers/http/node-listener",
-    "brokers/http/problem",
-    "brokers/http/read-body",
+    "webhooks/hosts/node-listener",
+    "webhooks/answer/problem",
+    "webhooks/read/read-body",
     "inbox",
     "store",
     "message",
     "observe",
   ],
   "local-postgres": [],
-  service: ["brokers", "relay", "inbox", "queue", "message"],
+  service: ["webhooks", "relay", "inbox", "queue", "message"],
   consumer: [
     "service",
     "operate",
+    "webhooks",
     "brokers",
     "relay",
     "inbox",
@@ -68,6 +71,7 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
     "consumer",
     "options",
     "local-postgres",
+    "webhooks",
     "brokers",
     "relay",
     "inbox",
@@ -80,8 +84,8 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
   nestjs: [
     "consumer",
     "service",
-    "brokers/http/node-listener",
-    "brokers/http/problem",
+    "webhooks/hosts/node-listener",
+    "webhooks/answer/problem",
     "inbox",
     "orm",
     "outbox",
@@ -137,7 +141,9 @@ const nameOf = (file: string): string => relative(src, file).replaceAll("\\", "/
 const entryPoints = ["edi", "index", "relay", "retention", "replay", "senders"];
 
 /** Entry points in other layers. Besides the others and the command line, only they import `src/compat`. */
-const takeOldCalls = ["http", "kafka", "nats", "rabbitmq", "sqs"].map((name) => `brokers/${name}/${name}`);
+const takeOldCalls = ["kafka", "nats", "rabbitmq", "sqs"]
+  .map((name) => `brokers/${name}/${name}`)
+  .concat("webhooks/http");
 
 /** These also serve the lower-level calls, whose inboxes infer which handler a stored message has. */
 const makeOldInboxes = ["nestjs/inboxes", "testing/consumer"];
@@ -202,7 +208,7 @@ function reachedFrom(edges: ReadonlyMap<string, readonly string[]>, start: strin
 }
 
 for (const [what, start, parts] of [
-  ["a declared consumer", "consumer/define-consumer", ["inbox/attempt/attempt", "brokers/http/receiver"]],
+  ["a declared consumer", "consumer/define-consumer", ["inbox/attempt/attempt", "webhooks/receiver"]],
   [
     "the replay of a route",
     "consumer/replay-route",
@@ -313,7 +319,7 @@ function readsClock(tree: ts.SourceFile): boolean {
 /** The modules that may read the wall clock, and why. */
 const clockReaders: Readonly<Record<string, string>> = {
   "brokers/http/destination": "signatures and Retry-After hold the time of day",
-  "brokers/http/receiver": "signatures hold the time of day",
+  "webhooks/receiver": "signatures hold the time of day",
   "doctor/doctor": "compares this clock with the database's",
   "observe/id-watch": "only warns",
   "testing/signed-request": "signatures hold the time of day",

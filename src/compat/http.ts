@@ -1,5 +1,5 @@
-import type { HttpReceiverOptions as CurrentOptions } from "../brokers/http/http-options.ts";
-import * as current from "../brokers/http/receiver.ts";
+import type { HttpReceiverOptions as CurrentOptions } from "../webhooks/http-options.ts";
+import * as current from "../webhooks/receiver.ts";
 import { refuseOption } from "../message/refuse-option.ts";
 import { withFormat, type FormatChoice } from "./named-formats.ts";
 import { adapt, callback, type OptionsOf } from "./old-options.ts";

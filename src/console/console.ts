@@ -1,6 +1,6 @@
 // The public face of `transactional-inbox/console`.
-import { Refusal } from "../brokers/http/problem.ts";
-import { readBody } from "../brokers/http/read-body.ts";
+import { Refusal } from "../webhooks/answer/problem.ts";
+import { readBody } from "../webhooks/read/read-body.ts";
 import { definitionOf, isConsumer, openPartsOf, type Consumer } from "../consumer/define-consumer.ts";
 import { EntryRoutes } from "../consumer/entry-route.ts";
 import type { OpenConsumer } from "../consumer/open-consumer.ts";

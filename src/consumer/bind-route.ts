@@ -1,6 +1,6 @@
-import { bindBatch, bindHandler, refusalOf, type Binding } from "../brokers/http/bind-handler.ts";
-import { secretHeadersOf } from "../brokers/http/http-options.ts";
-import { requestOf } from "../brokers/http/stored-request.ts";
+import { bindBatch, bindHandler, refusalOf, type Binding } from "./bind-handler.ts";
+import { secretHeadersOf } from "../webhooks/http-options.ts";
+import { requestOf } from "../webhooks/keep/stored-request.ts";
 import { mayHaveBeenRequest, webhookSources } from "../inbox/failure/webhook-rules.ts";
 import type { Handler } from "../inbox/handler.ts";
 import { storedName } from "../inbox/routing/source-names.ts";

@@ -1,5 +1,5 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
-import { receiverOptionNames } from "../brokers/http/option-names.ts";
+import { receiverOptionNames } from "../webhooks/option-names.ts";
 import { InboxError, invalidOption } from "../errors.ts";
 import { checkHandler } from "../inbox/handler.ts";
 import { inboxOptionNames } from "../inbox/options.ts";

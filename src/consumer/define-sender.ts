@@ -1,5 +1,5 @@
-import { storeAfterMsOf } from "../brokers/http/http-options.ts";
-import { firstSecret } from "../brokers/http/verify.ts";
+import { storeAfterMsOf } from "../webhooks/http-options.ts";
+import { firstSecret } from "../webhooks/verify/verify.ts";
 import { invalidOption } from "../errors.ts";
 import { toFormat } from "../message/formats/formats.ts";
 import { partNames, withParts, type PartOptions } from "../message/formats/parts.ts";

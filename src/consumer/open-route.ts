@@ -1,4 +1,4 @@
-import { httpReceiver, type HttpReceiver } from "../brokers/http/receiver.ts";
+import { httpReceiver, type HttpReceiver } from "../webhooks/receiver.ts";
 import { invalidOption } from "../errors.ts";
 import { buildInbox } from "../inbox/build-inbox.ts";
 import type { Handler } from "../inbox/handler.ts";

@@ -1,6 +1,6 @@
-import type { HttpReceiverOptions } from "../brokers/http/http-options.ts";
-import type { HttpReceiver } from "../brokers/http/receiver.ts";
-import type { VerifyOption } from "../brokers/http/verify.ts";
+import type { HttpReceiverOptions } from "../webhooks/http-options.ts";
+import type { HttpReceiver } from "../webhooks/receiver.ts";
+import type { VerifyOption } from "../webhooks/verify/verify.ts";
 import type { HandlerContext, MessageHandler } from "../inbox/handler.ts";
 import type { DataOf, Inbox } from "../inbox/inbox.ts";
 import type { InboxOptions } from "../inbox/options.ts";

@@ -1,4 +1,4 @@
-import { problemResponse } from "../brokers/http/problem.ts";
+import { problemResponse } from "../webhooks/answer/problem.ts";
 import type { DryRun, DryRunOptions } from "../inbox/calls/dry-run.ts";
 import type { JoinedResult } from "../inbox/calls/joined-result.ts";
 import type { Given } from "../inbox/inbox.ts";

@@ -1,5 +1,5 @@
-import type { HttpReceiver } from "../brokers/http/receiver.ts";
-import { takesServed, takingServed } from "../brokers/http/served-request.ts";
+import type { HttpReceiver } from "../webhooks/receiver.ts";
+import { takesServed, takingServed } from "../webhooks/read/served-request.ts";
 import { ignore, invalidOption } from "../errors.ts";
 import { storedName } from "../inbox/routing/source-names.ts";
 import type { Run } from "../inbox/run/run.ts";

@@ -6,8 +6,8 @@ import type {
 } from "@nestjs/common";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { setTimeout } from "node:timers/promises";
-import { toNodeListener } from "../brokers/http/node-listener.ts";
-import { problemResponse } from "../brokers/http/problem.ts";
+import { toNodeListener } from "../webhooks/hosts/node-listener.ts";
+import { problemResponse } from "../webhooks/answer/problem.ts";
 import { definitionOf, type Consumer } from "../consumer/define-consumer.ts";
 import type { ConsumerChanges } from "../consumer/definition.ts";
 import { ignore, invalidOption } from "../errors.ts";

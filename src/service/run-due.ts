@@ -1,4 +1,4 @@
-import type { HttpReceiver } from "../brokers/http/receiver.ts";
+import type { HttpReceiver } from "../webhooks/receiver.ts";
 import { invalidOption } from "../errors.ts";
 import { CallCleanup } from "../inbox/maintenance/call-cleanup.ts";
 import { OutcomeCounter, type OutcomeCounts } from "../inbox/report/outcome-counts.ts";

@@ -1,4 +1,4 @@
-import type { HttpReceiver } from "../brokers/http/receiver.ts";
+import type { HttpReceiver } from "../webhooks/receiver.ts";
 import { ignore, invalidOption } from "../errors.ts";
 import { ofService, type OfService } from "../inbox/routing/rivals.ts";
 import type { Run } from "../inbox/run/run.ts";

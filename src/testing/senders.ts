@@ -1,5 +1,5 @@
-import type { HttpReceiver } from "../brokers/http/receiver.ts";
-import { firstSecret } from "../brokers/http/verify.ts";
+import type { HttpReceiver } from "../webhooks/receiver.ts";
+import { firstSecret } from "../webhooks/verify/verify.ts";
 import type { OpenRoute } from "../consumer/open-route.ts";
 import { forRoute, partsFound } from "../consumer/route-message.ts";
 import type { Route } from "../consumer/route.ts";

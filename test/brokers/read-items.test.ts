@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { edifact, x12 } from "../../src/edi.ts";
 import { formats, type formats as Formats } from "../../src/index.ts";
 import { isRejected, type RejectedMessage } from "../../src/message/message.ts";
-import { httpReceiver } from "../../src/brokers/http/http.ts";
+import { httpReceiver } from "../../src/webhooks/http.ts";
 import { createItemReader } from "../../src/brokers/read-items.ts";
 import { recordEffect, testInbox } from "../inbox/support.ts";
 

@@ -1,7 +1,7 @@
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { chromium, type Browser } from "playwright-core";
-import { toNodeListener } from "../../src/brokers/http/http.ts";
+import { toNodeListener } from "../../src/webhooks/http.ts";
 import { inboxConsole, type ConsoleOptions } from "../../src/console/console.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
 

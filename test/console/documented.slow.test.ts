@@ -10,7 +10,7 @@ import { Module } from "@nestjs/common";
 import express from "express";
 import fastify from "fastify";
 import { Hono } from "hono";
-import { toFastifyPlugin, toNodeListener } from "../../src/brokers/http/http.ts";
+import { toFastifyPlugin, toNodeListener } from "../../src/webhooks/http.ts";
 import { inboxConsole } from "../../src/console/console.ts";
 import { entryId, put, testStore } from "../operate/quarantine/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";

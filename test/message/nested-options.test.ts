@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { test } from "node:test";
-import { createVerify } from "../../src/brokers/http/verify.ts";
+import { createVerify } from "../../src/webhooks/verify/verify.ts";
 import { checkManagement } from "../../src/brokers/rabbitmq/management.ts";
 import { fingerprintMode } from "../../src/message/fingerprint.ts";
 import { retentionPlan } from "../../src/operate/retention/plan.ts";

@@ -3,7 +3,7 @@ import { createHmac } from "node:crypto";
 import { createServer } from "node:http";
 import { text } from "node:stream/consumers";
 import test, { type TestContext } from "node:test";
-import { listen } from "../brokers/http/support.ts";
+import { listen } from "../webhooks/support.ts";
 import { compileErrors } from "../support/compile-examples.ts";
 import { exampleDatabase, examplesOf, runExample } from "../support/run-example.ts";
 

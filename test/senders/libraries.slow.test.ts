@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { Webhook } from "standardwebhooks";
 import Stripe from "stripe";
-import { verifyOf } from "../../src/brokers/http/verify.ts";
+import { verifyOf } from "../../src/webhooks/verify/verify.ts";
 import { senderIn } from "../../src/message/senders/sender.ts";
 import { installPackages } from "../support/install-packages.ts";
 import { altered, cases, genuine, type Case } from "./support.ts";

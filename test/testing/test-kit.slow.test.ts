@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { after, beforeEach, test } from "node:test";
 import pg from "pg";
 import { Webhook } from "standardwebhooks";
-import { httpReceiver } from "../../src/brokers/http/http.ts";
+import { httpReceiver } from "../../src/webhooks/http.ts";
 import {
   createInbox,
   postgres,

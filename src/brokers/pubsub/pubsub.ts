@@ -5,4 +5,4 @@ export { pubsubPush, type PubsubPushOptions } from "./push.ts";
 export type { OAuth2ClientLike, PushTokenOptions } from "./push-token.ts";
 export { pubsub, type PubsubOptions, type PubsubSource } from "./source.ts";
 export type { Format } from "../../message/formats/format.ts";
-export type { HttpReceiver } from "../http/receiver.ts";
+export type { HttpReceiver } from "../../webhooks/receiver.ts";

@@ -1,7 +1,7 @@
 import { invalidOption } from "../../errors.ts";
 import { refuseOption } from "../../message/refuse-option.ts";
 import { warnOfNames } from "../../options/known-options.ts";
-import type { Verify } from "../http/verify.ts";
+import type { Verify } from "../../webhooks/verify/verify.ts";
 
 /** What the receiver uses of `new OAuth2Client()` of `google-auth-library`. */
 export interface OAuth2ClientLike {

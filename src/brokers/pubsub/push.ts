@@ -6,7 +6,7 @@ import type { Message } from "../../message/message.ts";
 import { refuseOption } from "../../message/refuse-option.ts";
 import { markIn } from "../../options/rules.ts";
 import { warnOfNames } from "../../options/known-options.ts";
-import { httpReceiver, type HttpReceiver } from "../http/receiver.ts";
+import { httpReceiver, type HttpReceiver } from "../../webhooks/receiver.ts";
 import { pubsubFormat } from "./pubsub-format.ts";
 import { pushFormat } from "./push-format.ts";
 import { verifyPushToken, type PushTokenOptions } from "./push-token.ts";

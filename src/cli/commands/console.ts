@@ -2,7 +2,7 @@ import { hash, randomBytes } from "node:crypto";
 import { once } from "node:events";
 import type { Command } from "commander";
 import { withTenantPath } from "../../store/many-schemas/home.ts";
-import { toNodeListener } from "../../brokers/http/node-listener.ts";
+import { toNodeListener } from "../../webhooks/hosts/node-listener.ts";
 import { inboxConsole, type TryHandler } from "../../console/console.ts";
 import { createInbox } from "../../compat/inference/create-inbox.ts";
 import { ping } from "../../store/ping.ts";

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { ignore } from "../../errors.ts";
 import { readJson, type JsonDocument } from "../../message/json-document.ts";
-import { saysNo } from "../../brokers/http/says-no.ts";
+import { saysNo } from "../../webhooks/verify/says-no.ts";
 
 /**
  * Whether a result of `verifiedBy`'s check is the event, and not a refusal that a forged body has copied. `resultFor` calls the check with

@@ -2,9 +2,9 @@ import { isDeepStrictEqual } from "node:util";
 import { readJson } from "../../message/json-document.ts";
 import { property } from "../../message/property.ts";
 import { isError } from "../../util/is-error.ts";
-import { saysNo } from "../../brokers/http/says-no.ts";
-import { isResponse } from "../../brokers/http/stored-response.ts";
-import { dataOf, fieldsOf, refusesRequest, type Field } from "../../brokers/http/verdict-fields.ts";
+import { saysNo } from "../../webhooks/verify/says-no.ts";
+import { isResponse } from "../../webhooks/answer/stored-response.ts";
+import { dataOf, fieldsOf, refusesRequest, type Field } from "../../webhooks/verify/verdict-fields.ts";
 
 const paymentStatus = /^(?:failed|failure|expired|refused|rejected|denied)$/i;
 const namesSomething = /(?:id|ref|reference|^jti|^iat|amount|order|payment|invoice|transaction|^data)$/i;

@@ -1,7 +1,7 @@
 import { mostPaths } from "../../inbox/calls/answers.ts";
 import { showValue } from "../../message/show-value.ts";
 import { within } from "../../util/within.ts";
-import type { HttpReceiverOptions, ReceiverSettings } from "../../brokers/http/http-options.ts";
+import type { HttpReceiverOptions, ReceiverSettings } from "../../webhooks/http-options.ts";
 
 /**
  * Finds out whether another receiver, in any process, may have the same default source. Its worker would take the webhooks that this one

@@ -1,4 +1,4 @@
-import type { HttpReceiverOptions, ReceiverSettings } from "../../brokers/http/http-options.ts";
+import type { HttpReceiverOptions, ReceiverSettings } from "../../webhooks/http-options.ts";
 import { ofService, type Rivals } from "../../inbox/routing/rivals.ts";
 import { Namesakes } from "./namesakes.ts";
 import { OtherRoutes } from "./other-routes.ts";

@@ -2,10 +2,10 @@ import { readJson } from "../../message/json-document.ts";
 import { isError } from "../../util/is-error.ts";
 import { holdsWhenCheckedAgain } from "./check-again.ts";
 import { isDecodedEvent } from "./decoded-event.ts";
-import { saysNo } from "../../brokers/http/says-no.ts";
+import { saysNo } from "../../webhooks/verify/says-no.ts";
 import type { SignedRequest } from "../../message/senders/sender.ts";
-import { isResponse } from "../../brokers/http/stored-response.ts";
-import { explicitForms, guesses, warnOfCheck, type ArrivedRequest } from "../../brokers/http/verify.ts";
+import { isResponse } from "../../webhooks/answer/stored-response.ts";
+import { explicitForms, guesses, warnOfCheck, type ArrivedRequest } from "../../webhooks/verify/verify.ts";
 
 /**
  * Makes a `verify` function of a vendor's check, and guesses from its result whether it said yes. The request is refused if the check throws,

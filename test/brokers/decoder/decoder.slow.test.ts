@@ -23,7 +23,7 @@ import { recordEffect, testInbox } from "../../inbox/support.ts";
 import { testIntake } from "../../support/intake.ts";
 import { examplesOf } from "../../support/run-example.ts";
 import { until } from "../../support/wait.ts";
-import { httpCase } from "../http/support.ts";
+import { httpCase } from "../../webhooks/support.ts";
 import { payments, testRegistry } from "./registry.ts";
 
 /** The payloads of a body, or the codes of their rejections. */

@@ -4,7 +4,7 @@ import { decoded } from "../../../src/message/formats/decoded.ts";
 import type { Format } from "../../../src/message/formats/format.ts";
 import { json } from "../../../src/message/formats/json.ts";
 import type { Scope } from "../../support/cleanup.ts";
-import { listen } from "../http/support.ts";
+import { listen } from "../../webhooks/support.ts";
 
 const fields = [
   { name: "id", type: "string" },

@@ -7,7 +7,7 @@ import { connect, type AddressInfo } from "node:net";
 import { join } from "node:path";
 import test from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { toNodeListener } from "../../../src/brokers/http/http.ts";
+import { toNodeListener } from "../../../src/webhooks/http.ts";
 import { pubsub, pubsubPush } from "../../../src/brokers/pubsub/pubsub.ts";
 import { createAdmin } from "../../../src/index.ts";
 import { pubsubDestination } from "../../../src/relay.ts";

@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { bundle } from "../../../scripts/bundle.ts";
 import { formats, ndjson, postgres, type MessageHandler, type RunHealth } from "../../../src/index.ts";
 import { listSource } from "../waiting/support.ts";
-import { httpCase } from "../../brokers/http/support.ts";
+import { httpCase } from "../../webhooks/support.ts";
 import { onTestEnd, type Scope } from "../../support/cleanup.ts";
 import { until } from "../../support/wait.ts";
 import { message, recordEffect, testInbox } from "../support.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { outcomeResponse } from "../../../src/brokers/http/outcome-response.ts";
+import { outcomeResponse } from "../../../src/webhooks/answer/outcome-response.ts";
 import { codeOf } from "../../../src/errors.ts";
 import { createAdmin, createInbox, postgres } from "../../../src/index.ts";
 import { Pause } from "../../../src/inbox/worker/pause.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { test, type TestContext } from "node:test";
 import { byType, createAdmin, formats, ndjson } from "../../../src/index.ts";
-import { httpReceiver } from "../../../src/brokers/http/receiver.ts";
+import { httpReceiver } from "../../../src/webhooks/receiver.ts";
 import { testInbox } from "../support.ts";
 
 const events = ["1", "2"].map((id) => JSON.stringify({ id, type: "paid" }));

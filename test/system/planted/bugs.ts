@@ -109,7 +109,7 @@ export const bugs: readonly Bug[] = [
   {
     name: "http-accepts-busy",
     harm: "A request that was neither handled nor stored gets 202, so its sender stops and the message is lost.",
-    file: "src/brokers/http/outcome-response.ts",
+    file: "src/webhooks/answer/outcome-response.ts",
     right: 'if (settle === "ack") {',
     wrong: 'if (outcome !== "failed") {',
   },

@@ -1,0 +1,151 @@
+import { InboxError } from "../errors.ts";
+import type { Answer, Answers, RequestMark } from "../inbox/calls/answers.ts";
+import {
+  isQuarantine,
+  isRetryIn,
+  statementsOf,
+  type HandlerContext,
+  type MessageHandler,
+} from "../inbox/handler.ts";
+import { slipIn } from "../inbox/handlers/dropped-work.ts";
+import { isNotTaken, notTakenResult } from "../inbox/handlers/ignoring.ts";
+import { addNotes, notesOf } from "../message/create-message.ts";
+import type { Message, Received } from "../message/message.ts";
+import { senderIn } from "../message/senders/sender.ts";
+import type { Log } from "../observe/log.ts";
+import { isThenable } from "../util/is-thenable.ts";
+import { withRequest, type AnyRequest } from "../webhooks/read/served-request.ts";
+import { isResponse } from "../webhooks/answer/stored-response.ts";
+
+/** What a route or a receiver adds to its handler. */
+export interface Binding {
+  /** Returns the request of a message whose sender is not waiting any more, if it had one. */
+  readonly requestOf: (message: Message) => Request | undefined;
+  /**
+   * What a response with a status from 300 to 499 means. `fails`: the sender will repeat the message, so nothing is committed. `warns`: the
+   * same is true, but the route was released with committing it. `commits`: it is the caller's final answer.
+   */
+  readonly refusal: "fails" | "warns" | "commits";
+  /** Whether a response that is not sent is the handler's result. */
+  readonly returnsResponse: boolean;
+  readonly log: Log;
+}
+
+/** A request that waits for the outcome of its messages. */
+export interface Exchange {
+  /** The bound handler that it is for. A handler may pass its message on to another route. */
+  readonly handler: object;
+  readonly request: AnyRequest;
+  /** Set if the request gets a stored response. */
+  readonly keeping?: Keeping | undefined;
+}
+
+/** How a response is stored in the transaction that applies the message. So if the process dies, a retry finds either both or neither. */
+export interface Keeping {
+  readonly answers: Answers;
+  /** Shows other processes that this request is running. */
+  readonly mark: RequestMark | undefined;
+  /** Returns what to store, given the handler's response, if it has one. */
+  readonly answerFor: (response: Response | undefined) => Promise<Answer> | undefined;
+  /** Whether each request needs its stored response, also if no handler takes it. */
+  readonly isRequired: boolean;
+  /** What the last try has stored. */
+  answer?: Answer | undefined;
+}
+
+const halfDone =
+  "The sender takes that as a failure, and sends the webhook again. But the handler's changes are committed, and it will not run again. " +
+  "Throw an error to roll them back, or return a 2xx status. A route with a sender, such as webhook: stripe({ secret }), rolls them back.";
+
+/** Chooses `Binding.refusal` for the options of a webhook or a receiver. Only a webhook's sender repeats what was refused. */
+export const refusalOf = (options: object | undefined, isWebhook: boolean): Binding["refusal"] =>
+  !isWebhook ? "commits" : senderIn(options) === undefined ? "warns" : "fails";
+
+/** Tells the bound handler of these messages about their request. */
+export function noteExchange(messages: readonly Received[], exchange: Exchange): void {
+  for (const message of messages) addNotes(message, { exchange });
+}
+
+/**
+ * Returns the one function that the inbox calls for a handler, however a message came. It gives the handler its request, and reads a
+ * response that it returns. It returns a promise only if the handler does, or if there is a response to store.
+ */
+export function bindHandler<Data, Context extends HandlerContext>(
+  handler: (message: Message<Data>, context: Context) => unknown,
+  binding: Binding,
+): MessageHandler<Data> {
+  const bound: MessageHandler<Data> = (message, context) => {
+    const before = notesOf(message);
+    // A wrapper may call `byType`, and then answer by itself.
+    const read = (value: unknown): unknown => {
+      const result = readResult(value, binding);
+      const notes = notesOf(message);
+      const isIgnored = notes !== before && notes?.ignored === true && notes.hasHandler !== true;
+      return isIgnored && (value === undefined || isResponse(value)) ? notTakenResult() : result;
+    };
+    const noted = before?.exchange as Exchange | undefined;
+    const exchange = noted?.handler === bound ? noted : undefined;
+    const request = exchange?.request ?? binding.requestOf(message);
+    // Not a copy, which would make the context's signal.
+    if (request !== undefined) withRequest(context, request);
+    const keeping = exchange?.keeping;
+    if (keeping === undefined) return whenSettled(handler(message, context as Context), read);
+    keeping.answer = undefined;
+    const held = keeping.mark && context.tx.query(keeping.answers.hold(keeping.mark));
+    const finish = (value: unknown): unknown => {
+      const result = read(value);
+      // Nothing will be committed.
+      if (isRetryIn(result) || isQuarantine(result)) return result;
+      const answer = keeping.answerFor(isResponse(value) ? value : undefined);
+      if (answer === undefined) return result;
+      return keep(message, { context, keeping, answer, result });
+    };
+    return whenSettled(handler(message, context as Context), (value) =>
+      whenSettled(held, () => finish(value)),
+    );
+  };
+  return bound;
+}
+
+/** The same for a handler of several messages, which has no request. */
+export const bindBatch =
+  <Given extends readonly unknown[]>(handleBatch: (...given: Given) => unknown, binding: Binding) =>
+  (...given: Given): unknown =>
+    whenSettled(handleBatch(...given), (value) => readResult(value, binding));
+
+/** Throws if the result is a response which says that the handler has failed. */
+function readResult(value: unknown, { refusal, returnsResponse, log }: Binding): unknown {
+  if (!isResponse(value)) return value;
+  const { status } = value;
+  if (status < 200 || status > (refusal === "fails" ? 299 : 499)) {
+    const text = `A handler returned a response with status ${status}, so nothing is committed. Throw an error instead, so that the log shows the cause.`;
+    throw new InboxError("handler-failed", text);
+  }
+  if (status > 299 && refusal === "warns")
+    log.warnOnce(`A handler has answered a webhook with the status ${status}. ${halfDone}`);
+  return returnsResponse ? value : undefined;
+}
+
+interface Kept {
+  readonly context: HandlerContext;
+  readonly keeping: Keeping;
+  readonly answer: Promise<Answer>;
+  readonly result: unknown;
+}
+
+async function keep(message: Message, { context, keeping, answer, result }: Kept): Promise<unknown> {
+  const statement = await keeping.answers.keep(message, (keeping.answer = await answer));
+  if (isNotTaken(result) && !keeping.isRequired) return notTakenResult(statement);
+  const statements = statementsOf(result);
+  if (statements !== undefined || slipIn(result) === undefined) return [...(statements ?? []), statement];
+  // The inbox must see a result that it would refuse.
+  await context.tx.query(statement);
+  return result;
+}
+
+const whenSettled = (value: unknown, next: (value: unknown) => unknown): unknown =>
+  isThenable(value) ? later(value, next) : next(value);
+
+/** A native `await`, so that the inbox can see a handler waiting for a call with its own key. */
+const later = async (value: PromiseLike<unknown>, next: (value: unknown) => unknown): Promise<unknown> =>
+  next(await value);

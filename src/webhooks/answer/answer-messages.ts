@@ -1,0 +1,82 @@
+import type { Answer } from "../../inbox/calls/answers.ts";
+import { isRejected, type Message, type Received } from "../../message/message.ts";
+import { senderIn } from "../../message/senders/sender.ts";
+import { noteExchange } from "../../consumer/bind-handler.ts";
+import type { ReceiverSettings, VerifiedRequest } from "../http-options.ts";
+import { processKeeping } from "./keep-answer.ts";
+import { combinedResponse, outcomeResponse } from "./outcome-response.ts";
+import { Refusal } from "./problem.ts";
+import { emptyAnswer, responseOf } from "./stored-response.ts";
+import { answerAs4 } from "./answer-as4.ts";
+
+/** Processes the messages of a request, and returns one response for all of them. */
+export async function answerMessages<Data>(
+  messages: readonly Received[],
+  verified: VerifiedRequest<Data>,
+): Promise<Response> {
+  const { options, settings } = verified;
+  const [first] = messages;
+  if (first === undefined) return new Response(null, { status: settings.settledStatus ?? 204 });
+  refuseUnreadable(messages, settings);
+  if (messages.length > 1) return answerBatch(messages, verified);
+  if (isRejected(first))
+    return outcomeResponse(
+      await options.inbox.process(first, () => undefined, { source: settings.source }),
+      settings.settledStatus,
+    );
+  if (settings.format?.name !== "as4") return answerOne(first, verified);
+  return answerAs4(first, verified);
+}
+
+function refuseUnreadable(messages: readonly Received[], { format, knowsSenders }: ReceiverSettings): void {
+  const unreadable = messages.find(isRejected);
+  if (unreadable === undefined) return;
+  const { code } = unreadable.rejected;
+  // Each retry would store it again. The sender must send less at once.
+  if (messages.length === 1 && code === "too-large") {
+    const title = "The request contains too many messages, or they are too large.";
+    throw new Refusal({ status: 413, code, title });
+  }
+  // If anyone can send requests, anyone could fill the quarantine.
+  if (format?.name === "as4" || !knowsSenders) {
+    throw new Refusal({ status: 400, code, title: "The request contains no readable message." });
+  }
+}
+
+async function answerOne<Data>(message: Message, verified: VerifiedRequest<Data>): Promise<Response> {
+  const { settle, settings, options } = verified;
+  let stored: Answer | undefined;
+  const [processed] = await settle([message], async (call) => {
+    const answered = await processKeeping(message, verified, { call });
+    stored = answered.answer;
+    return [answered.processed];
+  });
+  if (processed!.outcome === "duplicate") stored ??= await options.inbox.answers.find(message);
+  return stored === undefined
+    ? outcomeResponse(processed!, settings.settledStatus)
+    : responseOf(forSender(stored, verified));
+}
+
+/** A sender repeats a webhook until it gets the status that it counts as delivered. */
+function forSender<Data>(stored: Answer, { options, settings }: VerifiedRequest<Data>): Answer {
+  if (senderIn(options) === undefined) return stored;
+  const { settledStatus, source } = settings;
+  if (stored.status > 299) {
+    options.inbox.log.warnOnce(
+      `A webhook of ${source} has come again, whose handler had answered ${stored.status} before the route had a sender. Its changes were committed then, and may be half done. It is acknowledged now.`,
+    );
+    return { ...emptyAnswer(stored.request), status: settledStatus ?? 204 };
+  }
+  // 204 would drop the handler's body.
+  const fits = settledStatus !== undefined && (settledStatus !== 204 || stored.body.byteLength === 0);
+  return fits ? { ...stored, status: settledStatus } : stored;
+}
+
+async function answerBatch<Data>(
+  messages: readonly Received[],
+  { request, settings, settle, handler, options: { inbox } }: VerifiedRequest<Data>,
+): Promise<Response> {
+  noteExchange(messages, { handler, request });
+  const processed = await settle(messages, (call) => inbox.processBatch(messages, handler, call));
+  return combinedResponse(processed, settings.settledStatus);
+}

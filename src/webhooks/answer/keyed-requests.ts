@@ -1,0 +1,76 @@
+import type { Answer, RequestMark } from "../../inbox/calls/answers.ts";
+import type { Message } from "../../message/message.ts";
+import type { VerifiedRequest } from "../http-options.ts";
+import { processKeeping } from "./keep-answer.ts";
+import { outcomeResponse } from "./outcome-response.ts";
+import { problemResponse } from "./problem.ts";
+import { emptyAnswer, responseOf } from "./stored-response.ts";
+
+/** Answers requests with an Idempotency-Key. */
+export class KeyedRequests {
+  /** The requests that this process is handling, by identity. */
+  readonly #running = new Map<string, RequestMark>();
+
+  async answer<Data>(message: Message, verified: VerifiedRequest<Data>): Promise<Response> {
+    const { request, options } = verified;
+    const { pathname, search } = new URL(request.url);
+    const requestLine = `${request.method} ${pathname}${search}`;
+    const mark = options.inbox.answers.markOf(message, requestLine);
+    const other = this.#running.get(mark.digest);
+    if (other !== undefined) return other.body === mark.body ? inUse() : reused();
+    this.#running.set(mark.digest, mark);
+    try {
+      return await answerFirst(message, verified, { requestLine, mark });
+    } finally {
+      this.#running.delete(mark.digest);
+    }
+  }
+}
+
+async function answerFirst<Data>(
+  message: Message,
+  verified: VerifiedRequest<Data>,
+  { requestLine, mark }: { readonly requestLine: string; readonly mark: RequestMark },
+): Promise<Response> {
+  const fallback = async (): Promise<Answer> => emptyAnswer(requestLine);
+  const { processed, answer } = await processKeeping(message, verified, { requestLine, mark, fallback });
+  if (answer !== undefined) return responseOf(answer);
+  const { answers } = verified.options.inbox;
+  switch (processed.outcome) {
+    case "conflict":
+      return reused();
+    // Another process is handling the key. If its request is different, this one will never succeed.
+    case "busy":
+      return (await answers.isOtherRunning(mark)) ? reused() : inUse();
+    case "duplicate":
+    case "stored": {
+      const stored = await answers.find(message);
+      if (stored === undefined) return outcomeResponse(processed);
+      // The same body for another URL or method is another operation.
+      if (stored.request !== requestLine) return reused();
+      return responseOf(stored, { "idempotent-replayed": "true" });
+    }
+    case "applied":
+    case "superseded":
+    case "failed":
+    case "late":
+    case "rejected":
+      return outcomeResponse(processed);
+  }
+}
+
+const reused = (): Response =>
+  problemResponse({
+    status: 422,
+    code: "idempotency-key-reused",
+    title: "The Idempotency-Key was used for another request.",
+    detail: "Use a new key for each operation, and the same key only to repeat the same request.",
+  });
+
+const inUse = (): Response =>
+  problemResponse({
+    status: 409,
+    code: "idempotency-key-in-use",
+    title: "The first request with this key is still running.",
+    retryAfterMs: 1_000,
+  });

@@ -1,0 +1,51 @@
+import { PermanentError } from "../../errors.ts";
+import { storedName } from "../../inbox/routing/source-names.ts";
+import { addNotes } from "../../message/create-message.ts";
+import type { Message, Received } from "../../message/message.ts";
+import { showValue } from "../../message/show-value.ts";
+import { requestHeader, storedRequestOf } from "../../message/stored-webhook.ts";
+import type { AnyRequest } from "../read/served-request.ts";
+
+/** Notes the request of webhooks, so that it is stored with any of them that has to wait. */
+export function noteRequest(
+  webhooks: readonly Received[],
+  request: AnyRequest,
+  { source, keepsOrder }: { readonly source: string; readonly keepsOrder: boolean },
+): void {
+  const webhook = { request, source: storedName(source), keepsOrder };
+  for (const message of webhooks) addNotes(message, { webhook });
+}
+
+/** Stands in for the request of a stored message. It throws for a part that is not stored, because a guess could change the wrong row. */
+export function requestOf(message: Message, secretHeaders: ReadonlySet<string>): Request {
+  const stored = storedRequestOf(message);
+  const request = new Request("http://localhost/", { method: "POST" });
+  for (const [name, value] of Object.entries(message.headers)) {
+    try {
+      if (name !== requestHeader) request.headers.set(name, value);
+    } catch {
+      // A format has made this header, and HTTP cannot carry it. It is in `message.headers`.
+    }
+  }
+  refuseDropped(request.headers, new Set(stored?.dropped ?? secretHeaders));
+  if (stored !== undefined)
+    return Object.defineProperties(request, { url: { value: stored.url }, method: { value: stored.method } });
+  const get = (): never => {
+    throw new PermanentError("The URL and method of this request are not stored. Use the message instead.");
+  };
+  return Object.defineProperties(request, { url: { get }, method: { get } });
+}
+
+/** `null` would say that the sender did not send the header. */
+function refuseDropped(headers: Headers, dropped: ReadonlySet<string>): void {
+  for (const method of ["get", "has"] as const) {
+    const read = headers[method].bind(headers);
+    const value = (name: string): unknown => {
+      if (!dropped.has(name.toLowerCase())) return read(name);
+      throw new PermanentError(
+        `The header ${showValue(name)} is not stored with this webhook, because it is secret or the format leaves it out. Read it in verify or principal, and use the message in the handler.`,
+      );
+    };
+    Object.defineProperty(headers, method, { value });
+  }
+}

@@ -1,0 +1,182 @@
+import { ignore } from "../../errors.ts";
+import { mayHaveBeenRequest, webhookSources } from "../../inbox/failure/webhook-rules.ts";
+import type { MessageHandler } from "../../inbox/handler.ts";
+import type { Processed } from "../../inbox/outcome.ts";
+import type { OfService, Rivals } from "../../inbox/routing/rivals.ts";
+import { storedName } from "../../inbox/routing/source-names.ts";
+import { isRunning, type Work, type WorkOptions } from "../../inbox/run/work.ts";
+import { errorToLog } from "../../message/error-text.ts";
+import { isRejected, type Message, type Received } from "../../message/message.ts";
+import { showValue } from "../../message/show-value.ts";
+import { rulesOf } from "../../options/rules.ts";
+import { within } from "../../util/within.ts";
+import { bindHandler, refusalOf, type Binding } from "../../consumer/bind-handler.ts";
+import type { HttpReceiverOptions, ReceiverSettings } from "../http-options.ts";
+import { webRequestOf, type AnyRequest } from "../read/served-request.ts";
+import { requestOf } from "./stored-request.ts";
+
+// GitHub waits 10 seconds for an answer.
+const catchUpMs = 3_000;
+
+/** Looks after the messages of a receiver that wait in the database: those that failed or could not begin in time, and those that an operator has retried. */
+export class WaitingRequests<Data> {
+  readonly #options: HttpReceiverOptions<Data>;
+  readonly #settings: ReceiverSettings;
+  /** Unset for a declared receiver, whose name is its own. */
+  readonly rivals: Rivals | undefined;
+  /** The receiver's handler, for messages whose request is waiting. */
+  readonly handler: MessageHandler<Data>;
+  /** The names under which its messages wait. The worker of a declared receiver adds the route's former names. */
+  #sources: readonly string[];
+  #workers: readonly Work[] = [];
+  /** The last worker that the program has started, unless with `untilDrained`, which may never come again. */
+  #worker: Work | undefined;
+  /** Whether the last look found a worker or a schedule for this source, in any process. */
+  #isServed = false;
+  #looking: Promise<void> | undefined;
+
+  constructor(options: HttpReceiverOptions<Data>, settings: ReceiverSettings) {
+    this.#options = options;
+    this.#settings = settings;
+    const { rivalsOf } = options.inbox.answers;
+    this.rivals = rulesOf(options).infersHandlers
+      ? rivalsOf?.(options as never, settings as never)
+      : undefined;
+    this.handler = this.#bind(() => undefined);
+    this.#sources = [settings.source];
+  }
+
+  /** See `HttpReceiver.work`. */
+  work(options: WorkOptions & OfService = {}): Work {
+    this.rivals?.check(options);
+    if (this.rivals === undefined) this.#sources = [...new Set(this.#sources.concat(options.sources ?? []))];
+    const work = this.#start(options);
+    this.rivals?.addWorker(work);
+    this.#workers = [...this.#workers.filter(isRunning), work];
+    if (options.untilDrained !== true) this.#worker = work;
+    return work;
+  }
+
+  /** Whether to store a message that cannot begin in time. Its sender then stops, so something must apply it, and with this handler. */
+  mayStore(): boolean {
+    if (this.rivals?.mayStore() === false) return false;
+    return this.#hasOwnWorker() || this.#isServed;
+  }
+
+  /** Whether a stored message with the key of this one is ready for a worker. Never rejects. */
+  async hasReady(message: Message): Promise<boolean> {
+    const { answers } = this.#options.inbox;
+    // If the database is away, the message finds that out itself.
+    for (const source of this.#sources) if (await answers.waits(message, source).catch(ignore)) return true;
+    return false;
+  }
+
+  /** Finds out for `mayStore` whether another process would apply a stored message. Never rejects. */
+  async lookForWorker(message: Message): Promise<void> {
+    if (this.#hasOwnWorker()) return;
+    const { inbox } = this.#options;
+    const { source } = this.#settings;
+    const look = async (): Promise<void> => {
+      this.#isServed =
+        (await inbox.answers.hasWorker(source)) || (await inbox.answers.isScheduled(message, source));
+      if (this.#isServed) return;
+      const advice = `A webhook of ${source} has to wait. It is not stored, because no worker would apply it. Start the consumer, or call runDue from a schedule. With httpReceiver, call receiver.work().`;
+      inbox.log.repeated("warn", advice, advice);
+    };
+    // If the database is away, the message finds that out itself.
+    await (this.#looking ??= look()
+      .catch(ignore)
+      .finally(() => (this.#looking = undefined)));
+  }
+
+  /** A worker that was stopped counts, because the next process starts one too. One that ended with an error does not. */
+  #hasOwnWorker(): boolean {
+    const worker = this.#worker;
+    return worker !== undefined && (isRunning(worker) || worker.health().lastError === undefined);
+  }
+
+  /** With `keepFailed`, stores the messages of a request that were not settled. Returns the outcomes to answer with. */
+  async after(all: readonly (readonly [Received, Processed])[], request: AnyRequest): Promise<Processed[]> {
+    this.rivals?.warn();
+    if (!this.#settings.keepFailed) return all.map(([, processed]) => processed);
+    const having = (fits: (processed: Processed) => boolean): Message[] =>
+      all.flatMap(([one, processed]) => (fits(processed) && !isRejected(one) ? [one] : []));
+    const stored = having(({ outcome }) => outcome === "stored");
+    if (stored.length > 0 && !this.#isWorking()) await this.#catchUp(stored, request);
+    const kept = await this.#keep(having(({ settle }) => settle !== "ack"));
+    return all.map(([one, processed]) => kept.get(one) ?? processed);
+  }
+
+  /** Whether a worker for this receiver's messages runs in this process. */
+  #isWorking(): boolean {
+    return this.rivals?.hasWorker() ?? this.#workers.some(isRunning);
+  }
+
+  /** Stores messages that failed. Resolves with the outcomes of those that their sender need not see as failed. */
+  async #keep(failed: readonly Message[]): Promise<ReadonlyMap<Received, Processed>> {
+    const settled = new Map<Received, Processed>();
+    if (failed.length === 0) return settled;
+    const { inbox } = this.#options;
+    const outcomes = await inbox.accept(failed, { source: this.#settings.source });
+    for (const [i, kept] of outcomes.entries()) {
+      const message = failed[i]!;
+      if (kept.settle !== "ack") {
+        inbox.log.error(
+          `Webhook ${showValue(message.id)} could not be stored: ${errorToLog(kept.error)} Have its sender deliver it again.`,
+        );
+      } else if (this.#isWorking()) settled.set(message, kept);
+      // Nothing is known to retry it, so the sender still sees a failure.
+      else this.#askForWorker();
+    }
+    return settled;
+  }
+
+  /** Without a worker, a copy that is sent by hand would otherwise be answered and never applied. */
+  async #catchUp(copies: readonly Message[], request: AnyRequest): Promise<void> {
+    this.rivals?.check();
+    const work = this.#start({ untilDrained: true, listen: false }, (message) =>
+      copies.some(
+        (copy) =>
+          message.id === copy.id && message.producer === copy.producer && message.tenant === copy.tenant,
+      )
+        ? webRequestOf(request)
+        : undefined,
+    );
+    if (!(await within(work.finished, catchUpMs))) this.#askForWorker();
+    await work.stop();
+  }
+
+  #start(options: WorkOptions, liveRequest?: (message: Message) => Request | undefined): Work {
+    const { inbox } = this.#options;
+    const { isWebhook, format, secretHeaders } = this.#settings;
+    // The handler of a lower-level receiver may rely on its request.
+    const handle = this.#bind(
+      (message) =>
+        liveRequest?.(message) ??
+        (this.rivals !== undefined || mayHaveBeenRequest(message)
+          ? requestOf(message, secretHeaders)
+          : undefined),
+    );
+    if (isWebhook) webhookSources.set(handle, this.#sources.map(storedName));
+    return inbox.work(handle, { format, ...options, sources: this.#sources.concat(options.sources ?? []) });
+  }
+
+  #bind(requestOf: Binding["requestOf"]): MessageHandler<Data> {
+    const { handler, inbox } = this.#options;
+    const refusal = refusalOf(this.#options, this.#settings.isWebhook);
+    return bindHandler(handler, { requestOf, refusal, returnsResponse: false, log: inbox.log });
+  }
+
+  #askForWorker(): void {
+    const { source } = this.#settings;
+    const advice =
+      this.rivals === undefined
+        ? "It waits for the consumer's start or runDue, in any process."
+        : "Call receiver.work() to apply it, unless another process or runDue does that.";
+    this.#options.inbox.log.repeated(
+      "warn",
+      source,
+      `A message of ${source} is stored, and this process has no worker for it. ${advice}`,
+    );
+  }
+}

@@ -1,0 +1,155 @@
+import type { Inbox } from "../inbox/inbox.ts";
+import type { Work, WorkOptions } from "../inbox/run/work.ts";
+import { errorToLog } from "../message/error-text.ts";
+import type { RawDelivery } from "../message/formats/format.ts";
+import { decodeAll } from "../message/formats/undecoded.ts";
+import type { Log } from "../observe/log.ts";
+import { noteOtherPath, pathsIn } from "../message/former-paths.ts";
+import { createItemReader } from "../brokers/read-items.ts";
+import {
+  receiverSettings,
+  type HttpReceiverOptions,
+  type ReceiverSettings,
+  type VerifiedRequest,
+} from "./http-options.ts";
+import { keyedMessage } from "./read/idempotency-key.ts";
+import { InTime } from "./keep/in-time.ts";
+import { KeyedRequests } from "./answer/keyed-requests.ts";
+import { LastDeliveries } from "./keep/last-deliveries.ts";
+import { answerMessages } from "./answer/answer-messages.ts";
+import { authenticate, checkTenant } from "./verify/authenticate.ts";
+import { answerHandshake } from "./verify/handshake.ts";
+import { problemResponse, Refusal } from "./answer/problem.ts";
+import { receiverOptionNames } from "./option-names.ts";
+import { publicUrl, writtenUrlOf } from "./read/public-url.ts";
+import { readBody } from "./read/read-body.ts";
+import type { SignedRequest } from "../message/senders/sender.ts";
+import { pathOf, ServedRequest, takingServed, withRequest, type AnyRequest } from "./read/served-request.ts";
+import { noteRequest } from "./keep/stored-request.ts";
+import { receiverLog, type ArrivedRequest } from "./verify/verify.ts";
+import { WaitingRequests } from "./keep/waiting-requests.ts";
+import { tuned } from "../util/tuning.ts";
+import { rulesOf } from "../options/rules.ts";
+import { warnOfNames } from "../options/known-options.ts";
+
+/** Answers a request. Never rejects. */
+export interface HttpReceiver {
+  (request: Request): Promise<Response>;
+  /**
+   * Starts a worker that gives this receiver's waiting messages to its handler: those that an operator has retried, and those of
+   * `keepFailed` and `storeAfterMs`. `sources` adds other sources. Stop it before you end the pool. Throws `invalid-option`.
+   */
+  work(options?: WorkOptions): Work;
+  /** Counts parts of requests that are not messages, by reason. */
+  ignored(): Readonly<Record<string, number>>;
+}
+
+/**
+ * Receives messages by HTTP: webhooks, CloudEvents, AS4, or requests to your own API with an Idempotency-Key. The answer
+ * tells the sender whether to send the message again. Throws `invalid-option`.
+ */
+export function httpReceiver<Data, Db>(options: HttpReceiverOptions<Data, Db, unknown>): HttpReceiver {
+  warnOfNames("httpReceiver: ", options, receiverOptionNames);
+  return createHttpReceiver(options as HttpReceiverOptions<Data>, tuned(options, { now: Date.now }).now);
+}
+
+/** The same, with a clock, in milliseconds since 1970, that a test can replace. */
+export function createHttpReceiver<Data>(
+  options: HttpReceiverOptions<Data>,
+  now: () => number,
+): HttpReceiver {
+  const settings = tuned(options, receiverSettings(options, now));
+  const { format } = settings;
+  const items = format && createItemReader(format);
+  const keepsOrder = settings.keepFailed && rulesOf(options).keptWebhooksKeepOrder;
+  const keyed = new KeyedRequests();
+  const waiting = new WaitingRequests(options, settings);
+  const inTime = new InTime(options, settings, waiting);
+  const lastDeliveries = new LastDeliveries(options, settings, waiting);
+
+  async function receive(request: AnyRequest): Promise<Response> {
+    const mayBeHandshake =
+      settings.handshake !== undefined && ["GET", "HEAD", "POST"].includes(request.method);
+    if (!mayBeHandshake) checkHead(request, settings);
+    const signed: SignedRequest = { headers: request.headers, body: await readBody(request, settings) };
+    const arrived = arrivedOf(request, signed, options.inbox.log);
+    if (mayBeHandshake) {
+      const response = await answerHandshake(request.method, arrived, { settings, log: options.inbox.log });
+      if (response !== undefined) return response;
+      checkHead(request, settings);
+    }
+    // Before this, the receiver trusts nothing in the request and does not use the database.
+    const principal = await authenticate(arrived, options, settings);
+    const delivery: RawDelivery = {
+      body: signed.body,
+      headers: [...request.headers].filter(([name]) => !settings.secretHeaders.has(name)),
+      channel: pathOf(request),
+      tenant: principal.tenant,
+    };
+    const verified: VerifiedRequest<Data> = {
+      request,
+      signed,
+      delivery,
+      options,
+      handler: waiting.handler,
+      settings,
+      now,
+      settle: (messages, process) =>
+        lastDeliveries.around(messages, () => inTime.settle(messages, request, process)),
+    };
+    if (items !== undefined) {
+      const messages = await decodeAll(await items.readAsync(delivery));
+      checkTenant(messages, principal, verified);
+      noteOtherPath(messages, pathsIn(options));
+      if (settings.isWebhook) noteRequest(messages, request, { source: settings.source, keepsOrder });
+      return answerMessages(messages, verified);
+    }
+    const key = request.headers.get("idempotency-key");
+    return keyed.answer(keyedMessage(key, principal, delivery), verified);
+  }
+
+  const answer = (request: AnyRequest): Promise<Response> =>
+    receive(request).catch((error: unknown) => errorResponse(error, options.inbox, format !== undefined));
+  return Object.assign(takingServed(answer), {
+    work: (given?: WorkOptions) => waiting.work(given),
+    ignored: () => items?.ignored() ?? {},
+  });
+}
+
+/** Returns what `verify` and `principal` get. */
+function arrivedOf(request: AnyRequest, { headers, body }: SignedRequest, log: Log): ArrivedRequest {
+  const written = request instanceof ServedRequest ? request.writtenUrl : writtenUrlOf(request);
+  return withRequest({ headers, body, url: publicUrl(written, headers), [receiverLog]: log }, request);
+}
+
+function checkHead({ method, headers }: AnyRequest, { methods, singleHeaders }: ReceiverSettings): void {
+  if (!methods.includes(method)) {
+    throw new Refusal({
+      status: 405,
+      code: "method-not-allowed",
+      title: "This method is not allowed.",
+      headers: { allow: methods.join(", ") },
+    });
+  }
+  // Servers join the values of a repeated header with a comma and a space, which would make a new id of a known one.
+  const repeated = singleHeaders.find((name) => headers.get(name)?.includes(", "));
+  if (repeated === undefined) return;
+  const title = `The header ${repeated} must not be repeated.`;
+  throw new Refusal({ status: 400, code: "header-repeated", title });
+}
+
+/** Answers a request that failed, and logs what the operator should know. `logRefusals`: also requests that were refused. */
+function errorResponse<Data>(error: unknown, inbox: Inbox<Data>, logRefusals: boolean): Response {
+  if (error instanceof Refusal) {
+    const { status, code, title } = error.problem;
+    // For webhooks, a wrong secret in the options refuses every request.
+    if (logRefusals) {
+      inbox.log.repeated("warn", `http ${code}`, `A request was refused with ${status}: ${title}`);
+    }
+    return problemResponse(error.problem);
+  }
+  const text = errorToLog(error);
+  inbox.log.repeated("error", text, `A request could not be answered: ${text}`);
+  const title = "The request cannot be answered now.";
+  return problemResponse({ status: 503, code: "try-again", title, retryAfterMs: 1_000 });
+}

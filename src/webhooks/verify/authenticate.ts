@@ -1,0 +1,80 @@
+import type { Received } from "../../message/message.ts";
+import { hasOtherTenant } from "../../message/other-tenant.ts";
+import type { Log } from "../../observe/log.ts";
+import { rulesOf } from "../../options/rules.ts";
+import { isError } from "../../util/is-error.ts";
+import type { HttpReceiverOptions, ReceiverSettings } from "../http-options.ts";
+import type { Principal } from "../read/idempotency-key.ts";
+import { Refusal } from "../answer/problem.ts";
+import { saysNo } from "./says-no.ts";
+import { isResponse } from "../answer/stored-response.ts";
+import { explicitForms, type ArrivedRequest } from "./verify.ts";
+
+/** Calls `verify` and `principal`, once each. Resolves with who has sent the request, or rejects with a `Refusal`. */
+export async function authenticate<Data>(
+  arrived: ArrivedRequest,
+  options: HttpReceiverOptions<Data>,
+  settings: ReceiverSettings,
+): Promise<Principal> {
+  const { principal, inbox } = options;
+  await checkSignature(arrived, settings, inbox.log);
+  if (principal === undefined) return {};
+  const found = await principal(arrived);
+  if (found) {
+    if (isNamed(found) || (rulesOf(options).infersMeaning && isSomeone(found))) return withTextTenant(found);
+    if (!rulesOf(options).infersMeaning)
+      warn(
+        inbox.log,
+        `principal of ${settings.source} returned neither a tenant nor a producer, so the request was refused. Return one of them for a known caller, and undefined for any other.`,
+      );
+  }
+  const title = "The sender of the request is not authenticated.";
+  throw new Refusal({ status: 401, code: "not-authenticated", title });
+}
+
+/** Calls `verify`, and rejects with a `Refusal` unless it says yes. */
+export async function checkSignature(
+  arrived: ArrivedRequest,
+  { verify, source }: ReceiverSettings,
+  log: Log,
+): Promise<void> {
+  const answer: unknown = verify === undefined || (await verify(arrived));
+  if (answer === true) return;
+  if (answer !== false)
+    warn(log, `verify of ${source} returned ${kindOf(answer)}, so the request was refused. ${explicitForms}`);
+  const title = "The request's signature is missing, wrong or too old.";
+  throw new Refusal({ status: 401, code: "signature-invalid", title });
+}
+
+/** Throws a `Refusal` if a known caller sends messages of another tenant. The lower-level receiver lets them in, and warns. */
+export function checkTenant<Data>(
+  messages: readonly Received[],
+  { tenant }: Principal,
+  { options, settings }: { readonly options: HttpReceiverOptions<Data>; readonly settings: ReceiverSettings },
+): void {
+  if (!messages.some((one) => hasOtherTenant(one, tenant))) return;
+  const title = "The request has a message of another tenant than its sender's.";
+  if (rulesOf(options).otherTenant === "refuse")
+    throw new Refusal({ status: 403, code: "other-tenant", title });
+  options.inbox.log.warnOnce(
+    `The format of ${settings.source} has found another tenant in a message than principal has returned. The format's tenant counts, so one tenant can send messages as another.`,
+  );
+}
+
+/** A row of the database may have a number, which the formats read as text. */
+const withTextTenant = (found: Principal): Principal =>
+  Number.isSafeInteger(found.tenant) ? { tenant: String(found.tenant), producer: found.producer } : found;
+
+const warn = (log: Log, text: string): void => log.repeated("warn", text, text);
+
+/** Never the value, which may be the payload. */
+const kindOf = (value: unknown): string =>
+  value === undefined || value === null ? "nothing" : `a value of the type ${typeof value}`;
+
+/** A user's row with a tenant or a producer may have fields such as `verified: false` for other reasons. */
+const isNamed = (found: Principal): boolean =>
+  (found.tenant ?? found.producer) !== undefined && !isError(found);
+
+/** An empty list is a query that found nobody. */
+const isSomeone = (found: Principal): boolean =>
+  !(Array.isArray(found) && found.length === 0) && !isResponse(found) && !saysNo(found);

@@ -1,0 +1,200 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import pg from "pg";
+import { httpReceiver, type HttpReceiver, type RequestHandler } from "../../src/webhooks/http.ts";
+import { createAdmin, formats, postgres } from "../../src/index.ts";
+import { testInbox } from "../inbox/support.ts";
+import { onTestEnd } from "../support/cleanup.ts";
+import { gate, until } from "../support/wait.ts";
+import { record } from "./support.ts";
+
+const github = { identity: "github", verify: false, storeAfterMs: 100 } as const;
+
+const post = async (receiver: HttpReceiver, id: string, repository = 1): Promise<number> => {
+  const body = JSON.stringify({
+    id,
+    repository: { id: repository },
+    data: { object: { id: `${repository}` } },
+  });
+  const headers = {
+    "x-github-delivery": id,
+    "x-shopify-webhook-id": id,
+    "x-shopify-shop-domain": "shop.example",
+  };
+  return (await receiver(new Request(`http://localhost/hook?n=${id}`, { method: "POST", headers, body })))
+    .status;
+};
+
+/** A handler that stays in the messages `held` until `open` is called. */
+function holding(...held: string[]) {
+  const { opened, open } = gate();
+  const seen: string[] = [];
+  const handler: RequestHandler = async (message, context) => {
+    seen.push(new URL(context.request.url).searchParams.get("n")!);
+    if (held.includes(message.id)) await opened;
+    await record(message, context);
+  };
+  return { handler, seen, open };
+}
+
+const once = (...ids: string[]) => Object.fromEntries(ids.map((id) => [id, 1]));
+
+test("webhooks that wait for their key are stored, and applied in order", async (t) => {
+  const { inbox, effects } = await testInbox(t);
+  const { handler, seen, open } = holding("a");
+  // Long enough for a message with a free key to begin on a busy machine.
+  const receiver = httpReceiver({ ...github, storeAfterMs: 2_000, inbox, handler });
+  await using _work = receiver.work();
+  const first = post(receiver, "a");
+  await until(() => seen.length === 1);
+  assert.deepEqual(await Promise.all([post(receiver, "b"), post(receiver, "c")]), [202, 202]);
+  assert.deepEqual([await post(receiver, "d"), await post(receiver, "c")], [202, 202]);
+  assert.equal(await post(receiver, "other", 2), 204);
+  open();
+  assert.equal(await first, 204);
+  await post(receiver, "e");
+  await until(async () => Object.keys(await effects()).length === 6);
+  assert.equal(await post(receiver, "f"), 204, "the key is handled directly again");
+  // These two were sent at the same time, so either may have arrived first.
+  const together = seen[2] === "c" ? ["c", "b"] : ["b", "c"];
+  assert.deepEqual(seen, ["a", "other", ...together, "d", "e", "f"]);
+  assert.deepEqual(await effects(), once(...seen));
+});
+
+test("a webhook that waits for the key of another process is stored", async (t) => {
+  const { inbox, inboxWith, effects, url, schema } = await testInbox(t);
+  const pool = new pg.Pool({ connectionString: url, options: `-c search_path=${schema}` });
+  onTestEnd(t, () => pool.end());
+  const { handler, seen, open } = holding("a");
+  const other = httpReceiver({
+    identity: "stripe",
+    verify: false,
+    inbox: inboxWith({ store: postgres(pool, { schema }) }),
+    handler,
+  });
+  const receiver = httpReceiver({ identity: "stripe", source: "stripe", verify: false, inbox, handler });
+  await using _work = receiver.work();
+  const first = post(other, "a");
+  await until(() => seen.length === 1);
+  const status = await post(receiver, "b");
+  open();
+  assert.deepEqual([await first, status], [204, 202]);
+  await until(async () => (await effects())["b"] === 1);
+});
+
+test("a webhook whose sender sends again is not stored under the default source", async (t) => {
+  const { inbox, effects } = await testInbox(t);
+  const { handler, seen, open } = holding("a");
+  const receiver = httpReceiver({
+    identity: formats.shopify({ keyPath: "/repository/id" }),
+    verify: false,
+    inbox,
+    handler,
+  });
+  await using _work = receiver.work();
+  const first = post(receiver, "a");
+  await until(() => seen.length === 1);
+  const second = post(receiver, "b");
+  await sleep(2_000);
+  open();
+  assert.deepEqual([await first, await second, await effects()], [204, 204, once("a", "b")]);
+});
+
+test("a webhook that waits at a stop is stored, and the next process applies it", async (t) => {
+  const { inbox, inboxWith, effects, store } = await testInbox(t);
+  const { handler, seen, open } = holding("a");
+  const receiver = httpReceiver({ ...github, storeAfterMs: 2_000, inbox, handler });
+  const work = receiver.work();
+  const first = post(receiver, "a");
+  await until(() => seen.length === 1);
+  const second = post(receiver, "b");
+  await work.stop();
+  assert.equal(await second, 202);
+  open();
+  await first;
+  assert.deepEqual([await effects(), await createAdmin({ store }).countWaiting()], [once("a"), 1]);
+  await httpReceiver({ ...github, inbox: inboxWith({}), handler }).work({ once: true }).finished;
+  assert.deepEqual(await effects(), once("a", "b"));
+});
+
+test("webhooks that wait for a connection are stored", async (t) => {
+  const { inbox, effects, pool } = await testInbox(t, {}, { max: 2 });
+  const receiver = httpReceiver({ ...github, inbox, handler: record });
+  await receiver.work().stop();
+  const taken = [await pool.connect(), await pool.connect()];
+  const answers = Promise.all([1, 2, 3].map((n) => post(receiver, `${n}`, n)));
+  await sleep(1_500);
+  for (const client of taken) client.release();
+  assert.deepEqual([await answers, await effects()], [[202, 202, 202], {}]);
+  await receiver.work({ untilDrained: true }).finished;
+  assert.deepEqual(await effects(), once("1", "2", "3"));
+});
+
+test("the rest of a list that waits for a lane is stored", async (t) => {
+  const { inbox, effects } = await testInbox(t, { lanes: 1 });
+  const identity = formats.custom(() =>
+    ["a", "b", "c"].map((id) => ({ producer: "mailer", id, payload: id })),
+  );
+  const handler: RequestHandler = async (message, context) => {
+    await sleep(300);
+    await record(message, context);
+  };
+  const receiver = httpReceiver({ ...github, identity, inbox, handler });
+  await using _work = receiver.work();
+  assert.equal(await post(receiver, "list"), 202);
+  await until(async () => Object.keys(await effects()).length === 3);
+  assert.deepEqual(await effects(), once("a", "b", "c"));
+});
+
+test("a webhook that waits does not reach the handler of another inbox", async (t) => {
+  const { inbox, inboxWith, effects } = await testInbox(t);
+  const [ours, theirs] = [holding("a"), holding()];
+  const options = { ...github, storeAfterMs: 2_000 };
+  const receiver = httpReceiver({ ...options, inbox, handler: ours.handler });
+  const other = httpReceiver({ ...options, inbox: inboxWith({}), handler: theirs.handler });
+  await using _theirs = other.work();
+  await using _ours = receiver.work();
+  const first = post(receiver, "a");
+  await until(() => ours.seen.length === 1);
+  const second = post(receiver, "b");
+  await sleep(2_500);
+  assert.equal(await post(other, "c", 2), 204);
+  ours.open();
+  assert.deepEqual([await first, await second], [204, 204]);
+  await until(async () => Object.keys(await effects()).length === 3);
+  assert.deepEqual([ours.seen, theirs.seen], [["a", "b"], ["c"]]);
+});
+
+test("without a worker, a list of stored messages waits for one attempt to catch up", async (t) => {
+  const { inbox } = await testInbox(t);
+  const messages = ["a", "b", "c"].map((id) => ({ producer: "mailer", id, payload: id }));
+  const identity = formats.custom(() => messages);
+  const handler = (): never => assert.fail("not now");
+  const receiver = httpReceiver({ identity, verify: false, keepFailed: true, inbox, handler });
+  assert.equal(await post(receiver, "list"), 503);
+  const work = t.mock.method(inbox, "work");
+  assert.equal(await post(receiver, "list"), 202);
+  assert.equal(work.mock.callCount(), 1);
+});
+
+for (const end of ["has drained the queue", "could not start"]) {
+  test(`a webhook is not stored after the program's only worker ${end}`, async (t) => {
+    const { inbox, effects, pool, logged } = await testInbox(t);
+    const { handler, seen, open } = holding("a");
+    const receiver = httpReceiver({ ...github, inbox, handler });
+    if (end === "has drained the queue") await receiver.work({ untilDrained: true }).finished;
+    else {
+      const away = t.mock.method(pool, "connect", () => Promise.reject(new Error("away")));
+      await assert.rejects(receiver.work().finished);
+      away.mock.restore();
+    }
+    const first = post(receiver, "a");
+    await until(() => seen.length === 1);
+    const second = post(receiver, "b");
+    await until(() => logged.join().includes("no worker would apply it"));
+    await sleep(300);
+    open();
+    assert.deepEqual([await first, await second, await effects()], [204, 204, once("a", "b")]);
+  });
+}
