@@ -1,7 +1,7 @@
 import type { Command, Option } from "commander";
 import { processIo } from "../src/cli/io.ts";
 import { createProgram } from "../src/cli/program.ts";
-import { redactFor } from "../src/cli/redact.ts";
+import { redactFor } from "../src/cli/output/redact.ts";
 import { markdownTable } from "./markdown-table.ts";
 
 const head = `# Command line reference

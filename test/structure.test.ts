@@ -381,8 +381,8 @@ function stateOf(tree: ts.SourceFile): string[] {
 
 /** The state that all inboxes of a process share, and why. */
 const sharedState: Readonly<Record<string, string>> = {
-  "cli/import-module: modules": "a module of the user runs once in a process",
-  "cli/tsconfig: warned": "each warning is given once in a process",
+  "cli/loader/import-module: modules": "a module of the user runs once in a process",
+  "cli/loader/tsconfig: warned": "each warning is given once in a process",
   "inbox/attempt/key-turn: followed": "promise hooks are on or off for the whole process",
   "message/json-meaning: openKeys": "scratch space of one synchronous call",
   "observe/events: listeners": "subscriptions are for the whole process",

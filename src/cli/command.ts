@@ -10,17 +10,21 @@ import type { Decider } from "../store/quarantine/decision.ts";
 import { isSchemaStores, type SchemaStores } from "../store/many-schemas/schema-stores.ts";
 import type { Store } from "../store/store.ts";
 import { tuning } from "../util/tuning.ts";
-import { withAnswerLimit } from "./answer-limit.ts";
-import { loadConfig, type Config } from "./config.ts";
-import { openPool, type OpenOptions } from "./database.ts";
-import { isSeveral } from "./each-schema.ts";
+import { withAnswerLimit } from "./database/answer-limit.ts";
+import { loadConfig, type Config } from "./loader/config.ts";
+import { openPool, type OpenOptions } from "./database/database.ts";
+import { isSeveral } from "./database/each-schema.ts";
 import { UsageError } from "./exit-codes.ts";
-import type { HttpAddress, HttpServer } from "./health-server.ts";
+import type { HttpAddress, HttpServer } from "./service/health-server.ts";
 import type { Io } from "./io.ts";
-import { refuseIfLocked } from "./lock-notice.ts";
-import { serveMetrics } from "./metrics-server.ts";
-import { moduleOption, schemaOption } from "./options.ts";
-import { warnOfUnknownConsumers, warnOfUnknownDestination, warnOfUnknownRoute } from "./typed-values.ts";
+import { refuseIfLocked } from "./database/lock-notice.ts";
+import { serveMetrics } from "./service/metrics-server.ts";
+import { moduleOption, schemaOption } from "./flags/options.ts";
+import {
+  warnOfUnknownConsumers,
+  warnOfUnknownDestination,
+  warnOfUnknownRoute,
+} from "./flags/typed-values.ts";
 import { ownRoutes } from "../store/queue/route-names.ts";
 
 /** A command with the options that all have. `notes` stand below its options, in lines of at most 80 characters. */

@@ -3,8 +3,8 @@ import { createInterface } from "node:readline/promises";
 import { printable } from "../message/show-value.ts";
 import type { Logger } from "../observe/log.ts";
 import { exitCodes, type ExitCode } from "./exit-codes.ts";
-import type { DeclaredModule } from "./load-consumer.ts";
-import type { Redact } from "./redact.ts";
+import type { DeclaredModule } from "./loader/load-consumer.ts";
+import type { Redact } from "./output/redact.ts";
 
 /**
  * The input and output of a command. Print data, and say what is for people. Both escape characters that could steer a terminal,

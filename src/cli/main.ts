@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 import { processIo } from "./io.ts";
 import { handlesMessages, runProgram } from "./program.ts";
-import { redactFor } from "./redact.ts";
+import { redactFor } from "./output/redact.ts";
 
 // A reader that has seen enough (`inbox quarantine list | head`) closes the pipe. This is not a failure.
 process.stdout.on("error", (error: NodeJS.ErrnoException) => {

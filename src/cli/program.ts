@@ -28,12 +28,18 @@ import { retentionSetCommand } from "./commands/retention-set.ts";
 import { runCommand } from "./commands/run.ts";
 import { statusCommand } from "./commands/status.ts";
 import { waitingCommand } from "./commands/waiting.ts";
-import { declaredIn, filtersByRoute, readCall, withDeclaredFlags, type Call } from "./declared-flags.ts";
-import { runForEachSchema } from "./each-schema.ts";
+import {
+  declaredIn,
+  filtersByRoute,
+  readCall,
+  withDeclaredFlags,
+  type Call,
+} from "./flags/declared-flags.ts";
+import { runForEachSchema } from "./database/each-schema.ts";
 import { UsageError, type ExitCode } from "./exit-codes.ts";
 import type { Io } from "./io.ts";
-import { reportError } from "./report-error.ts";
-import { warnOfDurations } from "./typed-values.ts";
+import { reportError } from "./output/report-error.ts";
+import { warnOfDurations } from "./flags/typed-values.ts";
 import { addOldCommands } from "../compat/commands/add-old-commands.ts";
 import { version } from "../store/version.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { processIo } from "../../src/cli/io.ts";
 import { runProgram } from "../../src/cli/program.ts";
-import { redactFor } from "../../src/cli/redact.ts";
+import { redactFor } from "../../src/cli/output/redact.ts";
 import { put } from "../operate/quarantine/support.ts";
 import { until } from "../support/wait.ts";
 import { testDesk } from "./desk.ts";

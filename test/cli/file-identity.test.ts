@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { PassThrough, Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import test from "node:test";
-import { beginningOf, beginningOfStream } from "../../src/cli/file-identity.ts";
+import { beginningOf, beginningOfStream } from "../../src/cli/input/file-identity.ts";
 
 test("a pipe that hands over half a line is read until the line is complete, and loses nothing", async () => {
   const pipe = new PassThrough();

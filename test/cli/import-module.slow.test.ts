@@ -5,9 +5,9 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { fileURLToPath } from "node:url";
-import { importModule } from "../../src/cli/import-module.ts";
-import { loadConsumer } from "../../src/cli/load-consumer.ts";
-import { loadHandler } from "../../src/cli/load-handler.ts";
+import { importModule } from "../../src/cli/loader/import-module.ts";
+import { loadConsumer } from "../../src/cli/loader/load-consumer.ts";
+import { loadHandler } from "../../src/cli/loader/load-handler.ts";
 import { isOfThisCopy } from "../../src/consumer/define-consumer.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 

@@ -1,6 +1,6 @@
 import { processIo } from "../../src/cli/io.ts";
 import { runProgram } from "../../src/cli/program.ts";
-import { redactFor } from "../../src/cli/redact.ts";
+import { redactFor } from "../../src/cli/output/redact.ts";
 import type { RunResult } from "./run-inbox.ts";
 
 export interface InProcessOptions {

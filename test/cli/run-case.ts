@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type pg from "pg";
 import { bundle } from "../../scripts/bundle.ts";
-import type { RunSummary } from "../../src/cli/run-summary.ts";
+import type { RunSummary } from "../../src/cli/output/run-summary.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
 import { testDatabase } from "../support/postgres.ts";
 import { runInbox, spawnInbox, type RunResult } from "./run-inbox.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { tableOf, tableWithTexts } from "../../src/cli/table.ts";
+import { tableOf, tableWithTexts } from "../../src/cli/output/table.ts";
 
 const head = ["id", "last failed", "error"];
 const rows = [

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "node:test";
-import { redactFor } from "../../src/cli/redact.ts";
+import { redactFor } from "../../src/cli/output/redact.ts";
 import { runHere } from "./in-process.ts";
 import { listedCommands } from "./listed-commands.ts";
 import { runInbox } from "./run-inbox.ts";

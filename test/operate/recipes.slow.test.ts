@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { test, type TestContext } from "node:test";
-import { importModule } from "../../src/cli/import-module.ts";
+import { importModule } from "../../src/cli/loader/import-module.ts";
 import { createAdmin, createInbox, postgres, type MessageHandler, type Run } from "../../src/index.ts";
 import { openQueue, queueKinds, type QueueKind } from "../brokers/queues.ts";
 import { runHere } from "../cli/in-process.ts";

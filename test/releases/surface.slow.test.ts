@@ -6,7 +6,7 @@ import type { Command } from "commander";
 import { entryPoints } from "../../scripts/entry-points.ts";
 import { processIo } from "../../src/cli/io.ts";
 import { createProgram } from "../../src/cli/program.ts";
-import { redactFor } from "../../src/cli/redact.ts";
+import { redactFor } from "../../src/cli/output/redact.ts";
 import { apiNames } from "./api-names.ts";
 
 type Names = ReadonlyMap<string, readonly string[]>;

@@ -5,7 +5,7 @@ import { findNames } from "../../store/explain/find-traces.ts";
 import { deciderOf, decisionCommand, withStore, type DecisionOptions } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
-import { cell } from "../table.ts";
+import { cell } from "../output/table.ts";
 
 interface Options extends DecisionOptions {
   readonly destination: string;

@@ -4,14 +4,14 @@ import { consumerHere, type Consumer } from "../../testing/consumer.ts";
 import { textOfProblem } from "../../testing/problem-text.ts";
 import { routeHere } from "../../testing/route-here.ts";
 import { command } from "../command.ts";
-import { consumerInChild, serveParent } from "../certified-process.ts";
+import { consumerInChild, serveParent } from "./certified-process.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
-import { addIdentityOptions, type IdentityOptions } from "../identity-options.ts";
+import { addIdentityOptions, type IdentityOptions } from "../flags/identity-options.ts";
 import type { Io } from "../io.ts";
-import { loadConsumer } from "../load-consumer.ts";
-import { loadHandler, prepareIn } from "../load-handler.ts";
-import { again } from "../options.ts";
-import { readSamples } from "../read-samples.ts";
+import { loadConsumer } from "../loader/load-consumer.ts";
+import { loadHandler, prepareIn } from "../loader/load-handler.ts";
+import { again } from "../flags/options.ts";
+import { readSamples } from "../input/read-samples.ts";
 
 interface Options extends IdentityOptions {
   readonly messages: string;

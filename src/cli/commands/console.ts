@@ -9,11 +9,11 @@ import { ping } from "../../store/ping.ts";
 import type { Store } from "../../store/store.ts";
 import { storeCommand, systemUser, withStore, type StoreOptions } from "../command.ts";
 import { UsageError } from "../exit-codes.ts";
-import { serve } from "../health-server.ts";
+import { serve } from "../service/health-server.ts";
 import { loggerFor, type Io } from "../io.ts";
-import { loadHandler } from "../load-handler.ts";
-import { wholeNumber } from "../options.ts";
-import { onStopSignals } from "../stop-signals.ts";
+import { loadHandler } from "../loader/load-handler.ts";
+import { wholeNumber } from "../flags/options.ts";
+import { onStopSignals } from "../service/stop-signals.ts";
 
 interface Options extends StoreOptions {
   readonly port: number;

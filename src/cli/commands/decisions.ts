@@ -2,8 +2,8 @@ import type { Command } from "commander";
 import { doneCount, subjectText, type Decision } from "../../store/quarantine/decision.ts";
 import { storeCommand, withStore, type StoreOptions } from "../command.ts";
 import type { Io } from "../io.ts";
-import { wholeNumber } from "../options.ts";
-import { printRows } from "../table.ts";
+import { wholeNumber } from "../flags/options.ts";
+import { printRows } from "../output/table.ts";
 
 /** `inbox decisions`: who decided what, when and why. */
 export const decisionsCommand = (io: Io): Command =>

@@ -3,12 +3,12 @@ import { Alarm } from "../../doctor/alarm.ts";
 import { doctor, type Finding } from "../../doctor/doctor.ts";
 import { createLog } from "../../observe/log.ts";
 import { reasonOf } from "../../observe/reason.ts";
-import { alertOption, alertTo, type Alert, type AlertOptions } from "../alert.ts";
+import { alertOption, alertTo, type Alert, type AlertOptions } from "../service/alert.ts";
 import { storeCommand, withStoreInTime, type StoreOptions } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
 import { loggerFor, type Io } from "../io.ts";
-import { withLockNotice } from "../lock-notice.ts";
-import { counted } from "../table.ts";
+import { withLockNotice } from "../database/lock-notice.ts";
+import { counted } from "../output/table.ts";
 
 const notes = `
 Changes nothing. Each finding says what is wrong, why it matters and what to do.

@@ -4,8 +4,8 @@ import { homeOf } from "../../store/many-schemas/home.ts";
 import { keptBy, unnamedEntries } from "../../store/retention/kept-by.ts";
 import { deciderOf, decisionCommand, withStore, type DecisionOptions } from "../command.ts";
 import type { Io } from "../io.ts";
-import { routeOption } from "../options.ts";
-import { cell, counted } from "../table.ts";
+import { routeOption } from "../flags/options.ts";
+import { cell, counted } from "../output/table.ts";
 import { oldErased } from "../../compat/retention.ts";
 
 interface Options extends DecisionOptions {

@@ -3,9 +3,9 @@ import { printable } from "../../message/show-value.ts";
 import { mostFound } from "../../store/explain/find-traces.ts";
 import { storeCommand, withStore, type StoreOptions } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { explanationLines } from "../explanation-lines.ts";
+import { explanationLines } from "../output/explanation-lines.ts";
 import type { Io } from "../io.ts";
-import { addQueueOptions } from "../quarantine-filter.ts";
+import { addQueueOptions } from "../flags/quarantine-filter.ts";
 import { oldFields } from "../../compat/operate/explain.ts";
 
 interface Options extends StoreOptions {

@@ -13,17 +13,17 @@ import { showValue } from "../../message/show-value.ts";
 import { command } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
 import { decodedAhead } from "../../message/formats/undecoded.ts";
-import { beginningOfInput, chooseIdentity, streamDeliveries } from "../file-identity.ts";
+import { beginningOfInput, chooseIdentity, streamDeliveries } from "../input/file-identity.ts";
 import {
   addIdentityOptions,
   givenFormat,
   lacksProducer,
   producerMissing,
   type IdentityOptions,
-} from "../identity-options.ts";
+} from "../flags/identity-options.ts";
 import type { Io } from "../io.ts";
-import { moduleOption, wholeNumber } from "../options.ts";
-import { CommandInput, maxDocumentBytes } from "../read-input.ts";
+import { moduleOption, wholeNumber } from "../flags/options.ts";
+import { CommandInput, maxDocumentBytes } from "../input/read-input.ts";
 
 interface Options extends IdentityOptions {
   readonly fingerprint?: "bytes" | "json";

@@ -5,7 +5,7 @@ import { migrateSchema, printMigrations } from "../../store/schema/install.ts";
 import { command, withStore, type StoreOptions } from "../command.ts";
 import { UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
-import { moduleOption, schemaOption } from "../options.ts";
+import { moduleOption, schemaOption } from "../flags/options.ts";
 
 interface Options extends StoreOptions {
   readonly role?: string;

@@ -4,7 +4,7 @@ import { isPaused } from "../../store/queue/pauses.ts";
 import { deciderOf, decisionCommand, withStore, type DecisionOptions } from "../command.ts";
 import { UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
-import { cell } from "../table.ts";
+import { cell } from "../output/table.ts";
 
 const notes = `
 It reaches all processes within two seconds. Handlers that have begun finish.

@@ -6,10 +6,10 @@ import type { DecisionKind, QuarantineFilter } from "../../store/quarantine/quar
 import { confirmCount, deciderOf, decisionCommand, withStore, type DecisionOptions } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
-import { wholeNumber } from "../options.ts";
-import { addFilter, filterOf } from "../quarantine-filter.ts";
-import { onStopSignals } from "../stop-signals.ts";
-import { counted, printRows, tableWithTexts, withRoute } from "../table.ts";
+import { wholeNumber } from "../flags/options.ts";
+import { addFilter, filterOf } from "../flags/quarantine-filter.ts";
+import { onStopSignals } from "../service/stop-signals.ts";
+import { counted, printRows, tableWithTexts, withRoute } from "../output/table.ts";
 import { entryColumns, groupCells } from "./quarantine-list.ts";
 import { listQuarantine } from "../../store/quarantine/list-quarantine.ts";
 import type { QuarantineRow } from "../../store/quarantine/quarantine-row.ts";

@@ -5,8 +5,8 @@ import type { QuarantineFilter } from "../../store/quarantine/quarantine-filter.
 import type { QuarantineRow } from "../../store/quarantine/quarantine-row.ts";
 import { storeCommand, withStore, type StoreOptions } from "../command.ts";
 import type { Io } from "../io.ts";
-import { wholeNumber } from "../options.ts";
-import { addFilter, allEntries, filterOf } from "../quarantine-filter.ts";
+import { wholeNumber } from "../flags/options.ts";
+import { addFilter, allEntries, filterOf } from "../flags/quarantine-filter.ts";
 import {
   counted,
   printRows,
@@ -15,7 +15,7 @@ import {
   withRoute,
   withTenant,
   type RowsOutput,
-} from "../table.ts";
+} from "../output/table.ts";
 import { exportedEvent } from "../../message/formats/exported.ts";
 
 interface Options extends QuarantineFilter, StoreOptions {

@@ -2,10 +2,10 @@ import type { Command } from "commander";
 import type { QueueFilter } from "../../store/queue/queue-name.ts";
 import { deciderOf, decisionCommand, withStore, type DecisionOptions } from "../command.ts";
 import type { Io } from "../io.ts";
-import { duration } from "../options.ts";
-import { addQueueOptions } from "../quarantine-filter.ts";
-import { onStopSignals } from "../stop-signals.ts";
-import { counted } from "../table.ts";
+import { duration } from "../flags/options.ts";
+import { addQueueOptions } from "../flags/quarantine-filter.ts";
+import { onStopSignals } from "../service/stop-signals.ts";
+import { counted } from "../output/table.ts";
 
 interface Options extends DecisionOptions, QueueFilter {
   readonly decidedBefore: number;

@@ -2,14 +2,14 @@ import type { Command } from "commander";
 import { EntryRoutes } from "../../consumer/entry-route.ts";
 import { printable, showValue } from "../../message/show-value.ts";
 import { adminWith } from "../../operate/admin.ts";
-import { bodyJson } from "../body-output.ts";
+import { bodyJson } from "../output/body-output.ts";
 import { deciderOf, decisionCommand, withStore, type DecisionOptions } from "../command.ts";
 import { UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
-import { loadHandler } from "../load-handler.ts";
-import { wholeNumber } from "../options.ts";
-import { repairGroup } from "../repair-group.ts";
-import { addRepairOptions, changesOf, type RepairOptions } from "../repair-options.ts";
+import { loadHandler } from "../loader/load-handler.ts";
+import { wholeNumber } from "../flags/options.ts";
+import { repairGroup } from "./repair-group.ts";
+import { addRepairOptions, changesOf, type RepairOptions } from "../flags/repair-options.ts";
 import { readJson } from "../../message/json-document.ts";
 
 interface Options extends DecisionOptions, RepairOptions {

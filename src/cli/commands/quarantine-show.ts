@@ -3,11 +3,11 @@ import { printable } from "../../message/show-value.ts";
 import { describeFate, type FateText } from "../../operate/describe-fate.ts";
 import { fateOf } from "../../store/quarantine/fate.ts";
 import type { ShownEntry } from "../../operate/show-entry.ts";
-import { bodyJson, bodyLine } from "../body-output.ts";
+import { bodyJson, bodyLine } from "../output/body-output.ts";
 import { storeCommand, withStore, type StoreOptions } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
-import { factLines } from "../table.ts";
+import { factLines } from "../output/table.ts";
 import { printedCommand } from "../../message/printed-command.ts";
 import { oldEntryJson } from "../../compat/commands/entry-json.ts";
 

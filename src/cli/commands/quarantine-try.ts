@@ -9,8 +9,8 @@ import { entryMissing } from "../../store/quarantine/decide.ts";
 import { storeCommand, withStore, type StoreOptions } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
-import { loadHandler } from "../load-handler.ts";
-import { addRepairOptions, changesOf, type RepairOptions } from "../repair-options.ts";
+import { loadHandler } from "../loader/load-handler.ts";
+import { addRepairOptions, changesOf, type RepairOptions } from "../flags/repair-options.ts";
 
 interface Options extends RepairOptions, StoreOptions {
   readonly values?: true;

@@ -11,14 +11,14 @@ import { sentInbox, sentQuery } from "../../operate/reconcile/sent-query.ts";
 import type { SentSource } from "../../operate/reconcile/sent.ts";
 import { postgres } from "../../store/postgres.ts";
 import { command, withStore, type StoreOptions } from "../command.ts";
-import { openDatabase, type Database } from "../database.ts";
+import { openDatabase, type Database } from "../database/database.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
-import { duration, moduleOption, routeOption, schemaOption, time, wholeNumber } from "../options.ts";
-import { variable } from "../packages.ts";
-import { createPrinter, needsAttention } from "../reconcile-output.ts";
-import { warnOfUnknownConsumers } from "../typed-values.ts";
-import { readTextFile } from "../read-input.ts";
+import { duration, moduleOption, routeOption, schemaOption, time, wholeNumber } from "../flags/options.ts";
+import { variable } from "../loader/packages.ts";
+import { createPrinter, needsAttention } from "../output/reconcile-output.ts";
+import { warnOfUnknownConsumers } from "../flags/typed-values.ts";
+import { readTextFile } from "../input/read-input.ts";
 
 interface Options extends StoreOptions {
   readonly consumer: string;

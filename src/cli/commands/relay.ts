@@ -8,13 +8,13 @@ import { queueStatus } from "../../store/queue/queue-status.ts";
 import type { Store } from "../../store/store.ts";
 import { storeCommand, withStore, type Opened, type StoreOptions } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { httpAddress, serveHealth, type HttpAddress } from "../health-server.ts";
-import { alertOption, alertTo, type AlertOptions } from "../alert.ts";
+import { httpAddress, serveHealth, type HttpAddress } from "../service/health-server.ts";
+import { alertOption, alertTo, type AlertOptions } from "../service/alert.ts";
 import { loggerFor, type Io } from "../io.ts";
-import { loadDestinations, relaySettings, type RelaySettings } from "../load-destinations.ts";
-import { metricsOption } from "../metrics-server.ts";
-import { duration } from "../options.ts";
-import { onStopSignals } from "../stop-signals.ts";
+import { loadDestinations, relaySettings, type RelaySettings } from "../loader/load-destinations.ts";
+import { metricsOption } from "../service/metrics-server.ts";
+import { duration } from "../flags/options.ts";
+import { onStopSignals } from "../service/stop-signals.ts";
 
 interface Options extends StoreOptions, AlertOptions {
   readonly once?: true;

@@ -2,8 +2,8 @@ import type { Command } from "commander";
 import { listReplays, type ReplayRow } from "../../store/replay/runs.ts";
 import { storeCommand, withStore, type StoreOptions } from "../command.ts";
 import type { Io } from "../io.ts";
-import { wholeNumber } from "../options.ts";
-import { printRows } from "../table.ts";
+import { wholeNumber } from "../flags/options.ts";
+import { printRows } from "../output/table.ts";
 
 interface Options extends StoreOptions {
   readonly consumer?: string;

@@ -3,8 +3,8 @@ import { compareSuccessor, retire, shortfallOf } from "../../operate/replay/reti
 import { deciderOf, decisionCommand, withStore, type DecisionOptions } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
-import { wholeNumber } from "../options.ts";
-import { cell, factLines } from "../table.ts";
+import { wholeNumber } from "../flags/options.ts";
+import { cell, factLines } from "../output/table.ts";
 
 interface Options extends DecisionOptions {
   readonly successor: string;

@@ -8,9 +8,9 @@ import { rotate, type Rotated } from "../../operate/retention/rotate.ts";
 import { storeCommand, withStore, type Opened, type StoreOptions } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { loggerFor, type Io } from "../io.ts";
-import { obstacleLines } from "../retention-status-output.ts";
-import { onStopSignals } from "../stop-signals.ts";
-import { cell, counted } from "../table.ts";
+import { obstacleLines } from "../output/retention-status-output.ts";
+import { onStopSignals } from "../service/stop-signals.ts";
+import { cell, counted } from "../output/table.ts";
 
 interface Options extends StoreOptions {
   readonly rotate?: true;

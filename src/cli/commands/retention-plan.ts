@@ -5,9 +5,9 @@ import { measureLedger } from "../../store/retention/measure-ledger.ts";
 import { command, withStore, type StoreOptions } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
-import { again, duration, schemaOption } from "../options.ts";
-import { askBrokers, type BrokerOptions } from "../retention-brokers.ts";
-import { printPlan } from "../retention-plan-output.ts";
+import { again, duration, schemaOption } from "../flags/options.ts";
+import { askBrokers, type BrokerOptions } from "../input/retention-brokers.ts";
+import { printPlan } from "../output/retention-plan-output.ts";
 
 /** What only people know: the options for it, without their dashes. */
 const declarable = {

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import { deciderOf, decisionCommand, withStore, type DecisionOptions } from "../command.ts";
 import type { Io } from "../io.ts";
-import { cell } from "../table.ts";
+import { cell } from "../output/table.ts";
 
 const notes = `
 Use it for a topic, queue or stream that the consumer no longer reads, or

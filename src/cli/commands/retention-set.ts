@@ -4,9 +4,9 @@ import { effectsWindow, type RetentionScope } from "../../store/retention/set-wi
 import { deciderOf, decisionCommand, withStore, type DecisionOptions } from "../command.ts";
 import { UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
-import { duration } from "../options.ts";
-import { cell, counted } from "../table.ts";
-import { warnOfMinutes } from "../typed-values.ts";
+import { duration } from "../flags/options.ts";
+import { cell, counted } from "../output/table.ts";
+import { warnOfMinutes } from "../flags/typed-values.ts";
 
 interface Options extends DecisionOptions {
   readonly consumer?: string;

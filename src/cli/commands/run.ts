@@ -13,12 +13,12 @@ import { loadBookmark, saveBookmark } from "../../store/sources/bookmark.ts";
 import type { Store } from "../../store/store.ts";
 import { storeCommand, withStore, type Opened, type StoreOptions } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
-import { alertOption, alertTo, type AlertOptions } from "../alert.ts";
+import { alertOption, alertTo, type AlertOptions } from "../service/alert.ts";
 import { loggerFor, type Io } from "../io.ts";
-import type { DeclaredModule } from "../load-consumer.ts";
-import { loadHandler, prepareIn, type LoadedHandler } from "../load-handler.ts";
-import { metricsOption } from "../metrics-server.ts";
-import { idTime, wholeNumber } from "../options.ts";
+import type { DeclaredModule } from "../loader/load-consumer.ts";
+import { loadHandler, prepareIn, type LoadedHandler } from "../loader/load-handler.ts";
+import { metricsOption } from "../service/metrics-server.ts";
+import { idTime, wholeNumber } from "../flags/options.ts";
 import {
   addSourceOptions,
   defaultLanes,
@@ -26,11 +26,11 @@ import {
   type RunSource,
   type RunSourceOptions,
   type RunSourcePlan,
-} from "../run-source.ts";
-import { planPubsub } from "../run-pubsub.ts";
-import { runService } from "../run-service.ts";
-import { quarantined, summaryLine, summaryOf } from "../run-summary.ts";
-import { watchRun } from "../stop-signals.ts";
+} from "../input/run-source.ts";
+import { planPubsub } from "../input/run-pubsub.ts";
+import { runService } from "../service/run-service.ts";
+import { quarantined, summaryLine, summaryOf } from "../output/run-summary.ts";
+import { watchRun } from "../service/stop-signals.ts";
 
 interface Options extends Omit<RunSourceOptions, "source">, StoreOptions, AlertOptions {
   readonly source?: string;

@@ -7,9 +7,9 @@ import { recentActivity } from "../../store/tally.ts";
 import { storeCommand, withStoreInTime, type Opened, type StoreOptions } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
-import { showLive } from "../live-page.ts";
-import { withLockNotice } from "../lock-notice.ts";
-import { isHeldUp, notesOf, pageOf, type Status } from "../status-page.ts";
+import { showLive } from "../output/live-page.ts";
+import { withLockNotice } from "../database/lock-notice.ts";
+import { isHeldUp, notesOf, pageOf, type Status } from "../output/status-page.ts";
 
 interface Options extends StoreOptions {
   readonly watch?: true;

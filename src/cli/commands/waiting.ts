@@ -4,9 +4,9 @@ import { countDelayed, type WaitingFilter, type WaitingRow } from "../../store/q
 import { storeCommand, systemUser, withStore, type Opened, type StoreOptions } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
-import { wholeNumber } from "../options.ts";
-import { addQueueOptions, routeFilter } from "../quarantine-filter.ts";
-import { age, cell, counted, printRows, queueName, withRoute } from "../table.ts";
+import { wholeNumber } from "../flags/options.ts";
+import { addQueueOptions, routeFilter } from "../flags/quarantine-filter.ts";
+import { age, cell, counted, printRows, queueName, withRoute } from "../output/table.ts";
 import { printedCommand } from "../../message/printed-command.ts";
 
 interface Options extends WaitingFilter, StoreOptions {

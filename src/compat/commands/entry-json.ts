@@ -1,4 +1,4 @@
-import { bodyJson } from "../../cli/body-output.ts";
+import { bodyJson } from "../../cli/output/body-output.ts";
 import type { ShownEntry } from "../../operate/show-entry.ts";
 import type { Store } from "../../store/store.ts";
 import { oldShownEntry } from "../operate/entries.ts";

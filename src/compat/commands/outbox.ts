@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
-import { bodyJson } from "../../cli/body-output.ts";
+import { bodyJson } from "../../cli/output/body-output.ts";
 import { deciderOf, decisionCommand, storeCommand } from "../../cli/command.ts";
 import { exitCodes, UsageError } from "../../cli/exit-codes.ts";
 import type { Io } from "../../cli/io.ts";
-import { duration } from "../../cli/options.ts";
-import { changesOf } from "../../cli/repair-options.ts";
-import { onStopSignals } from "../../cli/stop-signals.ts";
+import { duration } from "../../cli/flags/options.ts";
+import { changesOf } from "../../cli/flags/repair-options.ts";
+import { onStopSignals } from "../../cli/service/stop-signals.ts";
 import { ignore, InboxError } from "../../errors.ts";
 import { entryMissing } from "../../store/quarantine/decide.ts";
 import type { ShownBody } from "../../operate/show-entry.ts";

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { bodyJson } from "../../cli/body-output.ts";
+import { bodyJson } from "../../cli/output/body-output.ts";
 import { storeCommand } from "../../cli/command.ts";
 import { exitCodes, UsageError } from "../../cli/exit-codes.ts";
 import type { Io } from "../../cli/io.ts";

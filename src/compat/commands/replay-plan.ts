@@ -1,8 +1,13 @@
 import type { Command } from "commander";
 import { storeCommand, withStore } from "../../cli/command.ts";
 import type { Io } from "../../cli/io.ts";
-import { addReplayOptions, openReplaySource, policyOf, type ReplayFlags } from "../../cli/replay-options.ts";
-import { planLines } from "../../cli/replay-output.ts";
+import {
+  addReplayOptions,
+  openReplaySource,
+  policyOf,
+  type ReplayFlags,
+} from "../../cli/flags/replay-options.ts";
+import { planLines } from "../../cli/output/replay-output.ts";
 import type { ReplayPolicy } from "../../operate/replay/policy.ts";
 import { planReplay } from "../replay.ts";
 import { replacedBy } from "./old-command.ts";

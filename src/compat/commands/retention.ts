@@ -2,15 +2,15 @@ import { once } from "node:events";
 import type { Command } from "commander";
 import { deciderOf, decisionCommand, storeCommand } from "../../cli/command.ts";
 import { exitCodes } from "../../cli/exit-codes.ts";
-import { httpAddress, serveHealth, type HttpAddress } from "../../cli/health-server.ts";
+import { httpAddress, serveHealth, type HttpAddress } from "../../cli/service/health-server.ts";
 import type { Io } from "../../cli/io.ts";
-import { duration, wholeNumber } from "../../cli/options.ts";
-import { onStopSignals } from "../../cli/stop-signals.ts";
+import { duration, wholeNumber } from "../../cli/flags/options.ts";
+import { onStopSignals } from "../../cli/service/stop-signals.ts";
 import { needsAttention } from "../../operate/retention/retention-status.ts";
 import { createCleanup, type Sweep } from "../operate/cleanup.ts";
 import { createRetentionAdmin } from "../retention.ts";
 import { connected, printList, printOne, replacedBy, type Call } from "./old-command.ts";
-import { warnOfMinutes } from "../../cli/typed-values.ts";
+import { warnOfMinutes } from "../../cli/flags/typed-values.ts";
 
 const windowOf = (text: string): number => (text === "forever" ? Infinity : duration(text));
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { beginningOf, chooseIdentity, deliveriesIn } from "../../../src/cli/file-identity.ts";
+import { beginningOf, chooseIdentity, deliveriesIn } from "../../../src/cli/input/file-identity.ts";
 import { capturedDeliveries } from "../../../src/message/formats/captured.ts";
 import { identifyDeliveries } from "../../../src/message/formats/identify.ts";
 import type { Identified, IdentifyOptions } from "../../../src/message/formats/identify.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test } from "node:test";
-import { explanationLines } from "../../../src/cli/explanation-lines.ts";
+import { explanationLines } from "../../../src/cli/output/explanation-lines.ts";
 import { createInbox } from "../../../src/compat/inference/create-inbox.ts";
 import { explain, type Explanation } from "../../../src/operate/explain.ts";
 import { effectResults } from "../../../src/operate/effect-results.ts";

@@ -1,0 +1,129 @@
+import { driverFor } from "../../store/drivers/detect.ts";
+import { quoteSchema } from "../../store/schema/schema-name.ts";
+import { findSchemas } from "../../store/many-schemas/find-schemas.ts";
+import { openPool } from "./database.ts";
+import { exitCodes, UsageError, type ExitCode } from "../exit-codes.ts";
+import type { Io } from "../io.ts";
+import { reportError } from "../output/report-error.ts";
+
+type RunProgram = (args: readonly string[], io: Io) => Promise<ExitCode>;
+
+/** These work with all schemas at the same time. */
+const together = ["relay", "console"];
+const oneOnly = ["run", "certify", "cancel"];
+/** With more schemas, only what went wrong is worth a line. */
+const fewSchemas = 20;
+const mostNamed = 20;
+
+/** Whether `--schema` names several schemas: `tenant_*`, or `a,b`. */
+export const isSeveral = (schema: string): boolean => /[*,]/.test(schema);
+
+/**
+ * Runs a command once for each schema if `--schema` names several, and goes on after a failure. The exit code is the worst one.
+ */
+export async function runForEachSchema(args: readonly string[], io: Io, run: RunProgram): Promise<ExitCode> {
+  const at = args.findIndex((arg) => arg === "--schema" || arg.startsWith("--schema="));
+  const given = args[at]?.includes("=") ? args[at].slice("--schema=".length) : args[at + 1];
+  const command = args.find((arg) => !arg.startsWith("-")) ?? "";
+  if (at < 0 || given === undefined || !isSeveral(given) || together.includes(command)) return run(args, io);
+  const before = args.slice(0, at);
+  const after = args.slice(at + (args[at]!.includes("=") ? 1 : 2));
+  try {
+    if (oneOnly.includes(command)) throw new UsageError(`inbox ${command} works with one schema.`);
+    const schemas = await schemasIn(given, io);
+    return await runEach(schemas, io, (schema, own) => run([...before, "--schema", schema, ...after], own));
+  } catch (error) {
+    return reportError(error, io);
+  }
+}
+
+/** The schemas that a list with patterns names, each once. */
+async function schemasIn(given: string, io: Io): Promise<readonly string[]> {
+  const parts = given.split(",").map((part) => part.trim());
+  for (const part of parts) quoteSchema(part.replaceAll("*", "_"));
+  if (!given.includes("*")) return [...new Set(parts)];
+  const { pool, close } = await openPool(io, { local: "existing", maxConnections: 1 });
+  try {
+    const driver = driverFor(pool);
+    const found = await Promise.all(
+      parts.map((part) => (part.includes("*") ? findSchemas(driver, part) : Promise.resolve([part]))),
+    );
+    const schemas = [...new Set(found.flat())];
+    if (schemas.length > 0) return schemas;
+    throw new UsageError(
+      `No schema like ${given} holds an inbox. Create the first ones by name: --schema a,b`,
+    );
+  } finally {
+    await close();
+  }
+}
+
+async function runEach(
+  schemas: readonly string[],
+  io: Io,
+  run: (schema: string, io: Io) => Promise<ExitCode>,
+): Promise<ExitCode> {
+  const failed: string[] = [];
+  const found: string[] = [];
+  for (const [i, schema] of schemas.entries()) {
+    io.status(`${i + 1} of ${schemas.length}: ${schema}`);
+    const said: string[] = [];
+    const code = await run(schema, { ...ioOf(schema, io, said), manySchemas: schemas });
+    // The same command is wrong for all of them.
+    if (code === exitCodes.wrongUsage || code === exitCodes.interrupted) {
+      for (const line of said) io.say(line);
+      return code;
+    }
+    if (code === exitCodes.failed) failed.push(schema);
+    if (code === exitCodes.foundSomething) found.push(schema);
+    if (code === exitCodes.failed || schemas.length <= fewSchemas) for (const line of said) io.say(line);
+  }
+  io.status("");
+  const parts = [
+    `${schemas.length} schemas`,
+    ...(found.length > 0 ? [`${found.length} need attention (${listOf(found)})`] : []),
+    ...(failed.length > 0 ? [`${failed.length} failed (${listOf(failed)})`] : []),
+  ];
+  io.say(`${parts.join(", ")}${parts.length === 1 ? ", all fine" : ""}.`);
+  return failed.length > 0 ? exitCodes.failed : found.length > 0 ? exitCodes.foundSomething : exitCodes.fine;
+}
+
+/** The output of one schema: texts under a heading, JSON with the name, and what is said behind the name. */
+function ioOf(schema: string, io: Io, said: string[]): Io {
+  let code: ExitCode = exitCodes.fine;
+  let headed = false;
+  const head = (text: string): string => {
+    // Also a comment in SQL, for "migrate --print".
+    const heading = headed ? "" : `-- ${schema}\n`;
+    headed = true;
+    return `${heading}${text}`;
+  };
+  const name = (line: string): string => withSchema(schema, line) ?? head(line);
+  return {
+    ...io,
+    print: (line) => io.print(name(line)),
+    write: (text) => io.write(withSchema(schema, text) ?? head(text)),
+    say: (line) => void said.push(line.includes(schema) ? line : `${schema}: ${line}`),
+    status: () => undefined,
+    page: undefined,
+    end: (value) => void (code = value),
+    exitCode: () => code,
+  };
+}
+
+/** `undefined` unless the text is JSON. */
+function withSchema(schema: string, text: string): string | undefined {
+  if (!/^[[{]/.test(text)) return undefined;
+  try {
+    const value = JSON.parse(text) as object;
+    const named = Array.isArray(value)
+      ? value.map((one: object) => ({ schema, ...one }))
+      : { schema, ...value };
+    return `${JSON.stringify(named)}${text.endsWith("\n") ? "\n" : ""}`;
+  } catch {
+    return undefined;
+  }
+}
+
+const listOf = (names: readonly string[]): string =>
+  names.length <= mostNamed ? names.join(", ") : `${names.slice(0, mostNamed).join(", ")} …`;

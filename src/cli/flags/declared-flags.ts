@@ -1,0 +1,130 @@
+import { resolve } from "node:path";
+import type { Command } from "commander";
+import { homeName } from "../../store/many-schemas/schema-stores.ts";
+import { UsageError } from "../exit-codes.ts";
+import type { Io } from "../io.ts";
+import { loadConsumer, type DeclaredModule } from "../loader/load-consumer.ts";
+
+/** A command line that has been read, but not run. */
+export interface Call {
+  /** The names of the command, such as `quarantine` and `list`. */
+  readonly words: readonly string[];
+  readonly rest: readonly string[];
+  readonly command: Command;
+  readonly operands: readonly string[];
+  readonly values: Readonly<Record<string, string | undefined>>;
+}
+
+/** Reads a command line. Returns `undefined` if it is wrong or asks for help, which the real run then says. */
+export function readCall(program: Command, args: readonly string[]): Call | undefined {
+  let command = program;
+  const words: string[] = [];
+  for (const word of args) {
+    const inner = command.commands.find((one) => one.name() === word);
+    if (inner === undefined) break;
+    command = inner;
+    words.push(word);
+  }
+  const rest = args.slice(words.length);
+  try {
+    const { operands, unknown } = command.parseOptions(rest);
+    return unknown.length > 0 ? undefined : { words, rest, command, operands, values: command.opts() };
+  } catch {
+    return undefined;
+  }
+}
+
+const has = ({ command }: Call, flag: string): boolean => command.options.some(({ long }) => long === flag);
+
+/** Whether the command takes `--route` as a filter of stored messages. The database knows their routes. */
+export const filtersByRoute = ({ words }: Call): boolean =>
+  words[0] === "quarantine" || words[0] === "waiting";
+
+/** Loads the declared consumer that a command line names: by `--module`, in place of a handler, or as its configuration. */
+export async function declaredIn(call: Call, env: Io["env"]): Promise<DeclaredModule | undefined> {
+  const { command, operands, values, words } = call;
+  // `inbox certify` loads a plain handler only in a process that it can kill.
+  if (!has(call, "--module") && values["route"] === undefined) return undefined;
+  const at = command.registeredArguments.findIndex((one) => one.name().startsWith("handler"));
+  const handlers = [...(at < 0 ? [] : operands.slice(at)), values["handler"] ?? []].flat();
+  const config = values["config"] ?? (has(call, "--schema") ? env["INBOX_CONFIG"] : undefined);
+  const { module } = values;
+  let found = module === undefined ? undefined : await loadConsumer(module);
+  if (module !== undefined && found === undefined)
+    throw new UsageError(`${module} declares no consumer. Write: export default defineConsumer({ … }).`);
+  for (const path of handlers) found ??= await loadConsumer(path);
+  // A command that needs its configuration reports the error itself.
+  if (config) found ??= await loadConsumer(config).catch(() => undefined);
+  // Only a replay runs another handler than the route's.
+  const other = found && handlers.find((path) => resolve(path) !== resolve(found.path));
+  if (other === undefined || words[0] === "replay") return found;
+  await found?.close();
+  throw new UsageError(`${found?.path} declares a consumer with its handlers. Leave out ${other}.`);
+}
+
+/** These serve all schemas of a consumer at the same time. */
+const together = ["run", "relay", "console"];
+const needConsumer = ["run", "erase", "reconcile", "retention set", "retention retire"];
+const ofFormat =
+  /^--(identity|producer|decoder|fingerprint|except|(id|key|type|time|tenant)-(path|header)|id-rule)$/;
+const ofRun = /^--(lanes|max-batch|handler-version|id-time)$/;
+
+/** Returns the command line with the flags that the module states. Throws a usage error for a flag that contradicts the module. */
+export function withDeclaredFlags(call: Call, module: DeclaredModule): readonly string[] {
+  const { command, words, rest, values } = call;
+  const name = words.join(" ");
+  const given = (option: string): string | undefined =>
+    command.getOptionValueSource(option) === "cli" ? values[option] : undefined;
+  for (const option of command.options) {
+    const flag = option.long ?? "";
+    const isStated = (has(call, "--identity") && ofFormat.test(flag)) || (name === "run" && ofRun.test(flag));
+    if (isStated && given(option.attributeName()) !== undefined)
+      throw new UsageError(`${flag} cannot be given with ${module.path}. State this in the module.`);
+  }
+  const added: string[] = [];
+  const state = (option: string, value: string | undefined): void => {
+    module.agree(`--${option}`, given(option), value);
+    if (given(option) === undefined && value !== undefined) added.push(`--${option}=${value}`);
+  };
+  const { name: consumer, schema = homeName, schemas = "*", routes } = module.definition;
+  if (typeof schema === "string") {
+    if (has(call, "--schema")) state("schema", schema);
+  } else if (together.includes(name) && given("schema") !== undefined)
+    throw new UsageError(`inbox ${name} serves all schemas of ${module.path}. Leave out --schema.`);
+  else if (has(call, "--schema") && !together.includes(name) && !isAmong(given("schema"), schemas))
+    state("schema", given("schema") === undefined ? usualSchemas(name, schemas) : schemas);
+  if (needConsumer.includes(name) && values["effects"] === undefined) state("consumer", consumer);
+  if (values["route"] !== undefined) module.route(values["route"]);
+  // Another consumer may have a route with the same name.
+  if (
+    values["route"] !== undefined &&
+    filtersByRoute(call) &&
+    has(call, "--consumer") &&
+    given("consumer") === undefined
+  )
+    state("consumer", consumer);
+  if (
+    ["erase", "reconcile"].includes(name) &&
+    Object.values(routes).some(({ tenant }) => tenant !== undefined)
+  ) {
+    const { tenant } = module.route(values["route"]);
+    if (tenant !== undefined) state("tenant", tenant);
+  }
+  return [...words, ...added, ...rest];
+}
+
+/** Returns the schemas in which a command works if it is given none, for a consumer with many. */
+function usualSchemas(name: string, schemas: string): string {
+  if (["erase", "reconcile", "cancel"].includes(name))
+    throw new UsageError("The consumer has many schemas. Name the one that you mean with --schema.");
+  // A pause in the schema `inbox` holds for all tenants.
+  if (name === "pause" || name === "resume") return homeName;
+  return name === "replay run" ? schemas : `${homeName},${schemas}`;
+}
+
+/** Whether `--schema` chooses some of a consumer's many schemas. */
+function isAmong(given: string | undefined, schemas: string): boolean {
+  const names = `${homeName},${schemas}`.replace(/[^\w,*]/g, "").replaceAll(",", "|");
+  const pattern = new RegExp(`^(${names.replaceAll("*", ".*")})$`);
+  return given?.split(",").every((part) => pattern.test(part.trim())) === true;
+}

@@ -1,0 +1,153 @@
+import { resolve } from "node:path";
+import { InvalidArgumentError, Option, type Command } from "commander";
+import { kafkajs } from "../../brokers/kafka/kafkajs.ts";
+import type { FormatChoice } from "../../message/formats/formats.ts";
+import { replayKafka } from "../../operate/replay/kafka-range.ts";
+import type { ReplayEffects, ReplayPolicy } from "../../operate/replay/policy.ts";
+import type { ReplaySource } from "../../operate/replay/replay-source.ts";
+import { postgres } from "../../store/postgres.ts";
+import type { Opened, StoreOptions } from "../command.ts";
+import { UsageError } from "../exit-codes.ts";
+import { givenFormat } from "./identity-options.ts";
+import type { Io } from "../io.ts";
+import { time } from "./options.ts";
+import { connectKafka } from "../loader/packages.ts";
+import { addSourceOptions, planSource, type RunSourceOptions } from "../input/run-source.ts";
+import { replayStored, type StoredPart } from "../../compat/replay-stored.ts";
+import { warnOfUnknownConsumers } from "./typed-values.ts";
+
+/** The policy, and where the messages come from. */
+export interface ReplayFlags extends Omit<RunSourceOptions, "source">, StoreOptions {
+  readonly of?: string;
+  readonly rebuildAs?: string;
+  readonly projection?: { readonly name: string; readonly version: number };
+  readonly compensate?: string;
+  readonly appliedBy?: readonly string[];
+  readonly effects?: ReplayEffects;
+  readonly source?: string;
+  readonly stored?: string;
+  readonly storedSchema?: string;
+  readonly quarantined?: true;
+  readonly include?: readonly StoredPart[];
+  readonly kafka?: readonly string[];
+  readonly kafkaGroup?: string;
+  readonly from?: Date;
+  readonly handlerVersion?: string;
+  readonly allowMissingTenant?: true;
+  readonly allowDoubts?: true;
+  readonly allowMissingSchema?: true;
+  readonly allowSameHandler?: true;
+}
+
+export const addReplayOptions = (command: Command): Command =>
+  addSourceOptions(
+    command
+      .option("--of <consumer>", "the original consumer, which does not change")
+      .option("--rebuild-as <consumer>", "policy: build a read model, under this consumer's name")
+      .option("--projection <name@version>", "policy: build the next version of a projection", projectionOf)
+      .option("--compensate <migration>", "policy: correct what the original consumer has applied")
+      .option("--applied-by <versions...>", "with --compensate: only what these handler versions applied")
+      .addOption(
+        new Option(
+          "--effects <how>",
+          "what to do with effects that the handler requests (default: refuse, which ends the replay)",
+        ).choices(["refuse", "drop", "send"]),
+      )
+      .option("--source <file>", "JSON lines, a document, or a directory of documents")
+      .option("--stored <consumer>", "messages that are stored for this consumer, and not applied")
+      .option("--stored-schema <name>", "the schema that they are in (default: --schema)")
+      .option("--quarantined", "with --stored: messages in quarantine, too")
+      .option("--kafka <topics...>", "topics of the brokers in KAFKA_BROKERS, up to where they end now")
+      .option("--kafka-group <name>", "with --kafka: a consumer group that nothing else uses")
+      .option("--from <time>", "with --kafka: start at this time (default: at the beginning)", time)
+      .option(
+        "--allow-missing-tenant",
+        "go on although the messages lack the tenant that the original's have",
+      )
+      .option("--allow-doubts", "with a declared consumer: go on although the replay may miss a decision")
+      .option(
+        "--allow-missing-schema",
+        "with a declared consumer: leave out messages whose schema does not exist",
+      )
+      .option(
+        "--allow-same-handler",
+        "with a declared consumer: give the original's own handler the messages again",
+      ),
+  );
+
+/** The policy that the flags name. Throws a usage error unless they name one. */
+export function policyOf(flags: ReplayFlags): ReplayPolicy {
+  const { of, rebuildAs, projection, compensate: migration, appliedBy, effects } = flags;
+  const given = [rebuildAs, projection, migration].filter((value) => value !== undefined);
+  if (given.length !== 1)
+    throw new UsageError("A replay needs one policy: --rebuild-as, --projection or --compensate.");
+  if (appliedBy !== undefined && migration === undefined)
+    throw new UsageError("--applied-by needs --compensate.");
+  if (effects === "send" && migration === undefined)
+    throw new UsageError("--effects send needs --compensate. The other policies send no effects.");
+  if (projection !== undefined) return { kind: "projection", ...projection, of, effects: effects as "drop" };
+  if (of === undefined) throw new UsageError("Name the original consumer with --of.");
+  if (rebuildAs !== undefined)
+    return { kind: "rebuild", of, consumer: rebuildAs, effects: effects as "drop" };
+  return { kind: "compensate", of, migration: migration!, appliedBy, effects };
+}
+
+/** A source, and how to end what was opened for it. */
+export interface OpenedSource {
+  readonly source: ReplaySource;
+  readonly close: () => Promise<void>;
+}
+
+/** Throws a usage error for flags that exclude each other. */
+export function checkSourceFlags(flags: ReplayFlags): void {
+  const { source, stored, storedSchema, quarantined, kafka: topics, kafkaGroup: groupId, from } = flags;
+  if ([source, stored, topics].filter((value) => value !== undefined).length !== 1)
+    throw new UsageError("Say where the messages come from: --source, --stored or --kafka.");
+  if ((storedSchema ?? quarantined ?? flags.include) !== undefined && stored === undefined)
+    throw new UsageError("--stored-schema and --quarantined need --stored.");
+  if ((groupId ?? from) !== undefined && topics === undefined)
+    throw new UsageError("--kafka-group and --from need --kafka.");
+}
+
+/** Where the messages come from. Throws a usage error for flags that exclude each other. */
+export async function openReplaySource(
+  io: Io,
+  flags: ReplayFlags,
+  { pool, config }: Opened,
+): Promise<OpenedSource> {
+  checkSourceFlags(flags);
+  const { source, stored, storedSchema, quarantined, kafka: topics, kafkaGroup: groupId, from } = flags;
+  const close = async (): Promise<void> => undefined;
+  if (stored !== undefined) {
+    const store = postgres(pool, { schema: storedSchema ?? flags.schema, payloadKeys: config.payloadKeys });
+    await warnOfUnknownConsumers(io, store, [stored]);
+    return { source: replayStored({ store, consumer: stored, quarantined, include: flags.include }), close };
+  }
+  if (topics === undefined) return { source: await fileSource(io, flags, source!), close };
+  if (groupId === undefined)
+    throw new UsageError(
+      "Name a group that nothing else uses with --kafka-group: the replay moves its offsets.",
+    );
+  const identity: FormatChoice = givenFormat(flags)?.format ?? "cloudevents";
+  const { Kafka, config: connection, admin } = await connectKafka(io);
+  const client = kafkajs(Kafka, connection);
+  const options = { topics, groupId, from, identity, tenant: flags.tenant, client, admin };
+  return { source: replayKafka(options), close: () => admin.disconnect() };
+}
+
+async function fileSource(io: Io, flags: ReplayFlags, source: string): Promise<ReplaySource> {
+  if (source === "-")
+    throw new UsageError("A replay reads its source more than once, so it cannot read stdin.");
+  const plan = await planSource({ ...flags, source }, io.say);
+  const none = { load: async () => undefined, save: async () => undefined };
+  return {
+    name: `file:${resolve(source)}`,
+    open: ({ checkpoints, planning }) => plan.open(planning ? none : checkpoints, io.say).source,
+  };
+}
+
+function projectionOf(text: string): { name: string; version: number } {
+  const [, name, version] = /^(.+)@([1-9]\d{0,8})$/s.exec(text) ?? [];
+  if (name === undefined) throw new InvalidArgumentError("It must be a name and a version: balances@3.");
+  return { name, version: Number(version) };
+}

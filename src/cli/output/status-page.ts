@@ -1,0 +1,139 @@
+import { showBytes } from "../../message/show-value.ts";
+import type { Forecast } from "../../doctor/growth.ts";
+import { obstacleLines, retentionTables } from "./retention-status-output.ts";
+import type { RetentionStatus } from "../../operate/retention/retention-status.ts";
+import { obstacleOf } from "../../store/retention/overdue.ts";
+import type { QueueStatus } from "../../store/queue/queue-status.ts";
+import type { StorageSize } from "../../store/storage-size.ts";
+import type { RecentActivity } from "../../store/tally.ts";
+import { age, cell, queueName, plainTable } from "./table.ts";
+import { stuckChecks } from "../../doctor/stuck-checks.ts";
+import type { Stuck } from "../../store/stuck/stuck.ts";
+import type { ConsumerState } from "../../store/consumer-states.ts";
+import { mayBeOlder, type RouteStatus } from "../../store/queue/route-status.ts";
+
+/** All that `inbox status` shows. */
+export interface Status {
+  readonly queues: readonly QueueStatus[];
+  readonly consumers: readonly ConsumerState[];
+  readonly routes: readonly RouteStatus[];
+  readonly stuck: readonly Stuck[];
+  readonly activity: readonly RecentActivity[];
+  readonly retention: RetentionStatus;
+  readonly storage: readonly StorageSize[];
+  readonly forecast: Forecast | undefined;
+}
+
+/** The numbers, with an empty line between the tables. Empty if the inbox was never used. */
+export function pageOf({ queues, consumers, routes, activity, retention, storage }: Status): string {
+  const nowOf = (row: QueueLine): ConsumerState | undefined =>
+    consumers.find(({ consumer }) => consumer === row.consumer);
+  // A receiver has no worker, and mostly nothing that waits.
+  const others = consumers
+    .filter(({ consumer, state }) => state !== "stopped" && !queues.some((row) => row.consumer === consumer))
+    .map(({ consumer }): QueueLine => ({ consumer, destination: undefined }));
+  const tables = [
+    plainTable([...others, ...queues], (row) => queueCells(row, nowOf(row))),
+    plainTable(routes, routeCells),
+    plainTable(activity, activityCells),
+    ...retentionTables(retention, consumers),
+  ].filter((table) => table !== "");
+  return tables.length === 0 ? "" : [...tables, plainTable([storage], diskCells)].join("\n\n");
+}
+
+/** What needs someone's attention, a line each. */
+export function notesOf({
+  queues,
+  consumers: states,
+  stuck,
+  retention,
+  forecast,
+}: Status): readonly string[] {
+  return [
+    ...states.flatMap(heldUpLines),
+    ...(queues.length === 0 && states.every(({ state }) => state === "stopped")
+      ? ["Nothing waits, and no process is running."]
+      : []),
+    ...Object.values(stuckChecks).flatMap((check) => check({ stuck, consumers: states })?.problem ?? []),
+    ...retention.sources.flatMap(({ consumer, lost }) =>
+      lost === undefined
+        ? []
+        : [`A failover may have lost messages of ${cell(consumer)}. "inbox doctor" says what to do.`],
+    ),
+    ...obstacleLines({
+      ...retention,
+      windows: retention.windows.filter((row) => obstacleOf(row) !== "window not over"),
+    }),
+    ...(forecast === undefined ? [] : [growthLine(forecast)]),
+  ];
+}
+
+/** Whether a consumer is paused or failing. */
+export const isHeldUp = (now: ConsumerState): boolean => heldUpLines(now).length > 0;
+
+function heldUpLines({ consumer, state, pause }: ConsumerState): readonly string[] {
+  const lines = [
+    pause && `${cell(pause.by)} paused ${cell(consumer)} ${age(pause.pausedMs)} ago: ${cell(pause.why, 200)}`,
+    state === "failing"
+      ? `The handler of ${cell(consumer)} keeps failing. "inbox doctor" says what to do.`
+      : undefined,
+  ];
+  return lines.filter((line) => line !== undefined);
+}
+
+const growthLine = ({ bytesPerDay, finalBytes }: Forecast): string =>
+  `The ledger grows by ${showBytes(bytesPerDay)} a day${finalBytes === Infinity ? "" : `, to ${showBytes(finalBytes)}`}.`;
+
+type QueueLine = Pick<QueueStatus, "consumer" | "destination"> & Partial<QueueStatus>;
+
+const queueCells = (row: QueueLine, now: ConsumerState | undefined) => ({
+  queue: queueName(row),
+  state: now === undefined || now.state === "running" ? stateOf(row) : now.state,
+  ready: row.ready ?? 0,
+  scheduled: row.scheduled ?? 0,
+  behind: row.behind ?? 0,
+  oldest: age(row.oldestMs),
+  quarantine: (row.quarantined ?? 0) === 0 ? 0 : `${row.quarantined}, ${age(row.oldestQuarantinedMs)}`,
+  "last applied": now?.lastAppliedMs === undefined ? undefined : `${age(now.lastAppliedMs)} ago`,
+  "last sent": row.lastSentMs === undefined ? undefined : `${age(row.lastSentMs)} ago`,
+  "last error": row.error,
+});
+
+function stateOf({ workers = 0, paused = 0, pausedForMs, calledEveryMs, rateLimited }: QueueLine): string {
+  if (workers === 0) {
+    const state = calledEveryMs === undefined ? "stopped" : `called every ${age(calledEveryMs)}`;
+    return pausedForMs === undefined ? state : `${state}, paused, ${age(pausedForMs)} left`;
+  }
+  if (paused === 0)
+    return `${workers === 1 ? "running" : `${workers} running`}${rateLimited ? ", rate limited" : ""}`;
+  return `paused${paused < workers ? ` by ${paused} of ${workers}` : ""}, ${age(pausedForMs)} left`;
+}
+
+function routeCells(row: RouteStatus): Readonly<Record<string, string | number | undefined>> {
+  const counted = (state: RouteStatus["atLeast"][number]): number | string =>
+    row.atLeast.includes(state) ? `${row[state]}+` : row[state];
+  return {
+    route: row.route,
+    consumer: row.consumer,
+    ready: counted("ready"),
+    scheduled: counted("scheduled"),
+    behind: counted("behind"),
+    oldest: age(row.oldestMs) + (mayBeOlder(row) ? "+" : ""),
+    quarantine: counted("quarantined"),
+  };
+}
+
+const activityCells = (row: RecentActivity) => ({
+  "last 5 minutes": row.consumer,
+  applied: row.applied,
+  "per second": row.perSecond < 10 ? Math.round(row.perSecond * 10) / 10 : Math.round(row.perSecond),
+  duplicates: row.duplicates,
+  stored: row.stored,
+  failed: row.failed,
+  quarantined: row.quarantined,
+});
+
+const diskCells = (sizes: readonly StorageSize[]) => ({
+  disk: showBytes(sizes.reduce((sum, { bytes }) => sum + bytes, 0)),
+  ...Object.fromEntries(sizes.map(({ table, bytes }) => [table, showBytes(bytes)])),
+});
