@@ -52,6 +52,10 @@ async function main(): Promise<void> {
     const { benchTenants } = await import("./tenants/main.ts");
     return benchTenants({ quick: args.quick });
   }
+  if (positionals[0] === "fragments") {
+    const { benchFragments } = await import("./fragments.ts");
+    return benchFragments();
+  }
   if (positionals[0] === "scheduled") {
     const { benchScheduled } = await import("./scheduled.ts");
     return benchScheduled({ calls: args.quick ? 20 : 200 });

@@ -34,7 +34,9 @@ const watching: Watching = ((globalThis as Record<symbol, Watching | undefined>)
 export class WorkWatch {
   built: BuiltWork[] | undefined;
   /** Only a quick watch has this list. It collects statements here, and does not see who reads them, which costs a microsecond each. */
-  readonly listed: object[] | undefined;
+  readonly listed: { readonly text: string }[] | undefined;
+  /** The listed statements that have become parts of others. */
+  fragments: Set<object> | undefined;
   isOpen = true;
   /** Called when the handler sends a statement through a pool that `watchPool` was given. */
   onPoolUse: ((use: PoolUse) => void) | undefined;

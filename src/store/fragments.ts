@@ -1,5 +1,4 @@
 import { InboxError } from "../errors.ts";
-import { sqlStatements } from "../util/sql-text/lexer.ts";
 
 // Known to every copy of this package in a process: a statement that was taken for a plain result would be a claim
 // without its effect.
@@ -25,17 +24,4 @@ export function refuseStatementsIn(values: unknown): void {
     "A statement was given as a value, or inside an array or an object. Write it directly into another template: sql`… ${fragment} …`. " +
       "To join a list of fragments, write list.reduce((all, one) => sql`${all}, ${one}`).",
   );
-}
-
-/** Returns the text of a fragment whose first value comes after `before` others. */
-export function fragmentText(text: string, before: number): string {
-  let moved = "";
-  let from = 0;
-  for (const { kind, text: written, at } of sqlStatements(text).flat()) {
-    if (kind !== "other" || !/^\$\d/.test(written)) continue;
-    moved += `${text.slice(from, at)}$${Number(written.slice(1)) + before}`;
-    from = at + written.length;
-  }
-  // A comment at its end would hide the rest of the outer statement's line, such as its where clause.
-  return moved + text.slice(from) + (text.includes("--") ? "\n" : "");
 }

@@ -2,7 +2,8 @@ import { InboxError } from "../errors.ts";
 import { callPlace, unknownPlace, type Place } from "../util/call-place.ts";
 import { sqlStatements } from "../util/sql-text/lexer.ts";
 import { openWatch, type BuiltWork, type WorkWatch } from "./built-work.ts";
-import { fragmentText, refuseStatementsIn, statementMark as mark } from "./fragments.ts";
+import { refuseStatementsIn, statementMark as mark } from "./fragments.ts";
+import { JoinedWork, type Fragment } from "./joined-work.ts";
 
 /** One SQL statement and its parameters (`$1`, `$2`, …). */
 export interface Statement {
@@ -118,6 +119,13 @@ const watchedValues: PropertyDescriptor = {
   },
 };
 
+/** Makes a statement take its text and values from `work`. */
+function readFrom(work: BuiltWork, built: BuiltStatement): void {
+  Object.defineProperty(built, "text", watchedText);
+  Object.defineProperty(built, "values", watchedValues);
+  Object.defineProperty(built, workOf, { value: work });
+}
+
 /** Returns a statement as a log shows it. A logged statement is not run, so it does not count as read. */
 function shown(this: BuiltStatement & Partial<Watched>): Statement {
   const { text, values } = this[workOf] ?? this;
@@ -131,7 +139,12 @@ export class BuiltStatement implements Statement {
   declare readonly values: readonly unknown[];
   declare readonly expectRows: number | undefined;
 
-  constructor(text: string, values: readonly unknown[], expectRows?: number, origin?: Origin) {
+  constructor(text: string | JoinedWork, values: readonly unknown[], expectRows?: number, origin?: Origin) {
+    if (text instanceof JoinedWork) {
+      readFrom(text, this);
+      this.expectRows = undefined;
+      return;
+    }
     if (origin === undefined) this.text = text;
     else if (origin.watch.listed !== undefined) {
       this.text = text;
@@ -144,9 +157,7 @@ export class BuiltStatement implements Statement {
         isRead: false,
         areValuesRead: false,
       };
-      Object.defineProperty(this, "text", watchedText);
-      Object.defineProperty(this, "values", watchedValues);
-      Object.defineProperty(this, workOf, { value: work });
+      readFrom(work, this);
       origin.watch.add(work);
     }
     this.values = values;
@@ -204,11 +215,10 @@ const texts = new WeakMap<TemplateStringsArray, string>();
 /** A statement from a template: each `${value}` becomes a parameter, never text. Another `sql` or `statement` becomes a part of it. */
 export function sql(parts: TemplateStringsArray, ...given: readonly unknown[]): BuiltStatement {
   const watch = openWatch();
-  const joined = given.some(isBuiltStatement) ? withFragments(parts, given, watch) : undefined;
-  const values = joined?.values ?? given;
-  refuseStatementsIn(values);
-  const text = joined?.text ?? textOf(parts);
-  return new BuiltStatement(text, values, undefined, watch && { watch, place: placeOfTemplate(parts) });
+  if (given.some(isBuiltStatement)) return withFragments(parts, given, watch);
+  refuseStatementsIn(given);
+  const origin = watch && { watch, place: placeOfTemplate(parts) };
+  return new BuiltStatement(textOf(parts), given, undefined, origin);
 }
 
 function textOf(parts: TemplateStringsArray): string {
@@ -218,32 +228,34 @@ function textOf(parts: TemplateStringsArray): string {
   return text;
 }
 
-/** Puts the text of each fragment in its place, and its values among the others. */
 function withFragments(
   parts: TemplateStringsArray,
   given: readonly unknown[],
   watch: WorkWatch | undefined,
-): Pick<BuiltStatement, "text" | "values"> {
-  let text = parts[0]!;
-  const values: unknown[] = [];
-  for (const [at, value] of given.entries()) {
-    if (!isBuiltStatement(value)) text += `$${values.push(value)}`;
-    else {
-      if (value.expectRows !== undefined)
-        throw new InboxError(
-          "invalid-handler",
-          "A fragment cannot expect rows. Call expecting() on the whole statement.",
-        );
-      text += fragmentText(value.text, values.length);
-      for (const own of value.values) values.push(own);
-      const work = (value as Partial<Watched>)[workOf];
-      if (work !== undefined) work.isFragment = true;
-      const listedAt = watch?.listed?.lastIndexOf(value) ?? -1;
-      if (listedAt >= 0) watch!.listed!.splice(listedAt, 1);
-    }
-    text += parts[at + 1]!;
-  }
-  return { text, values };
+): BuiltStatement {
+  const gaps = given.map((value) => (isBuiltStatement(value) ? asFragment(value, watch) : { value }));
+  for (const gap of gaps) if ("value" in gap) refuseStatementsIn([gap.value]);
+  const isWatched = watch !== undefined && watch.listed === undefined;
+  const work = new JoinedWork({ parts, gaps }, isWatched ? placeOfTemplate(parts) : unknownPlace);
+  const joined = new BuiltStatement(work, []);
+  if (isWatched) watch.add(work);
+  else watch?.listed?.push(joined);
+  return joined;
+}
+
+/** Notes that a statement has become a part of another one, and returns what it holds now. */
+function asFragment(inner: BuiltStatement & Partial<Watched>, watch: WorkWatch | undefined): Fragment {
+  if (inner.expectRows !== undefined)
+    throw new InboxError(
+      "invalid-handler",
+      "A fragment cannot expect rows. Call expecting() on the whole statement.",
+    );
+  const work = inner[workOf];
+  if (work !== undefined) work.isRead = work.isFragment = true;
+  if (watch?.listed !== undefined) (watch.fragments ??= new Set()).add(inner);
+  const template = work instanceof JoinedWork ? work.template : undefined;
+  if (template !== undefined) return template;
+  return { text: inner.text, values: [...inner.values] };
 }
 
 /** Whether a value was made by `sql` or `statement`, of this or another copy of the package. */

@@ -7,6 +7,7 @@ import { WorkWatch, type BuiltWork } from "../../store/built-work.ts";
 import { watchPool } from "../../store/drivers/watch-pool.ts";
 import { shortText } from "../../store/statement.ts";
 import { unknownPlace, type Place } from "../../util/call-place.ts";
+import { couldRun } from "../../util/sql-text/could-run.ts";
 import { changesData } from "../../util/sql-text/statement-kind.ts";
 import { isError } from "../../util/is-error.ts";
 import { OutOfTurn } from "./turns.ts";
@@ -54,10 +55,11 @@ export class DroppedWork {
   }
 
   /** Whether a quick watch has seen a statement that was not returned. The handler must then run again, and no later watch is quick. */
-  isInDoubt({ listed }: WorkWatch, returned: readonly object[] = []): boolean {
+  isInDoubt({ listed, fragments }: WorkWatch, returned: readonly object[] = []): boolean {
     if (listed === undefined || listed.every((statement, at) => statement === returned[at])) return false;
     const all = new Set(returned);
-    if (listed.every((statement) => all.has(statement))) return false;
+    const isUsed = (statement: object): boolean => all.has(statement) || fragments?.has(statement) === true;
+    if (listed.every((statement) => isUsed(statement) || !couldRun(String(statement.text)))) return false;
     this.#mayBeQuick = false;
     return true;
   }
@@ -68,11 +70,11 @@ export class DroppedWork {
    */
   faultOf({ built }: WorkWatch, item?: object, ran?: readonly string[]): InboxError | undefined {
     if (built === undefined) return undefined;
-    const unseen = ran === undefined ? [] : readButNotRun(built, ran);
+    const unseen = ran === undefined ? [] : readButNotRun(built, ran).filter(isWork);
     // A statement may have run in another database, but only if its values were read too.
     const isOnlyShown = (work: BuiltWork): boolean => work.values!.length > 0 && work.areValuesRead !== true;
     for (const work of unseen) if (!isOnlyShown(work)) this.#warn(work.place, ranElsewhere);
-    const dropped = [...built.filter((work) => !work.isRead), ...unseen.filter(isOnlyShown)];
+    const dropped = [...built.filter((work) => !work.isRead && isWork(work)), ...unseen.filter(isOnlyShown)];
     if (dropped[0] === undefined) return undefined;
     if (this.#settings.rules.droppedWork === "warn")
       return void dropped.forEach((work) =>
@@ -114,12 +116,17 @@ export class DroppedWork {
   }
 }
 
+/** A fragment that could not run by itself may stay unused, such as the choices of a table that were not taken. */
+const isWork = ({ kind, text }: BuiltWork): boolean => kind !== "statement" || couldRun(String(text));
+
 /** The statements whose text was read, but is not a part of any text that ran. */
 function readButNotRun(built: readonly BuiltWork[], ran: readonly string[]): readonly BuiltWork[] {
   let whole: ReadonlySet<string> | undefined;
-  return built.filter(({ isRead, isFragment, text }, at) => {
-    if (!isRead || isFragment === true || text === ran[at] || (whole ??= new Set(ran)).has(text))
-      return false;
+  return built.filter((work, at) => {
+    // Reading the text of each fragment would write each of them out.
+    if (!work.isRead || work.isFragment === true) return false;
+    const { text } = work;
+    if (text === ran[at] || (whole ??= new Set(ran)).has(text)) return false;
     return !ran.some((one) => one.includes(text));
   });
 }

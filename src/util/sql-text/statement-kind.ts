@@ -29,10 +29,13 @@ export function loneCall(text: string): string | undefined {
 }
 
 /** The tokens of a text, with nothing between its parentheses. */
-function topLevel(text: string): readonly Token[] {
+const topLevel = (text: string): readonly Token[] => outsideParentheses(sqlStatements(text).flat());
+
+/** Leaves out the tokens between parentheses. */
+export function outsideParentheses(tokens: readonly Token[]): readonly Token[] {
   const kept: Token[] = [];
   let depth = 0;
-  for (const token of sqlStatements(text).flat()) {
+  for (const token of tokens) {
     if (token.key === ")") depth--;
     if (depth === 0) kept.push(token);
     if (token.key === "(") depth++;
