@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { hasCode } from "../../errors.ts";
-import { openWitness } from "../../store/witness.ts";
+import { hasCode, ignore } from "../../errors.ts";
+import { openWitness, type Witness } from "../../store/witness.ts";
 import type { Blame } from "../failure/blame.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -72,17 +72,33 @@ function waitForAnswer(context: LaneContext, error: unknown): Promise<boolean> {
   return createStoreWatch(context, patience).wait(error);
 }
 
-/** Runs an attempt at a suspect alone, with a witness beside it if the pool has a connection for one. */
+/** How long a witness may hold its connection while the pool has no other one. */
+const longestCrowdedMs = 1_000;
+
+/**
+ * Opens a witness, unless that leaves no connection for the suspect. Other routes may hold the rest of the pool, with slow handlers or with
+ * witnesses of their own. Without a witness, a second loss does not count against the message.
+ */
+async function spareWitness({ store, settings }: LaneContext): Promise<Witness | undefined> {
+  if (store.driver.maxConnections === 1) return undefined;
+  const witness = await openWitness(store, settings.transaction.connectTimeoutMs).catch(ignore);
+  if (witness === undefined) return undefined;
+  try {
+    (await store.connect(longestCrowdedMs)).release();
+    return witness;
+  } catch {
+    await witness.close();
+    return undefined;
+  }
+}
+
+/** Runs an attempt at a suspect alone in its route, with a witness beside it if the pool has a connection for one. */
 export function besideWitness<T>(
   context: LaneContext,
   attempt: (context: LaneContext) => Promise<T>,
 ): Promise<T> {
-  const { store, settings } = context;
   return context.alone(async () => {
-    const witness =
-      store.driver.maxConnections === 1
-        ? undefined
-        : await openWitness(store, settings.transaction.connectTimeoutMs).catch(() => undefined);
+    const witness = await spareWitness(context);
     try {
       return await attempt({ ...context, witness });
     } finally {

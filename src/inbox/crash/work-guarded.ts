@@ -1,4 +1,5 @@
 import type { CrashGuard, SuspectHandling } from "../../queue/crash-guard.ts";
+import type { Gate } from "../../queue/gate.ts";
 import { settleKnown } from "../claim/settle-known.ts";
 import { workLane } from "../attempt/work-lane.ts";
 import { busy, failUncounted } from "../failure/not-at-fault.ts";
@@ -17,6 +18,17 @@ export const runsInGroup = (guard: CrashGuard, item: Item): boolean =>
   mayHaveKilled(item, guard.deathWithSuspects);
 
 /**
+ * For a lane that runs inside the gate of its route, and within that inside the gate of the process. A message that has lost its connection
+ * closes only the first, so other routes go on. Whoever waits for the route's gate has left the other one, so they cannot wait for each other.
+ */
+export function atGates(ofRoute: Gate, ofProcess: Gate | undefined): Pick<LaneContext, "aside" | "alone"> {
+  if (ofProcess === undefined)
+    return { aside: ofRoute.aside, alone: (work) => ofRoute.aside(() => ofRoute.alone(work)) };
+  const aside: LaneContext["aside"] = (wait) => ofProcess.aside(() => ofRoute.aside(wait));
+  return { aside, alone: (work) => aside(() => ofRoute.alone(() => ofProcess.together(work))) };
+}
+
+/**
  * Works through messages that a lane took. If two workers died while they had them in hand, they run in groups while nothing else
  * runs, so that a message that ends its process is found.
  */
@@ -32,18 +44,17 @@ const unlessPaused = (context: LaneContext, { batch, lane }: Taken): Promise<Bat
 interface Taken {
   readonly batch: Batch;
   readonly lane: Lane;
+  /** The gate of their route. The lane is inside it. */
+  readonly ofRoute: Gate;
 }
 
-async function workWithCare(
-  guard: CrashGuard,
-  context: LaneContext,
-  { batch, lane }: Taken,
-): Promise<Batch | void> {
+async function workWithCare(guard: CrashGuard, context: LaneContext, taken: Taken): Promise<Batch | void> {
+  const { batch, ofRoute } = taken;
   const { gate } = guard;
   const fromQueue = batch[0]?.pending !== undefined;
   while (!batch.some((item) => runsInGroup(guard, item))) {
     try {
-      return await guard.runTogether(() => unlessPaused(context, { batch, lane }));
+      return await guard.runTogether(() => unlessPaused(context, taken));
     } catch (error) {
       if (!(await context.waitForStore(error))) return failUncounted(context, batch, error);
     }
@@ -56,7 +67,7 @@ async function workWithCare(
     if (suspects.length === 0) return;
     try {
       const paused: Item[] = [];
-      suspects = await guard.run(suspects, handlingOf(context, paused));
+      suspects = await guard.run(suspects, handlingOf(context, ofRoute, paused));
       if (paused.length > 0) return [...paused, ...suspects];
     } catch (error) {
       if (!(await context.waitForStore(error))) return failUncounted(context, suspects, error);
@@ -65,10 +76,14 @@ async function workWithCare(
 }
 
 /** `paused` gets the messages that did not begin, because the consumer was paused. */
-function handlingOf(context: LaneContext, paused: Item[]): SuspectHandling<Item> {
+function handlingOf(context: LaneContext, ofRoute: Gate, paused: Item[]): SuspectHandling<Item> {
   return {
     async run(group, aside, unmark) {
-      const inGroup: LaneContext = { ...context, alone: (work) => work(), aside };
+      const inGroup: LaneContext = {
+        ...context,
+        alone: (work) => work(),
+        aside: (wait) => aside(() => ofRoute.aside(wait)),
+      };
       const runPart = async (part: Batch): Promise<void> => {
         if (paused.length > 0 || context.pause.isOn) paused.push(...part);
         else paused.push(...(await workLane(inGroup, part)));

@@ -2,7 +2,7 @@ import { setMaxListeners } from "node:events";
 import { ignore, type InboxError } from "../../errors.ts";
 import type { Format } from "../../message/formats/format.ts";
 import { largestGroup } from "../../queue/crash-guard.ts";
-import { createGate } from "../../queue/gate.ts";
+import { createGate, type Gate } from "../../queue/gate.ts";
 import type { ScheduledCall } from "../../queue/scheduled-call.ts";
 import { cuttableStore } from "../../store/cuttable-store.ts";
 import { ping } from "../../store/ping.ts";
@@ -34,7 +34,7 @@ import { createStash } from "../failure/stash.ts";
 import type { LanePlan } from "./take-batch.ts";
 import type { Wakers } from "./wakers.ts";
 import { workLane } from "../attempt/work-lane.ts";
-import { runsInGroup, workGuarded } from "../crash/work-guarded.ts";
+import { atGates, runsInGroup, workGuarded } from "../crash/work-guarded.ts";
 import { notBegun } from "../run/acknowledgements.ts";
 import { settle } from "../settle.ts";
 import { unshared, type Share } from "../share.ts";
@@ -136,6 +136,8 @@ export interface WorkerParts {
 export interface Host {
   /** It is the process that dies, so one heartbeat serves all schemas. */
   readonly watch: ConsumerWatch;
+  /** The gate of the route, for all of its schemas. */
+  readonly gate: Gate;
   /** Gives no connection during an outage, nor to a new server before the run has looked what it lacks. */
   readonly store: Store;
   /** Whether there is an outage. */
@@ -199,12 +201,12 @@ export function createWorker({
   const isShared = share !== unshared && call === undefined;
   const watch = host?.watch ?? (isShared ? share("watch", () => makeWatch(true)) : makeWatch(false));
   const { guard } = watch;
-  const gate = passesOn ? createGate() : guard.gate;
+  const gate = host?.gate ?? createGate();
+  const own = passesOn ? createGate() : gate;
   const inLane: LaneContext = {
     ...running,
     store: servers.forHandling(outages),
-    aside: gate.aside,
-    alone: (work) => gate.aside(() => gate.alone(work)),
+    ...atGates(own, passesOn ? undefined : guard.gate),
   };
   /** Messages of the source that lanes had taken when the worker stopped during a pause. */
   const paused: Item[] = [];
@@ -275,9 +277,9 @@ export function createWorker({
   }
 
   function workThrough(batch: Batch, lane: Lane): Promise<Batch | void> {
-    return passesOn
-      ? gate.together(() => workLane(inLane, batch, lane))
-      : workGuarded(guard, inLane, { batch, lane });
+    return own.together(() =>
+      passesOn ? workLane(inLane, batch, lane) : workGuarded(guard, inLane, { batch, lane, ofRoute: own }),
+    );
   }
 
   async function workPausedOrStored(batch: Batch, lane: Lane): Promise<Batch> {
@@ -323,7 +325,7 @@ export function createWorker({
   return {
     context: running,
     hasOneStore: true,
-    asHost: { watch, store: servers.forStoring(outages), isAway: () => outages.away() },
+    asHost: { watch, gate, store: servers.forStoring(outages), isAway: () => outages.away() },
     isIdle: () => feed.isIdle,
     stopping: stopping.signal,
     async start() {
