@@ -8,15 +8,15 @@ import { runDue, type DueReport, type RunDueOptions } from "../service/run-due.t
 import type { Service } from "../service/service.ts";
 import type { SchemaStores } from "../store/many-schemas/schema-stores.ts";
 import type { Store } from "../store/store.ts";
-import { checkDefinition, makesPool, routeOverrideNames } from "./check-definition.ts";
+import { checkDefinition, makesPool } from "./check-definition.ts";
 import type { ConsumerChanges, ConsumerDefinition, PoolOption } from "./definition.ts";
 import { openConsumer, type OpenConsumer } from "./open-consumer.ts";
 import type { SenderWebhook } from "./route-definition.ts";
+import { overrideWarnings, withoutOverrides } from "./route-overrides.ts";
 import { createRoute, opening, type Route } from "./route.ts";
 import { atFirstUse } from "./setup.ts";
 import { reportStrays, startConsumer, type StartOptions } from "./start-consumer.ts";
 import { resolveRoutes } from "./with-sender.ts";
-import type { RouteOverrides } from "./route-definition.ts";
 
 /** A declared consumer. It makes its pool at the first call that needs it. `Name`: the names of its routes. */
 export interface Consumer<Name extends string = string> extends AsyncDisposable {
@@ -36,7 +36,10 @@ export interface Consumer<Name extends string = string> extends AsyncDisposable 
   route(name: Name): Route;
   /** Returns its store, for `createAdmin`, `createOutbox` and `doctor`. With a function as `schema`, name the schema that you mean. */
   store(schema?: string): Promise<Store>;
-  /** Returns a second consumer with some options replaced, such as `{ url }` or `{ retry }`, also in routes that have their own. This one stays as it is. */
+  /**
+   * Returns a second consumer with some options replaced, such as `{ url }` or `{ retry }`. This one stays as it is. A route's own option is
+   * replaced too, with a warning unless it is `retry`.
+   */
   with(changes: ConsumerChanges): Consumer<Name>;
   /** Stops its service, and ends the pool that it has made. A later call opens it again. */
   close(): Promise<void>;
@@ -137,6 +140,7 @@ function createConsumer(given: ConsumerDefinition, url: string | undefined): Con
   checkDefinition(definition);
   let session: Session | undefined;
   let log: Log | undefined;
+  const warned = new Set<string>();
 
   function current(): Session {
     if (session !== undefined) return session;
@@ -217,26 +221,21 @@ function createConsumer(given: ConsumerDefinition, url: string | undefined): Con
         pool: pool ?? definition.pool,
         orm: orm === undefined ? definition.orm : () => orm,
       };
-      return createConsumer({ ...changed, routes: withoutOverrides(changed.routes, changes) }, other ?? url);
+      const second = createConsumer(
+        { ...changed, routes: withoutOverrides(changed.routes, changes) },
+        other ?? url,
+      );
+      for (const text of overrideWarnings(changed.routes, changes)) {
+        if (!warned.has(text)) createLog(changed.logger).warn(text);
+        warned.add(text);
+      }
+      return second;
     },
     close,
     [Symbol.asyncDispose]: close,
   };
   madeHere.add(consumer);
   return consumer;
-}
-
-/** Takes the options that `with` replaces out of the routes. Otherwise a route's own would win. */
-function withoutOverrides(
-  routes: ConsumerDefinition["routes"],
-  changes: ConsumerChanges,
-): ConsumerDefinition["routes"] {
-  const replaced = (Object.keys(routeOverrideNames) as (keyof RouteOverrides)[]).filter(
-    (name) => changes[name] !== undefined,
-  );
-  if (replaced.length === 0) return routes;
-  const unset = Object.fromEntries(replaced.map((name) => [name, undefined]));
-  return Object.fromEntries(Object.entries(routes).map(([name, route]) => [name, { ...route, ...unset }]));
 }
 
 async function storeIn(store: Store | SchemaStores, schema: string | undefined): Promise<Store> {

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import pg from "pg";
 import { definitionOf } from "../../src/consumer/define-consumer.ts";
 import { createAdmin, defineConsumer, ids, idempotent } from "../../src/index.ts";
+import { keepLog } from "../support/log.ts";
 import { books, message, quietly, shop } from "./support.ts";
 
 test("a failed start ends the pool only if nothing else has used it", async (t) => {
@@ -68,4 +69,22 @@ test("with replaces an option also in a route that has its own, and leaves the r
   assert.equal(await admin.countQuarantine(), 0);
   const hasty = closing(consumer.with({ retry: other.retry }));
   assert.equal((await hasty.route("a").process(message("hasty"))).outcome, "rejected");
+});
+
+test("with warns once of each option of a route that it changes, except for retry", () => {
+  const { logger, logged } = keepLog();
+  const handler = books("a");
+  const routes = {
+    ledger: { handler, lanes: 1, protect: ids(), retry: { maxAttempts: 5 } },
+    same: { handler, lanes: 8 },
+    plain: { handler },
+  };
+  const consumer = defineConsumer({ name: "shop", pool: () => assert.fail(), routes });
+  consumer.with({ logger, retry: { maxAttempts: 1 }, protect: ids(), handlerTimeoutMs: 1_000 });
+  assert.deepEqual(logged, []);
+  consumer.with({ logger, lanes: 8 }).with({ lanes: 4 });
+  consumer.with({ logger, lanes: 8, protect: idempotent() });
+  assert.equal(logged.length, 2);
+  assert.match(logged[0]!, /with\(\{ lanes: 8 \}\) replaces the option lanes: 1 of the route "ledger"/);
+  assert.match(logged[1]!, /replaces the option protect of the route "ledger"/);
 });
