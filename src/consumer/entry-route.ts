@@ -10,6 +10,7 @@ import type { QuarantineEntry } from "../store/quarantine/find-entry.ts";
 import type { QuarantineRow } from "../store/quarantine/quarantine-row.ts";
 import { listReplays } from "../store/replay/runs.ts";
 import type { Store } from "../store/store.ts";
+import { forRepair } from "./accepted-body.ts";
 import type { OpenConsumer } from "./open-consumer.ts";
 import type { OpenRoute } from "./open-route.ts";
 import { repairByRoute } from "./route-repair.ts";
@@ -46,9 +47,12 @@ export class EntryRoutes {
   readonly checksOf = async (entry: QuarantineEntry): Promise<RepairChecks> => {
     const route = this.owns(entry.consumer) ? await this.routeOf(entry) : await this.#routeInReplay(entry);
     const declared = route?.definition ?? this.#parts.definition.destinations?.[entry.destination ?? ""];
-    const payloadSchema = (declared as { readonly validate?: StandardSchemaV1 } | undefined)?.validate;
+    const schema = (declared as { readonly validate?: StandardSchemaV1 } | undefined)?.validate;
     return {
-      payloadSchema,
+      payloadSchema:
+        schema && entry.destination !== undefined
+          ? forRepair(schema, entry.destination, entry.body?.origin)
+          : schema,
       // A replay has another handler.
       handler: this.owns(entry.consumer) ? route?.definition.handler : undefined,
       byRoute: route && ((changes) => this.#inOwnSchema(entry, repairByRoute(route, entry, changes))),

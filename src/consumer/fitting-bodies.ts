@@ -1,26 +1,12 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
-import { ignore, InboxError } from "../errors.ts";
+import { InboxError } from "../errors.ts";
 import { property } from "../message/property.ts";
 import { describeIssues } from "../message/schema.ts";
 import { showValue } from "../message/show-value.ts";
 import { refused, type Answer } from "../relay/answer.ts";
 import type { DeliveryContext, Destination } from "../relay/destination.ts";
-import { orderOf, type Effect } from "../relay/effect.ts";
-
-/** Returns what a destination's schema finds wrong with a body. Throws `invalid-effect` if the schema is asynchronous. */
-export function issuesOf(
-  schema: StandardSchemaV1,
-  destination: string,
-  json: unknown,
-): readonly StandardSchemaV1.Issue[] | undefined {
-  const result = schema["~standard"].validate(json);
-  if (!("then" in result)) return result.issues;
-  result.then(ignore, ignore);
-  throw new InboxError(
-    "invalid-effect",
-    `The schema of the destination ${showValue(destination)} must not be asynchronous.`,
-  );
-}
+import { orderOf, originOf, type Effect } from "../relay/effect.ts";
+import { issuesOf, issuesSince, jsonIn, pathOf, readAcceptance, type Issues } from "./accepted-body.ts";
 
 /** Returns a destination that refuses effects whose bodies do not fit the schema, and passes the others on. */
 export function onlyFitting(schema: StandardSchemaV1, real: Destination): Destination {
@@ -60,9 +46,13 @@ export function onlyFitting(schema: StandardSchemaV1, real: Destination): Destin
 /** Says why a stored effect does not fit its destination's schema, which may have changed since it was requested. Never throws. */
 function unfitBody(schema: StandardSchemaV1, effect: Effect): unknown {
   try {
-    const json = jsonOf(effect);
-    const issues = issuesOf(schema, effect.destination, json)?.filter((issue) => !isLostInJson(issue, json));
-    if (issues === undefined || issues.length === 0) return undefined;
+    const { destination, payload } = effect;
+    const json = jsonIn(payload);
+    const acceptance = readAcceptance(originOf(effect));
+    const find = (): Issues | undefined => issuesOf(schema, destination, json);
+    const found = acceptance === undefined ? Array.from(find() ?? []) : issuesSince(acceptance, find);
+    const issues = acceptance?.isOf(payload) ? found : found.filter((issue) => !isLostInJson(issue, json));
+    if (issues.length === 0) return undefined;
     return new InboxError(
       "invalid-effect",
       `The body does not fit the validate of ${showValue(effect.destination)}, so it was not sent: ${describeIssues(issues, json).join("; ")}. ` +
@@ -73,24 +63,15 @@ function unfitBody(schema: StandardSchemaV1, effect: Effect): unknown {
   }
 }
 
-/** An effect that was requested with `payload`, or without a body, has no `json`. */
-function jsonOf(effect: Effect): unknown {
-  try {
-    return effect.payload === null ? undefined : effect.json();
-  } catch {
-    return undefined;
-  }
-}
-
 const className = /^(?:an? |an instance of )?(?!Object$|Array$)[A-Z][\w$]*(?: instance)?$/;
 const isoTime = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/;
 
-/** A schema describes the body before it is stored. It may ask for a `Date` or another class with `toJSON`, which is stored as a text. */
+/**
+ * Guesses whether a schema asks for a `Date` or another class, which is stored as a text. Only for a body that no handler has shown to its
+ * schema in this form: one of an earlier release, of `createOutbox`, or of a repair. Add no case to it.
+ */
 function isLostInJson(issue: StandardSchemaV1.Issue, json: unknown): boolean {
-  const path = (issue.path ?? []).map((segment) =>
-    String(typeof segment === "object" ? segment.key : segment),
-  );
-  const value = path.reduce(property, json);
+  const value = pathOf(issue).map(String).reduce(property, json);
   if (typeof value !== "string") return false;
   // Zod, Valibot and ArkType name a class in `expected`. Zod has none for a union or a check of your own.
   const { expected, code, type } = issue as {

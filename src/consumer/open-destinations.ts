@@ -5,10 +5,11 @@ import { describeIssues } from "../message/schema.ts";
 import { showValue } from "../message/show-value.ts";
 import type { RelayOptions } from "../relay/create-relay.ts";
 import type { Destination } from "../relay/destination.ts";
+import { acceptanceOf, issuesOf } from "./accepted-body.ts";
 import { named } from "./check-definition.ts";
 import type { ConsumerDefinition } from "./definition.ts";
 import type { DestinationDefinition } from "./destination-definition.ts";
-import { issuesOf, onlyFitting } from "./fitting-bodies.ts";
+import { onlyFitting } from "./fitting-bodies.ts";
 import type { Setup } from "./setup.ts";
 
 type Destinations = RelayOptions["destinations"];
@@ -48,11 +49,13 @@ export function effectCheck({ destinations = {} }: ConsumerDefinition): EffectCh
 
   return {
     destination,
-    body({ destination: name, json }) {
+    body(effect, json) {
+      const name = effect.destination;
       destination(name);
       const schema = (destinations[name] as { readonly validate?: StandardSchemaV1 }).validate;
-      const found = schema && issuesOf(schema, name, json);
-      if (!found) return;
+      if (!schema) return effect;
+      const found = issuesOf(schema, name, json);
+      if (!found) return { ...effect, origin: acceptanceOf(schema, effect) };
       const issues = describeIssues(found, json).join("; ");
       throw invalidEffect(`The json of an effect does not fit the schema of ${showValue(name)}: ${issues}`);
     },

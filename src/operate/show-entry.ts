@@ -39,9 +39,9 @@ export async function showEntry(redaction: Redaction, entry: QuarantineEntry): P
   const { body, repairedBody, ...rest } = entry;
   return {
     ...rest,
-    body: body && showBody(redaction, body),
+    body: body && showBody(redaction, entry, body),
     repaired: repairedBody && {
-      ...showBody(redaction, repairedBody),
+      ...showBody(redaction, entry, repairedBody),
       diff: await shownDiff(redaction, body?.payload ?? null, repairedBody.payload),
     },
   };
@@ -55,14 +55,19 @@ export const showRepair = async (
   ...repair.identity,
   key: repair.key,
   type: repair.type,
-  ...showBody(redaction, repair),
+  ...showBody(redaction, entry, repair),
   diff: await shownDiff(redaction, bodyOf(entry).payload, repair.payload),
 });
 
-const showBody = (redaction: Redaction, { headers, payload, origin }: Body): ShownBody => ({
+const showBody = (
+  redaction: Redaction,
+  { destination }: QuarantineEntry,
+  { headers, payload, origin }: Body,
+): ShownBody => ({
   headers: redaction.headers(headers),
   payload: showPayload(redaction, payload),
-  origin,
+  // An effect has a note for the relay there.
+  origin: destination === undefined ? origin : undefined,
 });
 
 /** The difference between two payloads, without their redacted parts. */

@@ -50,6 +50,12 @@ export const orderOf = ({ tenant, key, digest }: Pick<TakenMessage, "tenant" | "
   // A tenant never contains NUL.
   key === undefined ? digest : `${tenant}\0${key}`;
 
+/** Kept beside the effects, because a destination gets all that is on them. */
+const origins = new WeakMap<Effect, string>();
+
+/** Returns the `origin` that an effect was stored with, if any. */
+export const originOf = (effect: Effect): string | undefined => origins.get(effect);
+
 export function effectOf(destination: string, taken: TakenEffect): Effect {
   const { id, payload, sharesId = false } = taken;
   const text = (): string | null => {
@@ -58,7 +64,7 @@ export function effectOf(destination: string, taken: TakenEffect): Effect {
     if (decoded === undefined) throw malformed(id, "UTF-8");
     return decoded;
   };
-  return {
+  const effect: Effect = {
     destination,
     tenant: taken.tenant,
     producer: taken.producer,
@@ -83,6 +89,8 @@ export function effectOf(destination: string, taken: TakenEffect): Effect {
       }
     },
   };
+  if (taken.origin !== undefined) origins.set(effect, taken.origin);
+  return effect;
 }
 
 const malformed = (id: string, format: string): InboxError =>

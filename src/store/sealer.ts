@@ -39,7 +39,7 @@ export interface Body {
   readonly payload: Uint8Array | null;
   /** Its headers, by name. */
   readonly headers: Readonly<Record<string, string>>;
-  /** Where it came from, as `originText` writes it. */
+  /** Where a message came from, as `originText` writes it. For an effect, see `AskedEffect`. */
   readonly origin?: string | undefined;
   /** For a malformed delivery: what a format needs to read it again, as text. */
   readonly delivery?: string | undefined;
@@ -112,9 +112,9 @@ const isSealedText = (text: string): boolean => text.startsWith(textMark);
 export function createSealer(keys: PayloadKeys | undefined): Sealer {
   return {
     seals: keys !== undefined,
-    async seal(owner, { payload, headers, origin, delivery }) {
-      // JSON escapes NUL and lone surrogates, so headers stay exact whatever they hold.
-      const headersText = safeJson(withOwn(withOwn(headers, originName, origin), deliveryName, delivery));
+    async seal(owner, body) {
+      const { payload } = body;
+      const headersText = storedHeaders(body);
       if (keys === undefined) return { payload, headers: headersText, keyId: null };
       const { id, key } = await currentKey(keys);
       return {
@@ -183,6 +183,10 @@ const deliveryName = ":delivery";
 
 const withOwn = (headers: object, name: string, value: string | undefined): object =>
   value === undefined && !(name in headers) ? headers : { ...headers, [name]: value };
+
+/** The headers of a body before they are encrypted. JSON escapes NUL and lone surrogates, so they stay exact whatever they hold. */
+export const storedHeaders = ({ headers, origin, delivery }: Omit<Body, "payload">): string =>
+  safeJson(withOwn(withOwn(headers, originName, origin), deliveryName, delivery));
 
 type Part = "payload" | "headers" | "text";
 

@@ -57,7 +57,8 @@ export interface OutboxSettings {
 /** Throws `invalid-effect` unless a consumer declares the destination, and the body fits it. */
 export interface EffectCheck {
   destination(name: string): void;
-  body(effect: Pick<EffectInput, "destination" | "json">): void;
+  /** Returns the effect as it must be stored. `json`: its body as the handler gave it. */
+  body<Effect extends AskedEffect>(effect: Effect, json: unknown): Effect;
 }
 
 /** The same, and the gate of a replay that stores no effects. */
@@ -205,8 +206,8 @@ export function collectEffects({ producer, headers, gate, check }: GatedSettings
           return change(own, withAddress(effect), cancelEffect);
         },
         replace: (given: EffectInput): Promise<ReplaceAnswer> => {
-          const checked = checkEffect(producer, given, headers?.());
-          check?.body(given);
+          const read = checkEffect(producer, given, headers?.());
+          const checked = check?.body(read, given.json) ?? read;
           const effect = inCall(own.call, checked, { named: given.tenant, called: own.replace });
           return change(own, withAddress(effect), replaceEffect);
         },
@@ -221,8 +222,8 @@ export function collectEffects({ producer, headers, gate, check }: GatedSettings
             gate({ id, destination: given.destination });
             return id;
           }
-          const checked = readEffect(producer, id, given, headers?.());
-          check?.body(given);
+          const read = readEffect(producer, id, given, headers?.());
+          const checked = check?.body(read, given.json) ?? read;
           const effect = inCall(own.call, checked, { named: given.tenant, called: own.send });
           const derived = givenId === undefined || givenId === null;
           add({ index, position: own.asked, effect, derived, call: own.call });

@@ -1,7 +1,7 @@
 import { nullableTextArray, textArray } from "../array.ts";
 import { inSchema } from "../in-schema.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
-import { safeJson } from "../safe-text.ts";
+import { storedHeaders } from "../sealer.ts";
 import type { Statement } from "../statement.ts";
 import type { AskedEffect } from "./effect.ts";
 
@@ -24,16 +24,11 @@ export const bundleStatement = (
     nullableTextArray(effects.map(({ key }) => key)),
     nullableTextArray(effects.map(({ type }) => type)),
     nullableTextArray(effects.map(({ time }) => time?.toISOString())),
-    textArray(effects.map(({ headers }) => headersText(headers))),
+    textArray(effects.map(storedHeaders)),
     base64Array(effects.map(({ payload }) => payload)),
     effects.length,
   ],
 });
-
-function headersText(headers: Readonly<Record<string, string>>): string {
-  for (const _ in headers) return safeJson(headers);
-  return "{}";
-}
 
 /** A `text[]` of bodies in base64, a third shorter than in hex digits. */
 const base64Array = (bodies: readonly (Uint8Array | string | null)[]): string =>

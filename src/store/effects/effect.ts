@@ -9,6 +9,11 @@ export interface AskedEffect {
   readonly time: Date | undefined;
   readonly headers: Readonly<Record<string, string>>;
   readonly payload: Uint8Array | string | null;
+  /**
+   * What its destination's schema said of the body when it was requested: see `acceptanceOf`. It is stored where a message has its origin,
+   * because every release keeps that through a retry or a repair, and passes it to no destination.
+   */
+  readonly origin?: string | undefined;
   /** How long to wait before sending it, in milliseconds by the database's clock. */
   readonly delayMs: number | undefined;
   /** After how many milliseconds it is too late to send it. */

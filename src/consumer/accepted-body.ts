@@ -1,0 +1,107 @@
+// A destination's schema describes a body before it is stored. Its JSON may not fit: a Date has become a text, and an undefined field is gone.
+// So the JSON is checked at once too, and the effect is stored with the places where it does not fit. An issue there is no sign of a change.
+import type { StandardSchemaV1 } from "@standard-schema/spec";
+import { ignore, InboxError } from "../errors.ts";
+import { computeFingerprint } from "../message/fingerprint.ts";
+import { showValue } from "../message/show-value.ts";
+import { decodeUtf8 } from "../message/utf8.ts";
+import type { AskedEffect } from "../store/effects/effect.ts";
+
+export type Issues = readonly StandardSchemaV1.Issue[];
+
+type Payload = AskedEffect["payload"];
+
+/** The keys that lead to a part of a body. `*` stands for each item of a list. Empty for the whole body. */
+type Place = readonly string[];
+
+/** What a schema said of a body's JSON, right after it had accepted the body. */
+export interface Acceptance {
+  /** The parts that cannot be checked as JSON. */
+  readonly unchecked: readonly Place[];
+  /** Whether this is still that body. A repair replaces it. */
+  isOf(payload: Payload): boolean;
+}
+
+/** The most characters of places that are stored with an effect. */
+const longestPlaces = 1_000;
+
+/** Returns what a destination's schema finds wrong with a body. Throws `invalid-effect` if the schema is asynchronous. */
+export function issuesOf(schema: StandardSchemaV1, destination: string, json: unknown): Issues | undefined {
+  const result = schema["~standard"].validate(json);
+  if (!("then" in result)) return result.issues;
+  result.then(ignore, ignore);
+  throw new InboxError(
+    "invalid-effect",
+    `The schema of the destination ${showValue(destination)} must not be asynchronous.`,
+  );
+}
+
+/** Reads a stored body. An effect that was requested with `payload`, or without a body, may have no JSON. */
+export function jsonIn(payload: Payload): unknown {
+  try {
+    const text = payload === null || typeof payload === "string" ? payload : decodeUtf8(payload);
+    return JSON.parse(text ?? "");
+  } catch {
+    return undefined;
+  }
+}
+
+/** Checks the JSON of a body that the schema has accepted. Returns the text to store, such as `accepted 9f86d081 [["due"]]`. Never throws. */
+export function acceptanceOf(schema: StandardSchemaV1, { destination, payload }: AskedEffect): string {
+  let places: readonly Place[];
+  try {
+    places = Array.from(issuesOf(schema, destination, jsonIn(payload)) ?? [], placeOf);
+  } catch {
+    // A rule has called a method of a Date, for example.
+    places = [[]];
+  }
+  return `accepted ${shortHash(payload)} ${placesText(places)}`;
+}
+
+/** Reads what `acceptanceOf` wrote. Earlier releases and `createOutbox` store effects without that. */
+export function readAcceptance(stored: string | undefined): Acceptance | undefined {
+  const [, hash, places] = /^accepted (\w*) (\[.*\])$/s.exec(stored ?? "") ?? [];
+  if (places === undefined) return undefined;
+  return { unchecked: JSON.parse(places) as Place[], isOf: (payload) => shortHash(payload) === hash };
+}
+
+/** Returns the issues that JSON cannot have caused. A union reports a Date's issue for all that is around it, so that counts as the same place. */
+export function issuesSince({ unchecked }: Acceptance, find: () => Issues | undefined): Issues {
+  if (unchecked.some((place) => place.length === 0)) return [];
+  return Array.from(find() ?? []).filter((issue) => {
+    const own = placeOf(issue);
+    return !unchecked.some((place) => place.every((key, at) => at >= own.length || key === own[at]));
+  });
+}
+
+/** Returns the schema that the repair of an effect must fit. A repair is JSON too, so it cannot hold a Date either. */
+export function forRepair(
+  schema: StandardSchemaV1,
+  destination: string,
+  stored: string | undefined,
+): StandardSchemaV1 {
+  const acceptance = readAcceptance(stored);
+  if (acceptance === undefined || acceptance.unchecked.length === 0) return schema;
+  function validate(value: unknown): StandardSchemaV1.Result<unknown> {
+    const issues = issuesSince(acceptance!, () => issuesOf(schema, destination, value));
+    return issues.length === 0 ? { value } : { issues };
+  }
+  return { "~standard": { version: 1, vendor: schema["~standard"].vendor, validate } };
+}
+
+/** Returns the keys that lead to an issue. */
+export const pathOf = ({ path }: StandardSchemaV1.Issue): readonly PropertyKey[] =>
+  Array.from(path ?? [], (segment) => (typeof segment === "object" ? segment.key : segment));
+
+const placeOf = (issue: StandardSchemaV1.Issue): Place =>
+  pathOf(issue).map((key) => (typeof key === "number" ? "*" : String(key)));
+
+/** Writes each place once. If they are too many, as in a record of Dates, the parts around them take their place. */
+function placesText(places: readonly Place[]): string {
+  for (let depth = places.reduce((most, { length }) => Math.max(most, length), 0); ; depth--) {
+    const text = `[${[...new Set(places.map((place) => JSON.stringify(place.slice(0, depth))))].join(",")}]`;
+    if (text.length <= longestPlaces) return text;
+  }
+}
+
+const shortHash = (payload: Payload): string => computeFingerprint("b", payload).digest.slice(0, 8);
