@@ -1,4 +1,4 @@
-// What the pages of 0.5.0 take for granted around their code blocks. A page's first block is a whole module, and later ones refer to it.
+// What the pages of 0.5.0 and 0.6.0 take for granted around their code blocks. A page's first block is a whole module, and later ones refer to it.
 import type { Setting } from "./released-examples.ts";
 
 const zod = 'import { z } from "zod";';
@@ -53,5 +53,16 @@ export const settingsOf050: Readonly<Record<string, Setting>> = Object.fromEntri
   ["tutorial 1", { untyped: /^Module '"vitest"'/ }],
 ]);
 
+/** By page and number, for the blocks that 0.6.0 added or changed. */
+export const settingsOf060: Readonly<Record<string, Setting>> = {
+  ...settingsOf050,
+  "README 1": { untyped },
+  "handlers 2": { before: "const rules = {", after: "};" },
+  "handlers 4": ofRoutes,
+  "http 1": { before: `${withConsumer.before}\ndeclare const server: import("node:http").Server;` },
+};
+
 /** Each has lines for two places of a program. */
-export const notProgramsOf050: readonly string[] = [1, 2, 3, 4, 5, 6].map((i) => `02e4e385 drivers ${i}`);
+export const notPrograms: readonly string[] = ["02e4e385", "2f2d290d"].flatMap((commit) =>
+  [1, 2, 3, 4, 5, 6].map((i) => `${commit} drivers ${i}`),
+);

@@ -4,7 +4,7 @@ import { basename, join } from "node:path";
 import ts from "typescript";
 import { releasedPackage } from "../releases/build-release.ts";
 import type { Released } from "../releases/restore-dump.ts";
-import { notProgramsOf050, settingsOf050 } from "./examples-of-050.ts";
+import { notPrograms, settingsOf050, settingsOf060 } from "./examples-of-050.ts";
 
 /** A block as a program. It exports its variables as `declared`. */
 export interface Example extends Setting {
@@ -312,16 +312,23 @@ const notAProgram = "1416288 drivers 5";
 /** The TypeScript and JavaScript blocks of all releases. From 0.2.0 on, only those that a release added or changed. */
 export function releasedExamples(): readonly Example[] {
   const examples = [...examplesOf("1416288"), ...examplesOf("4b8679f")];
-  for (const commit of ["a35947f0", "80943bf5", "bdd1d3b9", "02e4e385"] as const) {
+  for (const commit of ["a35947f0", "80943bf5", "bdd1d3b9", "02e4e385", "2f2d290d"] as const) {
     const known = new Set(examples.map(({ text }) => text));
     examples.push(...examplesOf(commit).filter(({ text }) => !known.has(text)));
   }
   return examples;
 }
 
+/** From 0.5.0 on, the examples are modules that import each other, so they are only compiled. */
+const settingsOfModules: Partial<Record<Released, Readonly<Record<string, Setting>>>> = {
+  "02e4e385": settingsOf050,
+  "2f2d290d": settingsOf060,
+};
+
 function examplesOf(commit: Released): readonly Example[] {
   const folder = releasedPackage(commit);
-  const pages = readdirSync(join(folder, "docs"), { recursive: commit === "02e4e385", encoding: "utf8" })
+  const ofModules = settingsOfModules[commit];
+  const pages = readdirSync(join(folder, "docs"), { recursive: ofModules !== undefined, encoding: "utf8" })
     .filter((name) => name.endsWith(".md"))
     .map((name) => `docs/${name}`);
   const all = ["README.md", ...pages].flatMap((page) =>
@@ -329,10 +336,9 @@ function examplesOf(commit: Released): readonly Example[] {
       ([, language, text = ""], i): Example => {
         const block = `${basename(page, ".md")} ${i}`;
         const name = `${commit} ${block}`;
-        // The examples of 0.5.0 are modules that import each other, so they are only compiled.
         const setting =
-          commit === "02e4e385"
-            ? { isPart: true, ...settingsOf050[block] }
+          ofModules !== undefined
+            ? { isPart: true, ...ofModules[block] }
             : (settings[name] ?? settings[block] ?? {});
         const program = completed([setting.before, text, setting.after].join("\n"));
         return {
@@ -345,7 +351,7 @@ function examplesOf(commit: Released): readonly Example[] {
       },
     ),
   );
-  return all.filter(({ name }) => name !== notAProgram && !notProgramsOf050.includes(name));
+  return all.filter(({ name }) => name !== notAProgram && !notPrograms.includes(name));
 }
 
 function completed(fragment: string): string {

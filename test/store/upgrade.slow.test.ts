@@ -18,7 +18,14 @@ import { buildReleases } from "./releases.ts";
 import type { Told } from "./upgrade-process.ts";
 
 /** The releases that may run beside this one, with the number of their steps. */
-const stepsOf = { "4b8679f": 1, a35947f0: 8, "80943bf5": 12, bdd1d3b9: 19, "02e4e385": 23 } as const;
+const stepsOf = {
+  "4b8679f": 1,
+  a35947f0: 8,
+  "80943bf5": 12,
+  bdd1d3b9: 19,
+  "02e4e385": 23,
+  "2f2d290d": 26,
+} as const;
 
 for (const commit of Object.keys(stepsOf) as (keyof typeof stepsOf)[])
   test(`from ${commit}, an upgrade and a rollback under load lose nothing, double nothing, and let messages go on`, (t) =>

@@ -40,8 +40,16 @@ const declared = {
 const numbered = (...kinds: readonly StepKind[]): Kept["steps"] =>
   kinds.map((kind, index) => [kind, index + 1]);
 
-/** By seed. `--kept` and `--cover` play them all. */
+/** By seed. `--cover` plays them all. `--kept` leaves out the moves from releases before the last. */
 export const keptHistories: ReadonlyMap<number, Kept> = new Map<number, Kept>([
+  [
+    // 0.6.0 and the working tree share a backlog: forward, back, and forward again.
+    600001,
+    {
+      setup: { ...declared, from: "2f2d290d" },
+      steps: numbered("send", "migrate", "move", "kill", "send", "move-back", "send", "move", "redrive"),
+    },
+  ],
   [
     // 0.5.0 and the working tree share a backlog: forward, back, and forward again.
     500001,

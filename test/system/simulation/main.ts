@@ -70,7 +70,7 @@ const options = new Command("npm run simulate --")
     ).conflicts(["kills", "steps", "setup", "play"]),
   )
   .addOption(
-    new Option("--kept", "also plays the kept histories").conflicts([
+    new Option("--kept", "also plays the kept histories, but moves only from the last release").conflicts([
       "kills",
       "cover",
       "steps",
@@ -131,6 +131,9 @@ const keptPlans = (release: ReleaseName): Plan[] =>
     .map((seed) => planOf(seed, release))
     .filter(({ setup }) => setup.from === undefined || !isSince(setup.from, release));
 
+const hasNoOlderMove = ({ setup: { from }, release }: Plan): boolean =>
+  from === undefined || from === releaseNames[releaseNames.indexOf(release) - 1];
+
 /** Plays the kept histories first. If the chosen seeds leave gaps, as many again may follow. */
 function* roundsThatCover({ seeds, release }: Options): Generator<readonly Plan[]> {
   const kept = keptPlans(release);
@@ -170,7 +173,7 @@ async function playOnStage(number: number, unplayed: Iterable<Plan>): Promise<vo
 }
 
 try {
-  const kept = options.kept ? keptPlans(options.release) : [];
+  const kept = options.kept ? keptPlans(options.release).filter(hasNoOlderMove) : [];
   for (const plans of options.cover ? roundsThatCover(options) : [[...kept, ...plansOf(options)]]) {
     const unplayed = plans.values();
     const length = Math.min(options.parallel, plans.length);

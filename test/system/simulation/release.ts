@@ -46,7 +46,7 @@ const withoutSenders: Plugin = {
 export async function buildRelease(name: ReleaseName, directory: string): Promise<Release> {
   const root = name === "src" ? join(import.meta.dirname, "../../..") : releasedPackage(name);
   const [library, program] = [join(directory, `${name}.mjs`), join(directory, `${name}-service.js`)];
-  const plugins = isSince(name, "src") ? [] : [withoutSenders];
+  const plugins = isSince(name, "2f2d290d") ? [] : [withoutSenders];
   const common: BuildOptions = {
     ...forNode,
     plugins,

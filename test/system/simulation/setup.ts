@@ -97,7 +97,8 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
     a35947f0: 1,
     "80943bf5": 1,
     bdd1d3b9: 2,
-    "02e4e385": 3,
+    "02e4e385": 1,
+    "2f2d290d": 2,
   });
   const from = older === "none" || isSince(older, release) ? undefined : older;
   // 4b8679f has neither `byType`, `around`, `afterCommit` nor many schemas.
@@ -154,7 +155,7 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
     rough: modern,
     days: chance("days", 0.25) && current,
     byType,
-    ignoresCopies: knowsEarly && isSince(from ?? release, "src"),
+    ignoresCopies: knowsEarly && isSince(from ?? release, "2f2d290d"),
     callbacks: chance("callbacks", 0.3) && recent,
     stamps: chance("stamps", 0.4),
     protect,
