@@ -117,6 +117,7 @@ export type {
 } from "./store/queue/list-waiting.ts";
 export type { QueueFilter } from "./store/queue/queue-name.ts";
 export type { QueueStatus } from "./store/queue/queue-status.ts";
+export type { RefusalReason } from "./message/refusal-reason.ts";
 export type { RouteStatus } from "./store/queue/route-status.ts";
 export type {
   AttemptRow,

@@ -17,8 +17,11 @@ export async function consumerPage(visit: Visit): Promise<Page> {
   const consumer = query.get("consumer") ?? "";
   const queue = queues.find((row) => row.consumer === consumer);
   const applied = await appliedSection(visit, consumer);
+  const routes = await routeTable(visit, consumer);
   const isKnown =
-    queue !== undefined || (await visit.admin.consumers()).some((one) => one.consumer === consumer);
+    queue !== undefined ||
+    routes !== false ||
+    (await visit.admin.consumers()).some((one) => one.consumer === consumer);
   if (!isKnown && applied === undefined)
     return notice(404, "There is no such consumer", "The overview lists all of them.");
   return {
@@ -27,7 +30,7 @@ export async function consumerPage(visit: Visit): Promise<Page> {
     body: html`<div class="title"><p class="dim">Consumer</p><h1>${consumer}</h1>
 <p class="row"><a href="${link(visit, "waiting", { consumer })}">${count(queue ? waitingIn(queue) : 0, mostCounted)} waiting</a>
 <a href="${link(visit, "entries", { consumer })}">${count(queue?.quarantined ?? 0, mostCounted)} in quarantine</a></p></div>
-${await routeTable(visit, consumer)}
+${routes}
 ${failingSection(visit, await listFailing(store, { consumer }))}
 ${await quarantineSection(visit, consumer)}
 ${applied ?? html`<section>${bar("Applied last")}${empty("No id of an applied message is kept.", "Only the protection ids() keeps them.")}</section>`}`,

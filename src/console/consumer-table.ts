@@ -10,7 +10,8 @@ import { count, counted, duration, mostCounted, short } from "./show.ts";
 import { table, type Row } from "./table.ts";
 import { rangeLinks, rangeOf } from "./time-range.ts";
 import { link, waitingIn, type Visit } from "./visit.ts";
-import { readRouteNames } from "../store/queue/route-names.ts";
+import { failsOnlyInPart } from "../store/queue/failing-routes.ts";
+import { refusalsOf, type RouteTraffic } from "../store/queue/route-traffic.ts";
 
 /** A source reports every 15 seconds how far it was at the report before. So a shorter lag cannot be told from none. */
 const shortestLagMs = 35_000;
@@ -18,15 +19,17 @@ const shortestLagMs = 35_000;
 const busyMs = 15_000;
 
 /** A line for each consumer, for the overview. */
-export async function consumerTable(visit: Visit, states: readonly ConsumerState[]): Promise<Html> {
+export async function consumerTable(
+  visit: Visit,
+  states: readonly ConsumerState[],
+  routes: readonly RouteTraffic[],
+): Promise<Html> {
   const { store, queues } = visit;
   const range = rangeOf(visit);
-  const [history, sources, routes] = await Promise.all([
-    activityHistory(store, range),
-    listSources(store),
-    readRouteNames(store),
-  ]);
-  const names = [...queues, ...history, ...states].flatMap(({ consumer }) => consumer ?? []);
+  const [history, sources] = await Promise.all([activityHistory(store, range), listSources(store)]);
+  // A consumer without a process may have done nothing but refuse.
+  const refusers = routes.filter((row) => refusalsOf(row) > 0);
+  const names = [...queues, ...history, ...states, ...refusers].flatMap(({ consumer }) => consumer ?? []);
   const command = commandLine(visit, ["status"]);
   if (names.length === 0)
     return html`<section>${bar("Consumers", command)}${empty("No consumer has used this inbox yet.", "It appears here after its first message.")}</section>`;
@@ -49,9 +52,7 @@ export async function consumerTable(visit: Visit, states: readonly ConsumerState
         now: states.find(({ consumer }) => consumer === name),
         queue: queues.find(({ consumer }) => consumer === name),
         history: history.filter(({ consumer }) => consumer === name),
-        routes: [
-          ...new Set(routes.all.filter(({ consumer }) => consumer === name).map(({ route }) => route)),
-        ],
+        routes: routes.filter(({ consumer }) => consumer === name),
         sources: sources.filter(({ consumer, source }) => consumer === name && source !== ""),
       }),
     ),
@@ -63,7 +64,7 @@ interface Consumer {
   readonly now: ConsumerState | undefined;
   readonly queue: QueueStatus | undefined;
   readonly history: readonly ActivityStep[];
-  readonly routes: readonly string[];
+  readonly routes: readonly RouteTraffic[];
   readonly sources: readonly SourceRow[];
 }
 
@@ -86,7 +87,7 @@ function consumerRow(visit: Visit, consumer: Consumer): Row {
   return {
     live: `consumer ${name}`,
     cells: [
-      html`<a href="${link(visit, "consumer", { consumer: name })}">${name}</a><small>${routes.length > 0 ? short(routes.join(", "), 120) : sources.map(({ source }) => source).join(", ")}</small>`,
+      html`<a href="${link(visit, "consumer", { consumer: name })}">${name}</a><small>${routes.length > 0 ? short(routes.map(({ route }) => route).join(", "), 120) : sources.map(({ source }) => source).join(", ")}</small>`,
       spark(isBusy ? applied.with(-1, Math.max(...applied.slice(-2))) : applied, failures, label),
       count(now?.perMinute ?? 0),
       count(sum(valuesOf("duplicates"))),
@@ -98,9 +99,13 @@ function consumerRow(visit: Visit, consumer: Consumer): Row {
   };
 }
 
-function stateOf({ schemasPath }: Visit, { now, queue, sources }: Consumer): Html {
+function stateOf({ schemasPath }: Visit, { now, queue, sources, routes }: Consumer): Html {
   const { state = "stopped", unrouted = [] } = now ?? {};
   if (state === "paused") return is("wait", "Paused");
+  const refusing = routes.filter((row) => row.refusing !== undefined).map(({ route }) => route);
+  if (refusing.length > 0) return is("bad", `Refusing: ${short(refusing.join(", "), 40)}`);
+  if (now !== undefined && failsOnlyInPart(now, routes))
+    return is("bad", `Failing: ${short(now.failingRoutes!.join(", "), 40)}`);
   if (state === "failing") return is("bad", "Failing");
   if (queue !== undefined && isUnattended(queue) && waitingIn(queue) > 0)
     return is("bad", state === "receiving" ? "No worker for what waits" : "No process is running");

@@ -1,9 +1,11 @@
+import { likelyCauseOf } from "../doctor/route-checks.ts";
 import type { ConsumerState } from "../store/consumer-states.ts";
 import { groupHistory } from "../store/quarantine/group-history.ts";
 import type { QuarantineGroup } from "../store/quarantine/list-quarantine.ts";
 import { openGroups } from "../store/quarantine/open-groups.ts";
 import { nextWaiting } from "../store/queue/next-waiting.ts";
 import type { PausedConsumer } from "../store/queue/pauses.ts";
+import { refusalsOf, type RouteTraffic } from "../store/queue/route-traffic.ts";
 import { failureChart } from "./chart.ts";
 import { routesOf } from "./entries.ts";
 import { html, type Html } from "./html.ts";
@@ -13,8 +15,13 @@ import { link, waitingIn, type Visit } from "./visit.ts";
 const steps = 48;
 const shortestChartMs = 300_000;
 
-/** The one thing that needs somebody most, if there is any. A handler that fails now comes before older failures. */
-export async function headline(visit: Visit, states: readonly ConsumerState[]): Promise<Html | undefined> {
+/** The one thing that needs somebody most, if there is any. Refused requests may be lost, so they come first. A handler that fails now comes before older failures. */
+export async function headline(
+  visit: Visit,
+  states: readonly ConsumerState[],
+  refusing: readonly RouteTraffic[],
+): Promise<Html | undefined> {
+  if (refusing[0] !== undefined) return refuses(visit, refusing[0]);
   for (const now of states.filter(({ state }) => state === "failing")) {
     const next = await nextWaiting(visit.store, { consumer: now.consumer }, 5);
     const error = next.find((row) => row.state === "scheduled" && row.error !== undefined)?.error;
@@ -23,8 +30,7 @@ export async function headline(visit: Visit, states: readonly ConsumerState[]): 
   const [worst] = await openGroups(visit.store, { limit: 200, most: mostCounted + 1 });
   if (worst !== undefined) return quarantined(visit, worst);
   const withoutQueue = states.find(({ state }) => state === "failing");
-  if (withoutQueue !== undefined)
-    return title(`${withoutQueue.consumer} is failing`, "Its log has the errors.");
+  if (withoutQueue !== undefined) return title(failingText(withoutQueue), "Its log has the errors.");
   const pause = states.find((now) => now.pause !== undefined)?.pause;
   return pause && title(`${pause.consumer} is paused`, pauseText(pause));
 }
@@ -36,10 +42,30 @@ export const pauseText = ({ by, why, pausedMs }: PausedConsumer): string =>
 const title = (heading: string, text: string): Html =>
   html`<div class="title"><h1>${heading}</h1><p>${text}</p></div>`;
 
-function failing(visit: Visit, { consumer, lastAppliedMs }: ConsumerState, error: string): Html {
+function failingText({ consumer, failingRoutes = [] }: ConsumerState): string {
+  if (failingRoutes.length === 0) return `${consumer} is failing`;
+  const names = short(failingRoutes.join(", "), 120);
+  return failingRoutes.length === 1
+    ? `The route ${names} of ${consumer} is failing`
+    : `The routes ${names} of ${consumer} are failing`;
+}
+
+function refuses(visit: Visit, row: RouteTraffic): Html {
+  const { consumer, route, lastTakenMs } = row;
+  return html`<section class="alarm" aria-labelledby="alarm">
+<div><h1 id="alarm">The route ${route} of ${consumer} refuses every request</h1><p><code>${row.refusing}</code></p></div>
+<p>Likely cause: ${likelyCauseOf(row)}. It refused ${counted(refusalsOf(row), "request")} in 24 hours${lastTakenMs !== undefined && `, and last took a message ${duration(lastTakenMs)} ago`}.</p>
+<a class="button" href="${link(visit, "consumer", { consumer })}">See the routes</a>
+</section>`;
+}
+
+function failing(visit: Visit, now: ConsumerState, error: string): Html {
+  const { consumer, failingRoutes } = now;
+  // Another route may have applied the last message.
+  const lastAppliedMs = failingRoutes === undefined ? now.lastAppliedMs : undefined;
   const queue = visit.queues.find((row) => row.consumer === consumer);
   return html`<section class="alarm" aria-labelledby="alarm">
-<div><h1 id="alarm">${consumer} is failing</h1><p><code>${short(error, 300)}</code></p></div>
+<div><h1 id="alarm">${failingText(now)}</h1><p><code>${short(error, 300)}</code></p></div>
 <p>${lastAppliedMs !== undefined && `Last applied ${duration(lastAppliedMs)} ago. `}Waiting messages go on by themselves when the handler works again.</p>
 <a class="button" href="${link(visit, "waiting", { consumer })}">See ${counted(queue === undefined ? 0 : waitingIn(queue), "waiting message", mostCounted)}</a>
 </section>`;

@@ -1,5 +1,6 @@
 import { doctor, type Finding } from "../doctor/doctor.ts";
 import type { QueueStatus } from "../store/queue/queue-status.ts";
+import { routeTraffic } from "../store/queue/route-traffic.ts";
 import type { Store } from "../store/store.ts";
 import { listFailing } from "../store/stuck/failing.ts";
 import { commandLine } from "./command-line.ts";
@@ -28,10 +29,23 @@ function findingsOf(store: Store): Promise<readonly Finding[]> {
 /** How everything is doing, and the one thing that needs somebody most. */
 export async function overview(visit: Visit): Promise<Page> {
   const { store, queues } = visit;
-  const [states, findings] = await Promise.all([visit.admin.consumers(), findingsOf(store)]);
-  const [urgent, consumers] = await Promise.all([headline(visit, states), consumerTable(visit, states)]);
+  const [states, findings, traffic] = await Promise.all([
+    visit.admin.consumers(),
+    findingsOf(store),
+    routeTraffic(store),
+  ]);
+  const refusing = traffic.filter((row) => row.refusing !== undefined);
+  const [urgent, consumers] = await Promise.all([
+    headline(visit, states, refusing),
+    consumerTable(visit, states, traffic),
+  ]);
   // The findings may be a few seconds old.
-  const current = findings.filter(({ code }) => code !== "consumer-paused" && code !== "consumer-failing");
+  const current = findings.filter(
+    ({ code }) =>
+      code !== "consumer-paused" &&
+      code !== "consumer-failing" &&
+      (code !== "route-refusing" || refusing.length > 0),
+  );
   const destinations = queues.flatMap((row) =>
     row.destination === undefined ? [] : destinationRow(visit, row),
   );

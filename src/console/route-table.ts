@@ -1,26 +1,42 @@
 import { mayBeOlder, routeStatus, type RouteStatus } from "../store/queue/route-status.ts";
+import { refusalsOf } from "../store/queue/route-traffic.ts";
 import { commandLine } from "./command-line.ts";
 import { html, type Html } from "./html.ts";
-import { bar } from "./page.ts";
+import { bar, is } from "./page.ts";
 import { count, duration, mostCounted } from "./show.ts";
 import { table, type Row } from "./table.ts";
 import { link, type Visit } from "./visit.ts";
 
-/** A line for each route of a consumer, with links to what waits there. Nothing unless the consumer is declared. */
+/** A line for each route of a consumer, with its traffic and links to what waits there. Nothing unless the consumer is declared. */
 export async function routeTable(visit: Visit, consumer: string, current?: string): Promise<Html | false> {
   const routes = await routeStatus(visit.store, { consumer, most: mostCounted + 1 });
+  const states = routes.length > 0 ? await visit.admin.consumers() : [];
+  const failing = states.find((now) => now.consumer === consumer)?.failingRoutes ?? [];
   return (
     routes.length > 0 &&
     table({
       kind: "list",
       heading: bar(`Routes of ${consumer}`, commandLine(visit, ["status"])),
-      columns: { Route: "", "Now or later": "n", "Behind another": "n", Quarantine: "n", "Oldest wait": "n" },
-      rows: routes.map((row) => ({ ...routeRow(visit, row), current: row.route === current })),
+      columns: {
+        Route: "",
+        "Last taken": "n",
+        "Taken in 24 h": "n",
+        "Refused in 24 h": "n",
+        "Now or later": "n",
+        "Behind another": "n",
+        Quarantine: "n",
+        "Oldest wait": "n",
+        Now: "",
+      },
+      rows: routes.map((row) => ({
+        ...routeRow(visit, row, failing.includes(row.route)),
+        current: row.route === current,
+      })),
     })
   );
 }
 
-function routeRow(visit: Visit, row: RouteStatus): Row {
+function routeRow(visit: Visit, row: RouteStatus, isFailing: boolean): Row {
   const { consumer, route } = row;
   const atLeast = (what: "behind" | "quarantined"): string =>
     row.atLeast.includes(what) ? `${count(Math.min(row[what], mostCounted))}+` : count(row[what]);
@@ -28,12 +44,23 @@ function routeRow(visit: Visit, row: RouteStatus): Row {
   return {
     cells: [
       html`<a href="${link(visit, "waiting", { consumer, route })}">${route}</a>`,
+      row.lastTakenMs === undefined ? "–" : `${duration(row.lastTakenMs)} ago`,
+      count(row.taken),
+      refusedCell(row),
       count(row.ready + row.scheduled, mostCounted),
       atLeast("behind"),
       quarantined === "0"
         ? "0"
         : html`<a href="${link(visit, "entries", { consumer, route })}">${quarantined}</a>`,
       duration(row.oldestMs) + (mayBeOlder(row) ? "+" : ""),
+      row.refusing !== undefined ? is("bad", "Refusing") : isFailing ? is("bad", "Failing") : "–",
     ],
   };
+}
+
+function refusedCell(row: RouteStatus): Html | string {
+  const reasons = Object.entries(row.refused).map(
+    ([reason, requests]) => html`<small>${count(requests)} ${reason}</small>`,
+  );
+  return reasons.length === 0 ? "0" : html`${count(refusalsOf(row))}${reasons}`;
 }

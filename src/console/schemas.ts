@@ -1,6 +1,7 @@
 import { InboxError } from "../errors.ts";
 import { Permits } from "../util/permits.ts";
 import { isUnattended, queueStatus } from "../store/queue/queue-status.ts";
+import { routeTraffic } from "../store/queue/route-traffic.ts";
 import type { SchemaStores } from "../store/many-schemas/schema-stores.ts";
 import { within } from "../util/within.ts";
 import { html, type Html } from "./html.ts";
@@ -22,6 +23,7 @@ interface Sight {
     readonly oldestMs: number | undefined;
     /** Whether something waits that no process works on. */
     readonly unattended: boolean;
+    readonly isRefusing: boolean;
   };
 }
 
@@ -65,12 +67,15 @@ async function lookAt(stores: SchemaStores, schema: string): Promise<Sight> {
   const look = async (): Promise<void> => {
     const queues = await queueStatus(stores.storeOf(schema), mostCounted + 1);
     const waits = queues.flatMap(({ oldestMs }) => oldestMs ?? []);
+    // A refused request has no tenant.
+    const traffic = schema === stores.home.schema ? await routeTraffic(stores.home) : [];
     sight = {
       schema,
       found: {
         failed: queues.reduce((sum, { quarantined }) => sum + quarantined, 0),
         waiting: queues.reduce((sum, queue) => sum + waitingIn(queue), 0),
         oldestMs: waits.length === 0 ? undefined : Math.max(...waits),
+        isRefusing: traffic.some(({ refusing }) => refusing !== undefined),
         unattended: queues.some((queue) => isUnattended(queue) && waitingIn(queue) > 0),
       },
     };
@@ -85,7 +90,7 @@ async function lookAt(stores: SchemaStores, schema: string): Promise<Sight> {
 }
 
 const urgencyOf = ({ found }: Sight): number =>
-  found === undefined ? 3 : found.failed > 0 ? 2 : found.unattended ? 1 : 0;
+  found === undefined ? 3 : found.failed > 0 || found.isRefusing ? 2 : found.unattended ? 1 : 0;
 
 function rowOf(visit: Visit, stores: SchemaStores, { schema, found }: Sight): Row {
   const isHome = schema === stores.home.schema;
@@ -103,6 +108,7 @@ function rowOf(visit: Visit, stores: SchemaStores, { schema, found }: Sight): Ro
 
 function stateOf(found: Sight["found"]): Html {
   if (found === undefined) return is("bad", "Does not answer");
+  if (found.isRefusing) return is("bad", "A route refuses every request");
   if (found.failed > 0) return is("bad", "Needs a decision");
   if (found.unattended) return is("bad", "A consumer or relay is not running");
   return found.waiting > 0 ? is("wait", "Working") : is("good", "Fine");

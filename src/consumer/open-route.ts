@@ -1,3 +1,5 @@
+import { countingRequests } from "../webhooks/count-requests.ts";
+import { takesServed } from "../webhooks/read/served-request.ts";
 import { httpReceiver, type HttpReceiver } from "../webhooks/receiver.ts";
 import { invalidOption } from "../errors.ts";
 import { buildInbox } from "../inbox/build-inbox.ts";
@@ -6,6 +8,7 @@ import { injectionOf, needsProvider } from "../inbox/handlers/injection.ts";
 import type { Inbox } from "../inbox/inbox.ts";
 import { limits } from "../inbox/limits.ts";
 import type { InboxOptions } from "../inbox/options.ts";
+import { requestsOf } from "../inbox/report/route-requests.ts";
 import { ofRoute, type DeclaredRoute } from "../inbox/routing/declared-route.ts";
 import { routingOf } from "../inbox/routing/declared-router.ts";
 import type { Share } from "../inbox/share.ts";
@@ -113,6 +116,7 @@ export class OpenRoute {
     this.options = options;
     this.#route = route;
     this.inbox = this.#checked(() => this.#build(options, parts.share));
+    parts.setup.onClose(() => requestsOf(this.inbox)!.close());
   }
 
   /** Makes an inbox with the route's options that shares nothing with the consumer. Throws `invalid-option`. */
@@ -188,7 +192,8 @@ export class OpenRoute {
     const own = { inbox: this.inbox, handler, source: this.storesAs, [declared]: true };
     if (receiver !== undefined) {
       const made = receiver({ ...own, identity: this.format!, tenant });
-      if (!("tenant" in made) || isTenantOf(made, this.definition)) return made;
+      if (!("tenant" in made) || isTenantOf(made, this.definition))
+        return takesServed(made) ? made : countingRequests(made, requestsOf(this.inbox)!);
       throw invalidOption(
         "The receiver must have the route's tenant. State it in the route, and pass it on with ...route.",
       );

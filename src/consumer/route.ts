@@ -3,6 +3,7 @@ import type { DryRun, DryRunOptions } from "../inbox/calls/dry-run.ts";
 import type { JoinedResult } from "../inbox/calls/joined-result.ts";
 import type { Given } from "../inbox/inbox.ts";
 import type { Processed } from "../inbox/outcome.ts";
+import { requestsOf } from "../inbox/report/route-requests.ts";
 import type { Run } from "../inbox/run/run.ts";
 import { errorToLog } from "../message/error-text.ts";
 import type { Log } from "../observe/log.ts";
@@ -49,11 +50,14 @@ export const openRouteOf = (route: Route): Promise<OpenRoute> => (route as Route
 /** Makes the public side of a route. `log` takes the errors of `fetch`. */
 export function createRoute(name: string, open: () => Promise<OpenRoute>, log: () => Log): Route & Opens {
   async function fetch(request: Request): Promise<Response> {
+    let route: OpenRoute | undefined;
     try {
-      return await (await open()).receiver()(request);
+      route = await open();
+      return await route.receiver()(request);
     } catch (error) {
       const text = errorToLog(error);
-      log().repeated("error", text, `A request could not be answered: ${text}`);
+      log().repeated("error", text + name, `A request could not be answered: ${text} [route ${name}]`);
+      if (route !== undefined) await requestsOf(route.inbox)!.refused("receiver-error");
       const title = "The request cannot be answered now.";
       return problemResponse({ status: 503, code: "try-again", title, retryAfterMs: 1_000 });
     }

@@ -1,8 +1,16 @@
 import { databaseChecks } from "./database-checks.ts";
 import { idChecks } from "./id-checks.ts";
 import { nameChecks } from "./name-checks.ts";
+import { routeChecks } from "./route-checks.ts";
 import { upkeepChecks } from "./upkeep-checks.ts";
 import { workChecks } from "./work-checks.ts";
 
 /** All checks by the codes of their findings, the most urgent first. */
-export const checks = { ...databaseChecks, ...workChecks, ...idChecks, ...nameChecks, ...upkeepChecks };
+export const checks = {
+  ...databaseChecks,
+  ...routeChecks,
+  ...workChecks,
+  ...idChecks,
+  ...nameChecks,
+  ...upkeepChecks,
+};

@@ -11,6 +11,7 @@ import {
 } from "../store/doctor/server-facts.ts";
 import { tableFaults } from "../store/doctor/table-faults.ts";
 import { queueStatus } from "../store/queue/queue-status.ts";
+import { routeTraffic } from "../store/queue/route-traffic.ts";
 import { listCleanups } from "../store/retention/task-lease.ts";
 import { listRetention } from "../store/retention/list-retention.ts";
 import { listSources } from "../store/sources/list-sources.ts";
@@ -52,6 +53,7 @@ export async function readFacts(given: Store, now: () => number, { oldMs, stuckA
     queues: await rowsOf((from) => queueStatus(from, mostCounted + 1)),
     stuck: await rowsOf((from) => findStuck(from, stuckAfterMs)),
     consumers: await rowsOf(consumerStates),
+    traffic: await rowsOf((from) => routeTraffic(from, stuckAfterMs)),
     sources: await rowsOf(listSources),
     windows: await rowsOf(listRetention),
     cleanups: await rowsOf(listCleanups),

@@ -10,12 +10,14 @@ export const workChecks = {
     ifAny(
       consumers
         .filter(({ state }) => state === "failing")
-        .map(({ consumer, lastAppliedMs }): Part => ({
+        .map(({ consumer, lastAppliedMs, failingRoutes }): Part => ({
           name: showValue(consumer),
           details:
-            lastAppliedMs === undefined
-              ? "nothing applied"
-              : `last applied ${showDuration(Math.ceil(lastAppliedMs / 1_000) * 1_000)} ago`,
+            failingRoutes !== undefined
+              ? `${failingRoutes.length === 1 ? "route" : "routes"} ${failingRoutes.join(", ")}`
+              : lastAppliedMs === undefined
+                ? "nothing applied"
+                : `last applied ${showDuration(Math.ceil(lastAppliedMs / 1_000) * 1_000)} ago`,
         })),
       (list) => ({
         problem: `Nearly every attempt fails: ${list}.`,

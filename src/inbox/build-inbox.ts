@@ -31,6 +31,7 @@ import type { Processed } from "./outcome.ts";
 import { processInTransaction } from "./calls/process-in-transaction.ts";
 import { checkCaller, checkSource } from "./protection.ts";
 import { receive } from "./calls/receive.ts";
+import { ofRequests, RouteRequests } from "./report/route-requests.ts";
 import type { RunOptions } from "./run/run.ts";
 import { SourceRun } from "./run/source-run.ts";
 import { longTransactionMs, type SchemaInbox } from "./many-schemas/schemas-run.ts";
@@ -251,6 +252,7 @@ function makeInbox(
     log: settings.log,
     caughtUp: loopProgress(store, consumer),
     answers: createAnswers(context),
+    ...(settings.route && { [ofRequests]: new RouteRequests(settings.route, context) }),
     async process(message, handler, callOptions) {
       const [processed] = await handle([given(message, "process")], { handler, callOptions }, lanes.forOne());
       return processed as never;

@@ -21,6 +21,9 @@ export function countEvents(tally: Tally): () => void {
       tally.record(metrics.handlerFailures, [consumer, reason], 1);
       if (route !== undefined) tally.record(metrics.routeFailures, [consumer, route, reason], 1);
     }),
+    subscribe("refused", ({ consumer, route, reason }) =>
+      tally.record(metrics.routeRefusals, [consumer, route, reason], 1),
+    ),
     subscribe("rolled-back", ({ consumer, reason }) =>
       tally.record(metrics.transactionRetries, [consumer, reason], 1),
     ),

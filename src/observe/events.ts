@@ -4,6 +4,7 @@ import { errorToLog } from "../message/error-text.ts";
 import type { Message } from "../message/message.ts";
 import type { IdFault } from "./id-watch.ts";
 import { createLog } from "./log.ts";
+import type { RefusalReason } from "../message/refusal-reason.ts";
 
 /** The events by name, and what listeners receive. */
 export interface Events {
@@ -28,6 +29,8 @@ export interface Events {
     readonly reason: string;
     readonly error: unknown;
   };
+  /** A route of a declared consumer has refused a request. Nothing of the request is stored. */
+  readonly refused: { readonly consumer: string; readonly route: string; readonly reason: RefusalReason };
   /** The database went away or came back. */
   readonly store: {
     readonly consumer: string;

@@ -115,6 +115,13 @@ export const processMetrics = {
     description: "The attempts of each route that failed, by reason.",
     attributes: [consumer, route, reason],
   },
+  routeRefusals: {
+    name: "inbox.route.refusals",
+    type: "counter",
+    unit: "{request}",
+    description: "The requests that each route refused, by reason.",
+    attributes: [consumer, route, reason],
+  },
   routeDuration: {
     name: "inbox.route.handler.duration",
     type: "histogram",
@@ -233,6 +240,34 @@ export const storeMetrics = {
     unit: "{entry}",
     description:
       "The messages of each route in quarantine that need a decision, among the consumer's newest 10,000.",
+    attributes: [consumer, route],
+  },
+  routeTaken: {
+    name: "inbox.route.day.taken",
+    type: "gauge",
+    unit: "{message}",
+    description: "The messages that each route took in the last 24 hours.",
+    attributes: [consumer, route],
+  },
+  routeRefused: {
+    name: "inbox.route.day.refused",
+    type: "gauge",
+    unit: "{request}",
+    description: "The requests that each route refused in the last 24 hours, by reason.",
+    attributes: [consumer, route, reason],
+  },
+  routeTakenAge: {
+    name: "inbox.route.taken.age",
+    type: "gauge",
+    unit: "s",
+    description: "How long ago each route last took a message. Missing for a route that has taken none.",
+    attributes: [consumer, route],
+  },
+  routeRefusing: {
+    name: "inbox.route.refusing",
+    type: "gauge",
+    unit: "{route}",
+    description: "1 while a route refuses all its requests, and otherwise 0.",
     attributes: [consumer, route],
   },
   storageSize: {

@@ -1,4 +1,5 @@
 import { query, type StoreCore } from "./connection.ts";
+import { failingRoutes } from "./queue/failing-routes.ts";
 import { listPaused, type PausedConsumer } from "./queue/pauses.ts";
 import { listUnrouted, type Unrouted } from "./queue/unrouted.ts";
 import { isLiveSchedule } from "./workers/schedule.ts";
@@ -13,6 +14,8 @@ export interface ConsumerState {
    * `process` came within the last minute. `stopped`: neither.
    */
   readonly state: "paused" | "failing" | "running" | "receiving" | "stopped";
+  /** While it is `failing`: the routes that fail. Its other routes work. Missing if it has no routes, or if they are not known. */
+  readonly failingRoutes?: readonly string[] | undefined;
   /** Since a message was last applied, in milliseconds. `undefined`: not in the last 14 days. */
   readonly lastAppliedMs: number | undefined;
   /** Messages applied within the last 60 seconds, estimated from the counts of two minutes. */
@@ -93,7 +96,7 @@ export async function consumerStates(store: StoreCore): Promise<readonly Consume
   const rows = await query<StateRow>(store, statesSql);
   const paused = await listPaused(store);
   const unrouted = await listUnrouted(store);
-  return rows.map((row) => {
+  const states = rows.map((row): ConsumerState => {
     const { consumer, lastAppliedMs, perMinute } = row;
     const pause = paused.find((one) => one.consumer === consumer);
     const state = pause === undefined ? stateOf(row) : "paused";
@@ -106,6 +109,11 @@ export async function consumerStates(store: StoreCore): Promise<readonly Consume
       unrouted: unrouted.filter((one) => one.consumer === consumer),
     };
   });
+  for (const [at, now] of states.entries()) {
+    const routes = now.state === "failing" ? await failingRoutes(store, now.consumer) : [];
+    if (routes.length > 0) states[at] = { ...now, failingRoutes: routes };
+  }
+  return states;
 }
 
 function stateOf({

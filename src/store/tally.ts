@@ -11,14 +11,23 @@ export interface OutcomeCount {
 }
 
 /** By primary key. In order, so that processes that add to the same rows wait for each other and do not deadlock. */
-const addSql = `
+export const addToTallySql = `
 insert into inbox.tally as t (minute, consumer, producer, outcome, messages, last_at)
 select date_trunc('minute', statement_timestamp()), $1::text, c.producer, c.outcome, c.messages,
        statement_timestamp() - c.ago_ms * interval '1 millisecond'
-  from unnest($2::text::text[], $3::text::text[], $4::text::bigint[], $5::text::float8[]) as c (producer, outcome, messages, ago_ms)
+  from (select * from unnest($2::text::text[], $3::text::text[], $4::text::bigint[], $5::text::float8[]) offset 0) as c (producer, outcome, messages, ago_ms)
  order by c.producer, c.outcome
 on conflict (minute, consumer, producer, outcome) do update
    set messages = t.messages + excluded.messages, last_at = greatest(t.last_at, excluded.last_at)`;
+
+/** The parameters of `addToTallySql`. */
+export const tallyValues = (consumer: string, counts: readonly OutcomeCount[]): readonly unknown[] => [
+  consumer,
+  textArray(counts.map(({ producer }) => producer)),
+  textArray(counts.map(({ outcome }) => outcome)),
+  numberArray(counts.map(({ messages }) => messages)),
+  numberArray(counts.map(({ agoMs = 0 }) => Math.round(agoMs))),
+];
 
 /** Adds to the counts of the current minute. */
 export async function addToTally(
@@ -26,13 +35,7 @@ export async function addToTally(
   consumer: string,
   counts: readonly OutcomeCount[],
 ): Promise<void> {
-  await query(store, addSql, [
-    consumer,
-    textArray(counts.map(({ producer }) => producer)),
-    textArray(counts.map(({ outcome }) => outcome)),
-    numberArray(counts.map(({ messages }) => messages)),
-    numberArray(counts.map(({ agoMs = 0 }) => Math.round(agoMs))),
-  ]);
+  await query(store, addToTallySql, tallyValues(consumer, counts));
 }
 
 /** What a consumer did within the last five minutes. */

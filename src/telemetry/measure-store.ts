@@ -51,6 +51,12 @@ export async function measureStore(store: Store, tally: Tally): Promise<void> {
         tally.record(metrics.routeWaiting, [consumer, route, state], counts[state]);
       tally.record(metrics.routeAge, [consumer, route], (counts.oldestMs ?? 0) / 1_000);
       tally.record(metrics.routeQuarantine, [consumer, route], counts.quarantined);
+      tally.record(metrics.routeTaken, [consumer, route], counts.taken);
+      for (const [reason, requests] of Object.entries(counts.refused))
+        tally.record(metrics.routeRefused, [consumer, route, reason], requests);
+      if (counts.lastTakenMs !== undefined)
+        tally.record(metrics.routeTakenAge, [consumer, route], counts.lastTakenMs / 1_000);
+      tally.record(metrics.routeRefusing, [consumer, route], Number(counts.refusing !== undefined));
     }
   } catch (error) {
     clear(tally);

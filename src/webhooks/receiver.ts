@@ -1,6 +1,8 @@
 import type { Inbox } from "../inbox/inbox.ts";
+import { requestsOf } from "../inbox/report/route-requests.ts";
 import type { Work, WorkOptions } from "../inbox/run/work.ts";
 import { errorToLog } from "../message/error-text.ts";
+import { isRejected } from "../message/message.ts";
 import type { RawDelivery } from "../message/formats/format.ts";
 import { decodeAll } from "../message/formats/undecoded.ts";
 import type { Log } from "../observe/log.ts";
@@ -12,6 +14,7 @@ import {
   type ReceiverSettings,
   type VerifiedRequest,
 } from "./http-options.ts";
+import { refusalReason } from "./count-requests.ts";
 import { keyedMessage } from "./read/idempotency-key.ts";
 import { InTime } from "./keep/in-time.ts";
 import { KeyedRequests } from "./answer/keyed-requests.ts";
@@ -66,8 +69,10 @@ export function createHttpReceiver<Data>(
   const waiting = new WaitingRequests(options, settings);
   const inTime = new InTime(options, settings, waiting);
   const lastDeliveries = new LastDeliveries(options, settings, waiting);
+  const requests = requestsOf(options.inbox);
 
-  async function receive(request: AnyRequest): Promise<Response> {
+  /** Calls `onPassed` once nothing in the request is a reason to refuse it. */
+  async function receive(request: AnyRequest, onPassed: () => void): Promise<Response> {
     const mayBeHandshake =
       settings.handshake !== undefined && ["GET", "HEAD", "POST"].includes(request.method);
     if (!mayBeHandshake) checkHead(request, settings);
@@ -102,14 +107,29 @@ export function createHttpReceiver<Data>(
       checkTenant(messages, principal, verified);
       noteOtherPath(messages, pathsIn(options));
       if (settings.isWebhook) noteRequest(messages, request, { source: settings.source, keepsOrder });
+      if (!messages.some(isRejected)) onPassed();
       return answerMessages(messages, verified);
     }
     const key = request.headers.get("idempotency-key");
-    return keyed.answer(keyedMessage(key, principal, delivery), verified);
+    const message = keyedMessage(key, principal, delivery);
+    onPassed();
+    return keyed.answer(message, verified);
   }
 
-  const answer = (request: AnyRequest): Promise<Response> =>
-    receive(request).catch((error: unknown) => errorResponse(error, options.inbox, format !== undefined));
+  async function answer(request: AnyRequest): Promise<Response> {
+    let hasPassed = false;
+    const response = await receive(request, () => {
+      hasPassed = true;
+      requests?.passed();
+    }).catch(async (error: unknown) => {
+      if (error instanceof Refusal || !hasPassed)
+        await requests?.refused(refusalReason(error, request.headers, options));
+      return errorResponse(error, options.inbox, format !== undefined);
+    });
+    if (hasPassed) await requests?.settled();
+    requests?.answered?.add(response);
+    return response;
+  }
   return Object.assign(takingServed(answer), {
     work: (given?: WorkOptions) => waiting.work(given),
     ignored: () => items?.ignored() ?? {},
@@ -140,16 +160,22 @@ function checkHead({ method, headers }: AnyRequest, { methods, singleHeaders }: 
 
 /** Answers a request that failed, and logs what the operator should know. `logRefusals`: also requests that were refused. */
 function errorResponse<Data>(error: unknown, inbox: Inbox<Data>, logRefusals: boolean): Response {
+  const route = requestsOf(inbox)?.route;
+  const inRoute = route === undefined ? "" : ` [route ${route}]`;
   if (error instanceof Refusal) {
     const { status, code, title } = error.problem;
     // For webhooks, a wrong secret in the options refuses every request.
     if (logRefusals) {
-      inbox.log.repeated("warn", `http ${code}`, `A request was refused with ${status}: ${title}`);
+      inbox.log.repeated(
+        "warn",
+        `http ${code}${inRoute}`,
+        `A request was refused with ${status}: ${title}${inRoute}`,
+      );
     }
     return problemResponse(error.problem);
   }
   const text = errorToLog(error);
-  inbox.log.repeated("error", text, `A request could not be answered: ${text}`);
+  inbox.log.repeated("error", text + inRoute, `A request could not be answered: ${text}${inRoute}`);
   const title = "The request cannot be answered now.";
   return problemResponse({ status: 503, code: "try-again", title, retryAfterMs: 1_000 });
 }

@@ -11,6 +11,8 @@ import {
   type FindingCode,
 } from "../../src/index.ts";
 import { checks } from "../../src/doctor/all-checks.ts";
+import { reportRoutes } from "../../src/store/queue/route-names.ts";
+import { addToTallies } from "../../src/store/route-tally.ts";
 import { reportUse } from "../../src/store/retention/report-use.ts";
 import { leaveSource, reportProgress } from "../../src/store/sources/progress.ts";
 import { reportDestinations } from "../../src/store/workers/report.ts";
@@ -101,6 +103,12 @@ const faults: Record<FindingCode, (given: Given) => Promise<Planted | "skipped" 
   "messages-lost": async ({ store, pool }) => {
     await reportUse(store, consumer, { retentionMs: Infinity, fromQueue: true });
     await pool.query("update source set lost = tstzrange(now() - interval '5 s', now())");
+  },
+  "route-refusing": async ({ store }) => {
+    await reportRoutes(store, consumer, [{ source: "github", route: "github", applied: [] }]);
+    const refusals = { messages: 10, agoMs: 0, latestMs: Array<number>(10).fill(0) };
+    const routes = [{ source: "github", outcome: "refused signature-invalid", ...refusals }] as const;
+    await addToTallies(store, consumer, { counts: [], routes });
   },
   "consumer-failing": count("failed"),
   "consumer-paused": async ({ store }) =>

@@ -249,6 +249,22 @@ test("a role with rights on only some tables gets those of worker on the new tab
   await assert.rejects(limited.query(`delete from ${schema}.breaker`), { code: "42501" });
 });
 
+test("a role with rights on only some tables gets those of tally on the new table route_tally", async (t) => {
+  const { pool, schema } = await testDatabase(t);
+  const limited = await testRole(t, pool, `${schema}_role`);
+  await migrateSchema(
+    driverFor(pool),
+    { schema },
+    { version: "0.6.0", steps: thisRelease.steps.slice(0, 26) },
+  );
+  await pool.query(
+    `grant usage on schema ${schema} to ${schema}_role; grant select on tally to ${schema}_role`,
+  );
+  await migrate(pool, { schema });
+  assert.equal((await limited.query(`select from ${schema}.route_tally`)).rowCount, 0);
+  await assert.rejects(limited.query(`delete from ${schema}.route_tally`), { code: "42501" });
+});
+
 test("grants to the very role that is named, however it is called", async (t) => {
   const { pool, schema } = await testDatabase(t);
   const odd = `${schema}"; drop table x; --`;

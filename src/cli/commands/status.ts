@@ -18,11 +18,13 @@ interface Options extends StoreOptions {
 const notes = `
 First, what waits: a line for each consumer, and for each destination of effects
 (->), and then for each route. "oldest" says for how long the oldest message has
-waited. Then, what the consumers did in the last five minutes, how far their
-sources are settled, how long ids are kept, and what the tables take on disk.
+waited. Then, what each route took and refused in the last 24 hours, what the
+consumers did in the last five minutes, how far their sources are settled, how
+long ids are kept, and what the tables take on disk.
 
-Exit code 3: a consumer is failing or paused, or something needs a decision,
-is stuck for a minute, or keeps ids longer than their window.
+Exit code 3: a consumer or a route is failing, a consumer is paused, a route
+refuses all its requests, or something needs a decision, is stuck for a minute,
+or keeps ids longer than their window.
 "inbox doctor" says what to do.`;
 
 /** `inbox status`: one page of numbers. */
@@ -52,6 +54,7 @@ export const statusCommand = (io: Io): Command =>
           queues.some(({ quarantined }) => quarantined > 0) ||
           others.stuck.length > 0 ||
           others.consumers.some(isHeldUp) ||
+          others.routes.some(({ refusing }) => refusing !== undefined) ||
           retentionNeedsAttention(others.retention)
         )
           io.end(exitCodes.foundSomething);

@@ -11,6 +11,9 @@ import { stuckChecks } from "../../doctor/stuck-checks.ts";
 import type { Stuck } from "../../store/stuck/stuck.ts";
 import type { ConsumerState } from "../../store/consumer-states.ts";
 import { mayBeOlder, type RouteStatus } from "../../store/queue/route-status.ts";
+import { refusalsOf } from "../../store/queue/route-traffic.ts";
+import { routeChecks } from "../../doctor/route-checks.ts";
+import { failsOnlyInPart } from "../../store/queue/failing-routes.ts";
 
 /** All that `inbox status` shows. */
 export interface Status {
@@ -26,15 +29,16 @@ export interface Status {
 
 /** The numbers, with an empty line between the tables. Empty if the inbox was never used. */
 export function pageOf({ queues, consumers, routes, activity, retention, storage }: Status): string {
-  const nowOf = (row: QueueLine): ConsumerState | undefined =>
+  const nowOf = (row: Pick<QueueLine, "consumer">): ConsumerState | undefined =>
     consumers.find(({ consumer }) => consumer === row.consumer);
   // A receiver has no worker, and mostly nothing that waits.
   const others = consumers
     .filter(({ consumer, state }) => state !== "stopped" && !queues.some((row) => row.consumer === consumer))
     .map(({ consumer }): QueueLine => ({ consumer, destination: undefined }));
   const tables = [
-    plainTable([...others, ...queues], (row) => queueCells(row, nowOf(row))),
+    plainTable([...others, ...queues], (row) => queueCells(row, nowOf(row), routes)),
     plainTable(routes, routeCells),
+    plainTable(routes, (row) => trafficCells(row, nowOf(row))),
     plainTable(activity, activityCells),
     ...retentionTables(retention, consumers),
   ].filter((table) => table !== "");
@@ -45,12 +49,14 @@ export function pageOf({ queues, consumers, routes, activity, retention, storage
 export function notesOf({
   queues,
   consumers: states,
+  routes,
   stuck,
   retention,
   forecast,
 }: Status): readonly string[] {
   return [
     ...states.flatMap(heldUpLines),
+    ...[routeChecks["route-refusing"]({ traffic: routes })].flatMap((found) => found?.problem ?? []),
     ...(queues.length === 0 && states.every(({ state }) => state === "stopped")
       ? ["Nothing waits, and no process is running."]
       : []),
@@ -71,12 +77,15 @@ export function notesOf({
 /** Whether a consumer is paused or failing. */
 export const isHeldUp = (now: ConsumerState): boolean => heldUpLines(now).length > 0;
 
-function heldUpLines({ consumer, state, pause }: ConsumerState): readonly string[] {
+function heldUpLines({ consumer, state, pause, failingRoutes }: ConsumerState): readonly string[] {
+  const failing = failingRoutes?.map((route) => `the route ${cell(route)} of ${cell(consumer)}`) ?? [
+    cell(consumer),
+  ];
   const lines = [
     pause && `${cell(pause.by)} paused ${cell(consumer)} ${age(pause.pausedMs)} ago: ${cell(pause.why, 200)}`,
-    state === "failing"
-      ? `The handler of ${cell(consumer)} keeps failing. "inbox doctor" says what to do.`
-      : undefined,
+    ...(state === "failing" ? failing : []).map(
+      (name) => `The handler of ${name} keeps failing. "inbox doctor" says what to do.`,
+    ),
   ];
   return lines.filter((line) => line !== undefined);
 }
@@ -86,9 +95,9 @@ const growthLine = ({ bytesPerDay, finalBytes }: Forecast): string =>
 
 type QueueLine = Pick<QueueStatus, "consumer" | "destination"> & Partial<QueueStatus>;
 
-const queueCells = (row: QueueLine, now: ConsumerState | undefined) => ({
+const queueCells = (row: QueueLine, now: ConsumerState | undefined, routes: readonly RouteStatus[]) => ({
   queue: queueName(row),
-  state: now === undefined || now.state === "running" ? stateOf(row) : now.state,
+  state: consumerStateOf(row, now, routes),
   ready: row.ready ?? 0,
   scheduled: row.scheduled ?? 0,
   behind: row.behind ?? 0,
@@ -98,6 +107,16 @@ const queueCells = (row: QueueLine, now: ConsumerState | undefined) => ({
   "last sent": row.lastSentMs === undefined ? undefined : `${age(row.lastSentMs)} ago`,
   "last error": row.error,
 });
+
+function consumerStateOf(
+  row: QueueLine,
+  now: ConsumerState | undefined,
+  routes: readonly RouteStatus[],
+): string {
+  if (now === undefined || now.state === "running") return stateOf(row);
+  if (!failsOnlyInPart(now, routes)) return now.state;
+  return row.workers || row.calledEveryMs ? stateOf(row) : "receiving";
+}
 
 function stateOf({ workers = 0, paused = 0, pausedForMs, calledEveryMs, rateLimited }: QueueLine): string {
   if (workers === 0) {
@@ -120,6 +139,23 @@ function routeCells(row: RouteStatus): Readonly<Record<string, string | number |
     behind: counted("behind"),
     oldest: age(row.oldestMs) + (mayBeOlder(row) ? "+" : ""),
     quarantine: counted("quarantined"),
+  };
+}
+
+function trafficCells(
+  row: RouteStatus,
+  now: ConsumerState | undefined,
+): Readonly<Record<string, string | number | undefined>> {
+  const reasons = Object.entries(row.refused).map(([reason, count]) => `${count} ${reason}`);
+  const states = [now?.failingRoutes?.includes(row.route) && "failing", row.refusing && "refusing"];
+  return {
+    "last 24 hours": row.route,
+    consumer: row.consumer,
+    state: states.filter(Boolean).join(", ") || undefined,
+    "last taken": row.lastTakenMs === undefined ? undefined : `${age(row.lastTakenMs)} ago`,
+    taken: row.taken,
+    refused: refusalsOf(row),
+    reasons: reasons.join(", ") || undefined,
   };
 }
 

@@ -2,6 +2,7 @@ import type { Alarm } from "../../doctor/alarm.ts";
 import { lockLookMs, LockWatch } from "../../doctor/lock-watch.ts";
 import { PlacementWatch } from "../../doctor/placement-watch.ts";
 import { stuckLookMs, StuckWatch } from "../../doctor/stuck-watch.ts";
+import { ignore } from "../../errors.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import type { IdWatch } from "../../observe/id-watch.ts";
 import type { Log } from "../../observe/log.ts";
@@ -18,6 +19,7 @@ import type { CleanupHealth } from "./cleanup.ts";
 import type { Pace } from "./effort.ts";
 import { FailoverWatch } from "./failover-watch.ts";
 import { IdMemory } from "./id-memory.ts";
+import { countsWaitMs, RefusalWatch } from "./refusal-watch.ts";
 import { RetentionWindow } from "./retention-window.ts";
 
 /** The breakers of one route. */
@@ -53,6 +55,7 @@ export class Upkeep {
   readonly #locks: LockWatch;
   readonly stuck: StuckWatch;
   readonly placement: PlacementWatch;
+  readonly refusals: RefusalWatch;
   readonly #idMemory: IdMemory;
   #recordedAt = -Infinity;
   #busyAt: number | undefined;
@@ -72,6 +75,7 @@ export class Upkeep {
     this.#locks = new LockWatch(store, log);
     this.stuck = new StuckWatch(store, [consumer], log);
     this.placement = new PlacementWatch(store, log);
+    this.refusals = new RefusalWatch(parts);
     this.#idMemory = new IdMemory(parts);
   }
 
@@ -111,6 +115,20 @@ export class Upkeep {
     alarm?.called();
     const written = tally.isDue() ? tally.write() : undefined;
     return written === undefined ? recorded : written.then(() => recorded).then(() => this.#syncIds());
+  }
+
+  /** A route has refused a request. Never rejects. */
+  refused(): Promise<void> | undefined {
+    if (this.#runs === 0) this.#parts.alarm?.called();
+    const written = this.counted();
+    this.refusals.refused(this.#runs > 0);
+    return written;
+  }
+
+  /** Something was counted outside a call. A process without a run writes its counts as often as it does for calls. Never rejects. */
+  counted(): Promise<void> | undefined {
+    const { tally } = this.#parts;
+    return this.#runs === 0 && tally.isDue() ? within(tally.write(), countsWaitMs).then(ignore) : undefined;
   }
 
   /** The consumer reads a queue. */
@@ -158,6 +176,7 @@ export class Upkeep {
       setInterval(() => void this.#tick(), this.#parts.pace.everyMs).unref(),
       setInterval(() => void this.#locks.look(), lockLookMs).unref(),
       setInterval(() => void this.stuck.look(), stuckLookMs).unref(),
+      setInterval(() => void this.refusals.look(), this.#parts.lookEveryMs).unref(),
       setInterval(() => void this.#idMemory.sync(), this.#parts.lookEveryMs).unref(),
     ];
   }

@@ -65,6 +65,7 @@ export function schemasInbox(
     };
     const made = make(own, { limits, role: "tenant" });
     made.context.pause.follow(home.context.pause);
+    made.context.tally.addsUpIn(home.context.tally);
     inboxes.set(schema, made);
     return made;
   }

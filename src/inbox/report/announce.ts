@@ -46,6 +46,14 @@ export function announce(context: LaneContext, item: Item | undefined, announced
     else if (withoutId.has(codeOf(error))) context.ids.sawNoId();
   }
   const { route } = context.settings;
+  if (route !== undefined) {
+    // A message from the queue was counted when it came, and so was one that has another outcome already.
+    const isNew = item?.pending === undefined && (item?.processed ?? announced) === announced;
+    const isTaken = isNew && outcome !== "failed" && outcome !== "busy";
+    if (isTaken) context.tally.addToRoute(route.storesAs, "taken");
+    if (outcome === "applied") context.tally.addToRoute(route.storesAs, "applied");
+    else if (hasFailed && !isStray) context.tally.addToRoute(route.storesAs, "failed");
+  }
   if (listened("outcome"))
     publish("outcome", { consumer, message, outcome, error, ...(route && { route: route.name }) });
   if (route?.watch.compares === true && item !== undefined) compareRoutes(context, item, announced);

@@ -1,4 +1,5 @@
 import { errorToLog } from "../../message/error-text.ts";
+import type { RefusalReason } from "../../message/refusal-reason.ts";
 import type { LostTime } from "../../store/retention/report-use.ts";
 import type { Stuck } from "../../store/stuck/stuck.ts";
 import type { HealthNote } from "../../store/workers/heartbeat.ts";
@@ -29,6 +30,11 @@ export interface Health {
    * placed safely. It does not change `status`.
    */
   readonly placement?: string | undefined;
+  /**
+   * Set while the route refuses all its requests: the most frequent reason, as of 15 seconds ago at most. A process that has refused none
+   * does not look. It does not change `status`, because anyone can send a wrong request.
+   */
+  readonly refusing?: RefusalReason | undefined;
   /** While `failing`, the last error. If the run `ended` with an error, that one. */
   readonly lastError: string | undefined;
   /** Milliseconds since a message had its outcome, or since the start. */
@@ -73,8 +79,11 @@ export function troubleIn(context: LaneContext, isStoreAway: boolean): Trouble {
 export function healthNote(routes: readonly LaneContext[]): HealthNote | undefined {
   // What succeeds is counted in other schemas.
   if (routes.some(({ isStandIn }) => isStandIn === true)) return undefined;
+  const failing = routes.filter(({ recent, breakers }) => recent.failing(breakers.isAnyOpen) !== undefined);
+  const names = failing.flatMap(({ settings }) => settings.route?.name ?? []);
   return {
-    failing: routes.some(({ recent, breakers }) => recent.failing(breakers.isAnyOpen) !== undefined),
+    failing: failing.length > 0,
+    ...(names.length > 0 && { routes: names }),
     failures: routes.reduce((sum, { recent }) => sum + recent.failures(), 0),
   };
 }
@@ -90,12 +99,14 @@ interface Facts extends Pick<Health, "idleMs" | "inHand"> {
 
 export function healthOf(context: LaneContext, facts: Facts): Health {
   const { idleMs, inHand, endedWith, trouble } = facts;
+  const refusing = context.upkeep.refusals.reasonOf(context.settings.route?.name);
   const health = (status: Health["status"], lastError?: string): Health => ({
     ...(context.settings.route && { route: context.settings.route.name }),
     status,
     paused: context.pause.isOn,
     ...(trouble.stuck?.length && !context.pause.isOn ? { stuck: trouble.stuck } : {}),
     ...(trouble.placement === undefined ? {} : { placement: trouble.placement }),
+    ...(refusing && { refusing }),
     lastError,
     schemas: trouble.schemas,
     transactions: trouble.transactions,

@@ -1,10 +1,12 @@
-import { codeOf } from "../../errors.ts";
+import { codeOf, hasCode } from "../../errors.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import type { IdFault } from "../../observe/id-watch.ts";
 import type { Log } from "../../observe/log.ts";
 import type { StoreCore } from "../../store/connection.ts";
+import { addToTallies, type RouteCount, type RouteOutcome } from "../../store/route-tally.ts";
 import { addToTally, type OutcomeCount } from "../../store/tally.ts";
 import type { Outcome } from "../outcome.ts";
+import { RouteCounts } from "./route-counts.ts";
 import type { RouteNotes, RouteWatch } from "./route-watch.ts";
 
 export interface TallyParts {
@@ -21,6 +23,8 @@ type Counted = Outcome | IdFault | "stray";
 type Counts = Map<Counted, number>;
 
 const maxProducers = 20;
+/** How long after a missing right the counts of routes are tried again. */
+const forbiddenMs = 600_000;
 
 /** Counts the outcomes of a consumer in this process, and adds them to the table `tally`. */
 export class OutcomeTally {
@@ -29,6 +33,9 @@ export class OutcomeTally {
   readonly #parts: TallyParts;
   readonly #producers = new Map<string, Counts>();
   readonly #lastAt = new Map<Counted, number>();
+  readonly #routes = new RouteCounts();
+  #home: OutcomeTally | undefined;
+  #forbiddenAt = -Infinity;
   #timer: NodeJS.Timeout | undefined;
   #writtenAt = -Infinity;
   #writing: Promise<void> = Promise.resolve();
@@ -43,6 +50,22 @@ export class OutcomeTally {
   add(producer: string, outcome: Counted, messages = 1): void {
     this.#lastAt.set(outcome, performance.now());
     this.#count(producer, outcome, messages);
+  }
+
+  /** How often the counts are written, in milliseconds. */
+  get everyMs(): number {
+    return this.#parts.everyMs;
+  }
+
+  /** `source`: the name under which the route stores its messages. */
+  addToRoute(source: string, outcome: RouteOutcome): void {
+    this.#routes.add(source, outcome);
+    if (outcome === "taken") this.#home?.addToRoute(source, outcome);
+  }
+
+  /** With many schemas, `home` shows what a route takes in all of them, beside what it refuses. */
+  addsUpIn(home: OutcomeTally): void {
+    if (home !== this) this.#home = home;
   }
 
   #count(producer: string, outcome: Counted, messages: number): void {
@@ -87,18 +110,21 @@ export class OutcomeTally {
   }
 
   async #write(): Promise<void> {
-    const { store, consumer, log } = this.#parts;
+    const { consumer, log } = this.#parts;
     const counts = this.#take();
-    if (counts.length === 0) return;
+    const ofRoutes = this.#routes.take();
+    if (counts.length + ofRoutes.routes.length === 0) return;
     try {
-      await addToTally(store, consumer, counts);
+      await this.#add(counts, ofRoutes.routes);
       this.#failing = this.#isAway = false;
     } catch (error) {
       const code = codeOf(error);
       this.#isAway = code === "connection-lost" || code === "store-unavailable";
       // If the connection was lost, they may be written. Rather none than twice.
-      if (code !== "connection-lost")
+      if (code !== "connection-lost") {
         for (const { producer, outcome, messages } of counts) this.#count(producer, outcome, messages);
+        ofRoutes.putBack();
+      }
       // The run or the caller tells of an outage.
       if (this.#failing || this.#isAway) return;
       this.#failing = true;
@@ -106,6 +132,23 @@ export class OutcomeTally {
         `What consumer ${JSON.stringify(consumer)} did is missing in inbox status. This is tried again: ${errorToLog(error)}`,
       );
     }
+  }
+
+  /** A role that may not write the counts of routes still writes those of the consumer. */
+  async #add(counts: readonly OutcomeCount[], routes: readonly RouteCount[]): Promise<void> {
+    const { store, consumer, log } = this.#parts;
+    if (routes.length > 0 && performance.now() - this.#forbiddenAt >= forbiddenMs) {
+      try {
+        return await addToTallies(store, consumer, { counts, routes });
+      } catch (error) {
+        if (!hasCode(error, "42501")) throw error;
+        this.#forbiddenAt = performance.now();
+        log.warnOnce(
+          `What the routes of ${JSON.stringify(consumer)} take and refuse is missing in inbox status: ${errorToLog(error)}`,
+        );
+      }
+    }
+    if (counts.length > 0) await addToTally(store, consumer, counts);
   }
 
   #take(): readonly (OutcomeCount & { readonly outcome: Counted })[] {

@@ -2,13 +2,10 @@ import { textArray } from "../array.ts";
 import { queryByIndex, type StoreCore } from "../connection.ts";
 import { sourceColumn } from "../quarantine/quarantine-row.ts";
 import { readRouteNames } from "./route-names.ts";
+import { trafficOf, type RouteTraffic } from "./route-traffic.ts";
 
-/** What waits for one route of a declared consumer. */
-export interface RouteStatus {
-  /** The consumer's name. */
-  readonly consumer: string;
-  /** The route's name. */
-  readonly route: string;
+/** What waits for one route of a declared consumer, and what has come to it. */
+export interface RouteStatus extends RouteTraffic {
   /** Messages that can be processed now. */
   readonly ready: number;
   /** Messages that wait for a time: a delay, or the next attempt. */
@@ -87,14 +84,13 @@ export async function routeStatus(
   const counts = await queryByIndex<Count>(store, waitingSql, values);
   for (const consumer of new Set(consumers))
     counts.push(...(await queryByIndex<Count>(store, newestEntriesSql, [consumer, most])));
-  const routes = new Map(chosen.map((name) => [`${name.consumer}\0${name.route}`, name]));
-  return [...routes.values()].map(({ consumer, route }) => {
+  return (await trafficOf(store, chosen)).map((traffic) => {
+    const { consumer, route } = traffic;
     const ofConsumer = counts.filter((row) => row.consumer === consumer);
     const own = ofConsumer.filter((row) => names.of(row) === route);
     const ages = own.flatMap(({ oldestMs }) => oldestMs ?? []);
     return {
-      consumer,
-      route,
+      ...traffic,
       ready: sumOf(own, "ready"),
       scheduled: sumOf(own, "scheduled"),
       behind: sumOf(own, "behind"),

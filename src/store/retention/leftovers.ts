@@ -1,5 +1,6 @@
 import { onlyValue, query, type StoreCore } from "../connection.ts";
 import { forgetOldBreakers } from "../queue/breakers.ts";
+import { forgetOldRouteTally } from "../route-tally.ts";
 import { forgetOldTally } from "../tally.ts";
 import { pagesIn, pagesOf, type CleanupJob } from "./delete-part.ts";
 
@@ -83,6 +84,7 @@ export async function leftovers(store: StoreCore): Promise<readonly CleanupJob[]
       ranges: [{ from: 0, to: 1 }],
       async delete(connection) {
         await forgetOldTally(connection);
+        await forgetOldRouteTally(connection);
         await forgetOldBreakers(connection);
         return 0;
       },

@@ -527,6 +527,21 @@ create table inbox.route (
   constraint route_pkey PRIMARY KEY (consumer, source)
 );
 
+-- What each route of a declared consumer did in each hour. Processes add to it together with tally. It is only for people. Deleting a row loses no message.
+create table inbox.route_tally (
+  consumer text collate "C" not null,
+  -- As in declared_route.
+  source text collate "C" not null,
+  hour timestamp with time zone not null,
+  -- For messages: taken, applied or failed. For requests: passed, or "refused " and the reason.
+  outcome text collate "C" not null,
+  messages bigint not null,
+  last_at timestamp with time zone not null,
+  -- The times of the last failures or refusals. They tell how many came after the last success.
+  latest timestamp with time zone[] not null,
+  constraint route_tally_pkey PRIMARY KEY (consumer, source, hour, outcome)
+) with (fillfactor=50);
+
 -- Consumers that work in many schemas, with their option schemas. Only the default schema has rows. They tell a replay or a command that its schema belongs to a tenant.
 create table inbox.schema_pattern (
   consumer text collate "C" not null,
@@ -699,6 +714,8 @@ create table inbox.worker (
   failing boolean,
   -- How many recent failures the process has taken into account for that.
   failures integer,
+  -- The routes that make it failing. Null: the lower-level calls, or a release before 0.7.0.
+  failing_routes text[],
   constraint worker_pkey PRIMARY KEY (id, queue, source)
 );
 CREATE INDEX worker_open ON inbox.worker USING btree (queue, lease_until) WHERE (closed_at IS NULL);

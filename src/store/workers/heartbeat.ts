@@ -1,5 +1,6 @@
 import { InboxError } from "../../errors.ts";
 import { showValue } from "../../message/show-value.ts";
+import { textArray } from "../array.ts";
 import { transaction, query, type Connection, type StoreCore } from "../connection.ts";
 import { version } from "../version.ts";
 
@@ -15,10 +16,12 @@ select subject ->> 'successor' as successor from inbox.decision where queue = $1
 
 /** By primary key. */
 const renewSql = `
-insert into inbox.worker as w (id, queue, lease_until, careful, release, failing, failures)
-values ($1::text::uuid, $2::text, statement_timestamp() + $3::int * interval '1 millisecond', $4::boolean, $5::text, $6::boolean, $7::int)
+insert into inbox.worker as w (id, queue, lease_until, careful, release, failing, failures, failing_routes)
+values ($1::text::uuid, $2::text, statement_timestamp() + $3::int * interval '1 millisecond', $4::boolean, $5::text, $6::boolean, $7::int,
+        $8::text::text[])
 on conflict (id, queue, source) do update
-   set lease_until = excluded.lease_until, careful = excluded.careful, closed_at = null, failing = excluded.failing, failures = excluded.failures`;
+   set lease_until = excluded.lease_until, careful = excluded.careful, closed_at = null, failing = excluded.failing, failures = excluded.failures,
+       failing_routes = excluded.failing_routes`;
 
 /** By `worker_open`: the last unclean deaths, for as long as their rows are kept. By `decision_unfinished`: whether there is one. */
 const diedSql = `
@@ -55,6 +58,8 @@ export interface Heartbeat {
 export interface HealthNote {
   readonly failing: boolean;
   readonly failures: number;
+  /** The routes that are failing, if the consumer is declared. */
+  readonly routes?: readonly string[] | undefined;
 }
 
 /** What a worker says about itself. */
@@ -95,6 +100,7 @@ export const heartbeat = (
       version,
       health?.failing,
       health?.failures,
+      health?.routes && textArray(health.routes),
     ]);
     const [row] = await connection.rows<Heartbeat>(diedSql, [workerId, queue]);
     return row!;

@@ -8,7 +8,10 @@ import type { Principal } from "../read/idempotency-key.ts";
 import { Refusal } from "../answer/problem.ts";
 import { saysNo } from "./says-no.ts";
 import { isResponse } from "../answer/stored-response.ts";
-import { explicitForms, type ArrivedRequest } from "./verify.ts";
+import { explicitForms, staleTime, type ArrivedRequest } from "./verify.ts";
+
+/** Refuses a request whose signed time is too old or too new. Its response is that of a wrong signature. */
+export class StaleRefusal extends Refusal {}
 
 /** Calls `verify` and `principal`, once each. Resolves with who has sent the request, or rejects with a `Refusal`. */
 export async function authenticate<Data>(
@@ -43,7 +46,8 @@ export async function checkSignature(
   if (answer !== false)
     warn(log, `verify of ${source} returned ${kindOf(answer)}, so the request was refused. ${explicitForms}`);
   const title = "The request's signature is missing, wrong or too old.";
-  throw new Refusal({ status: 401, code: "signature-invalid", title });
+  const problem = { status: 401, code: "signature-invalid", title };
+  throw staleTime in arrived ? new StaleRefusal(problem) : new Refusal(problem);
 }
 
 /** Throws a `Refusal` if a known caller sends messages of another tenant. The lower-level receiver lets them in, and warns. */

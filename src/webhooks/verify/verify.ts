@@ -47,6 +47,9 @@ export const explicitForms =
 /** Where a request has its receiver's log. `warnOfCheck` finds it there, also through a user's own function around the helper. */
 export const receiverLog: unique symbol = Symbol("log of the receiver");
 
+/** Set on a request whose signed time is too far from this machine's. */
+export const staleTime: unique symbol = Symbol("stale time");
+
 /** Warns of a check's result, in the log of the receiver that got the request. */
 export function warnOfCheck(request: ArrivedRequest & { readonly [receiverLog]?: Log }, text: string): void {
   const log = request[receiverLog];
@@ -77,18 +80,22 @@ export function verifyOf(chosen: Chosen, now: () => number, path = `${chosen.sen
   const { sender, toleranceMs = 300_000 } = chosen;
   if (!Number.isFinite(toleranceMs) || toleranceMs < 0)
     refuseOption(`${path}toleranceMs must be a number of milliseconds, 0 or more`, toleranceMs);
-  const isFresh = (seconds: string | null | undefined): boolean =>
-    /^\d{1,12}$/.test(seconds ?? "") && Math.abs(now() - Number(seconds) * 1_000) <= toleranceMs;
+  function isFresh(request: ArrivedRequest, seconds: string | null | undefined): boolean {
+    if (!/^\d{1,12}$/.test(seconds ?? "")) return false;
+    if (Math.abs(now() - Number(seconds) * 1_000) <= toleranceMs) return true;
+    Reflect.set(request, staleTime, true);
+    return false;
+  }
   const given: readonly unknown[] =
     Array.isArray(chosen.secret) && chosen.secret.length > 0 ? chosen.secret : [chosen.secret];
   const all = given
     .flatMap((one) => formsOf(sender, one, path))
-    .map((secret) => ({ ...settingsOf(chosen), secret, isFresh }));
+    .map((secret) => ({ ...settingsOf(chosen), secret }));
 
   function check(request: ArrivedRequest, at: number): boolean | Promise<boolean> {
     const orNext = (answer: boolean): boolean | Promise<boolean> =>
       answer === false && at + 1 < all.length ? check(request, at + 1) : answer;
-    const answer = sender.verify(request, all[at]!);
+    const answer = sender.verify(request, { ...all[at]!, isFresh: (seconds) => isFresh(request, seconds) });
     return isThenable(answer) ? Promise.resolve(answer).then(orNext) : orNext(answer);
   }
   return (request) => check(request, 0);

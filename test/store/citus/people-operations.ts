@@ -30,6 +30,8 @@ import { activityHistory, addToTally, recentActivity } from "../../../src/store/
 import { forgetHeld, recordHeld, thinBusy } from "../../../src/store/queue/attempts.ts";
 import { nextWaiting } from "../../../src/store/queue/next-waiting.ts";
 import { readApplied, reportRoutes } from "../../../src/store/queue/route-names.ts";
+import { failingRoutes } from "../../../src/store/queue/failing-routes.ts";
+import { addToTallies } from "../../../src/store/route-tally.ts";
 import { routeStatus } from "../../../src/store/queue/route-status.ts";
 import { countBehind } from "../../../src/store/queue/count-behind.ts";
 import { cleanupOf, fastPace } from "../../operate/retention/cleanup-case.ts";
@@ -64,7 +66,12 @@ export const peopleOperations: Operations = {
   "find routes": async ({ admin, store }) => {
     const [consumer, route] = ["accounting", "payments"];
     await reportRoutes(store, consumer, [{ source: "process", route, applied: ["0123456789ab"] }]);
+    const refusals = { messages: 5, agoMs: 1, latestMs: [1, 2, 3, 4, 5] };
+    const routes = [{ source: "process", outcome: "refused too-large", ...refusals }] as const;
+    for (let i = 0; i < 2; i++) await addToTallies(store, consumer, { counts: [], routes });
     return [
+      (await admin.routes()).map((row) => [row.refused, row.refusing]),
+      await failingRoutes(store, consumer),
       await readApplied(store, consumer),
       (await admin.routes()).map((row) => row.quarantined),
       (await routeStatus(store, { most: 9 })).map((row) => row.quarantined),

@@ -1,0 +1,54 @@
+import { mostLatest, type RouteCount, type RouteOutcome } from "../../store/route-tally.ts";
+
+/** Times are those of `performance.now()`. */
+interface Counted {
+  messages: number;
+  at: number;
+  /** The times of the last failures or refusals, the newest first. */
+  latest: readonly number[];
+}
+
+/** What the routes of a consumer did in this process, and is not written yet. */
+export class RouteCounts {
+  readonly #sources = new Map<string, Map<RouteOutcome, Counted>>();
+
+  add(source: string, outcome: RouteOutcome): void {
+    const counted = this.#counted(source, outcome);
+    counted.messages++;
+    counted.at = performance.now();
+    if (outcome === "taken" || outcome === "applied" || outcome === "passed") return;
+    counted.latest = [counted.at, ...counted.latest].slice(0, mostLatest);
+  }
+
+  /** Returns the counts, and begins again. Call `putBack` if they could not be written. */
+  take(): { readonly routes: readonly RouteCount[]; putBack(): void } {
+    const now = performance.now();
+    const taken = [...this.#sources].flatMap(([source, outcomes]) =>
+      [...outcomes].map(([outcome, counted]) => ({ source, outcome, ...counted })),
+    );
+    this.#sources.clear();
+    return {
+      routes: taken.map(({ at, latest, ...count }) => ({
+        ...count,
+        agoMs: now - at,
+        latestMs: latest.map((time) => now - time),
+      })),
+      putBack: () => {
+        for (const { source, outcome, messages, at, latest } of taken) {
+          const counted = this.#counted(source, outcome);
+          counted.messages += messages;
+          counted.at = Math.max(counted.at, at);
+          counted.latest = [...counted.latest, ...latest].slice(0, mostLatest);
+        }
+      },
+    };
+  }
+
+  #counted(source: string, outcome: RouteOutcome): Counted {
+    let outcomes = this.#sources.get(source);
+    if (outcomes === undefined) this.#sources.set(source, (outcomes = new Map()));
+    let counted = outcomes.get(outcome);
+    if (counted === undefined) outcomes.set(outcome, (counted = { messages: 0, at: 0, latest: [] }));
+    return counted;
+  }
+}

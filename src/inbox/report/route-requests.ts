@@ -1,0 +1,54 @@
+import { publish } from "../../observe/events.ts";
+import type { RefusalReason } from "../../message/refusal-reason.ts";
+import type { Inbox } from "../inbox.ts";
+import type { LaneContext } from "../lane-context.ts";
+import type { DeclaredRoute } from "../routing/declared-route.ts";
+
+/** The property of a route's inbox with its `RouteRequests`. A receiver may come from another copy of this package. */
+export const ofRequests: unique symbol = Symbol.for("transactional-inbox.route-requests") as never;
+
+/** Returns `undefined` for an inbox of the lower-level calls. */
+export const requestsOf = <Data>(inbox: Inbox<Data>): RouteRequests | undefined =>
+  (inbox as { readonly [ofRequests]?: RouteRequests })[ofRequests];
+
+/** Counts the requests of a route. With many schemas they count in `home`, because a refused request has no tenant. */
+export class RouteRequests {
+  /** The route's name. */
+  readonly route: string;
+  /** Set if the route has a receiver of the user's: the responses to requests that are counted already. */
+  answered: WeakSet<Response> | undefined;
+  readonly #source: string;
+  readonly #context: LaneContext;
+
+  constructor({ name, storesAs }: DeclaredRoute, context: LaneContext) {
+    this.route = name;
+    this.#source = storesAs;
+    this.#context = context;
+  }
+
+  /** A request has passed all checks. Call it before its messages are processed, so that their counts are written together. */
+  passed(): void {
+    const { tally, upkeep } = this.#context;
+    tally.addToRoute(this.#source, "passed");
+    upkeep.refusals.passed();
+  }
+
+  /** Call it when that request has its answer. Never rejects. */
+  settled(): Promise<void> | undefined {
+    // The call was made in a tenant's schema, and has not written the counts of `home`.
+    return this.#context.isStandIn === true ? this.#context.upkeep.counted() : undefined;
+  }
+
+  /** A request was refused. Never rejects. */
+  refused(reason: RefusalReason): Promise<void> | undefined {
+    const { tally, upkeep, name } = this.#context;
+    publish("refused", { consumer: name.consumer, route: this.route, reason });
+    tally.addToRoute(this.#source, `refused ${reason}`);
+    return upkeep.refused();
+  }
+
+  /** Writes the refusals that wait for their timer. Call it before the pool ends. Never rejects. */
+  close(): Promise<void> {
+    return this.#context.upkeep.refusals.close();
+  }
+}

@@ -1,0 +1,26 @@
+/** The likely cause of a route's refusals, by their reason. A stranger chooses the request, so the reasons are a closed set. */
+export const likelyCauses = {
+  "signature-invalid": "the sender and the service have different secrets, or a proxy changes the body",
+  "signature-missing": "the sender has no secret, or a proxy removes the signature's header",
+  "timestamp-stale": "this server's clock is wrong, or requests arrive later than toleranceMs allows",
+  "not-authenticated":
+    "the caller's key or token has changed, so principal or the handshake does not know it",
+  "other-tenant": "principal returns another tenant than the messages name",
+  "method-not-allowed": "the sender does not use POST, or a redirect turns its requests into GET",
+  "too-large": "the requests are larger than maxBodyBytes, or than the format allows",
+  "body-incomplete": "a proxy cuts the requests off, or they take longer than bodyTimeoutMs",
+  "encoding-not-supported": "the sender or a proxy compresses the body",
+  "header-repeated": "a proxy repeats a header that holds the id or the signature",
+  "idempotency-key": "callers send no valid Idempotency-Key",
+  unreadable: "the route's format does not fit what the sender sends",
+  "receiver-error":
+    "the secret is not set, verify or principal throws, or a body parser runs first. The log has the error",
+  other: "the route's own receiver answers with a 4xx status",
+} as const;
+
+/** Why a route has refused a request. Later releases may add reasons. */
+export type RefusalReason = keyof typeof likelyCauses;
+
+/** Whether a scanner that knows nothing about the sender is refused for this reason. */
+export const isStray = (reason: RefusalReason): boolean =>
+  reason === "method-not-allowed" || reason === "signature-missing";
