@@ -26,6 +26,11 @@ groups:
         annotations:
           summary: "{{ $labels.inbox_consumer_name }} fails more often than it succeeds."
           description: "The consumer's log says why."
+      - alert: InboxRouteRefusing
+        expr: max by (inbox_consumer_name, inbox_route_name) (inbox_route_refusing) > 0
+        annotations:
+          summary: "The route {{ $labels.inbox_route_name }} of {{ $labels.inbox_consumer_name }} refuses every request."
+          description: "See: npx --no-install inbox doctor"
       # Without these numbers, the alerts about quarantine and waiting messages cannot fire.
       - alert: InboxNotMeasured
         expr: absent(inbox_storage_size_bytes)
