@@ -43,7 +43,7 @@ export const subjects: readonly Subject[] = [
     title: "Webhooks and senders",
     about: "signatures, limits and responses",
     names: /^Webhook$/,
-    folders: /^brokers\/http|senders/,
+    folders: /^brokers\/http|^webhooks|senders/,
   },
   {
     page: "destinations",
