@@ -434,3 +434,24 @@ test("an error names the line of the source, and a mistake stops the module", as
   await assert.rejects(importModule(path("missing.ts")), /Cannot find module '@\/nothing'/);
   await assert.rejects(importModule(path("misspelled.mjs")), /does not provide an export named 'nothing'/);
 });
+
+test("the error of a module that needs a condition says how to give it", async (t) => {
+  const path = project(t, {
+    ...settings({ customConditions: ["@shop/source"] }),
+    "node_modules/server-only/index.js":
+      'throw new Error("This module cannot be imported from a Client Component module.");',
+    "node_modules/unbuilt/package.json": { exports: { "@shop/source": "./a.ts", default: "./dist/a.js" } },
+    "node_modules/source/package.json": { exports: { "@shop/source": "./a.ts" } },
+    "server.ts": 'import "server-only";',
+    "unbuilt.ts": from("unbuilt"),
+    "source.mjs": from("source"),
+    "throws.ts": 'throw new Error("no key");',
+  });
+  await assert.rejects(
+    importModule(path("server.ts")),
+    /server\.ts .*NODE_OPTIONS='--conditions=react-server --conditions=@shop\/source'$/,
+  );
+  for (const name of ["unbuilt.ts", "source.mjs"])
+    await assert.rejects(importModule(path(name)), /NODE_OPTIONS='--conditions=@shop\/source'$/);
+  await assert.rejects(importModule(path("throws.ts")), { message: "no key" });
+});

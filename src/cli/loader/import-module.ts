@@ -3,6 +3,7 @@ import { createRequire } from "node:module";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { UsageError } from "../exit-codes.ts";
 import { importSource, isEsModule } from "./import-source.ts";
+import { withConditionsNamed } from "./name-conditions.ts";
 
 type Exports = Record<string, unknown>;
 
@@ -17,7 +18,13 @@ const modules = new Map<string, Promise<Exports>>();
 export async function importModule(path: string): Promise<Exports> {
   if (!existsSync(path)) throw new UsageError(`There is no file ${path}.`);
   const file = realpathSync(path);
-  if (!modules.has(file)) modules.set(file, load(file).then(exportsOf));
+  if (!modules.has(file))
+    modules.set(
+      file,
+      load(file).then(exportsOf, (error: unknown) => {
+        throw withConditionsNamed(file, error);
+      }),
+    );
   return modules.get(file)!;
 }
 
