@@ -1,5 +1,6 @@
 import { InboxError } from "../errors.ts";
 import { wholeDeliveryOf } from "../message/copies.ts";
+import { hasSecondId } from "./claim/second-id.ts";
 import { quarantineDoubtful } from "./failure/quarantine-doubtful.ts";
 import type { Item } from "./item.ts";
 import type { Copies, LaneContext } from "./lane-context.ts";
@@ -45,7 +46,8 @@ export class InFlight implements Copies {
 
   /** Call it before an item takes another digest. Its copies go on following it. */
   keepPlace(item: Item): void {
-    (this.#enteredAs ??= new WeakMap()).set(item, item.digest);
+    this.#enteredAs ??= new WeakMap();
+    if (!this.#enteredAs.has(item)) this.#enteredAs.set(item, item.digest);
   }
 
   /** Answers the copies that followed this item, or begins work on them. */
@@ -96,6 +98,7 @@ const isFloodedConflict = (item: Item, leader: Item, { outcome }: Processed): bo
   leader.ignoring !== true &&
   !isSame(item, leader) &&
   item.position === undefined &&
+  !hasSecondId(item) &&
   wholeDeliveryOf(item.message) !== undefined;
 
 const isSame = (one: Item, other: Item): boolean =>

@@ -77,6 +77,12 @@ export interface FormatNotes {
   readonly otherPayloads?: (() => Iterable<Uint8Array | string>) | undefined;
   /** The identity that an earlier release gave the same delivery. */
   readonly former?: Identity | undefined;
+  /** Its id if an event of another scope has the first one. See `IdScope`. */
+  readonly secondId?: string | undefined;
+  /** What the mode of its fingerprint gets, so that the ledger keeps that scope. */
+  readonly scopeMode?: FingerprintMode | undefined;
+  /** What all its copies have in common, if their ids may differ. See `takeFirstIds`. */
+  readonly copyName?: string | undefined;
   /** The body of the whole delivery, before it was decoded, unwrapped or split. Also the line of a file in which that was found. */
   readonly deliveredAs?: readonly (Uint8Array | string | null)[] | undefined;
   /** Logged once by each inbox, so it must not quote the message. */

@@ -15,7 +15,7 @@ export interface PayloadNotes extends FormatNotes {
  */
 export function fingerprintOf(message: Message, consumerMode: FingerprintMode): Fingerprint {
   const notes: PayloadNotes | undefined = notesOf(message);
-  const mode = joinModes(consumerMode, notes?.mode ?? "j");
+  const mode = joinModes(joinModes(consumerMode, notes?.mode ?? "j"), notes?.scopeMode ?? "j");
   const compared = notes?.comparedPayload?.();
   return compared === undefined ? message.fingerprint(mode) : computeFingerprint(mode, compared);
 }

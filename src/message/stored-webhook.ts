@@ -10,6 +10,9 @@ export const requestHeader = "inbox-request";
 /** The value of that header if a route with a webhook received the message without a request. */
 export const noRequest = "none";
 
+/** The header in which a sender gives the handler the fields that the vendor's signature does not cover, as JSON. */
+export const unsignedHeader = "unsigned-fields";
+
 /** What a stored webhook knows of its request. Release 0.4.0 stored only the method and the URL. */
 export interface StoredRequest {
   readonly method: string;

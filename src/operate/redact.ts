@@ -1,6 +1,7 @@
 import { InboxError } from "../errors.ts";
 import { pointerTree } from "../message/json-pointer.ts";
 import { readJson } from "../message/json-document.ts";
+import { unsignedHeader } from "../message/stored-webhook.ts";
 import { decodeUtf8 } from "../message/utf8.ts";
 import { hide, mask, putBack } from "./hidden-parts.ts";
 
@@ -38,7 +39,9 @@ const credentials = [
 /** Throws `invalid-option` unless `redact` has JSON pointers. */
 export function createRedaction({ redact = [], redactHeaders = [] }: RedactionOptions): Redaction {
   const root = pointerTree(redact, "redact");
-  const names = new Set([...credentials, ...redactHeaders].map((name) => name.toLowerCase()));
+  // Pointers cannot reach into this header, and it holds parts of the same event.
+  const withPayload = root.children.size > 0 ? [unsignedHeader] : [];
+  const names = new Set([...credentials, ...withPayload, ...redactHeaders].map((name) => name.toLowerCase()));
   return {
     namesParts: root.children.size > 0,
     payload(text) {

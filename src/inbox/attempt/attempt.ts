@@ -4,11 +4,12 @@ import type { LaneTransaction } from "../../store/transaction/lane-transaction.t
 import { KeyHeld } from "../../store/transaction/key-locks.ts";
 import { afterFailedClaim, afterRollback } from "../failure/after-rollback.ts";
 import { leaveQueue } from "../failure/leave-queue.ts";
-import { quarantineDoubtful } from "../failure/quarantine-doubtful.ts";
+import { settleDoubtful } from "../failure/quarantine-doubtful.ts";
 import { quarantineItem } from "../failure/quarantine-item.ts";
 import { storeAway } from "../outage/store-away.ts";
 import { hasFormerIdentity, takeFormerIdentities } from "../claim/former-identities.ts";
-import type { Batch } from "../item.ts";
+import { hasSecondId } from "../claim/second-id.ts";
+import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Lane } from "../worker/lanes.ts";
 import { settle } from "../settle.ts";
@@ -59,7 +60,21 @@ const sharedLockWaitMs = 15;
  * Tries a batch in one transaction: begin, claim, handle, finish, commit. Gives each message its outcome once
  * that is certain, and returns what to try next.
  */
-export async function attempt(context: LaneContext, given: Batch, trial: Trial): Promise<Tried> {
+export function attempt(context: LaneContext, given: Batch, trial: Trial): Promise<Tried> {
+  if (!given.some(hasSecondId)) return tryOnce(context, given, trial);
+  const renamed: Item[] = [];
+  // A wait for a key means that all messages were new.
+  return tryOnce(context, given, { ...trial, renamed }).then((tried) =>
+    renamed.length === 0 || tried instanceof KeyWait ? tried : [renamed, ...tried],
+  );
+}
+
+/** `renamed` gets the messages that have taken their second ids. */
+async function tryOnce(
+  context: LaneContext,
+  given: Batch,
+  trial: Trial & { readonly renamed?: Item[] },
+): Promise<Tried> {
   const { way, lane, wait } = trial;
   if (given.some((item) => ignoring(context, item) !== false))
     return passIgnored(context, given, lane?.chain);
@@ -135,7 +150,10 @@ export async function attempt(context: LaneContext, given: Batch, trial: Trial):
     const { claimed } = reached;
     reached.turn?.end();
     // These take another connection, so this one is given back first.
-    for (const one of claimed?.doubtful ?? []) await quarantineDoubtful(context, one);
+    if (claimed !== undefined && claimed.doubtful.length > 0) {
+      const renamed = await settleDoubtful(context, claimed.doubtful);
+      trial.renamed?.push(...renamed);
+    }
     if (claimed !== undefined && claimed.known.length > 0) await leaveQueue(context, claimed.known);
   }
 }

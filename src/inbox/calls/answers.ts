@@ -71,7 +71,7 @@ export function createAnswers({ store, name, identify, settings }: LaneContext):
     async find(message) {
       const former = formerIdentityOf(message);
       return (
-        (await findResponse(store, digestOf(message))) ?? (former && findResponse(store, digestOf(former)))
+        (former && (await findResponse(store, digestOf(former)))) ?? findResponse(store, digestOf(message))
       );
     },
     waits: ({ tenant, key = "" }, source) =>

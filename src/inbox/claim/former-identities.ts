@@ -4,9 +4,11 @@ import { query } from "../../store/connection.ts";
 import { findKnown } from "../../store/ledger/find-known.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
+import { hasCopyName, takeFirstIds } from "./first-copies.ts";
 
 /** Whether an earlier release may have stored the message under another identity. */
-export const hasFormerIdentity = ({ message }: Item): boolean => formerIdentityOf(message) !== undefined;
+export const hasFormerIdentity = (item: Item): boolean =>
+  formerIdentityOf(item.message) !== undefined || hasCopyName(item);
 
 /**
  * Gives items their former identities where the ledger has these. The claim then finds a duplicate, a stored message or a conflict
@@ -14,11 +16,13 @@ export const hasFormerIdentity = ({ message }: Item): boolean => formerIdentityO
  * Resolves with whether two items have the same identity now. They cannot be claimed together.
  */
 export async function takeFormerIdentities(
-  { store, name, settings, inFlight }: LaneContext,
+  context: LaneContext,
   batch: Batch,
   joined?: { findKnown(digests: readonly string[]): Promise<ReadonlySet<string>> },
 ): Promise<{ readonly merged: boolean }> {
+  const { store, name, settings, inFlight } = context;
   if (settings.protect.kind !== "ids") return { merged: false };
+  if (joined === undefined && batch.some(hasCopyName)) await takeFirstIds(context, batch);
   const formers = batch.flatMap((item) => {
     const identity = formerIdentityOf(item.message);
     return identity === undefined
@@ -26,8 +30,11 @@ export async function takeFormerIdentities(
       : [{ item, identity, digest: identityDigest(name.consumer, identity) }];
   });
   const digests = formers.map(({ digest }) => digest);
-  const known = await (joined?.findKnown(digests) ??
-    findKnown({ rows: (sql, values) => query(store, sql, values) }, digests));
+  const known =
+    digests.length === 0
+      ? new Set()
+      : await (joined?.findKnown(digests) ??
+          findKnown({ rows: (sql, values) => query(store, sql, values) }, digests));
   for (const { item, identity, digest } of formers) {
     if (!known.has(digest) || item.digest === digest) continue;
     inFlight.keepPlace(item);

@@ -1,5 +1,5 @@
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
-import { quarantineDoubtful } from "../failure/quarantine-doubtful.ts";
+import { settleDoubtful } from "../failure/quarantine-doubtful.ts";
 import type { Batch } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { claimingFor, type Claimed, type Claiming } from "./claiming.ts";
@@ -26,6 +26,6 @@ export async function settleKnown(
     await tx?.rollback();
   }
   answerKnown(context, claimed.known);
-  for (const one of claimed.doubtful) await quarantineDoubtful(context, one);
-  return claimed.open;
+  const open = new Set([...claimed.open, ...(await settleDoubtful(context, claimed.doubtful))]);
+  return batch.filter((item) => open.has(item));
 }

@@ -4,6 +4,7 @@ import type { RejectedMessage } from "../../message/message.ts";
 import { hasPayload } from "../../message/same-payload.ts";
 import { findDecided } from "../../store/replay/find-decisions.ts";
 import { findRecords } from "../../store/replay/find-records.ts";
+import { takeSecondId } from "../claim/second-id.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { settle } from "../settle.ts";
@@ -35,6 +36,17 @@ export const doubts = {
       "did not run.",
   },
 } as const;
+
+/** Like `quarantineDoubtful`, but a message whose id belongs to another event takes its second id. Resolves with those, to be tried again. */
+export async function settleDoubtful(context: LaneContext, doubtful: readonly Doubtful[]): Promise<Item[]> {
+  const again: Item[] = [];
+  for (const one of doubtful) {
+    const id = one.doubt === "conflict" ? await takeSecondId(context, one.item) : "kept";
+    if (id === "taken") again.push(one.item);
+    if (id === "kept") await quarantineDoubtful(context, one);
+  }
+  return again;
+}
 
 /** Stores a message in quarantine without running it, and settles it. */
 export async function quarantineDoubtful(context: LaneContext, { item, doubt }: Doubtful): Promise<void> {

@@ -3,6 +3,7 @@ import { errorToStore } from "../../message/error-text.ts";
 import { originText } from "../../message/origin.ts";
 import { quarantineMessage } from "../../store/quarantine/quarantine-message.ts";
 import { isStoreAway } from "./classify-error.ts";
+import { takeSecondId } from "../claim/second-id.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { settle } from "../settle.ts";
@@ -53,7 +54,13 @@ export async function quarantineItem(
     if (outcome === "gone") return leave(context, item);
     if (outcome === "copy-waits") return settle(context, item, { outcome: "stored", settle: "ack" });
     if (blocking) leaveFollowers(context, item);
-    if (outcome === "already-applied") return settle(context, item, { outcome: "duplicate", settle: "ack" });
+    if (outcome === "already-applied") {
+      // Another event with this id may have been applied since the rollback.
+      const id = await takeSecondId(context, item);
+      if (id === "taken") await quarantineItem(context, item, reason);
+      if (id === "kept") settle(context, item, { outcome: "duplicate", settle: "ack" });
+      return;
+    }
     settle(context, item, {
       outcome: outcome === "late" ? "late" : (doubt ?? "rejected"),
       settle: "ack",

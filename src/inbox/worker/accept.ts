@@ -5,7 +5,7 @@ import { answerKnown, judge, type Known } from "../claim/known.ts";
 import { classifyError, isStoreAway } from "../failure/classify-error.ts";
 import { busy, failUncounted } from "../failure/not-at-fault.ts";
 import { storedMessage } from "../failure/put-off.ts";
-import { quarantineDoubtful } from "../failure/quarantine-doubtful.ts";
+import { settleDoubtful } from "../failure/quarantine-doubtful.ts";
 import { partsOf } from "../failure/split.ts";
 import { withoutWithdrawn } from "../outage/withdrawn.ts";
 import { hasFormerIdentity, takeFormerIdentities } from "../claim/former-identities.ts";
@@ -75,8 +75,9 @@ async function acceptById(context: LaneContext, batch: Batch): Promise<Batch> {
   const { store, name, settings } = context;
   const { claimLockTimeoutMs } = settings.transaction;
   if (batch.some(hasFormerIdentity) && (await takeFormerIdentities(context, batch)).merged) {
-    for (const item of batch) await acceptById(context, [item]);
-    return [];
+    const again: Item[] = [];
+    for (const item of batch) again.push(...(await acceptById(context, [item])));
+    return again;
   }
   const holdsKeys = isSentInOrder(batch[0]!);
   const other = batch.findIndex((item) => isSentInOrder(item) !== holdsKeys);
@@ -86,8 +87,7 @@ async function acceptById(context: LaneContext, batch: Batch): Promise<Batch> {
   const { fresh, known, doubtful } = judge(part, notNew);
   for (const item of fresh) settleStored(context, item);
   answerKnown(context, known);
-  for (const one of doubtful) await quarantineDoubtful(context, one);
-  return batch.slice(part.length);
+  return [...(await settleDoubtful(context, doubtful)), ...batch.slice(part.length)];
 }
 
 /** Its sender goes on with the next message of the key as soon as this one is stored. That message must not overtake it. */

@@ -8,6 +8,8 @@ export interface Decided {
   /** The payloads that were repaired, and those that were discarded. */
   readonly repaired: readonly Fingerprint[];
   readonly discarded: readonly Fingerprint[];
+  /** The payloads that still wait for a decision. */
+  readonly open: readonly Fingerprint[];
   /** Whether the id is known, and nothing of it is applied or can be. That stays so when its entries are purged. */
   readonly isAbandoned: boolean;
   /** Whether only a late copy has made the id known. The message may have been applied before, so no decision is about it. */
@@ -21,7 +23,8 @@ export const hasLateCopy = (digest: string): string => `(
 
 /** By `quarantine_digest` and primary keys. Always one row for each digest, in their order. */
 const decidedSql = `
-select coalesce(d.repaired, '[]') as repaired, coalesce(d.discarded, '[]') as discarded, l.is_late as "isLate",
+select coalesce(d.repaired, '[]') as repaired, coalesce(d.discarded, '[]') as discarded, coalesce(d.open, '[]') as open,
+       l.is_late as "isLate",
        exists (select from inbox.ledger m
                 where m.digest = c.digest and m.processed_at is null and not l.is_late
                   and not exists (select from inbox.waiting w where w.position = m.position and w.state <> 'discarded')) as "isAbandoned"
@@ -29,7 +32,8 @@ select coalesce(d.repaired, '[]') as repaired, coalesce(d.discarded, '[]') as di
  cross join lateral (select ${hasLateCopy("c.digest")} as is_late offset 0) l
  cross join lateral (
    select json_agg(p.payload) filter (where q.status = 'repaired') as repaired,
-          json_agg(p.payload) filter (where q.status = 'discarded') as discarded
+          json_agg(p.payload) filter (where q.status = 'discarded') as discarded,
+          json_agg(p.payload) filter (where q.status = 'open') as open
      from inbox.any_entry q
     cross join lateral (select json_build_object('digest', encode(q.fingerprint, 'hex'), 'mode', q.fingerprint_mode) as payload) p
     where q.digest = c.digest and not (l.is_late and q.code in ('late', 'payload-conflict') and q.status = 'discarded')) d

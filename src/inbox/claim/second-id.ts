@@ -1,0 +1,57 @@
+import { changeMessage } from "../../message/create-message.ts";
+import type { Fingerprint } from "../../message/fingerprint.ts";
+import { isSameScope, secondIdOf } from "../../message/id-scope.ts";
+import { identityDigest } from "../../message/identity.ts";
+import { isRejected } from "../../message/message.ts";
+import { hasPayload } from "../../message/same-payload.ts";
+import { findDecided } from "../../store/replay/find-decisions.ts";
+import { findRecords } from "../../store/replay/find-records.ts";
+import { failUncounted } from "../failure/not-at-fault.ts";
+import type { Item } from "../item.ts";
+import type { LaneContext } from "../lane-context.ts";
+import { settle } from "../settle.ts";
+
+/** Whether an event of another scope may have the id of this one. See `IdScope`. */
+export const hasSecondId = ({ message, id, pending, position }: Item): boolean =>
+  (secondIdOf(message) ?? id) !== id && pending === undefined && position === undefined;
+
+/** Gives an item and its message another id. Returns `false` if that id cannot be stored. */
+export function changeId({ name, inFlight }: LaneContext, item: Item, id: string): boolean {
+  const message = changeMessage(item.message, { id });
+  if (isRejected(message)) return false;
+  const digest = identityDigest(name.consumer, message);
+  if (digest !== item.digest) inFlight.keepPlace(item);
+  Object.assign(item, { message, id, digest });
+  return true;
+}
+
+/**
+ * Call it when the id of an item has turned out to be taken. `taken`: an event of another scope has that id, so the item has its second id
+ * now, and must be tried again. `settled`: it has its outcome. `kept`: nothing has changed. Never rejects.
+ */
+export async function takeSecondId(context: LaneContext, item: Item): Promise<"taken" | "settled" | "kept"> {
+  const { store, name, settings } = context;
+  if (!hasSecondId(item) || settings.protect.kind !== "ids" || context.isStandIn === true) return "kept";
+  const { message, digest, tenant, producer } = item;
+  const id = secondIdOf(message)!;
+  const isOwn = (payload: Fingerprint): boolean => hasPayload(message, payload);
+  try {
+    const digests = [digest, identityDigest(name.consumer, { tenant, producer, id })];
+    const [first, second] = await findRecords(store, digests);
+    if (second === undefined) {
+      if (first === undefined || first.payloads.some(isOwn)) return "kept";
+      if (isSameScope(first.payloads[0]!.mode, item.fingerprint.mode)) return "kept";
+      // Release 0.6.0 has put such events into quarantine as conflicts. That entry decides, or its repair would apply the event again.
+      const { open, repaired, discarded } = (await findDecided(store, [digest]))[0]!;
+      if (repaired.some(isOwn)) {
+        settle(context, item, { outcome: "duplicate", settle: "ack" });
+        return "settled";
+      }
+      if (open.some(isOwn) || discarded.some(isOwn)) return "kept";
+    }
+    return changeId(context, item, id) ? "taken" : "kept";
+  } catch (error) {
+    failUncounted(context, [item], error);
+    return "settled";
+  }
+}

@@ -1,0 +1,38 @@
+// Some ids of a vendor are unique only within a scope, such as an app. Release 0.6.0 has stored them without it, and its processes may
+// still run. So the first event with such an id keeps it, and only an event of another scope gets a second id. See `takeSecondId`.
+import { hash } from "node:crypto";
+import { addNotes, notesOf } from "./create-message.ts";
+import type { FingerprintMode } from "./fingerprint.ts";
+import { withFormerIdentity } from "./former-identity.ts";
+import { isRejected, type Message, type Received } from "./message.ts";
+
+/** What tells an event from others that have its id. */
+export interface IdScope {
+  /** The second id is the first one, a colon, and this name. */
+  readonly name: string;
+  /** Set for the scope that nearly all events with such an id have. An id that was stored without a scope counts as one of these. */
+  readonly isUsual?: boolean | undefined;
+}
+
+/** Notes the scope of a message's id. */
+export function withScope(received: Received, { name, isUsual = false }: IdScope): void {
+  if (isRejected(received)) return;
+  const secondId = `${received.id}:${name}`;
+  if (isUsual) return addNotes(received, { secondId });
+  // The ledger keeps a fingerprint's mode. A pointer that no payload has stores the scope there, and changes no comparison in any release.
+  addNotes(received, { secondId, scopeMode: `j-/(scope)${hash("sha256", name).slice(0, 12)}` });
+  // A copy must find its second id even if the first one is free again.
+  withFormerIdentity(received, { id: secondId });
+}
+
+/** Returns the id that a message gets if an event of another scope has its own. `undefined` if it has none, or has taken it. */
+export function secondIdOf(message: Message): string | undefined {
+  const secondId = notesOf(message)?.secondId;
+  return secondId === message.id ? undefined : secondId;
+}
+
+const scopeIn = (mode: FingerprintMode): string | undefined => /\/\(scope\)\w+/.exec(mode)?.[0];
+
+/** Whether two fingerprints belong to events of one scope. A comparison by bytes stores no scope. */
+export const isSameScope = (one: FingerprintMode, other: FingerprintMode): boolean =>
+  scopeIn(one) === scopeIn(other);
