@@ -102,7 +102,8 @@ In a project, type "npx --no-install inbox" for "inbox". Keep the flag: without
 it, npx may fetch an unrelated package.
 
 Set DATABASE_URL, or PGHOST and the other variables of libpq. Without them,
-"inbox run" starts the PostgreSQL that npm ships, in .inbox/postgres.
+"inbox run" starts the PostgreSQL that npm ships, in .inbox/postgres. With
+NODE_ENV=production, a service refuses to create that database.
 
 Exit codes: 0 fine, 1 failed, 2 wrong usage, 3 found something that needs your
 attention, 130 stopped at once by a second Ctrl-C.`;

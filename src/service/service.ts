@@ -53,6 +53,8 @@ export interface Service extends AsyncDisposable {
 const stopSignals = ["SIGTERM", "SIGINT"] as const;
 /** Short, because some platforms kill a process 10 seconds after SIGTERM. */
 const defaultDrainMs = 2_000;
+/** The highest value of `drainMs`. */
+export const maxDrainMs = 3_600_000;
 
 /** A worker may be waiting for a locked table that requests do not need. */
 const workersStartMs = 10_000;
@@ -160,7 +162,7 @@ function checkOptions(options: ServiceOptions): void {
   });
   const { receivers = {}, runs = {}, relays = [], close = ignore } = options;
   wholeNumber("port", options.port, 0, 0, 65_535);
-  wholeNumber("drainMs", options.drainMs, 0, 0, 3_600_000);
+  wholeNumber("drainMs", options.drainMs, 0, 0, maxDrainMs);
   trueOrFalse("signals", options.signals, true);
   if (typeof close !== "function") refuseOption("close must be a function", close);
   for (const [path, receiver] of Object.entries(receivers)) {

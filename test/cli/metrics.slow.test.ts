@@ -1,25 +1,12 @@
 import assert from "node:assert/strict";
 import { createServer, type AddressInfo } from "node:net";
-import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { test } from "node:test";
 import { until } from "../support/wait.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { testDesk } from "./desk.ts";
 import { linesOf, payments, runCase, type Payment } from "./run-case.ts";
-import { finished, spawnInbox } from "./run-inbox.ts";
-
-/** Resolves with the first group of the pattern when the command has said it on stderr. */
-const saidBy = (child: ChildProcess, pattern: RegExp): Promise<string> =>
-  new Promise((resolve, reject) => {
-    let said = "";
-    child.once("exit", () => reject(new Error(`It ended: ${said}`)));
-    child.stderr!.on("data", (chunk) => {
-      said += String(chunk);
-      const found = pattern.exec(said)?.[1];
-      if (found !== undefined) resolve(found);
-    });
-  });
+import { finished, saidBy, spawnInbox } from "./run-inbox.ts";
 
 const address = /^Metrics at (http:\S+)$/m;
 

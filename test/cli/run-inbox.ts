@@ -50,3 +50,15 @@ export async function finished(child: ChildProcess): Promise<RunResult> {
   });
   return { code, stdout: Buffer.concat(out).toString(), stderr: Buffer.concat(err).toString() };
 }
+
+/** Resolves with the first group of the pattern when the command has said it on stderr. */
+export const saidBy = (child: ChildProcess, pattern: RegExp): Promise<string> =>
+  new Promise((resolve, reject) => {
+    let said = "";
+    child.once("exit", () => reject(new Error(`It ended: ${said}`)));
+    child.stderr!.on("data", (chunk) => {
+      said += String(chunk);
+      const found = pattern.exec(said)?.[1];
+      if (found !== undefined) resolve(found);
+    });
+  });

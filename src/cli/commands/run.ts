@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import { InvalidArgumentError, Option, type Command } from "commander";
 import type { CheckpointStore } from "../../brokers/files/checkpoint.ts";
 import { withTenantPath } from "../../store/many-schemas/home.ts";
 import { createInbox } from "../../compat/inference/create-inbox.ts";
@@ -6,11 +6,13 @@ import type { Run, RunStats } from "../../inbox/run/run.ts";
 import type { Source } from "../../inbox/source.ts";
 import type { IdTime } from "../../message/id-time.ts";
 import { printable } from "../../message/show-value.ts";
+import { maxDrainMs } from "../../service/service.ts";
 import { driverFor } from "../../store/drivers/detect.ts";
 import { listRetention } from "../../store/retention/list-retention.ts";
 import { migrateSchema } from "../../store/schema/install.ts";
 import { loadBookmark, saveBookmark } from "../../store/sources/bookmark.ts";
 import type { Store } from "../../store/store.ts";
+import { showDuration } from "../../util/duration.ts";
 import { storeCommand, withStore, type Opened, type StoreOptions } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
 import { alertOption, alertTo, type AlertOptions } from "../service/alert.ts";
@@ -18,7 +20,7 @@ import { loggerFor, type Io } from "../io.ts";
 import type { DeclaredModule } from "../loader/load-consumer.ts";
 import { loadHandler, prepareIn, type LoadedHandler } from "../loader/load-handler.ts";
 import { metricsOption } from "../service/metrics-server.ts";
-import { idTime, wholeNumber } from "../flags/options.ts";
+import { duration, idTime, wholeNumber } from "../flags/options.ts";
 import {
   addSourceOptions,
   defaultLanes,
@@ -39,6 +41,7 @@ interface Options extends Omit<RunSourceOptions, "source">, StoreOptions, AlertO
   readonly lanes?: number;
   readonly maxBatch?: number;
   readonly idTime?: IdTime;
+  readonly drain?: number;
   readonly migrate: boolean;
   readonly resume: boolean;
 }
@@ -59,6 +62,7 @@ Pub/Sub is read until you stop the command.
 
 Examples:
   $ inbox run consumer.ts
+  $ inbox run consumer.ts --drain 10s
   $ inbox run consumer.ts --route payments --source payments.ndjson
   $ inbox run handler.ts --source events.ndjson
   $ inbox run handler.ts --source orders.ndjson --id-path id --producer shop
@@ -88,6 +92,14 @@ export const runCommand = (io: Io): Command =>
       idTime,
     )
     .option("--max-batch <n>", "the most messages in one transaction", wholeNumber(1, 10_000))
+    .addOption(
+      new Option(
+        "--drain <duration>",
+        "how long a service still takes webhooks after a signal (default: 2s after SIGTERM)",
+      )
+        .argParser(drainTime)
+        .conflicts("source"),
+    )
     .option("--no-migrate", "do not update the inbox's tables")
     .option("--no-resume", "start at the beginning of the file; applied messages are duplicates")
     .addOption(metricsOption())
@@ -95,6 +107,12 @@ export const runCommand = (io: Io): Command =>
     .action((path: string, options: Options) =>
       io.declared === undefined ? runHandler(io, path, options) : runDeclared(io, io.declared, options),
     );
+
+function drainTime(text: string): number {
+  const ms = duration(text);
+  if (ms <= maxDrainMs) return ms;
+  throw new InvalidArgumentError(`It must be at most ${showDuration(maxDrainMs)}.`);
+}
 
 async function runHandler(io: Io, path: string, options: Options): Promise<void> {
   if (!hasSource(options))
@@ -106,7 +124,7 @@ async function runHandler(io: Io, path: string, options: Options): Promise<void>
   const lanes = options.lanes ?? loaded.options.lanes ?? defaultLanes;
   // Beside the lanes: quarantine, attempts, the worker's lease and the position.
   const maxConnections = lanes + (onProblem === undefined ? 4 : 5);
-  await withStore(io, { ...options, ...starting, maxConnections }, async (opened) => {
+  await withStore(io, { ...options, ...starting(plan), maxConnections }, async (opened) => {
     const { store, pool } = opened;
     if (options.migrate) await migrate(io, opened);
     await loaded.prepare?.(pool);
@@ -137,12 +155,12 @@ async function runDeclared(io: Io, module: DeclaredModule, flags: Options): Prom
   const onProblem = alertTo(io, flags);
   await withStore(
     io,
-    { ...flags, ...starting, changes: { ...(onProblem && { onProblem }) } },
+    { ...flags, ...starting(plan), changes: { ...(onProblem && { onProblem }) } },
     async (opened) => {
       if (flags.migrate) await migrate(io, opened);
       await prepare?.(opened.pool);
-      const { consumer, parts } = await module.connect(io, "start");
-      if (options === undefined || plan === undefined) return runService(io, consumer);
+      const { consumer, parts } = await module.connect(io, starting(plan).local);
+      if (options === undefined || plan === undefined) return runService(io, consumer, flags.drain);
       const own = parts.routes.get(options.route)!;
       const reading = { consumer: consumer.name, store: opened.store, plan, reader: own.storesAs };
       await read(io, { ...options, ...reading }, (source) => own.run(source));
@@ -150,8 +168,9 @@ async function runDeclared(io: Io, module: DeclaredModule, flags: Options): Prom
   );
 }
 
-/** A run may be the first of its consumer, and of its database. */
-const starting = { consumer: undefined, local: "start" } as const;
+/** A run may be the first of its consumer, and of its database. Without a plan, it runs all routes. */
+const starting = (plan: RunSourcePlan | undefined) =>
+  ({ consumer: undefined, local: plan === undefined || plan.isBroker ? "service" : "start" }) as const;
 
 const hasSource = (options: Options): options is Options & RunSourceOptions => options.source !== undefined;
 

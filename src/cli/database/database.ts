@@ -5,6 +5,7 @@ import type { ConsumerChanges } from "../../consumer/definition.ts";
 import type { OpenConsumer } from "../../consumer/open-consumer.ts";
 import { importPackage } from "../../util/import-package.ts";
 import { joinLocalPostgres } from "../../local-postgres/local-postgres.ts";
+import { hasData } from "../../local-postgres/server.ts";
 import type { Io } from "../io.ts";
 import { UsageError } from "../exit-codes.ts";
 
@@ -18,8 +19,11 @@ export interface Database {
 }
 
 export interface OpenOptions {
-  /** What to do without DATABASE_URL and PG variables: start a local server, or use one that was started before. */
-  readonly local: "start" | "existing";
+  /**
+   * What to do without DATABASE_URL and PG variables: start a local server, or use one that was started before. `service` is for a command
+   * that acknowledges messages to a sender or a broker. It means `start`, but creates no database with NODE_ENV=production.
+   */
+  readonly local: "start" | "service" | "existing";
   readonly maxConnections: number;
   /** How long a statement may take, measured here. Default: no limit. */
   readonly answerMs?: number | undefined;
@@ -32,6 +36,9 @@ const connectTimeoutMs = 10_000;
 const localDirectory = join(".inbox", "postgres");
 
 const libpqVariables = ["PGHOST", "PGHOSTADDR", "PGPORT", "PGUSER", "PGDATABASE", "PGSERVICE"];
+
+const notNamed =
+  "No database is named. Set DATABASE_URL (postgres://host:5432/name), or PGHOST and the other variables of libpq. Commands do not read .env by themselves.";
 
 /**
  * Connects by DATABASE_URL, or by libpq's variables, or to the PostgreSQL that npm ships under `.inbox/postgres`.
@@ -90,11 +97,11 @@ export async function findDatabase(io: Io, local: OpenOptions["local"]): Promise
   const url = io.env["DATABASE_URL"]?.trim();
   if (url) return named(checkedUrl(url));
   if (libpqVariables.some((name) => io.env[name])) return named();
-  if (local === "existing" && !existsSync(localDirectory)) {
+  if (local === "existing" && !existsSync(localDirectory)) throw new UsageError(notNamed);
+  if (local === "service" && io.env["NODE_ENV"] === "production" && !hasData(localDirectory))
     throw new UsageError(
-      "No database is named. Set DATABASE_URL (postgres://host:5432/name), or PGHOST and the other variables of libpq. Commands do not read .env by themselves.",
+      `${notNamed} With NODE_ENV=production, a service does not create a database of its own.`,
     );
-  }
   io.say(`No DATABASE_URL: using the PostgreSQL that npm ships, in ${localDirectory}.`);
   keepOutOfGit();
   const { default: pg } = await importPackage<{ readonly default: typeof Pg }>("pg");

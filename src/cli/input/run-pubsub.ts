@@ -33,5 +33,8 @@ export async function planPubsub(
     say("warning: --max-line-bytes and --max-file-bytes are ignored, because no file is read.");
   const subscription = from.slice(prefix.length);
   const source = pubsub({ client: await pubsubClient(subscription), subscription, identity: format, tenant });
-  return { open: () => ({ source, progress: () => ({ ...source.progress(), done: undefined }) }) };
+  return {
+    isBroker: true,
+    open: () => ({ source, progress: () => ({ ...source.progress(), done: undefined }) }),
+  };
 }

@@ -62,6 +62,8 @@ export interface RunSource {
 
 /** What the options ask for, checked before the database is opened; `open` makes the source of it. */
 export interface RunSourcePlan {
+  /** Whether it is a broker, which forgets each message that the run has acknowledged. */
+  readonly isBroker?: true;
   open(checkpoints: CheckpointStore, onNotice: (text: string) => void): RunSource;
 }
 
