@@ -88,7 +88,7 @@ export async function benchSenders({ usual }: { readonly usual: number }): Promi
       };
       table[name] = { reading: await ratio(read, 15), request: await ratio(post, 3) };
     }
-    console.log(`The time for ${10 * usual} events, as a multiple of the time for ${usual}:`);
+    console.log(`The CPU time for ${10 * usual} events, as a multiple of the time for ${usual}:`);
     console.table(table);
   } finally {
     await consumer.close();
@@ -98,8 +98,10 @@ export async function benchSenders({ usual }: { readonly usual: number }): Promi
   }
 }
 
+/** In milliseconds of this process's CPU time, which other work on the machine hardly changes. */
 async function timed(work: (body: Buffer) => unknown, body: Buffer): Promise<number> {
-  const startedAt = performance.now();
+  const before = process.cpuUsage();
   await work(body);
-  return performance.now() - startedAt;
+  const { user, system } = process.cpuUsage(before);
+  return (user + system) / 1_000;
 }

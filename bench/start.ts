@@ -30,6 +30,9 @@ if (first === "sources") {
 } else if (first === "idle") {
   const { benchIdle } = await import("./idle.ts");
   await benchIdle(others);
+} else if (first === "senders") {
+  const { benchSenders } = await import("./senders.ts");
+  await benchSenders({ usual: others.includes("--quick") ? 30 : 300 });
 } else if (first === "draw") {
   const { drawAll } = await import("./curves/draw.ts");
   drawAll();
