@@ -1,5 +1,6 @@
 import { hasCode, ignore, InboxError } from "../errors.ts";
 import { noJitSql, type Driver, type DriverConnection } from "./drivers/driver.ts";
+import { byIndexMark } from "./drivers/kept-plans.ts";
 import { inSchema } from "./in-schema.ts";
 import type { RouteName } from "./queue/route-names.ts";
 import type { Sealer } from "./sealer.ts";
@@ -133,7 +134,7 @@ export const queryByIndex = <Row>(
 ): Promise<Row[]> =>
   transaction(store, (connection) => {
     void connection.rows("set local enable_seqscan = off");
-    return connection.rows<Row>(sql, values);
+    return connection.rows<Row>(sql + byIndexMark, values);
   });
 
 /**

@@ -1,6 +1,7 @@
 import { NativeQuery } from "../../orm/orm-kind.ts";
 import type { QueryResult } from "../statement.ts";
 import { ownParser, type Parser } from "./own-types.ts";
+import { mayKeepPlan } from "./kept-plans.ts";
 import type { PendingStatement } from "./pending.ts";
 
 /** The part of a client of `postgres` (3.4) that is used. */
@@ -67,7 +68,7 @@ export function queryOn(
 ): PromiseLike<PostgresJsResult> {
   if (values[0] instanceof NativeQuery) return values[0].on(handle as never) as PromiseLike<PostgresJsResult>;
   // With prepare: false on the client, this stays off.
-  const prepare = format === undefined || format.name !== undefined;
+  const prepare = format === undefined ? mayKeepPlan(text) : format.name !== undefined;
   const query = handle.unsafe(
     text,
     values.map((value) => value ?? null),

@@ -41,10 +41,9 @@ select case when bool_or(w.lease_until > statement_timestamp()) then 'running' w
 const sharingSql = `
 select replace(e.digest::text, '-', '') as digest
   from unnest($1::text::uuid[], $2::text::uuid[], $3::text::uuid[]) as e (digest, family, id)
-  join inbox.effect_key earlier on earlier.reserves = e.id and earlier.family <> e.family
- where $4::text <> 'running'
+ where (select earlier.family from inbox.effect_key earlier where earlier.reserves = e.id) <> e.family and $4::text <> 'running'
    and not exists (select from inbox.attempt a
-                    where a.digest = e.digest and (a.code is distinct from 'crashed' or $4::text = 'dead'))`;
+                    where a.digest = e.digest and (a.code is distinct from 'crashed' or $4::text = 'dead') offset 0)`;
 
 /** By `effect_key_pkey`. A choice that was made before stays. */
 const chooseSql = `

@@ -36,7 +36,7 @@ with turn as materialized (
 ), held as (
   update inbox.waiting w
      set state = 'scheduled', due_at = line.far, held_until = line.far, turn_from = line.at, holds_key = w.message_key is not null
-    from line where w.position = line.position
+    from line where w.position = any (array[line.position])
 )
 select found.tenant from found group by found.tenant having count(*) = $4::int`;
 
@@ -72,11 +72,11 @@ with first as materialized (
 ), free as materialized (
   select w.position from inbox.waiting w
    where w.position = any (array(select f.position from first f where abs(extract(epoch from f.due_at - f.turn)) > 1))
-     and w.due_at = w.held_until
+     and (w.due_at = w.held_until)::int = 1
      for no key update of w skip locked
 ), moved as (
   update inbox.waiting w set due_at = first.turn, held_until = first.turn
-    from free join first on first.position = free.position where w.position = free.position
+    from free join first on first.position = free.position where w.position = any (array[free.position])
 )
 select coalesce(extract(epoch from min(first.turn) - statement_timestamp())::float8 * 1000, ${passedOverMs}) as "turnInMs" from first`;
 const advanceSql = advanceSqlBy("l.position");

@@ -33,14 +33,14 @@ export const ignoredDigestSql = (digest: string): string =>
 const passOnSql = `
 update inbox.message m
    set processed_at = null, position = q.position, fingerprint = q.fingerprint, fingerprint_mode = q.fingerprint_mode
-  from inbox.quarantine q
- where m.digest = any ($1::text::uuid[]) and q.digest = m.digest and q.status = 'open'`;
+  from (select q.* from inbox.quarantine q where q.digest = any ($1::text::uuid[]) offset 0) q
+ where m.digest = any (array[q.digest]) and q.status = 'open'`;
 
 /** By `message_pkey`, and the indexes on the digest. An id that someone has discarded or repaired stays, or the old payload would be new. */
 const freeSql = `
 delete from inbox.message m
  where m.digest = any ($1::text::uuid[]) and m.processed_at is not null
-   and not exists (select from inbox.any_entry e where e.digest = m.digest and e.status in ('discarded', 'repaired'))`;
+   and not exists (select from inbox.any_entry e where e.digest = m.digest and e.status || '' in ('discarded', 'repaired') offset 0)`;
 
 /** Gives back the ids of stored messages that this transaction has taken out of the queue. */
 export async function freeIds(connection: Connection, messages: readonly Claim[]): Promise<void> {

@@ -25,13 +25,7 @@ export interface LogMove {
  * new owner waits for it.
  */
 const followSql = `
-select o.log, o.epoch::text as epoch, o.applied::text as applied,
-       exists (select from inbox.parked_key where queue = $1::text) as parked
-  from unnest($2::text::text[], $3::text::bigint[]) as given (log, epoch)
-  join inbox.log_owner o on o.consumer = $1::text and o.log = given.log and o.epoch = given.epoch
-  join inbox.log l on l.consumer = $1::text and l.log = given.log and l.epoch = given.epoch
- where o.ends_at is null
-   for no key update of o`;
+select log, epoch, applied, parked from inbox.follow_logs($1::text, $2::text::text[], $3::text::bigint[])`;
 
 /** By primary key, under the lock of `follow`. A row that is not as it was locked fails the division, and the transaction. */
 const moveSql = `

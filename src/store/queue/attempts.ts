@@ -34,7 +34,7 @@ values ($1::text, $2::text, 'failed', $3::text::uuid, $4::text, $5::text, $6::te
 const countAttemptsSql = `
 select c.attempts, c."elapsedMs", d.at is not null as "isRetried"
   from (select max(q.decided_at) as at from inbox.quarantine q
-         where (q.digest = $1::text::uuid and q.status = 'retried') or q.repaired_digest = $1::text::uuid) d
+         where (q.digest = $1::text::uuid and q.status || '' = 'retried') or q.repaired_digest = $1::text::uuid) d
  cross join lateral (
    select count(*)::int as attempts,
           coalesce(extract(epoch from clock_timestamp() - min(a.at)) * 1000, 0)::float8 as "elapsedMs"

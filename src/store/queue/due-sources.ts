@@ -19,12 +19,12 @@ select n.name from unnest($2::text::text[]) as n (name)
        end
 union
 select head.source
-  from inbox.parked_key k
+  from (select k.* from inbox.parked_key k
+         where k.queue = $1::text and k.due_at < 'infinity' and k.due_at <= statement_timestamp() order by k.slot, k.due_at) k
  cross join lateral (select w.source from inbox.waiting w
-                      where w.queue = k.queue and w.message_key = k.message_key and w.tenant = k.tenant and w.holds_key
+                      where w.queue = k.queue and w.message_key = k.message_key and w.tenant between k.tenant and k.tenant and w.holds_key
                         and w.state <> 'ready'
-                      order by w.position limit 1) head
- where k.queue = $1::text and k.due_at < 'infinity' and k.due_at <= statement_timestamp()`;
+                      order by w.tenant, w.position limit 1) head`;
 
 /** Finds the sources whose workers have something to do now: a message is due, is next in its line, or waits for a broken handler. */
 export const dueSources = async (

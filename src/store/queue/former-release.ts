@@ -27,12 +27,13 @@ with nameless as materialized (
    union all
   select w.position, w.digest from inbox.waiting w where w.queue = $1::text and w.source = '' and w.state = 'behind'
    union all
-  select w.position, w.digest from inbox.quarantine q join inbox.waiting w on w.position = q.position
-   where q.queue = $1::text and q.status = 'open' and w.source = ''
+  select w.position, w.digest
+    from (select q.position from inbox.quarantine q where q.queue between $1::text and $1::text and q.status = 'open' order by q.queue, q.id) q
+   cross join lateral (select w.position, w.digest from inbox.waiting w where w.position = q.position and w.source = '' offset 0) w
 ), known as materialized (
   select n.position, min(s.source) as source
     from nameless n
-    join inbox.message m on m.digest = n.digest
+   cross join lateral (select m.origin from inbox.message m where m.digest = n.digest offset 0) m
     join inbox.source s on s.consumer = $1::text and s.source <> ''
      and regexp_replace(m.origin, '([[][0-9]+])?@[^@]*$', '')
          = any (string_to_array(case when starts_with(s.source, 'nats:') then split_part(substr(s.source, 6), '/', 1)
@@ -42,8 +43,8 @@ with nameless as materialized (
 )
 update inbox.waiting w set source = known.source
   from known
- where w.position = known.position
-   and w.position = any (array(
+ where w.position = any (array[known.position])
+   and known.position = any (array(
          select o.position from inbox.waiting o
           where o.position = any (array(select k.position from known k)) and o.source = '' for no key update skip locked))`;
 

@@ -20,8 +20,8 @@ with times as (
   select k.due_at from inbox.parked_key k
    where k.queue = $1::text and k.due_at < 'infinity'
      and (select w.state = 'behind' and ($2::text is null or w.source = any ($2::text::text[])) from inbox.waiting w
-           where w.queue = k.queue and w.message_key = k.message_key and w.tenant = k.tenant and w.holds_key
-           order by w.position limit 1)
+           where w.queue = k.queue and w.message_key = k.message_key and w.tenant between k.tenant and k.tenant and w.holds_key
+           order by w.tenant, w.position limit 1)
 )
 select (extract(epoch from min(at) - statement_timestamp()) * 1000)::float8 as "dueInMs" from times`;
 

@@ -8,8 +8,8 @@ import { storedParameters } from "./stored-parameters.ts";
 const parkedSql = `
 select replace(m.digest::text, '-', '') as digest
   from unnest($2::text::uuid[], $3::text::text[], $4::text::text[]) as m (digest, tenant, message_key)
-  join inbox.parked_key k on k.queue = $1::text and k.tenant = m.tenant and k.message_key = m.message_key
-   for key share of k`;
+ cross join lateral (select from inbox.parked_key k
+                      where k.queue = $1::text and k.tenant = m.tenant and k.message_key = m.message_key for key share) k`;
 
 /** Messages by `message_pkey`, in the order they are given. `::text` because Prisma cannot read void. */
 const storeBehindSql = `

@@ -83,8 +83,10 @@ export async function changeRoutes(store: StoreCore, consumer: string, change: R
 const forgetSql = `
 delete from inbox.route r
  where r.consumer = $1::text and r.source = $2::text
-   and not exists (select from inbox.quarantine q join inbox.waiting w on w.position = q.position
-                    where q.queue = $1::text and q.status = 'open' and w.source = $2::text)
+   and not exists (select from inbox.quarantine q
+                    where q.queue between $1::text and $1::text and q.status = 'open'
+                      and (select w.source from inbox.waiting w where w.position = q.position) = $2::text
+                    order by q.queue, q.id offset 0)
    and not exists (select from inbox.waiting w where w.queue = $1::text and w.state = 'behind' and w.source = $2::text)
    and not exists (select from inbox.waiting w
                     where w.queue = $1::text and w.source = $2::text
@@ -115,9 +117,9 @@ const nextSql = `
 select distinct head.source as name
   from inbox.parked_key k
  cross join lateral (select w.source from inbox.waiting w
-                      where w.queue = k.queue and w.message_key = k.message_key and w.tenant = k.tenant and w.holds_key
+                      where w.queue = k.queue and w.message_key = k.message_key and w.tenant between k.tenant and k.tenant and w.holds_key
                         and w.state <> 'ready'
-                      order by w.position limit 1) head
+                      order by w.tenant, w.position limit 1) head
  where k.queue = $1::text and k.due_at < 'infinity'`;
 
 /** The sources of the messages that are next in the lines of parked keys. */

@@ -28,7 +28,7 @@ update inbox.waiting set due_at = statement_timestamp()
           where w.position = any (array(select w.position from inbox.waiting w
                                          where ${isSpared} and w.source = $2::text and w.due_at > statement_timestamp()
                                          order by w.due_at limit 1000))
-            and ${isSpared} and w.due_at > statement_timestamp()
+            and (${isSpared})::int = 1 and w.due_at > statement_timestamp()
           order by w.deferrals, w.position desc limit $3::int for update skip locked))
 returning position::text as "position"`;
 

@@ -6,8 +6,9 @@ select name from inbox.waiting_sources($1::text) as s (name)`;
 
 /** By the index of the open entries in quarantine. */
 const quarantinedSql = `
-select distinct w.source as name from inbox.quarantine q join inbox.waiting w on w.position = q.position
- where q.queue = $1::text and q.status = 'open'`;
+select distinct w.source as name
+  from (select q.position from inbox.quarantine q where q.queue between $1::text and $1::text and q.status = 'open' order by q.queue, q.id) q
+ cross join lateral (select w.source from inbox.waiting w where w.position = q.position offset 0) w`;
 
 /** The sources under which a consumer's messages are ready, scheduled or in quarantine. */
 export async function storedSources(store: StoreCore, consumer: string): Promise<readonly string[]> {

@@ -23,7 +23,7 @@ const responsesSql = `
 delete from inbox.response r
  where r.ctid >= $1::text::tid and r.ctid < $2::text::tid
    and r.answered_at < ${deletedTo("r.consumer", "''")}
-   and not exists (select from inbox.ledger m where m.digest = r.digest)`;
+   and not exists (select from inbox.ledger m where m.digest = r.digest offset 0)`;
 
 /**
  * The same. A message that fails and is delivered again has attempts and is not in the ledger, but they are younger. A rejected
@@ -34,13 +34,13 @@ with gone as (
   delete from inbox.attempt a
    where a.ctid >= $1::text::tid and a.ctid < $2::text::tid and not starts_with(a.queue, '>')
      and a.at < ${deletedTo("a.queue", "coalesce(a.producer, '')")}
-     and (a.outcome = 'rejected' or not exists (select from inbox.ledger m where m.digest = a.digest))
+     and (a.outcome = 'rejected' or not exists (select from inbox.ledger m where m.digest = a.digest offset 0))
   returning a.digest, a.outcome
 )
-delete from inbox.message m using gone
- where gone.outcome = 'rejected' and m.digest = gone.digest and m.processed_at is null
-   and not exists (select from inbox.waiting w where w.position = m.position)
-   and not exists (select from inbox.quarantine q where q.digest = m.digest)`;
+delete from inbox.message m
+ where m.digest = any (array(select gone.digest from gone where gone.outcome = 'rejected')) and m.processed_at is null
+   and not exists (select from inbox.waiting w where w.position = m.position offset 0)
+   and not exists (select from inbox.quarantine q where q.digest = m.digest offset 0)`;
 
 /**
  * By quarantine_pkey and quarantine_digest: ids of discarded messages, and of those that were repaired under another id. Nothing else
@@ -49,20 +49,21 @@ delete from inbox.message m using gone
 const discardedSql = `
 with over as materialized (
   select distinct q.digest
-    from inbox.quarantine q
-   where q.id >= $1::float8::bigint and q.id < $2::float8::bigint and q.digest is not null
+    from (select q.digest, q.repaired_digest, q.status, q.queue, q.producer, q.decided_at from inbox.quarantine q
+           where q.id >= $1::float8::bigint and q.id < $2::float8::bigint offset 0) q
+   where q.digest is not null
      and (q.status = 'discarded' or q.repaired_digest <> q.digest)
      and not starts_with(q.queue, '>') and q.decided_at < ${deletedTo("q.queue", "q.producer")}
      and not exists (select from inbox.quarantine o
                       where o.digest = q.digest
-                        and (o.status = 'open' or o.decided_at >= ${deletedTo("q.queue", "q.producer")}))
+                        and (o.status = 'open' or o.decided_at >= ${deletedTo("q.queue", "q.producer")}) offset 0)
 ), gone as (
-  delete from inbox.message m using over
-   where m.digest = over.digest and m.processed_at is null
-     and not exists (select from inbox.waiting w where w.position = m.position and w.state <> 'discarded')
+  delete from inbox.message m
+   where m.digest = any (array(select over.digest from over)) and m.processed_at is null
+     and not exists (select from inbox.waiting w where w.position = m.position and w.state <> 'discarded' offset 0)
   returning m.digest
 ), attempts as (
-  delete from inbox.attempt a using gone where a.digest = gone.digest
+  delete from inbox.attempt a where a.digest = any (array(select gone.digest from gone))
 )
 select count(*)::int as deleted from gone`;
 

@@ -16,15 +16,15 @@ const deleteSql = `
 with gone as (
   delete from inbox.effect f
    where f.ctid >= $1::text::tid and f.ctid < $2::text::tid and f.requested_at < ${cut}
-     and not exists (select from inbox.waiting w where w.position = f.position and w.state <> 'discarded')
-     and not exists (select from inbox.attempt a where a.digest = f.digest and a.at >= ${cut})
+     and not exists (select from inbox.waiting w where w.position = f.position and w.state <> 'discarded' offset 0)
+     and not exists (select from inbox.attempt a where a.digest = f.digest and a.at >= ${cut} offset 0)
      and not exists (select from inbox.quarantine q
-                      where q.digest = f.digest and (q.status = 'open' or q.decided_at >= ${cut}))
+                      where q.digest = f.digest and (q.status = 'open' or q.decided_at >= ${cut}) offset 0)
   returning f.digest
 ), attempts as (
-  delete from inbox.attempt a using gone where a.digest = gone.digest
+  delete from inbox.attempt a where a.digest = any (array(select gone.digest from gone))
 ), keys as (
-  delete from inbox.effect_key k using gone where k.digest = gone.digest
+  delete from inbox.effect_key k where k.digest = any (array(select gone.digest from gone))
 )
 select count(*)::int as deleted from gone`;
 

@@ -62,14 +62,16 @@ with gone as (
      and m.processed_at < coalesce(
            (select r.deleted_to from inbox.retention r where r.consumer = m.consumer and r.producer = m.producer),
            (select r.deleted_to from inbox.retention r where r.consumer = m.consumer and r.producer = ''))
-     and not exists (select from inbox.quarantine q where q.digest = m.digest and q.status = 'open')
+     and not exists (select from inbox.quarantine q where q.digest = m.digest and q.status || '' = 'open' offset 0)
   returning m.digest, m.consumer
 ), responses as (
-  delete from inbox.response r using gone where r.digest = gone.digest
+  delete from inbox.response r where r.digest = any (array(select gone.digest from gone))
 ), attempts as (
-  delete from inbox.attempt a using gone where a.digest = gone.digest
+  delete from inbox.attempt a where a.digest = any (array(select gone.digest from gone))
 ), uncounted as (
-  delete from inbox.attempt a using gone where a.queue = gone.consumer and a.awaited = gone.digest and a.digest is null
+  delete from inbox.attempt a
+   where a.queue = any (array(select distinct gone.consumer from gone)) and a.awaited is not null
+     and (a.awaited in (select gone.digest from gone) and a.digest is null) is true
 )
 select count(*)::int as deleted from gone`;
 

@@ -25,6 +25,7 @@ import { workerHealth } from "./steps/worker-health.ts";
 import { movingRates } from "./steps/moving-rates.ts";
 import { passedTenants } from "./steps/passed-tenants.ts";
 import { routes } from "./steps/routes.ts";
+import { steadyPlans } from "./steps/steady-plans.ts";
 import { routeTraffic } from "./steps/route-traffic.ts";
 
 /** One step of the schema. Never edited once released: a change is a new step. */
@@ -187,6 +188,12 @@ export const thisRelease: Release = {
       oldestRelease: "0.1.0",
       alters: ["worker"],
       sql: (schema) => nameSchema(routeTraffic, schema),
+    },
+    {
+      name: "steady-plans",
+      oldestRelease: "0.1.0",
+      alters: [],
+      sql: (schema) => nameSchema(steadyPlans(), schema),
     },
   ],
 };

@@ -880,6 +880,8 @@ CREATE OR REPLACE FUNCTION inbox.advance_key(queue_name text, tenant_name text, 
  RETURNS bigint
  LANGUAGE plpgsql
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 declare
   looked_at timestamptz := clock_timestamp();
@@ -895,17 +897,21 @@ begin
   end if;
   select w.state, w.due_at, w.source into head
     from "inbox".waiting w
-   where w.queue = queue_name and w.message_key = key_name and w.tenant = tenant_name and w.holds_key and w.state <> 'ready'
-   order by w.position limit 1;
+   where w.queue = queue_name and w.message_key = key_name and w.tenant between tenant_name and tenant_name
+     and w.holds_key and w.state <> 'ready'
+   order by w.tenant, w.position limit 1;
   if head.state = 'behind' then
     -- Up to the first message of another source, which another worker may have to take.
     with turned as (
       update "inbox".waiting w set state = 'ready'
-        from (select l.position, bool_and(l.state in ('behind', 'ready') and l.source = head.source) over (order by l.position) as free
-                from (select o.position, o.state, o.source from "inbox".waiting o
-                       where o.queue = queue_name and o.message_key = key_name and o.tenant = tenant_name and o.holds_key
-                       order by o.position limit 500) l) next
-       where next.free and w.position = next.position and w.state = 'behind'
+       where w.state || '' = 'behind' and w.position = any (array(
+         select next.position
+           from (select l.position, bool_and(l.state in ('behind', 'ready') and l.source = head.source) over (order by l.position) as free
+                   from (select o.position, o.state, o.source from "inbox".waiting o
+                          where o.queue = queue_name and o.message_key = key_name and o.holds_key
+                            and o.tenant between tenant_name and tenant_name
+                          order by o.tenant, o.position limit 500) l) next
+          where next.free))
       returning w.position
     )
     select min(turned.position) into freed from turned;
@@ -980,6 +986,8 @@ CREATE OR REPLACE FUNCTION inbox.carry_out(decision bigint, most integer)
  RETURNS boolean
  LANGUAGE plpgsql
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 declare
   decided text;
@@ -1001,12 +1009,12 @@ begin
     now_at := clock_timestamp();
     update "inbox".decision d set finished_at = now_at, skipped = d.matched - d.done
      where d.id = decision and d.finished_at is null
-       and not exists (select from "inbox".quarantine q where q.decision_id = decision and q.status = 'open');
+       and (select q.id from "inbox".quarantine q where q.decision_id = decision and q.status = 'open' order by q.id limit 1) is null;
     return found;
   end if;
   reached := cardinality("inbox".decide(decision, decided, chosen));
   -- What could not be retried stays open, for another decision.
-  update "inbox".quarantine q set decision_id = null where q.id = any (chosen) and q.status = 'open';
+  update "inbox".quarantine q set decision_id = null where q.id = any (chosen) and q.status || '' = 'open';
   update "inbox".decision d set done = d.done + reached where d.id = decision;
   return false;
 end
@@ -1075,6 +1083,8 @@ CREATE OR REPLACE FUNCTION inbox.claim(consumer_name text, version text, lock_ti
  LANGUAGE plpgsql
  SET lock_timeout TO '0'
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 declare
   mark bigint := pg_catalog.pg_sequence_last_value('"inbox".horizon_mark'::regclass);
@@ -1130,6 +1140,8 @@ CREATE OR REPLACE FUNCTION inbox.claim_one(consumer_name text, version text, loc
  LANGUAGE plpgsql
  SET lock_timeout TO '100'
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 declare
   mark bigint := pg_catalog.pg_sequence_last_value('"inbox".horizon_mark'::regclass);
@@ -1162,13 +1174,16 @@ CREATE OR REPLACE FUNCTION inbox.close_entry(at_position bigint, decided text, w
  RETURNS void
  LANGUAGE plpgsql
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 declare
   now_at constant timestamptz := clock_timestamp();
   entry record;
   decision bigint;
 begin
-  select q.id, q.queue, q.producer into entry from "inbox".quarantine q where q.position = at_position and q.status = 'open';
+  select q.id, q.queue, q.producer into entry from "inbox".quarantine q
+   where q.position = any (array[at_position]) and q.status = 'open' order by q.position;
   insert into "inbox".decision (kind, queue, decided_by, reason, subject, matched, done, finished_at)
   values (decided, entry.queue, entry.producer, why, jsonb_build_object('id', entry.id::text), 1, 1, now_at)
   returning id into decision;
@@ -1207,9 +1222,9 @@ $function$;
 CREATE OR REPLACE FUNCTION inbox.deadlines(positions bigint[], suspects bigint[])
  RETURNS TABLE(effect text, left_ms double precision, tried_ms double precision, unclear boolean)
  LANGUAGE plpgsql
+ SET jit TO 'off'
  SET enable_seqscan TO 'off'
  SET enable_bitmapscan TO 'off'
- SET jit TO 'off'
 AS $function$
 declare
   asked_at constant timestamptz := clock_timestamp();
@@ -1227,7 +1242,7 @@ begin
      where w.position = any (suspects)
        and not exists (select from "inbox".attempt a
                         where a.digest = w.digest and a.outcome = 'ambiguous' and a.code = 'crashed'
-                          and a.at >= coalesce(decided.at, '-infinity'));
+                          and a.at >= coalesce(decided.at, '-infinity') offset 0);
   end if;
   return query
     select w.position::text, (extract(epoch from w.expires_at - asked_at) * 1000)::float8,
@@ -1248,6 +1263,8 @@ CREATE OR REPLACE FUNCTION inbox.decide(decision bigint, decided text, entry_ids
  RETURNS bigint[]
  LANGUAGE plpgsql
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 declare
   now_at timestamptz;
@@ -1256,12 +1273,12 @@ declare
   unread bigint[];
 begin
   -- Everyone locks entries in this order. Whoever else decides about one of them waits here, and then finds it decided.
-  perform from "inbox".quarantine q where q.id = any (entry_ids) and q.status = 'open' order by q.id for update;
+  perform from "inbox".quarantine q where q.id = any (entry_ids) and q.status || '' = 'open' order by q.id for update;
   now_at := clock_timestamp();
   if decided = 'discard' then
     with gone as (
       update "inbox".quarantine q set status = 'discarded', decision_id = decision, decided_at = now_at
-       where q.id = any (entry_ids) and q.status = 'open'
+       where q.id = any (entry_ids) and q.status || '' = 'open'
       returning q.id, q.position
     )
     select array_agg(g.id), array_agg(g.position) into ids, positions from gone g;
@@ -1269,21 +1286,22 @@ begin
   else
     -- Nobody applies or repairs one of these messages until this transaction ends.
     perform from "inbox".message m
-      where m.digest in (select q.digest from "inbox".quarantine q where q.id = any (entry_ids))
+      where m.digest = any (array(select q.digest from "inbox".quarantine q where q.id = any (entry_ids)))
       order by m.digest for update;
     with fit as materialized (
       -- Of several bodies of one message one goes back, and a conflicting one only if there is no other.
       select distinct on (q.digest) q.id
-        from "inbox".quarantine q
-        left join "inbox".message m on m.digest = q.digest
-        left join "inbox".waiting o on o.position = m.position and o.state in ('ready', 'scheduled', 'behind')
-       where q.id = any (entry_ids) and q.status = 'open' and q.digest is not null
+        from (select q.id, q.digest, q.status, q.code, q.queue from "inbox".quarantine q where q.id = any (entry_ids) offset 0) q
+        left join lateral (select m.* from "inbox".message m where m.digest = q.digest offset 0) m on true
+        left join lateral (select o.position from "inbox".waiting o
+                            where o.position = m.position and o.state in ('ready', 'scheduled', 'behind') offset 0) o on true
+       where q.status = 'open' and q.digest is not null
          and (q.code = 'late') = (decided = 'apply')
          and (starts_with(q.queue, '>') or (m.digest is not null and m.processed_at is null and o.position is null))
        order by q.digest, q.code in ('payload-conflict', 'effect-conflict'), q.id
     ), back as (
       update "inbox".quarantine q set status = 'retried', decision_id = decision, decided_at = now_at
-        from fit where q.id = fit.id
+       where q.id = any (array(select fit.id from fit))
       returning q.id, q.position
     )
     select array_agg(b.id), array_agg(b.position) into ids, positions from back b;
@@ -1296,11 +1314,11 @@ begin
       from "inbox".waiting w
      cross join lateral (
        select exists (select from "inbox".quarantine q
-                       where q.repaired_digest = w.digest and q.repaired_fingerprint = w.fingerprint) as known) r
-     where w.position = any (positions) and m.digest = w.digest;
+                       where q.repaired_digest = w.digest and q.repaired_fingerprint = w.fingerprint offset 0) as known) r
+     where w.position = any (positions) and m.digest = any (array[w.digest]);
     with asked as (
       update "inbox".quarantine q set reread_by = decision
-       where q.id = any (entry_ids) and q.status = 'open' and q.digest is null and q.code = 'malformed' and decided = 'retry'
+       where q.id = any (entry_ids) and q.status || '' = 'open' and q.digest is null and q.code = 'malformed' and decided = 'retry'
       returning q.id
     )
     select array_agg(a.id) into unread from asked a;
@@ -1322,6 +1340,8 @@ CREATE OR REPLACE FUNCTION inbox.finish(version text, positions bigint[])
  RETURNS void
  LANGUAGE plpgsql
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 declare
   marked integer;
@@ -1330,7 +1350,7 @@ begin
     delete from "inbox".waiting w where w.position = any (positions) returning w.digest
   ), done as (
     update "inbox".message m set processed_at = pg_catalog.now(), position = null, handler_version = version
-      from gone where m.digest = gone.digest and m.processed_at is null
+     where m.digest = any (array(select gone.digest from gone)) and m.processed_at is null
     returning 1
   )
   select count(*) into marked from done;
@@ -1352,6 +1372,8 @@ CREATE OR REPLACE FUNCTION inbox.finish_cancellations(queue_name text, slot_numb
  RETURNS void
  LANGUAGE plpgsql
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 declare
   looked_at constant timestamptz := clock_timestamp();
@@ -1379,6 +1401,8 @@ CREATE OR REPLACE FUNCTION inbox.follow_clock(queue_name text, lease_ms integer)
  RETURNS void
  LANGUAGE plpgsql
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 declare
   looked_at timestamptz;
@@ -1420,6 +1444,25 @@ begin
 end
 $function$;
 
+-- Locks the logs that are still owned under these epochs, and returns how far each is applied. parked: the consumer has parked keys.
+CREATE OR REPLACE FUNCTION inbox.follow_logs(consumer_name text, logs text[], epochs bigint[])
+ RETURNS TABLE(log text, epoch text, applied text, parked boolean)
+ LANGUAGE plpgsql
+ SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
+AS $function$
+begin
+  return query
+    select o.log, o.epoch::text, o.applied::text, exists (select from "inbox".parked_key k where k.queue = consumer_name)
+      from unnest(logs, epochs) as given (log, epoch)
+      join "inbox".log_owner o on o.consumer = consumer_name and o.log = given.log and o.epoch = given.epoch
+      join "inbox".log l on l.consumer = consumer_name and l.log = given.log and l.epoch = given.epoch
+     where o.ends_at is null
+       for no key update of o;
+end
+$function$;
+
 -- If the schema was distributed before release 0.4.0, it translates the name of that copy into the name that its consumers have noted.
 CREATE OR REPLACE FUNCTION inbox.former_copy_name(copy text)
  RETURNS text
@@ -1431,6 +1474,8 @@ CREATE OR REPLACE FUNCTION inbox.hand_of(queue_name text, slot_number smallint)
  RETURNS bigint[]
  LANGUAGE plpgsql
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 declare
   looked_at constant timestamptz := clock_timestamp();
@@ -1489,6 +1534,8 @@ CREATE OR REPLACE FUNCTION inbox.hold(queue_name text, lock_timeout_ms integer, 
  LANGUAGE plpgsql
  SET lock_timeout TO '0'
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 declare
   started timestamptz := clock_timestamp();
@@ -1503,10 +1550,10 @@ begin
        and (s.slot, s.lease_token) in (select * from unnest(slots, tokens))
        for key share
   ), locked as materialized (
-    select w.position
-      from unnest(positions, slots, tokens) as c (position, slot, token)
-      join valid v on v.slot = c.slot and v.lease_token = c.token
-      join "inbox".waiting w on w.position = c.position and w.state in ('ready', 'scheduled')
+    select w.position from "inbox".waiting w
+     where w.position = any (array(select c.position from unnest(positions, slots, tokens) as c (position, slot, token)
+                                     join valid v on v.slot = c.slot and v.lease_token = c.token))
+       and w.state || '' in ('ready', 'scheduled')
      order by w.position
        for update of w
   )
@@ -1524,6 +1571,8 @@ CREATE OR REPLACE FUNCTION inbox.in_closed(digests uuid[])
  RETURNS uuid[]
  LANGUAGE plpgsql
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 begin
   -- The snapshot may be older than a rotation. Then this fails with 40001, and the next attempt gets a new snapshot.
@@ -1579,6 +1628,8 @@ CREATE OR REPLACE FUNCTION inbox.lock_entities(consumer_name text, lock_timeout_
  LANGUAGE plpgsql
  SET lock_timeout TO '0'
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 begin
   -- The "set" clause above restores the caller's own lock_timeout when the function returns.
@@ -1606,6 +1657,8 @@ CREATE OR REPLACE FUNCTION inbox.lock_to_send(positions bigint[])
  RETURNS bigint[]
  LANGUAGE plpgsql
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 declare
   looked_at constant timestamptz := clock_timestamp();
@@ -1632,6 +1685,8 @@ CREATE OR REPLACE FUNCTION inbox.lock_unsent(proof text, queue_name text, identi
  RETURNS record
  LANGUAGE plpgsql
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 declare
   at_position bigint;
@@ -1653,7 +1708,7 @@ begin
     for round in 1..2 loop
       if round = 2 then
         -- In the order in which decisions lock them.
-        perform from "inbox".quarantine q where q.position = at_position and q.status = 'open' for update;
+        perform from "inbox".quarantine q where q.position = any (array[at_position]) and q.status = 'open' order by q.position for update;
         perform from "inbox".waiting w where w.position = at_position for update;
       end if;
       select w.* into effect from "inbox".waiting w where w.position = at_position and w.state <> 'discarded';
@@ -1701,6 +1756,8 @@ CREATE OR REPLACE FUNCTION inbox.look_again(positions bigint[])
  RETURNS void
  LANGUAGE plpgsql
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 declare
   looked_at timestamptz;
@@ -1718,8 +1775,8 @@ begin
    where s.queue = moved.queue and s.slot = moved.slot;
   update "inbox".parked_key k set due_at = looked_at
     from "inbox".waiting w
-   where w.position = any (positions) and k.queue = w.queue and k.tenant = w.tenant and k.message_key = w.message_key
-     and k.due_at > looked_at;
+   where w.position = any (positions) and k.queue = any (array[w.queue]) and k.tenant = any (array[w.tenant])
+     and k.message_key = any (array[w.message_key]) and k.due_at > looked_at;
 end
 $function$;
 
@@ -1727,7 +1784,10 @@ $function$;
 CREATE OR REPLACE FUNCTION inbox.look_for(queue_name text, slot_number smallint, most integer, from_position bigint, from_time timestamp with time zone, sources text[], OUT positions bigint[], OUT first_ready bigint, OUT first_due timestamp with time zone)
  RETURNS record
  LANGUAGE plpgsql
+ SET enable_sort TO 'off'
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 declare
   looked_at timestamptz := clock_timestamp();
@@ -1758,14 +1818,16 @@ begin
       update "inbox".parked_key k set due_at = later
        where k.queue = queue_name and k.tenant = parked.tenant and k.message_key = parked.message_key and k.due_at <= looked_at
          and (select w.source <> all (sources) and w.state in ('ready', 'scheduled') from "inbox".waiting w
-               where w.queue = queue_name and w.message_key = parked.message_key and w.tenant = parked.tenant and w.holds_key
-               order by w.position limit 1);
+               where w.queue = queue_name and w.message_key = parked.message_key and w.holds_key
+                 and w.tenant between parked.tenant and parked.tenant
+               order by w.tenant, w.position limit 1);
     end if;
   end loop;
   if keys = 500 then
     -- Keys that could not move on make room for others.
     update "inbox".parked_key k set due_at = looked_at
-     where k.queue = queue_name and k.slot = slot_number and k.due_at >= from_time and k.due_at <= parked.due_at;
+     where k.queue = queue_name and k.slot = slot_number and k.due_at >= from_time and k.due_at <= parked.due_at
+       and k.due_at < 'infinity';
   end if;
   if start < from_position then
     first_ready := start;
@@ -1804,8 +1866,8 @@ begin
       )
       select (select array_agg(c.position) from chosen c) as positions,
              (select w.position from "inbox".waiting w
-               where w.queue = queue_name and w.slot = slot_number and w.state = 'ready' and w.position >= start
-               order by w.position limit 1) as ready,
+               where w.queue = queue_name and w.state = 'ready' and (w.slot, w.position) >= (slot_number, start) and w.slot <= slot_number
+               order by w.slot, w.position limit 1) as ready,
              (select w.due_at from "inbox".waiting w
                where w.queue = queue_name and w.slot = slot_number and w.state = 'scheduled'
                  and w.due_at >= from_time and w.due_at <= looked_at
@@ -1820,8 +1882,8 @@ begin
          order by w.due_at limit most
       ), ready as materialized (
         select w.position from "inbox".waiting w
-         where w.queue = queue_name and w.slot = slot_number and w.state = 'ready' and w.position >= start
-         order by w.position limit most
+         where w.queue = queue_name and w.state = 'ready' and (w.slot, w.position) >= (slot_number, start) and w.slot <= slot_number
+         order by w.slot, w.position limit most
       ), chosen as (
         select c.position from (select due.position from due union all select ready.position from ready) c
          where c.position < coalesce((select b.position from "inbox".effect_bundle b where b.queue = queue_name
@@ -1849,8 +1911,8 @@ begin
       )
       select (select array_agg(c.position) from chosen c) as positions,
              (select w.position from "inbox".waiting w
-               where w.queue = queue_name and w.slot = slot_number and w.state = 'ready' and w.position >= start
-               order by w.position limit 1) as ready,
+               where w.queue = queue_name and w.state = 'ready' and (w.slot, w.position) >= (slot_number, start) and w.slot <= slot_number
+               order by w.slot, w.position limit 1) as ready,
              (select w.due_at from "inbox".waiting w
                where w.queue = queue_name and w.slot = slot_number and w.state = 'scheduled'
                  and w.due_at >= from_time and w.due_at <= looked_at
@@ -1861,9 +1923,12 @@ begin
        where w.position = any (array(
          select unnest(k.others)
            from (select array_agg(o.position) filter (where o.source <> all (sources)) as others
-                   from "inbox".waiting o
-                  where o.queue = queue_name and o.slot = slot_number and o.state = 'ready' and o.position >= start
-                    and o.position <= (select max(p) from unnest(seen.positions) p) and o.message_key is not null
+                   from (select o.position, o.source, o.tenant, o.message_key from "inbox".waiting o
+                          where o.queue = queue_name and o.state = 'ready' and (o.slot, o.position) >= (slot_number, start)
+                            and (o.slot, o.position) <= (slot_number, (select coalesce(max(p), 0) from unnest(seen.positions) p))
+                          -- The limit cuts nothing off. It makes a worker of Citus, which lacks our settings, prefer the index.
+                          order by o.slot, o.position limit (select max(p) from unnest(seen.positions) p)) o
+                  where o.message_key is not null
                   group by o.tenant, o.message_key
                  having min(o.position) filter (where o.source <> all (sources))
                         < max(o.position) filter (where o.source = any (sources))) k))
@@ -1885,16 +1950,17 @@ begin
     ), obstacles as materialized (
       select l.chosen,
              (select w.position from "inbox".waiting w
-               where w.queue = queue_name and w.message_key = l.message_key and w.tenant = l.tenant and w.holds_key
-                 and w.position < l.last and (w.state <> 'ready' or w.source <> all (sources)) and w.position <> all (l.chosen)
-               order by w.position limit 1) as position
+               where w.queue = queue_name and w.message_key = l.message_key and w.holds_key
+                 and w.tenant >= l.tenant and (w.tenant, w.position) < (l.tenant, l.last)
+                 and (w.state <> 'ready' or w.source <> all (sources)) and w.position <> all (l.chosen)
+               order by w.tenant, w.position limit 1) as position
         from lines l
     )
     select array_agg(c.position) into blocked
       from obstacles o cross join unnest(o.chosen) as c (position)
      where c.position > o.position;
     for parked in
-      select distinct o.tenant, o.message_key from "inbox".waiting o where o.position = any (positions) and o.holds_key
+      select distinct o.tenant, o.message_key from "inbox".waiting o where o.position = any (positions) and o.holds_key::int = 1
     loop
       update "inbox".parked_key k set due_at = looked_at
        where k.queue = queue_name and k.tenant = parked.tenant and k.message_key = parked.message_key
@@ -1908,7 +1974,7 @@ begin
       select b.position from "inbox".waiting b where b.position = any (blocked) for update skip locked
     ), turned as (
       update "inbox".waiting w set state = 'behind', due_at = null, holds_key = true
-        from free where w.position = free.position
+       where w.position = any (array(select free.position from free))
       returning w.tenant, w.message_key
     )
     insert into "inbox".parked_key (queue, tenant, message_key, slot, due_at)
@@ -1951,6 +2017,8 @@ CREATE OR REPLACE FUNCTION inbox.not_new(digests uuid[], fingerprints bytea[], m
  RETURNS text
  LANGUAGE plpgsql
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 begin
   -- A function of its own: its statement has a newer snapshot, which sees what the insert waited for.
@@ -1961,7 +2029,7 @@ begin
                encode(coalesce(r.repaired_fingerprint, m.fingerprint), 'hex'), coalesce(r.repaired_mode, m.fingerprint_mode),
                m.processed_at is not null, m.digest is null and c.digest = any (late) is true))
         from unnest(digests, fingerprints, modes) as c (digest, fingerprint, mode)
-        left join "inbox".ledger m on m.digest = c.digest
+        left join lateral (select m.* from "inbox".ledger m where m.digest = c.digest offset 0) m on true
         left join lateral (
           select q.repaired_fingerprint, q.repaired_mode from "inbox".quarantine q
            where m.fingerprint <> c.fingerprint and q.repaired_digest = c.digest
@@ -1975,7 +2043,7 @@ begin
                encode(coalesce(r.repaired_fingerprint, m.fingerprint), 'hex'), coalesce(r.repaired_mode, m.fingerprint_mode),
                m.processed_at is not null, m.digest is null and c.digest = any (late) is true))
         from unnest(digests, fingerprints, modes) as c (digest, fingerprint, mode)
-        left join "inbox".message m on m.digest = c.digest
+        left join lateral (select m.* from "inbox".message m where m.digest = c.digest offset 0) m on true
         left join lateral (
           select q.repaired_fingerprint, q.repaired_mode from "inbox".quarantine q
            where m.fingerprint <> c.fingerprint and q.repaired_digest = c.digest
@@ -1991,6 +2059,8 @@ CREATE OR REPLACE FUNCTION inbox.park_keys(positions bigint[])
  RETURNS void
  LANGUAGE plpgsql
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 declare
   looked_at timestamptz := clock_timestamp();
@@ -1999,7 +2069,7 @@ begin
   select distinct on (w.queue, w.tenant, w.message_key)
          w.queue, w.tenant, w.message_key, w.slot, coalesce(w.due_at, looked_at)
     from "inbox".waiting w
-   where w.position = any (positions) and w.holds_key
+   where w.position = any (positions) and w.holds_key::int = 1
    order by w.queue, w.tenant, w.message_key, w.position
   on conflict (queue, tenant, message_key) do update set due_at = least(k.due_at, excluded.due_at);
 end
@@ -2034,6 +2104,8 @@ CREATE OR REPLACE FUNCTION inbox.quarantine_conflicts(positions bigint[])
  RETURNS void
  LANGUAGE plpgsql
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 declare
   now_at timestamptz := clock_timestamp();
@@ -2053,6 +2125,8 @@ CREATE OR REPLACE FUNCTION inbox.quarantine_effects(positions bigint[], groups t
  RETURNS void
  LANGUAGE plpgsql
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 declare
   -- Taken first: on Citus the statement below runs on another server, which has numbers of its own.
@@ -2068,8 +2142,8 @@ begin
          'b', coalesce(w.last_code, ''), coalesce(w.last_error, ''), v.shape, v.name,
          (select max(p.id) from "inbox".quarantine p where p.digest = w.digest and p.position = w.position)
     from unnest(ids, positions, groups, shapes) as v (id, position, name, shape)
-    join "inbox".waiting w on w.position = v.position
-    left join "inbox".effect f on f.digest = w.digest
+   cross join lateral (select w.* from "inbox".waiting w where w.position = v.position offset 0) w
+    left join lateral (select f.fingerprint from "inbox".effect f where f.digest = w.digest offset 0) f on true
     left join lateral (select count(*)::int as attempts, min(a.at) as first_at from "inbox".attempt a
                         where a.digest = w.digest and a.position = w.position) tried on true
    order by w.position
@@ -2078,7 +2152,8 @@ begin
   -- What was quarantined before with the same body needs no second one.
   delete from "inbox".waiting w
    where w.position = any (positions)
-     and not exists (select from "inbox".quarantine q where q.position = w.position and q.status = 'open');
+     and not exists (select from "inbox".quarantine q where q.position = any (array[w.position]) and q.status = 'open'
+                      order by q.position offset 0);
 end
 $function$;
 
@@ -2127,6 +2202,8 @@ CREATE OR REPLACE FUNCTION inbox.raise_sequences()
  RETURNS void
  LANGUAGE plpgsql
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 declare
   newest_xid constant xid8 := pg_catalog.pg_snapshot_xmax(pg_catalog.pg_current_snapshot());
@@ -2259,6 +2336,8 @@ CREATE OR REPLACE FUNCTION inbox.replace_effect(proof text, queue_name text, ide
  RETURNS text
  LANGUAGE plpgsql
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 declare
   seen record;
@@ -2414,6 +2493,8 @@ CREATE OR REPLACE FUNCTION inbox.reserve(consumer_name text, version text, ident
  RETURNS record
  LANGUAGE plpgsql
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 declare
   rotated boolean;
@@ -2519,6 +2600,8 @@ CREATE OR REPLACE FUNCTION inbox.send(proof text, queues text[], digests uuid[],
  RETURNS text
  LANGUAGE plpgsql
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 declare
   requested_at timestamptz := clock_timestamp();
@@ -2560,8 +2643,7 @@ begin
   if strict then
     select e.digest into conflict
       from unnest(digests, fingerprints) as e (digest, fingerprint)
-      join "inbox".effect f on f.digest = e.digest
-     where f.fingerprint <> e.fingerprint limit 1;
+     where e.fingerprint <> (select f.fingerprint from "inbox".effect f where f.digest = e.digest) limit 1;
     if conflict is not null then
       raise exception 'An effect was requested before with another payload.'
         using errcode = '23505', detail = 'effect ' || conflict;
@@ -2570,7 +2652,7 @@ begin
   return (
     select json_agg(json_build_array(replace(e.digest::text, '-', ''), encode(f.fingerprint, 'hex')))
       from unnest(digests) as e (digest)
-      left join "inbox".effect f on f.digest = e.digest
+      left join lateral (select f.fingerprint from "inbox".effect f where f.digest = e.digest offset 0) f on true
      where added is null or e.digest <> all (added));
 end
 $function$;
@@ -2619,9 +2701,9 @@ $function$;
 CREATE OR REPLACE FUNCTION inbox.settle(queue_name text, done_slots smallint[], done_tokens bigint[], slots smallint[], tokens bigint[], positions bigint[], states text[], holds boolean[], delays bigint[], counts boolean[], outcomes text[], codes text[], errors text[], statuses integer[], results text[], took integer[], groups text[], shapes text[])
  RETURNS text
  LANGUAGE plpgsql
+ SET jit TO 'off'
  SET enable_seqscan TO 'off'
  SET enable_bitmapscan TO 'off'
- SET jit TO 'off'
 AS $function$
 declare
   valid_slots smallint[];
@@ -2641,20 +2723,23 @@ begin
              for no key update) l;
   if cardinality(positions) > 0 then
     for removed_position in
-      with removed as (
-        delete from "inbox".waiting w
-         using unnest(slots, tokens, positions, states, outcomes, codes, errors, statuses, results, took)
+      with verdicts as materialized (
+        select distinct on (v.position) v.*
+          from unnest(slots, tokens, positions, states, outcomes, codes, errors, statuses, results, took)
             as v (slot, token, position, state, outcome, code, error, status, result, took_ms)
-          join unnest(valid_slots, valid_tokens) as held (slot, token) on held.slot = v.slot and held.token = v.token
-         where v.state is null and w.position = v.position and w.queue = queue_name
-        returning w.position, w.digest, w.tenant, w.producer, w.message_id, v.outcome, v.code, v.error, v.status, v.result,
-                  v.took_ms
+         where v.state is null and v.token = valid_tokens[array_position(valid_slots, v.slot)]
+      ), removed as (
+        delete from "inbox".waiting w
+         where w.queue = queue_name and w.position = any (array(select v.position from verdicts v))
+        returning w.position, w.digest, w.tenant, w.producer, w.message_id
       )
       insert into "inbox".attempt
         (position, digest, queue, outcome, tenant, producer, message_id, code, error, status, result, took_ms)
-      select r.position, r.digest, queue_name, r.outcome, r.tenant, r.producer, r.message_id, r.code, r.error, r.status,
-             r.result, r.took_ms
-        from removed r
+      select r.position, r.digest, queue_name, v.outcome, r.tenant, r.producer, r.message_id, v.code, v.error, v.status,
+             v.result, v.took_ms
+        -- An inner join in effect. But a full join is never a nested loop, which would compare each row with each verdict.
+        from removed r full join verdicts v on v.position = r.position
+       where num_nulls(r.position, v.position) = 0
       returning position
     loop
       settled := array_append(settled, removed_position);
@@ -2675,7 +2760,7 @@ begin
           from unnest(slots, tokens, positions, states, due, holds, counts, outcomes, codes, errors) with ordinality
             as v (slot, token, position, state, due_at, holds, counts, outcome, code, error, n)
           join unnest(valid_slots, valid_tokens) as held (slot, token) on held.slot = v.slot and held.token = v.token
-         where v.state is not null and w.position = v.position and w.queue = queue_name
+         where v.state is not null and w.position = any (array[v.position]) and w.queue = queue_name
            and w.state in ('ready', 'scheduled')
         returning w.position, w.state, v.n
       )
@@ -2690,7 +2775,7 @@ begin
              v.result, v.took_ms
         from unnest(positions, outcomes, codes, errors, statuses, results, took) with ordinality
           as v (position, outcome, code, error, status, result, took_ms, n)
-        join "inbox".waiting w on w.position = v.position
+       cross join lateral (select w.* from "inbox".waiting w where w.position = v.position offset 0) w
        where v.n = any (failed.verdicts) and v.outcome is not null;
       if failed.quarantined is not null then
         perform "inbox".quarantine_effects(failed.quarantined, failed.groups, failed.shapes);
@@ -2740,6 +2825,8 @@ CREATE OR REPLACE FUNCTION inbox.store_behind_from(consumer_name text, version t
  RETURNS void
  LANGUAGE plpgsql
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 declare
   blocks bigint[] := "inbox".new_positions(cardinality(digests));
@@ -2749,7 +2836,7 @@ begin
     update "inbox".message m
        set processed_at = null, position = "inbox".position_in(blocks, c.n), stored_at = m.processed_at, origin = c.origin
       from unnest(digests, origins) with ordinality as c (digest, origin, n)
-     where m.digest = c.digest;
+     where m.digest = any (array[c.digest]);
   else
     -- A record that is there already was stored when the same log was read before.
     with new as (
@@ -2975,10 +3062,10 @@ $function$;
 CREATE OR REPLACE FUNCTION inbox.take_from(queue_name text, worker uuid, lease_ms integer, most_slots integer, most_rows integer, most_bytes bigint, done_slots smallint[], done_tokens bigint[], sources text[])
  RETURNS TABLE(slot smallint, token text, suspect boolean, expired boolean, waited_ms double precision, "position" text, digest text, attempts integer, deferrals integer, tenant text, producer text, message_id text, message_key text, message_type text, message_time text, headers text, payload_hex text, payload_key_id text, fingerprint text, fingerprint_mode text, source text, last_code text)
  LANGUAGE plpgsql
+ SET lock_timeout TO '1000'
  SET jit TO 'off'
  SET enable_seqscan TO 'off'
  SET enable_bitmapscan TO 'off'
- SET lock_timeout TO '1000'
 AS $function$
 #variable_conflict use_column
 declare
@@ -3030,8 +3117,9 @@ begin
                order by s.taken_at nulls first
               offset 0) l
        where l.whole or l.idle or l.slot = any (cancelled_in)
-          or exists (select from "inbox".waiting w
-                      where w.queue = queue_name and w.slot = l.slot and w.state = 'ready' and w.position >= l.ready_from)
+          or (select true from "inbox".waiting w
+               where w.queue = queue_name and w.state = 'ready' and (w.slot, w.position) >= (l.slot, l.ready_from) and w.slot <= l.slot
+               order by w.slot, w.position limit 1)
           or exists (select from "inbox".waiting w
                       where w.queue = queue_name and w.slot = l.slot and w.state = 'scheduled'
                         and w.due_at >= l.due_from and w.due_at <= started)
@@ -3144,6 +3232,8 @@ CREATE OR REPLACE FUNCTION inbox.unbundle(queue_name text, identity uuid, effect
  RETURNS void
  LANGUAGE plpgsql
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 declare
   one record;
@@ -3178,6 +3268,8 @@ CREATE OR REPLACE FUNCTION inbox.unpack(queue_name text, most integer)
  RETURNS integer
  LANGUAGE plpgsql
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 declare
   bundle record;
@@ -3215,7 +3307,7 @@ begin
       -- Someone wrote such an id by hand. The same payload is the same effect, another one is not.
       conflicts := array(
         select e.digest from unnest(digests, bundle.payloads::text[]) as e (digest, payload)
-          join "inbox".effect f on f.digest = e.digest
+         cross join lateral (select f.fingerprint from "inbox".effect f where f.digest = e.digest offset 0) f
          where f.fingerprint <> coalesce(substr(sha256(decode(e.payload, 'base64')), 1, 16), ''));
     end if;
     insert into "inbox".waiting
@@ -3316,11 +3408,11 @@ begin
   return query
     select q.name
       from unnest(queue_names) as q (name)
-     where exists (select from "inbox".effect_bundle b where b.queue = q.name)
-        or exists (select from "inbox".cancellation c where c.queue = q.name)
-        or (not from_marks and exists (select from "inbox".waiting w where w.queue = q.name and w.state = 'ready'))
-        or ((from_marks or exists (select from "inbox".waiting w where w.queue = q.name and w.state = 'scheduled')
-                        or exists (select from "inbox".parked_key k where k.queue = q.name and k.due_at < 'infinity'))
+     where exists (select from "inbox".effect_bundle b where b.queue = q.name offset 0)
+        or exists (select from "inbox".cancellation c where c.queue = q.name offset 0)
+        or (not from_marks and exists (select from "inbox".waiting w where w.queue = q.name and w.state = 'ready' offset 0))
+        or ((from_marks or exists (select from "inbox".waiting w where w.queue = q.name and w.state = 'scheduled' offset 0)
+                        or exists (select from "inbox".parked_key k where k.queue = q.name and k.due_at < 'infinity' offset 0))
             and exists (
               select from "inbox".slot s
                where s.queue = q.name
@@ -3331,9 +3423,10 @@ begin
                                where k.queue = q.name and k.slot = s.slot and k.due_at >= s.due_from
                                  and k.due_at <= looked_at and k.due_at < 'infinity')
                    or (from_marks
-                       and (exists (select from "inbox".waiting w
-                                     where w.queue = q.name and w.slot = s.slot and w.state = 'ready'
-                                       and w.position >= s.ready_from)
+                       and ((select true from "inbox".waiting w
+                              where w.queue = q.name and w.state = 'ready' and (w.slot, w.position) >= (s.slot, s.ready_from)
+                                and w.slot <= s.slot
+                              order by w.slot, w.position limit 1)
                          or "inbox".marks_can_move(q.name, s.next_at, s.next_xmax, s.taken_at, looked_at, oldest)
                          or s.whole_at < looked_at - interval '1 minute')))))
         -- The clock went back, so nobody knows what is due.
@@ -3346,6 +3439,8 @@ CREATE OR REPLACE FUNCTION inbox.withdraw(at_position bigint, is_lost boolean)
  RETURNS void
  LANGUAGE plpgsql
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 declare
   effect "inbox".waiting;

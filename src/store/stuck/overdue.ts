@@ -7,7 +7,7 @@ import { decidedAt, runningQueues } from "./queue-names.ts";
 const heads = `
 select s.slot, h.source, h.digest, h.since from generate_series(0, 63) s (slot) cross join lateral (
   (select w.source, w.digest, greatest(w.stored_at, w.last_failed_at, ${decidedAt("w.digest")}) as since from inbox.waiting w
-    where w.queue = n.queue and w.slot = s.slot and w.state = 'ready' order by w.position limit 1)
+    where w.queue = n.queue and w.slot between s.slot and s.slot and w.state = 'ready' order by w.slot, w.position limit 1)
   union all
   (select w.source, w.digest, w.due_at from inbox.waiting w
     where w.queue = n.queue and w.slot = s.slot and w.state = 'scheduled' order by w.due_at limit 1)
@@ -34,7 +34,7 @@ const isArchived = `(
   not exists (select from inbox.slot s where s.queue = h.queue)
   and (exists (select from inbox.source o where o.consumer = h.queue and o.source = h.source and o.source <> '')
        or exists (select from inbox.route r where r.consumer = h.queue and r.source = h.source and not r.bound)
-       or h.source = '' and exists (select from inbox.message m where m.digest = h.digest and m.origin is not null)))`;
+       or h.source = '' and exists (select from inbox.message m where m.digest = h.digest and m.origin is not null offset 0)))`;
 
 /**
  * The sources of the queues `$1` with something that has been ready for longer than `$2` milliseconds. `drains`: a worker has taken

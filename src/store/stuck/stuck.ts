@@ -58,8 +58,10 @@ select ${queueColumns("s.queue")}, s.waits_for as "waitsFor", s.n::int as count,
           from (${failingSql}) f where f.for_ms > $2::float8 group by f.queue, f.waits_for
         union all
         select o.queue, 'turn',
-               (select count(*) from (select from generate_series(0, 63) s (slot) join inbox.waiting w on w.slot = s.slot
-                                       where w.queue = o.queue and w.state = 'scheduled' and w.due_at < statement_timestamp()
+               (select count(*) from (select from generate_series(0, 63) s (slot)
+                                       cross join lateral (select from inbox.waiting w
+                                                            where w.queue = o.queue and w.slot = s.slot and w.state = 'scheduled'
+                                                              and w.due_at < statement_timestamp() limit ${mostStuck + 1}) w
                                        limit ${mostStuck + 1}) due),
                o.for_ms, o.source, jsonb_build_array(o.source), o.drains, null
           from (${overdueSql}) o) s

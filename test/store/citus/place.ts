@@ -2,6 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type pg from "pg";
+import type { Sql } from "postgres";
 import { createInbox, type Inbox } from "../../../src/compat/inference/create-inbox.ts";
 import type { InboxOptions } from "../../../src/inbox/options.ts";
 import { createAdmin, type Admin } from "../../../src/operate/admin.ts";
@@ -38,6 +39,8 @@ export interface PlaceOptions extends Omit<TestPoolOptions, "schema"> {
   readonly url: string;
   /** What Citus distributes: the whole schema, or only the accounts, by their id. Default: nothing. */
   readonly distributed?: "schema" | "accounts";
+  /** Makes a client of postgres.js for the store. Default: the store uses the pool. */
+  readonly storeOn?: (searchPath: string) => Sql;
 }
 
 /** The statement of docs/advanced/scaling.md that lets Citus manage the inbox's tables. */
@@ -46,7 +49,10 @@ export function recipeFor(schema: string): string {
   return /```sql\n(select citus_add_local[^`]+)```/.exec(page)![1]!.replace("'inbox'", `'${schema}'`);
 }
 
-export async function openPlace(t: Scope, { distributed, ...options }: PlaceOptions): Promise<Place> {
+export async function openPlace(
+  t: Scope,
+  { distributed, storeOn, ...options }: PlaceOptions,
+): Promise<Place> {
   const { url } = options;
   const schema = await testSchema(t, url);
   await installInbox({ url, schema });
@@ -58,7 +64,7 @@ export async function openPlace(t: Scope, { distributed, ...options }: PlaceOpti
   if (distributed === "schema") await pool.query("select citus_schema_distribute($1)", [schema]);
   if (distributed === "accounts")
     await pool.query("select create_distributed_table('account', 'id', shard_count => 4)");
-  const store = postgres(pool, { schema });
+  const store = postgres(storeOn?.(`${schema},public`) ?? pool, { schema });
   const { logger } = keepLog();
   const inboxWith = (more: Partial<InboxOptions>): Inbox =>
     createInbox({

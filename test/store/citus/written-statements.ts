@@ -7,7 +7,10 @@ const inserted = /\$\{(?:[^{}`]|`[^`]*`)*\}/;
 const literal = new RegExp(`"[^"\\n]*"|\`(?:[^\`$]|\\$(?!\\{)|${inserted.source})*\``, "g");
 
 /** Of each statement that a file of src/store holds, the longest part without a variable. */
-export function statementsInStore(): readonly string[] {
+export const statementsInStore = (): readonly string[] => statementsByFile().map(({ part }) => part);
+
+/** The same, each with the path of its file in src/store. */
+export function statementsByFile(): readonly { readonly path: string; readonly part: string }[] {
   const files = readdirSync(folder, { recursive: true, encoding: "utf8" }).filter((path) =>
     /^(?!many-schemas|schema).*\.ts$/.test(path),
   );
@@ -16,7 +19,7 @@ export function statementsInStore(): readonly string[] {
     const statements = (code.match(literal) ?? []).filter((text) => /(?<![-\w])inbox\.\w/.test(text));
     return statements.map((text) => {
       const parts = text.slice(1, -1).split(inserted);
-      return parts.sort((a, b) => b.length - a.length)[0]!.trim();
+      return { path, part: parts.sort((a, b) => b.length - a.length)[0]!.trim() };
     });
   });
 }

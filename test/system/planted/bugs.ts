@@ -52,7 +52,7 @@ export const bugs: readonly Bug[] = [
   {
     name: "hold-without-lease",
     harm: "A worker that has lost its lease goes on, so it applies a message before its retry is due, or as it was before a repair.",
-    file: "src/store/schema/taking.ts",
+    file: "src/store/schema/steps/steady-plans-messages.ts",
     right: "join valid v on v.slot = c.slot and v.lease_token = c.token",
     wrong: "",
   },

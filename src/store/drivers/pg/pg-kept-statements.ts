@@ -1,4 +1,5 @@
 import { randomBytes } from "node:crypto";
+import { mayKeepPlan } from "../kept-plans.ts";
 import type { PgField } from "./pg-client.ts";
 import type { Entry } from "./pg-groups.ts";
 
@@ -82,7 +83,7 @@ class Names {
 /**
  * Decides which statements of a connection need no Parse:
  *
- * - The inbox's own stay prepared as long as the connection lives. They name the types of their parameters.
+ * - The inbox's own stay prepared as long as the connection lives, if `mayKeepPlan` allows it. They name the types of their parameters.
  * - One that the application names is prepared as pg would do it.
  * - In a shared transaction, a handler's text is bound again until the transaction ends. Its locks keep migrations out until then.
  *
@@ -113,6 +114,10 @@ export class KeptStatements {
     const names = !mayName ? undefined : format === undefined ? this.#own : this.#ofTransaction;
     const kept = names?.find(text, group);
     if (kept !== undefined) return kept;
+    if (format === undefined && !mayKeepPlan(text)) {
+      this.#last = undefined;
+      return unnamed();
+    }
     if (this.#last?.text === text) return this.#last.again;
     const first = names?.add(text, group);
     if (first !== undefined) return first;
