@@ -17,6 +17,7 @@ const { values: args, positionals } = parseArgs({
     json: { type: "boolean", default: false },
     seed: { type: "string", default: "1" },
     only: { type: "string" },
+    citus: { type: "boolean", default: false },
   },
 });
 
@@ -55,6 +56,10 @@ async function main(): Promise<void> {
   if (positionals[0] === "fragments") {
     const { benchFragments } = await import("./fragments.ts");
     return benchFragments();
+  }
+  if (positionals[0] === "burst") {
+    const { benchBurst } = await import("./burst.ts");
+    return benchBurst({ quick: args.quick, only, citus: args.citus });
   }
   if (positionals[0] === "scheduled") {
     const { benchScheduled } = await import("./scheduled.ts");
