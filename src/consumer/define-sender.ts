@@ -93,7 +93,7 @@ function webhookOf(sender: SenderDefinition, options: SenderOptions): Webhook {
     formatOptions: Object.keys(among(ofFormat)),
   };
   const preset = {
-    keepFailed: !sender.repeats,
+    ...(!sender.repeats && { keepFailed: true }),
     storeAfterMs: storeAfterMsOf(sender),
     settledStatus: sender.deliveredStatus,
     maxBodyBytes: sender.maxBodyBytes,

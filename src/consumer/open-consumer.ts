@@ -1,4 +1,5 @@
 import { ignore, invalidOption } from "../errors.ts";
+import { webhooksOf } from "../inbox/calls/webhooks-in-hand.ts";
 import { RouteWatch } from "../inbox/report/route-watch.ts";
 import { createShare } from "../inbox/share.ts";
 import { showValue } from "../message/show-value.ts";
@@ -29,6 +30,8 @@ export interface OpenConsumer {
   routeOf(source: string): OpenRoute | undefined;
   /** Makes a relay for its destinations, if it has any. Rejects with `invalid-option`. */
   createRelay(): Promise<Relay | undefined>;
+  /** Waits until the webhooks in hand are applied or stored. Call it before the pool ends. */
+  finishWebhooks(): Promise<void>;
   /** Ends what it has made. */
   close(): Promise<void>;
 }
@@ -40,7 +43,8 @@ export async function openConsumer(
 ): Promise<OpenConsumer> {
   const closers = new Closers();
   try {
-    return { ...(await makeParts(definition, { url, onClose: closers.add })), close: () => closers.close() };
+    const parts = await makeParts(definition, { url, onClose: closers.add });
+    return { ...parts, close: () => parts.finishWebhooks().then(() => closers.close()) };
   } catch (error) {
     await closers.close().catch(ignore);
     throw error;
@@ -91,6 +95,8 @@ async function makeParts(definition: ConsumerDefinition, setup: Setup): Promise<
     checkEffect: effectCheck(definition),
     watch: new RouteWatch(named, log),
   };
+  const webhooks = webhooksOf(parts.share);
+  webhooks.areExpected = Object.values(defined).some(({ webhook }) => webhook !== undefined);
   const routes = new Map(
     Object.entries(defined).map(([own, route]) => [own, new OpenRoute(own, route, parts)]),
   );
@@ -103,6 +109,14 @@ async function makeParts(definition: ConsumerDefinition, setup: Setup): Promise<
     log,
     routes,
     routeOf: (source) => [...routes.values()].find(({ names }) => names.includes(source)),
+    async finishWebhooks() {
+      const timeouts = [...routes.values()].map((route) => route.options.handlerTimeoutMs ?? usualHandlerMs);
+      const left = await webhooks.finish(store.driver, Math.max(...timeouts) + storingMs);
+      if (left > 0)
+        log.error(
+          `Consumer ${showValue(name)} stops with ${left} webhooks that are neither applied nor stored, because their statements hang. Have their senders deliver them again.`,
+        );
+    },
     async createRelay() {
       if (Object.keys(destinations).length === 0) return undefined;
       return createRelay({ ...ofRelay, destinations: await openDestinations(definition, setup) });
@@ -111,6 +125,8 @@ async function makeParts(definition: ConsumerDefinition, setup: Setup): Promise<
 }
 
 const endSeconds = 5;
+const usualHandlerMs = 30_000;
+const storingMs = 5_000;
 
 async function poolOf({ name, pool }: ConsumerDefinition, { url, onClose }: Setup): Promise<AnyPool> {
   if (!makesPool(pool)) return pool;

@@ -39,7 +39,11 @@ export async function startConsumer(
 ): Promise<Service> {
   let closing: Promise<unknown> | undefined;
   const closeAll = (): Promise<unknown> =>
-    (closing ??= Promise.resolve().then(onStopped).then(options?.close).finally(close));
+    (closing ??= opening
+      .then((opened) => opened.finishWebhooks(), ignore)
+      .then(onStopped)
+      .then(options?.close)
+      .finally(close));
   try {
     const opened = await opening;
     checkNames("", options, { port: true, host: true, drainMs: true, signals: true, close: true });

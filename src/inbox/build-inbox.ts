@@ -1,10 +1,18 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { checkNames, oneOf, type OptionNames } from "../options/known-options.ts";
+import { notesOf } from "../message/create-message.ts";
 import { isRejected, type Message, type Received } from "../message/message.ts";
 import { onceNames } from "../queue/scheduled-call.ts";
 import { openWatch } from "../store/built-work.ts";
 import { hint } from "../store/queue/hints.ts";
 import { isSchemaStores } from "../store/many-schemas/schema-stores.ts";
+import { pastHandlers } from "../store/past-handlers.ts";
+import type { Store } from "../store/store.ts";
+import { Permits } from "../util/permits.ts";
+import { within } from "../util/within.ts";
+import { roomOf, type RoomOfRoute } from "./calls/pool-room.ts";
+import { webhooksOf } from "./calls/webhooks-in-hand.ts";
+import { routeIn } from "./routing/declared-route.ts";
 import { acceptInTransaction } from "./calls/accept-in-transaction.ts";
 import { createAcceptLanes } from "./worker/accept.ts";
 import { createAnswers } from "./calls/answers.ts";
@@ -65,8 +73,10 @@ export function buildInbox(options: AnyOptions, { limits, routing, share = unsha
   const { store, lanes } = options;
   const isRoute = share !== unshared;
   const longestMs = isSchemaStores(store) ? longTransactionMs : Infinity;
+  const roomIn = (own: Store): RoomOfRoute | undefined =>
+    roomOf(own, share, { route: routeIn(options), lanes });
   const wanted = isRoute ? share("wanted keys", () => new WantedKeys()) : undefined;
-  const laneLimit = wanted && lanes !== undefined ? new LaneLimit(lanes, longestMs, wanted) : undefined;
+  const laneLimit = wanted && new LaneLimit({ lanes, longestMs, roomIn }, wanted);
   const parts: InboxParts = { limits, routing, share, laneLimit, wanted };
   const inbox = isSchemaStores(store)
     ? schemasInbox({ ...options, store }, parts, (own, { role, ...purpose }) => {
@@ -104,7 +114,7 @@ type AnyOptions = InboxOptions<StandardSchemaV1 | undefined>;
 
 interface InboxParts extends Building {
   readonly share: Share;
-  /** Set if a route has the option `lanes`. */
+  /** Set for a route. */
   readonly laneLimit?: LaneLimit | undefined;
   readonly wanted?: WantedKeys | undefined;
   /** Makes what handles the messages of its runs. */
@@ -124,8 +134,21 @@ function makeInbox(
   // The routes wake each other's workers, because a key's line runs across routes.
   const wakers = share(`wakers ${store.schema}`, () => createWakers(() => hint(store, consumer)));
   const sharesTransactions = share !== unshared && settings.transactions !== "own";
-  const lanes = new CallLanes(context, sharesTransactions ? "shared" : laneLimit ? "limited" : "free");
-  const acceptLanes = createAcceptLanes(context, wakers.wakeAll);
+  const lanes = new CallLanes(
+    context,
+    sharesTransactions ? "shared" : laneLimit?.isStated ? "limited" : "free",
+  );
+  const storing =
+    share === unshared
+      ? context
+      : {
+          ...context,
+          store: pastHandlers(
+            made.store,
+            share("beside the pool", () => new Permits(1)),
+          ),
+        };
+  const acceptLanes = createAcceptLanes(storing, wakers.wakeAll);
   const calls = new OpenCalls(pause);
 
   /** Takes in one message of a caller, and resolves with its outcome. */
@@ -134,7 +157,7 @@ function makeInbox(
     { handler, source, limit }: Call,
     { begin, scope, holdsLane }: Entry,
   ): Promise<Processed> {
-    if (isRejected(message)) return quarantineReceived({ ...context, source }, message);
+    if (isRejected(message)) return quarantineReceived({ ...storing, source }, message);
     if (limit?.isOver === true) return Promise.resolve(limit.refusal);
     return new Promise((resolve) => {
       const onSettled = (processed: Processed, item: Item): void => {
@@ -247,11 +270,26 @@ function makeInbox(
       { begin: acceptLanes.submit },
     );
 
+  /** The answer to a webhook does not wait for the upkeep, which may be waiting for the pool. */
+  async function acceptAll(
+    all: readonly Received[],
+    callOptions: CallOptions | undefined,
+  ): Promise<Processed[]> {
+    const outcomes = await Promise.all(all.map((one) => accept(one, callOptions)));
+    const isWebhook = all.some((one) => !isRejected(one) && notesOf(one)?.webhook !== undefined);
+    const called = upkeep.called(breakers);
+    await (isWebhook && called !== undefined ? within(called, upkeepMs) : called);
+    return outcomes;
+  }
+
   const inbox: Inbox = {
     consumer,
     log: settings.log,
     caughtUp: loopProgress(store, consumer),
-    answers: createAnswers(context),
+    answers: {
+      ...createAnswers(storing),
+      ...(share !== unshared && { inHand: () => webhooksOf(share).enter() }),
+    },
     ...(settings.route && { [ofRequests]: new RouteRequests(settings.route, context) }),
     async process(message, handler, callOptions) {
       const [processed] = await handle([given(message, "process")], { handler, callOptions }, lanes.forOne());
@@ -279,10 +317,9 @@ function makeInbox(
     },
     accept: (async (list: Given | readonly Given[], callOptions?: CallOptions) =>
       isList(list)
-        ? used(
-            Promise.all(
-              list.map((message) => given(message, "accept")).map((one) => accept(one, callOptions)),
-            ),
+        ? acceptAll(
+            list.map((message) => given(message, "accept")),
+            callOptions,
           )
         : used(accept(given(list, "accept"), callOptions))) as Inbox["accept"],
     acceptInTransaction: (async (tx: unknown, list: Given | readonly Given[], callOptions?: CallOptions) => {
@@ -313,6 +350,8 @@ function makeInbox(
 }
 
 type Call = Pick<Item, "handler" | "source"> & Pick<ItemOrigin, "limit">;
+
+const upkeepMs = 250;
 
 const neverCalled: Handler = () => undefined;
 

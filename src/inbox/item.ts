@@ -3,6 +3,7 @@ import type { Message } from "../message/message.ts";
 import type { HeldSlot } from "../queue/slot-leases.ts";
 import type { Claim } from "../store/ledger/claim.ts";
 import type { RecordPosition } from "../store/logs/log-position.ts";
+import type { HeldCopy } from "../store/queue/webhook-copies.ts";
 import type { BeginLimit } from "./calls/begin-limit.ts";
 import type { NestedCall } from "./calls/nested-call.ts";
 import type { Handler } from "./handler.ts";
@@ -51,6 +52,8 @@ export interface Item extends Claim {
   readonly redelivered: boolean;
   /** Whether no handler takes it. `undefined`: `ignoring` has not been asked yet. */
   ignoring: boolean | InboxError | undefined;
+  /** The copy that a failed delivery has left in the waiting queue, if the last claim has taken its place. */
+  copy: HeldCopy | undefined;
   /** How often another transaction was in the way. */
   conflicts: number;
   /** How often it went back to the lanes because another handler had its key. */
@@ -100,6 +103,7 @@ export const createItem = (message: Message, claim: Claim, origin: ItemOrigin): 
   limit: origin.limit,
   redelivered: origin.delivery?.redelivered ?? origin.suspect ?? false,
   ignoring: undefined,
+  copy: undefined,
   conflicts: 0,
   keyMisses: 0,
   deferrals: 0,

@@ -9,6 +9,7 @@ import type { Origin } from "./origin.ts";
 import { rejectMessage } from "./reject-message.ts";
 import { showValue } from "./show-value.ts";
 import { decodeUtf8, withoutByteOrderMark } from "./utf8.ts";
+import type { Unapplied } from "./unapplied.ts";
 
 /**
  * Checks the input and returns it as a message. Throws `no-identity`, `invalid-identity`, `identity-too-long`, or
@@ -97,6 +98,10 @@ export interface FormatNotes {
   readonly deliveries?: number | "unknown" | undefined;
   /** Set if it comes from the waiting queue, with the name under which it has waited. */
   readonly taken?: { readonly source: string | undefined } | undefined;
+  /** The code with which its handler has failed, if its caller was told to deliver it again. */
+  readonly failedWith?: string | undefined;
+  /** Set when a receiver stores a webhook that was not applied. */
+  readonly unapplied?: Unapplied | undefined;
   /** The request that waits for its outcome. See `Exchange`. */
   readonly exchange?: object | undefined;
   /** The request that brought a webhook, and the stored name of its receiver. See `StoredRequest` for `keepsOrder`. */

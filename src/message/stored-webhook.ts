@@ -25,18 +25,20 @@ export interface StoredRequest {
   readonly sentInOrder: boolean;
   /** Set for `keepFailed` of the lower-level calls, which promises that later messages wait for a retry. */
   readonly keepsOrder: boolean;
+  /** Whether its sender was told to repeat it. */
+  readonly isCopy: boolean;
 }
 
 /** The headers to store with a message. A webhook gets one more, whichever way it comes to be stored. */
 export function headersToStore(message: Message, source: string): Message["headers"] {
   const { headers } = message;
-  const { webhook, sentInOrder } = notesOf(message) ?? {};
+  const { webhook, sentInOrder, unapplied } = notesOf(message) ?? {};
   if (webhook?.source !== source) return headers;
   const { request, keepsOrder } = webhook;
   const dropped = [...request.headers].flatMap(([name, value]) =>
     headers[name] === value || name === requestHeader ? [] : [name],
   );
-  const more = JSON.stringify({ source, dropped, sentInOrder, keepsOrder });
+  const more = JSON.stringify({ source, dropped, sentInOrder, keepsOrder, isCopy: unapplied?.isCopy });
   return { ...headers, [requestHeader]: `${request.method} ${request.url} ${more}` };
 }
 
@@ -54,5 +56,6 @@ export function storedRequestOf({ headers }: Message): StoredRequest | undefined
     source: propertyText(more, "source"),
     sentInOrder: property(more, "sentInOrder") === true,
     keepsOrder: property(more, "keepsOrder") === true,
+    isCopy: property(more, "isCopy") === true,
   };
 }

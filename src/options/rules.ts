@@ -22,6 +22,8 @@ export interface Rules {
   readonly breakerTrustsPast: boolean;
   /** A webhook that `keepFailed` has stored makes later ones with its key wait. */
   readonly keptWebhooksKeepOrder: boolean;
+  /** A verified webhook of a known sender is stored if it fails, and is answered as delivered during a pause or while its handler is broken. */
+  readonly keepsEveryWebhook: boolean;
   /** A receiver takes requests as large as its sender makes them, unless `maxBodyBytes` says otherwise. */
   readonly takesLargestRequest: boolean;
   /** What a check, a principal or a destination's function meant is inferred from its result. */
@@ -41,6 +43,7 @@ const ofConsumers: Rules = {
   effectsInheritTenant: true,
   breakerTrustsPast: false,
   keptWebhooksKeepOrder: false,
+  keepsEveryWebhook: true,
   takesLargestRequest: true,
   infersMeaning: false,
   infersHandlers: false,
@@ -56,6 +59,7 @@ const ofLowerLevelCalls: Rules = {
   effectsInheritTenant: false,
   breakerTrustsPast: true,
   keptWebhooksKeepOrder: true,
+  keepsEveryWebhook: false,
   takesLargestRequest: false,
   infersMeaning: true,
   infersHandlers: true,

@@ -67,7 +67,10 @@ export interface HttpReceiverOptions<Data = unknown, Db = unknown, Result = void
    * the format, such as `http:stripe`.
    */
   readonly source?: string | undefined;
-  /** Stores a message that fails, for `receiver.work()` to retry. For senders that do not send again. Default: true for GitHub. */
+  /**
+   * `true`: stores a message that fails, answers 202, and lets the worker retry it. For senders that do not send again. `false`: leaves it to
+   * its sender. Default: true for GitHub, Twilio and Slack. A route with another sender answers with the error, and keeps a copy.
+   */
   readonly keepFailed?: boolean | undefined;
   /**
    * How long a webhook waits for its key, a lane or a connection, in milliseconds. Then it is stored and answered 202, if a worker or a schedule
@@ -121,6 +124,8 @@ export interface ReceiverSettings {
   readonly isWebhook: boolean;
   readonly source: string;
   readonly keepFailed: boolean;
+  /** Whether a webhook that is answered with a failure leaves a copy, in case its sender does not repeat it. */
+  readonly keepsCopy: boolean;
   /** `undefined`: a message that waits is never stored. */
   readonly storeAfterMs: number | undefined;
   readonly settledStatus: number | undefined;
@@ -196,12 +201,13 @@ export function receiverSettings<Data>(
   const wrapped = Object.values(schemes).filter(({ name }) =>
     new RegExp(`\\b${name}\\b`).test(format?.name ?? ""),
   );
+  const senders = chosen === undefined ? wrapped : [chosen.sender];
   const largest = rulesOf(options).takesLargestRequest ? wrapped.map((one) => one.maxBodyBytes ?? 0) : [];
   const usualBodyBytes = Math.max(1_048_576, ...largest);
   const maxBodyBytes = wholeNumber("maxBodyBytes", options.maxBodyBytes, usualBodyBytes, 1, 1_073_741_824);
   const {
     source = `http:${format?.name ?? "idempotency-key"}`,
-    keepFailed = wrapped.some(({ repeats }) => !repeats),
+    keepFailed = senders.some(({ repeats }) => !repeats),
   } = options;
   if (typeof source !== "string" || source === "") throw invalidOption("source must be a name.");
   if (typeof keepFailed !== "boolean") throw invalidOption("keepFailed must be true or false.");
@@ -222,6 +228,12 @@ export function receiverSettings<Data>(
     isWebhook,
     source,
     keepFailed,
+    keepsCopy:
+      rulesOf(options).keepsEveryWebhook &&
+      isWebhook &&
+      senders.length > 0 &&
+      !keepFailed &&
+      options.keepFailed === undefined,
     storeAfterMs:
       storeAfterMs === undefined ? undefined : wholeNumber("storeAfterMs", storeAfterMs, 1, 1, 86_400_000),
     settledStatus:

@@ -94,20 +94,21 @@ test("an event that comes again in another list is a duplicate", async (t) => {
   }
 });
 
-test("a failure is left to a sender that repeats, and stored for one that does not", async (t) => {
+test("a failure waits for a sender that repeats, and is due at once for one that does not", async (t) => {
   const { open, admin } = await routeWith(t, {});
   const stored: string[] = [];
   for (const [name, one] of Object.entries<Case>(cases)) {
     const handler = (): never => assert.fail("The handler fails.");
-    const before = (await admin.listWaiting({})).length;
+    const before = await admin.countWaiting({ state: "ready" });
     await open({
       webhook: one.make({ secret: one.secret, ...patient }),
       handler,
       retry: { delayMs: 600_000, maxDelayMs: 600_000 },
     })(genuine(one, 1));
-    if ((await admin.listWaiting({})).length > before) stored.push(name);
+    if ((await admin.countWaiting({ state: "ready" })) > before) stored.push(name);
   }
   assert.deepEqual(stored, ["github", "twilio", "slack"]);
+  assert.equal(await admin.countWaiting({ state: "scheduled" }), 7);
 });
 
 test("GitHub's form is read as its JSON, and a redelivery with the other content type is a duplicate", async (t) => {

@@ -36,6 +36,8 @@ export interface Answers {
   readonly place?: { readonly pool: object; readonly schema: string };
   /** Finds the rivals of a receiver with these options and settings. Only the lower-level calls have any. */
   readonly rivalsOf?: (options: never, settings: never) => Rivals;
+  /** Keeps the pool of a declared consumer open for a webhook, until the returned function is called. */
+  readonly inHand?: () => () => void;
   /** Throws `invalid-option` if the inbox's protection does not fit a receiver. `answersAgain`: see `checkReceiver`. */
   check(answersAgain: boolean): void;
   /** Builds the statement that stores a response. Run it, or return it, in the handler that applies the message. */

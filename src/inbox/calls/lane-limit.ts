@@ -1,10 +1,13 @@
 import { ignore, InboxError } from "../../errors.ts";
 import { beginInTurn } from "../../store/begin-in-turn.ts";
 import { openWatch } from "../../store/built-work.ts";
+import { storeUnavailable } from "../../store/drivers/pending.ts";
 import type { Store } from "../../store/store.ts";
 import type { BeginOptions } from "../../store/transaction/lane-transaction.ts";
+import { longestTimerMs } from "../../util/back-off.ts";
 import { Permits } from "../../util/permits.ts";
 import { NestedCall } from "./nested-call.ts";
+import type { RoomOfRoute } from "./pool-room.ts";
 
 /** A call from a handler or a callback must not wait for a lane, because its caller may have the last one. */
 export const isNested = (): boolean => openWatch() !== undefined || NestedCall.current !== undefined;
@@ -34,43 +37,79 @@ export class WantedKeys {
   }
 }
 
+/** How many transactions of a route may run at once. */
+export interface RouteLimits {
+  /** The route's option, if it is stated. */
+  readonly lanes: number | undefined;
+  /** See `Permits`. */
+  readonly longestMs: number;
+  /** Returns the route's part of the pool, if it must leave room for others. It gets the store whose transactions it limits. */
+  readonly roomIn: (store: Store) => RoomOfRoute | undefined;
+}
+
 /**
- * Keeps all transactions of a route to its option `lanes`. Calls, the run and the worker each queue their own messages, because a worker
- * waits out an outage and a caller must not.
+ * Keeps all transactions of a route to its option `lanes`, and to its part of the pool. Calls, the run and the worker each queue their own
+ * messages, because a worker waits out an outage and a caller must not.
  */
 export class LaneLimit {
-  readonly #lanes: number;
-  readonly #permits: Permits;
+  readonly #limits: RouteLimits;
+  readonly #permits: Permits | undefined;
   readonly #wanted: WantedKeys;
+  #room: RoomOfRoute | undefined;
 
-  /** `longestMs`: see `Permits`. */
-  constructor(lanes: number, longestMs: number, wanted: WantedKeys) {
-    this.#lanes = lanes;
-    this.#permits = new Permits(lanes, longestMs);
+  constructor(limits: RouteLimits, wanted: WantedKeys) {
+    this.#limits = limits;
+    this.#permits = limits.lanes === undefined ? undefined : new Permits(limits.lanes, limits.longestMs);
     this.#wanted = wanted;
   }
 
-  /** Returns the same store under this limit. With one lane, a handler sees what the one before it has committed. */
-  around(store: Store): Store {
-    return beginInTurn(store, (options) => this.#turn(options), this.#lanes > 1);
+  /** Whether the route has the option `lanes`. */
+  get isStated(): boolean {
+    return this.#permits !== undefined;
   }
 
-  async #turn({ keys = [], signal }: BeginOptions): Promise<() => void> {
+  /** Returns the same store under these limits. With one lane, a handler sees what the one before it has committed. */
+  around(store: Store): Store {
+    const [permits, room] = [this.#permits, (this.#room ??= this.#limits.roomIn(store))];
+    const inRoom =
+      room === undefined
+        ? store
+        : beginInTurn(store, (options) => this.#turn(room, options, options.connectTimeoutMs), true);
+    return permits === undefined
+      ? inRoom
+      : beginInTurn(inRoom, (options) => this.#turn(permits, options), this.#limits.lanes !== 1);
+  }
+
+  /** `timeoutMs`: the wait for room in the pool ends like any wait for a connection. */
+  async #turn(
+    permits: RoomOfRoute,
+    { keys = [], signal }: BeginOptions,
+    timeoutMs?: number,
+  ): Promise<() => void> {
     if (isNested()) return ignore;
-    if (this.#permits.isFree) return this.#permits.take();
-    const taking = this.#permits.take();
+    if (permits.isFree) return permits.take();
+    const taking = permits.take();
     let skip: () => void = ignore;
-    const skipped = new Promise<undefined>((resolve) => (skip = () => resolve(undefined)));
+    let timer: NodeJS.Timeout | undefined;
+    const skipped = new Promise<"skipped" | "late">((resolve) => {
+      skip = () => resolve("skipped");
+      if (timeoutMs !== undefined) timer = setTimeout(resolve, Math.min(timeoutMs, longestTimerMs), "late");
+    });
     const forget = this.#wanted.watch(keys, skip);
     if (signal?.aborted === true) skip();
     signal?.addEventListener("abort", skip);
     const giveBack = await Promise.race([taking, skipped]);
     forget();
+    clearTimeout(timer);
     signal?.removeEventListener("abort", skip);
-    if (giveBack !== undefined) return giveBack;
+    if (typeof giveBack === "function") return giveBack;
     void taking.then((unused) => unused());
     if (signal?.aborted === true)
       throw new InboxError("interrupted", "The message got no lane before the stop.");
+    if (giveBack === "late")
+      throw storeUnavailable(
+        `there was no connection within ${timeoutMs} ms, because the route's handlers hold its whole part of the pool.`,
+      );
     return ignore;
   }
 }

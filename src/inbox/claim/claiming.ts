@@ -1,3 +1,4 @@
+import { notesOf } from "../../message/create-message.ts";
 import type { ClaimTransaction, LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import type { Doubtful } from "../failure/quarantine-doubtful.ts";
 import type { Batch, Item } from "../item.ts";
@@ -5,6 +6,7 @@ import type { LaneContext } from "../lane-context.ts";
 import { claimById } from "./claim-by-id.ts";
 import { claimByOffset } from "./claim-by-offset.ts";
 import { claimByVersion } from "./claim-by-version.ts";
+import { claimByIdOrCopy, withCopies } from "./claim-copies.ts";
 import { claimFromQueue } from "./claim-from-queue.ts";
 import { claimNothing } from "./claim-nothing.ts";
 import type { Known } from "./known.ts";
@@ -47,11 +49,22 @@ export function claimingFor(context: LaneContext, batch: Batch): Claiming {
   return batch.some(({ owner }) => owner !== undefined) ? claimOwned(claiming) : claiming;
 }
 
-function byProtection({ settings: { protect } }: LaneContext, [first]: Batch): Claiming {
+/** Chooses how a message that is not from the queue or a log is claimed by its id. Only a declared consumer has copies of webhooks. */
+export const claimingById = ({ settings }: LaneContext): Claiming =>
+  settings.route === undefined ? claimById : claimByIdOrCopy;
+
+/** The same without ids. A copy that stayed behind would be applied again later, and could undo a newer message. */
+const claimingNothing = ({ settings }: LaneContext, batch: Batch): Claiming =>
+  settings.route !== undefined && batch.some(({ message }) => notesOf(message)?.webhook !== undefined)
+    ? withCopies(claimNothing(), true)
+    : claimNothing();
+
+function byProtection(context: LaneContext, batch: Batch): Claiming {
+  const [{ protect }, [first]] = [context.settings, batch];
   const fromQueue = first?.pending !== undefined;
   if (protect.kind === "versions")
-    return claimByVersion(protect, fromQueue ? claimFromQueue : claimNothing());
+    return claimByVersion(protect, fromQueue ? claimFromQueue : claimingNothing(context, batch));
   if (fromQueue) return claimFromQueue;
   if (first?.position !== undefined) return claimByOffset;
-  return protect.kind === "idempotent" ? claimNothing() : claimById;
+  return protect.kind === "idempotent" ? claimingNothing(context, batch) : claimingById(context);
 }

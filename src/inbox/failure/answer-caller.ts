@@ -1,3 +1,4 @@
+import { addNotes } from "../../message/create-message.ts";
 import { firstDelay, nextDelay } from "../../queue/retry.ts";
 import { settle } from "../settle.ts";
 import { countFailure, noteUncounted } from "./count-failure.ts";
@@ -20,6 +21,7 @@ export const answerCaller: FailurePolicy = {
     const failure = await spareIfAllFailAnywhere(context, item, thrown);
     const { retry } = context.settings;
     const { error } = failure;
+    addNotes(item.message, { failedWith: failure.code });
     if (!failure.counts) {
       await noteUncounted(context, item, failure);
       const retryAfterMs = failure.afterMs ?? firstDelay(retry);
@@ -28,7 +30,9 @@ export const answerCaller: FailurePolicy = {
     }
     const count = await countFailure(context, item, failure);
     const { attempts } = count;
-    const retryAfterMs = nextDelay(retry.counted, count);
+    // A sender has all its attempts, although a worker has tried the copy in between.
+    const deliveries = attempts - (item.copy?.workerAttempts ?? 0);
+    const retryAfterMs = nextDelay(retry.counted, { ...count, attempts: deliveries });
     if (retryAfterMs === undefined)
       await quarantineItem(context, item, { code: "attempts-exhausted", error, attempts });
     else settle(context, item, { outcome: "failed", settle: "retry", retryAfterMs, error, attempts });

@@ -2,7 +2,7 @@ import { InboxError, PermanentError } from "../../errors.ts";
 import { listened, publish } from "../../observe/events.ts";
 import { reasonOf } from "../../observe/reason.ts";
 import { forgetAppliedNow } from "../../store/ledger/claim.ts";
-import { claimById } from "../claim/claim-by-id.ts";
+import { claimingById } from "../claim/claiming.ts";
 import { settleKnown } from "../claim/settle-known.ts";
 import { asError, isStoreAway, type ErrorClass } from "./classify-error.ts";
 import { isQuarantine, isRetryIn } from "../handler.ts";
@@ -52,7 +52,7 @@ async function settledById(context: LaneContext, item: Item): Promise<boolean> {
     failUncounted(context, [item], error);
     return true;
   }
-  return (await settleKnown(context, [item], claimById)).length === 0;
+  return (await settleKnown(context, [item], claimingById(context))).length === 0;
 }
 
 function publishFailure(

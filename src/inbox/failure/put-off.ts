@@ -8,7 +8,14 @@ import type { LaneContext } from "../lane-context.ts";
 import { settle } from "../settle.ts";
 import { leave, leaveFollowers } from "./blocked-keys.ts";
 import type { Failure } from "./failure-policy.ts";
-import { headersOf, isStoredWebhook, orderAfter, patientDelay, uncountedDelay } from "./webhook-rules.ts";
+import {
+  copyDelayMs,
+  headersOf,
+  isStoredWebhook,
+  orderAfter,
+  patientDelay,
+  uncountedDelay,
+} from "./webhook-rules.ts";
 import { sparedDelayMs } from "../breaker/spare.ts";
 
 /** An item with its body, as the store keeps it. */
@@ -58,6 +65,7 @@ export async function putOff(context: LaneContext, item: Item, failure: Failure)
         ? uncountedDelay(retry, deferrals)
         : nextDelay(retry.uncounted, { attempts: deferrals, elapsedMs: 0 });
     },
+    copyDelayMs,
     patientDelay: isWebhook && counts && limits.isPatient ? (count) => patientDelay(retry, count) : undefined,
   });
   if (answer.kind === "late") return answer;

@@ -13,6 +13,9 @@ export const webhookSources = new WeakMap<object, readonly string[]>();
 
 const hourMs = 3_600_000;
 
+/** How long the copy of a webhook waits for its sender's repeat. The worker's attempts are as far apart, or they would be used up before the repeat. */
+export const copyDelayMs = 600_000;
+
 /** Whether a message is a webhook that a receiver has stored. */
 export function isStoredWebhook({ message, handler, source }: Item): boolean {
   const request = storedRequestOf(message);

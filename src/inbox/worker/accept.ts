@@ -1,6 +1,7 @@
 import { notesOf } from "../../message/create-message.ts";
 import { acceptRecords, type AcceptedRecord } from "../../store/logs/accept-records.ts";
 import { accept, acceptHoldingKeys } from "../../store/queue/accept.ts";
+import { acceptUnapplied, type UnappliedMessage } from "../../store/queue/webhook-copies.ts";
 import { answerKnown, judge, type Known } from "../claim/known.ts";
 import { classifyError, isStoreAway } from "../failure/classify-error.ts";
 import { busy, failUncounted } from "../failure/not-at-fault.ts";
@@ -79,16 +80,25 @@ async function acceptById(context: LaneContext, batch: Batch): Promise<Batch> {
     for (const item of batch) again.push(...(await acceptById(context, [item])));
     return again;
   }
-  const holdsKeys = isSentInOrder(batch[0]!);
-  const other = batch.findIndex((item) => isSentInOrder(item) !== holdsKeys);
+  const storing = storingOf(batch[0]!);
+  const other = batch.findIndex((item) => storingOf(item) !== storing);
   const part = other < 0 ? batch : batch.slice(0, other);
-  const storing = holdsKeys ? acceptHoldingKeys : accept;
-  const notNew = await storing(store, name, claimLockTimeoutMs, part.map(storedMessage));
+  const notNew = await storing(store, name, claimLockTimeoutMs, part.map(withUnapplied));
   const { fresh, known, doubtful } = judge(part, notNew);
   for (const item of fresh) settleStored(context, item);
   answerKnown(context, known);
   return [...(await settleDoubtful(context, doubtful)), ...batch.slice(part.length)];
 }
+
+const storingOf = (item: Item): typeof acceptUnapplied =>
+  notesOf(item.message)?.unapplied !== undefined
+    ? acceptUnapplied
+    : isSentInOrder(item)
+      ? acceptHoldingKeys
+      : accept;
+
+const withUnapplied = (item: Item): UnappliedMessage =>
+  Object.assign(storedMessage(item), notesOf(item.message)?.unapplied);
 
 /** Its sender goes on with the next message of the key as soon as this one is stored. That message must not overtake it. */
 const isSentInOrder = ({ message }: Item): boolean => notesOf(message)?.sentInOrder === true;

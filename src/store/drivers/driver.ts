@@ -38,6 +38,11 @@ export interface Driver {
    * if the driver cannot open such a connection.
    */
   beside?(): { readonly driver: Driver; close(): void };
+  /**
+   * Ends the sessions in which a handler has been waiting for a statement for seconds, so that their locks are free. Never rejects. It cannot
+   * find them behind a pooler.
+   */
+  readonly endStalled?: () => Promise<void>;
 }
 
 /**

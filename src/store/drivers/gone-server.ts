@@ -40,7 +40,11 @@ interface Wait {
  */
 export function leaveGoneServers(driver: Driver, limits: SilenceLimits = usualLimits): Driver {
   const watch = new SilenceWatch(driver, limits);
-  return { ...driver, connect: (timeoutMs) => watch.connect(timeoutMs) };
+  return {
+    ...driver,
+    connect: (timeoutMs) => watch.connect(timeoutMs),
+    endStalled: () => watch.endStalled(),
+  };
 }
 
 class SilenceWatch {
@@ -67,15 +71,31 @@ class SilenceWatch {
     return hold(this.#held, { connection, last: undefined, hasHandler: false, wait: undefined });
   }
 
+  /** See `Driver.endStalled`. */
+  async endStalled(): Promise<void> {
+    const isStalled = (held: Held<Wait>): boolean => held.hasHandler && held.connection.pid?.() !== undefined;
+    if (!this.#overdue().some(isStalled)) return;
+    const activity = await askActivity(this.#driver, this.#limits.answerMs);
+    const sessions = this.#overdue().flatMap(
+      (held) => (isStalled(held) && sessionOf(held.connection, activity)) || [],
+    );
+    await endSessions(this.#driver, this.#limits.answerMs, sessions);
+  }
+
+  #overdue(): readonly Held<Wait>[] {
+    const now = performance.now();
+    return [...this.#held].filter(
+      ({ wait }) => wait !== undefined && now - wait.since >= this.#limits.patienceMs,
+    );
+  }
+
   #lookLater(): void {
     this.#timer ??= setTimeout(() => void this.#look(), this.#limits.lookEveryMs).unref();
   }
 
   async #look(): Promise<void> {
     const now = performance.now();
-    const overdue = [...this.#held].filter(
-      ({ wait }) => wait !== undefined && now - wait.since >= this.#limits.patienceMs,
-    );
+    const overdue = this.#overdue();
     noteWaits(this.#held, () => ({ since: now }));
     if (overdue.length > 0) await this.#closeSilent(overdue);
     this.#timer = undefined;

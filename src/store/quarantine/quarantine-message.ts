@@ -15,6 +15,7 @@ import { hold } from "../queue/hold.ts";
 import { insertWaiting } from "../queue/insert-waiting.ts";
 import { parkKeys } from "../queue/parked.ts";
 import type { InHand, StoredMessage } from "../queue/stored-message.ts";
+import { holdCopies } from "../queue/webhook-copies.ts";
 import { errorLimit, safeJson, safeText } from "../safe-text.ts";
 import type { ConsumerName } from "../store.ts";
 
@@ -101,7 +102,7 @@ interface Earlier {
 const setAsideSql = `
 update inbox.waiting
    set state = 'quarantined', due_at = null, holds_key = $2::boolean, last_failed_at = statement_timestamp(), last_code = $3::text,
-       last_error = $4::text
+       last_error = $4::text, failed_deliveries = null
  where position = $1::text::bigint`;
 
 /** By primary keys: this body is quarantined already, at another position. */
@@ -154,7 +155,7 @@ export async function quarantining(
     }
     // A transaction of the caller may hold this id. Waiting for it would never end.
     void connection.rows(lockTimeoutSql);
-    const { outcome, position } = await placeFor(connection, name, entry);
+    const { outcome, position, isCopy } = await placeFor(connection, name, entry);
     // It may have been applied, and its id deleted since. Someone must find out before it is retried.
     const isLate = outcome === "late";
     const code = isLate ? "late" : entry.code;
@@ -170,7 +171,7 @@ export async function quarantining(
         : await connection.rows<Earlier>(earlierSql, [identity.digest]);
     if (earlier?.applied === true) return "already-applied";
     // With an entry beside that copy, someone could discard a message that a worker then applies.
-    if (earlier !== undefined && outcome === "known" && pending === undefined) {
+    if (earlier !== undefined && outcome === "known" && pending === undefined && !isCopy) {
       const copies = await connection.rows(waitingCopySql, [identity?.digest, fingerprint.digest]);
       if (copies.length > 0) return "copy-waits";
     }
@@ -181,7 +182,7 @@ export async function quarantining(
     );
     if (place !== position) {
       void connection.rows(mergeSql, [position, place, identity?.digest, holdsKey]);
-    } else if (body !== undefined) {
+    } else if (body !== undefined && !isCopy) {
       const message = { ...identity, fingerprint, key, type, time: entry.time, source: entry.source };
       const failure = { delayMs: undefined, holdsKey, attempts, deferrals: 0, code, error };
       void insertWaiting(connection, { position, consumer, message, body, failure });
@@ -193,14 +194,19 @@ export async function quarantining(
   };
 }
 
-/** The place for the body: where it waited, or a new one. */
-function placeFor(
+/** The place for the body: where it waited, where a failed delivery has left its copy, or a new one. */
+async function placeFor(
   connection: Connection,
   name: ConsumerName,
   { identity, fingerprint, pending, position: record, origin }: QuarantineInsert,
-): Promise<Reserved> | Reserved {
+): Promise<Reserved & { readonly isCopy?: true }> {
   if (pending !== undefined) return { outcome: "known", position: pending.position };
   // A log's record is new, however old it is: its offset says so.
   const sentAt = record === undefined ? identity?.sentAt : undefined;
-  return reserve(connection, name, identity && { ...identity, fingerprint, sentAt, origin });
+  const reserved = await reserve(connection, name, identity && { ...identity, fingerprint, sentAt, origin });
+  if (identity === undefined || reserved.outcome !== "known") return reserved;
+  const copy = (await holdCopies(connection, [identity.digest])).get(identity.digest);
+  return copy?.fingerprint.digest === fingerprint.digest
+    ? { outcome: "known", position: copy.position, isCopy: true }
+    : reserved;
 }

@@ -33,6 +33,8 @@ export interface PutOff {
   readonly delayAfter: (attempts: number, elapsedMs: number) => number | undefined;
   /** For a stored webhook: the wait if `delayAfter` gives none. It then waits with the code `webhook-failing`. */
   readonly patientDelay?: ((count: AttemptCount) => number | undefined) | undefined;
+  /** The shortest wait after an attempt that counts, if the message is the copy of a webhook. */
+  readonly copyDelayMs?: number | undefined;
 }
 
 /**
@@ -54,7 +56,8 @@ update inbox.waiting
  where position = $1::text::bigint`;
 
 /** By primary key, under the lock of `hold`. */
-const attemptsSql = "select attempts from inbox.waiting where position = $1::text::bigint";
+const attemptsSql = `
+select attempts, failed_deliveries is not null as "isCopy" from inbox.waiting where position = $1::text::bigint`;
 
 /** By the primary keys of both generations. */
 const isProcessedSql = `
@@ -82,18 +85,23 @@ export async function putOffMessage(
     if (pending !== undefined && !(await hold(connection, name.consumer, pending))) return { kind: "gone" };
     if (record !== undefined && (await lockRecord(connection, name.consumer, record)) === "passed")
       return { kind: "duplicate" };
+    let leastMs = 0;
     if (pending !== undefined && counts) {
-      const now = await onlyValue<number>(connection.rows(attemptsSql, [pending.position]));
-      if (now !== pending.attempts) return { kind: "stored", attempts: now, delayMs: 0 };
+      const [now] = await connection.rows<{ attempts: number; isCopy: boolean }>(attemptsSql, [
+        pending.position,
+      ]);
+      if (now!.attempts !== pending.attempts) return { kind: "stored", attempts: now!.attempts, delayMs: 0 };
+      if (now!.isCopy) leastMs = request.copyDelayMs ?? 0;
     }
     const count = counts
       ? await insertAttempt(connection, name, { ...message, code: request.code, error })
       : { attempts: (await countAttempts(connection, digest)).attempts, elapsedMs: 0 };
     const { attempts } = count;
     const usualMs = delayAfter(attempts, count.elapsedMs);
-    const delayMs = usualMs ?? request.patientDelay?.(count);
+    const askedMs = usualMs ?? request.patientDelay?.(count);
     const code = usualMs === undefined ? "webhook-failing" : request.code;
-    if (delayMs === undefined) return { kind: "exhausted", attempts };
+    if (askedMs === undefined) return { kind: "exhausted", attempts };
+    const delayMs = Math.max(askedMs, leastMs);
 
     let position: string;
     if (body === undefined) {

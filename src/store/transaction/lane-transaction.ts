@@ -1,5 +1,5 @@
 import { hasCode, ignore, InboxError } from "../../errors.ts";
-import { textArray } from "../array.ts";
+import { hexArray, textArray } from "../array.ts";
 import { connectionOver, type StoreFacts } from "../connection.ts";
 import type { DriverConnection } from "../drivers/driver.ts";
 import { sessionColumn } from "../drivers/server-activity.ts";
@@ -7,6 +7,7 @@ import { bundleStatement } from "../effects/bundle.ts";
 import type { AskedEffect, NewEffect } from "../effects/effect.ts";
 import { noteRequests } from "../effects/requests.ts";
 import { conflictIn, sendStatement } from "../effects/send.ts";
+import { inSchema } from "../in-schema.ts";
 import {
   followedFrom,
   followStatement,
@@ -20,6 +21,7 @@ import { finishStatement, goneFrom, holdStatement } from "../queue/hold.ts";
 import { findParked, storeBehind } from "../queue/parked.ts";
 import { tryReadPauseIn, type PauseSeen } from "../queue/pauses.ts";
 import type { InHand, StoredMessage } from "../queue/stored-message.ts";
+import { copiesColumn, copiesIn, holdCopies, type HeldCopy } from "../queue/webhook-copies.ts";
 import { reviewStatements, stillPlain, type Plain, type Review } from "../sharing/review.ts";
 import type { QueryResult, Statement } from "../statement.ts";
 import type { ConsumerName } from "../store.ts";
@@ -93,6 +95,8 @@ export interface LaneTransaction {
   forgetApplied(messages: readonly Pick<Claim, "digest">[]): Promise<void>;
   /** Locks messages of the queue under their leases. Resolves with the digests of those that this worker no longer leases. */
   hold(messages: readonly (InHand & Pick<Claim, "digest">)[]): Promise<ReadonlySet<string>>;
+  /** Locks the copies that failed deliveries of these webhooks have left, for `finish`. Before `claimNothing`, it costs no statement. */
+  holdCopies(messages: readonly Pick<Claim, "digest">[]): Promise<ReadonlyMap<string, HeldCopy>>;
   /**
    * Takes held messages out of the queue and marks them as applied, or as superseded. All of them, or the transaction
    * fails.
@@ -161,6 +165,8 @@ export type ClaimTransaction = Pick<
   | "moveEntities"
 >;
 
+const openWithCopiesSql = `select ${keyColumn("$1")}, ${copiesColumn("$2")}, ${roleColumn}`;
+
 /** Begins a transaction on a connection of the pool. */
 export function beginTransaction(
   store: StoreFacts,
@@ -194,6 +200,7 @@ export function laneTransaction(
   /** The role in which the transaction began. */
   let role: string | undefined;
   const { keys = [], onSession } = options;
+  const key = keys.length === 1 ? keys[0] : undefined;
   const more = onSession === undefined ? "" : `, ${sessionColumn}`;
   let locked = keys.length === 0;
   let asked: Promise<unknown> | undefined;
@@ -201,9 +208,14 @@ export function laneTransaction(
 
   /** Reads the role and tries the keys, unless the claim of a single message does both. */
   function open(): void {
-    const key = keys.length === 1 ? keys[0] : undefined;
     asked ??= connection.query(`select ${keyColumn("$1")}, ${roleColumn}${more}`, [key]).then(opened);
     asked.catch(ignore);
+  }
+
+  async function openWithCopies(digests: readonly string[]): Promise<ReadonlyMap<string, HeldCopy>> {
+    const opening = connection.query(inSchema(openWithCopiesSql, schema) + more, [key, hexArray(digests)]);
+    (asked = opening.then(opened)).catch(ignore);
+    return copiesIn((await opening).rows);
   }
 
   function opened({ rows }: QueryResult<unknown>): void {
@@ -326,6 +338,12 @@ export function laneTransaction(
       const gone = goneFrom(statement, (await first(statement)).rows);
       held = new Map(messages.map(({ digest, position }) => [digest, position]));
       return new Set(messages.filter(({ position }) => gone.has(position)).map(({ digest }) => digest));
+    },
+    async holdCopies(messages) {
+      const digests = messages.map(({ digest }) => digest);
+      const copies = await (asked === undefined ? openWithCopies(digests) : holdCopies(own, digests));
+      held = new Map([...copies].map(([digest, { position }]) => [digest, position]));
+      return copies;
     },
     async finish(messages, as = "applied") {
       // No message is at position 0.

@@ -14,16 +14,17 @@ export async function answerMessages<Data>(
   messages: readonly Received[],
   verified: VerifiedRequest<Data>,
 ): Promise<Response> {
-  const { options, settings } = verified;
+  const { options, settings, settle } = verified;
   const [first] = messages;
   if (first === undefined) return new Response(null, { status: settings.settledStatus ?? 204 });
   refuseUnreadable(messages, settings);
   if (messages.length > 1) return answerBatch(messages, verified);
-  if (isRejected(first))
-    return outcomeResponse(
-      await options.inbox.process(first, () => undefined, { source: settings.source }),
-      settings.settledStatus,
-    );
+  if (isRejected(first)) {
+    const [processed] = await settle([first], async (call) => [
+      await options.inbox.process(first, () => undefined, call),
+    ]);
+    return outcomeResponse(processed!, settings.settledStatus);
+  }
   if (settings.format?.name !== "as4") return answerOne(first, verified);
   return answerAs4(first, verified);
 }

@@ -33,12 +33,18 @@ export class InTime<Data> {
 
   /** Processes or stores the messages of a request. Resolves with the outcomes to answer with. */
   async settle(all: readonly Received[], request: AnyRequest, process: ProcessAll): Promise<Processed[]> {
-    const overdue = new AbortController();
-    const outcomes = await this.#process(all, request, overdue, process);
-    const late = overdue.signal.aborted ? await this.#store(all, outcomes) : undefined;
-    const rest = all.flatMap((one, i) => (late?.has(one) === true ? [] : [[one, outcomes[i]!] as const]));
-    const ofRest = await this.#waiting.after(rest, request);
-    return all.map((one) => late?.get(one) ?? ofRest.shift()!);
+    const { keepFailed, keepsCopy } = this.#settings;
+    const leave = keepFailed || keepsCopy ? this.#inbox.answers.inHand?.() : undefined;
+    try {
+      const overdue = new AbortController();
+      const outcomes = await this.#process(all, request, overdue, process);
+      const late = overdue.signal.aborted ? await this.#store(all, outcomes) : undefined;
+      const rest = all.flatMap((one, i) => (late?.has(one) === true ? [] : [[one, outcomes[i]!] as const]));
+      const ofRest = await this.#waiting.after(rest, request);
+      return all.map((one) => late?.get(one) ?? ofRest.shift()!);
+    } finally {
+      leave?.();
+    }
   }
 
   async #process(

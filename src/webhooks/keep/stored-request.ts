@@ -27,7 +27,7 @@ export function requestOf(message: Message, secretHeaders: ReadonlySet<string>):
       // A format has made this header, and HTTP cannot carry it. It is in `message.headers`.
     }
   }
-  refuseDropped(request.headers, new Set(stored?.dropped ?? secretHeaders));
+  refuseDropped(request.headers, new Set(stored?.dropped ?? secretHeaders), stored?.isCopy === true);
   if (stored !== undefined)
     return Object.defineProperties(request, { url: { value: stored.url }, method: { value: stored.method } });
   const get = (): never => {
@@ -36,13 +36,13 @@ export function requestOf(message: Message, secretHeaders: ReadonlySet<string>):
   return Object.defineProperties(request, { url: { get }, method: { get } });
 }
 
-/** `null` would say that the sender did not send the header. */
-function refuseDropped(headers: Headers, dropped: ReadonlySet<string>): void {
+/** `null` would say that the sender did not send the header. A copy stays out of quarantine, because its sender's repeat has the header. */
+function refuseDropped(headers: Headers, dropped: ReadonlySet<string>, isCopy: boolean): void {
   for (const method of ["get", "has"] as const) {
     const read = headers[method].bind(headers);
     const value = (name: string): unknown => {
       if (!dropped.has(name.toLowerCase())) return read(name);
-      throw new PermanentError(
+      throw new (isCopy ? Error : PermanentError)(
         `The header ${showValue(name)} is not stored with this webhook, because it is secret or the format leaves it out. Read it in verify or principal, and use the message in the handler.`,
       );
     };

@@ -5,6 +5,7 @@ import type { Processed } from "../../inbox/outcome.ts";
 import type { OfService, Rivals } from "../../inbox/routing/rivals.ts";
 import { storedName } from "../../inbox/routing/source-names.ts";
 import { isRunning, type Work, type WorkOptions } from "../../inbox/run/work.ts";
+import { addNotes } from "../../message/create-message.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import { isRejected, type Message, type Received } from "../../message/message.ts";
 import { showValue } from "../../message/show-value.ts";
@@ -14,6 +15,10 @@ import { bindHandler, refusalOf, type Binding } from "../../consumer/bind-handle
 import type { HttpReceiverOptions, ReceiverSettings } from "../http-options.ts";
 import { webRequestOf, type AnyRequest } from "../read/served-request.ts";
 import { requestOf } from "./stored-request.ts";
+import { isLasting, waitingFor } from "./waiting-for.ts";
+
+/** A message of a request, and how it has ended. */
+type Outcome = readonly [Received, Processed];
 
 // GitHub waits 10 seconds for an answer.
 const catchUpMs = 3_000;
@@ -22,6 +27,8 @@ const catchUpMs = 3_000;
 export class WaitingRequests<Data> {
   readonly #options: HttpReceiverOptions<Data>;
   readonly #settings: ReceiverSettings;
+  /** See `Rules.keepsEveryWebhook`. */
+  readonly #keepsAll: boolean;
   /** Unset for a declared receiver, whose name is its own. */
   readonly rivals: Rivals | undefined;
   /** The receiver's handler, for messages whose request is waiting. */
@@ -38,6 +45,7 @@ export class WaitingRequests<Data> {
   constructor(options: HttpReceiverOptions<Data>, settings: ReceiverSettings) {
     this.#options = options;
     this.#settings = settings;
+    this.#keepsAll = rulesOf(options).keepsEveryWebhook;
     const { rivalsOf } = options.inbox.answers;
     this.rivals = rulesOf(options).infersHandlers
       ? rivalsOf?.(options as never, settings as never)
@@ -95,16 +103,21 @@ export class WaitingRequests<Data> {
     return worker !== undefined && (isRunning(worker) || worker.health().lastError === undefined);
   }
 
-  /** With `keepFailed`, stores the messages of a request that were not settled. Returns the outcomes to answer with. */
-  async after(all: readonly (readonly [Received, Processed])[], request: AnyRequest): Promise<Processed[]> {
+  /** Stores the messages of a request that were not settled, if the receiver keeps them. Returns the outcomes to answer with. */
+  async after(all: readonly Outcome[], request: AnyRequest): Promise<Processed[]> {
     this.rivals?.warn();
-    if (!this.#settings.keepFailed) return all.map(([, processed]) => processed);
-    const having = (fits: (processed: Processed) => boolean): Message[] =>
-      all.flatMap(([one, processed]) => (fits(processed) && !isRejected(one) ? [one] : []));
-    const stored = having(({ outcome }) => outcome === "stored");
-    if (stored.length > 0 && !this.#isWorking()) await this.#catchUp(stored, request);
-    const kept = await this.#keep(having(({ settle }) => settle !== "ack"));
-    return all.map(([one, processed]) => kept.get(one) ?? processed);
+    const { keepFailed, keepsCopy } = this.#settings;
+    if (keepFailed) {
+      const stored = all.flatMap(([one, { outcome }]) =>
+        outcome === "stored" && !isRejected(one) ? [one] : [],
+      );
+      if (stored.length > 0 && !this.#isWorking()) await this.#catchUp(stored, request);
+    }
+    const failed = all.filter(
+      ([one, { settle }]) => settle !== "ack" && (this.#keepsAll || !isRejected(one)),
+    );
+    const kept = (keepFailed || keepsCopy) && failed.length > 0 ? await this.#keep(failed) : undefined;
+    return all.map(([one, processed]) => kept?.get(one) ?? processed);
   }
 
   /** Whether a worker for this receiver's messages runs in this process. */
@@ -113,22 +126,46 @@ export class WaitingRequests<Data> {
   }
 
   /** Stores messages that failed. Resolves with the outcomes of those that their sender need not see as failed. */
-  async #keep(failed: readonly Message[]): Promise<ReadonlyMap<Received, Processed>> {
-    const settled = new Map<Received, Processed>();
-    if (failed.length === 0) return settled;
+  async #keep(failed: readonly Outcome[]): Promise<ReadonlyMap<Received, Processed>> {
     const { inbox } = this.#options;
-    const outcomes = await inbox.accept(failed, { source: this.#settings.source });
-    for (const [i, kept] of outcomes.entries()) {
-      const message = failed[i]!;
-      if (kept.settle !== "ack") {
-        inbox.log.error(
-          `Webhook ${showValue(message.id)} could not be stored: ${errorToLog(kept.error)} Have its sender deliver it again.`,
-        );
-      } else if (this.#isWorking()) settled.set(message, kept);
+    const { source, keepsCopy } = this.#settings;
+    const taken = await this.#takenOver(failed);
+    if (keepsCopy)
+      for (const [one, processed] of failed)
+        addNotes(one, { unapplied: waitingFor(one, processed, !taken.has(one)) });
+    const messages = failed.map(([one]) => one);
+    const settled = new Map<Received, Processed>();
+    for (const [i, kept] of (await inbox.accept(messages, { source })).entries()) {
+      const one = messages[i]!;
+      if (kept.settle !== "ack") this.#reportNotStored(one, kept);
+      else if (taken.has(one) || (!keepsCopy && this.#isWorking())) settled.set(one, kept);
       // Nothing is known to retry it, so the sender still sees a failure.
-      else this.#askForWorker();
+      else if (!keepsCopy) this.#askForWorker();
     }
     return settled;
+  }
+
+  /** Finds the messages whose sender should stop although they have failed. A repeat of what cannot be read would get a second entry. */
+  async #takenOver(failed: readonly Outcome[]): Promise<ReadonlySet<Received>> {
+    if (!this.#keepsAll) return new Set();
+    const lasting = failed.flatMap(([one, processed]) =>
+      !isRejected(one) && isLasting(one, processed) ? [one] : [],
+    );
+    if (lasting[0] !== undefined) await this.lookForWorker(lasting[0]);
+    return new Set<Received>([
+      ...failed.map(([one]) => one).filter(isRejected),
+      ...(this.mayStore() ? lasting : []),
+    ]);
+  }
+
+  #reportNotStored(one: Received, { outcome, error }: Processed): void {
+    const { log } = this.#options.inbox;
+    const which = isRejected(one) ? "A webhook" : `Webhook ${showValue(one.id)}`;
+    const text = `${which} could not be stored: ${errorToLog(error)}`;
+    if (!this.#settings.keepsCopy) log.error(`${text} Have its sender deliver it again.`);
+    // Otherwise another transaction is handling the same webhook.
+    else if (outcome !== "busy")
+      log.repeated("warn", "no copy", `${text} It is applied only if its sender repeats it.`);
   }
 
   /** Without a worker, a copy that is sent by hand would otherwise be answered and never applied. */

@@ -6,6 +6,7 @@ import { readSources } from "../../../src/store/queue/read-bodies.ts";
 import { findTenantIds } from "../../../src/store/replay/find-tenant-ids.ts";
 import { recallSpared } from "../../../src/store/queue/spared.ts";
 import { storedSources } from "../../../src/store/queue/stored-sources.ts";
+import { acceptUnapplied } from "../../../src/store/queue/webhook-copies.ts";
 import { until } from "../../support/wait.ts";
 import type { Operations } from "./message-operations.ts";
 
@@ -51,6 +52,34 @@ export const routeOperations: Operations = {
     );
     await readSources(store, { consumer: "listed" });
     return storedSources(store, "listed");
+  },
+  "keep the copy of a webhook, and take its place": async ({ store }) => {
+    const name = { consumer: "copied", handlerVersion: "1" };
+    const [digest, fingerprint] = ["c0".repeat(16), { mode: "b", digest: "00" } as const];
+    const message = {
+      digest,
+      fingerprint,
+      tenant: "",
+      producer: "shop",
+      id: "a",
+      headers: {},
+      payload: null,
+      key: undefined,
+      type: undefined,
+      time: undefined,
+    };
+    const failure = { code: "handler-failed", error: "no", delayMs: 600_000, attempts: 1 };
+    for (const waiting of [{ failure }, { failure: undefined }])
+      await acceptUnapplied(store, name, 100, [{ ...message, ...waiting, isCopy: true }]);
+    const tx = await store.begin(name, {
+      isolation: "read committed",
+      claimLockTimeoutMs: 100,
+      workLockTimeoutMs: undefined,
+      connectTimeoutMs: 60_000,
+    });
+    const held = await tx.holdCopies([message]);
+    await Promise.all([tx.finish([message]), tx.commit()]);
+    return [...held.keys()];
   },
   "find an id under any tenant": ({ store }) => findTenantIds(store, ["listed"], ["a"]),
   "request an effect in a version of a projection": async ({ inboxWith }) => {

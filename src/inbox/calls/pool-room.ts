@@ -1,0 +1,100 @@
+import type { Store } from "../../store/store.ts";
+import type { DeclaredRoute } from "../routing/declared-route.ts";
+import type { Share } from "../share.ts";
+import { webhooksOf } from "./webhooks-in-hand.ts";
+
+/** The transactions of one route. */
+interface Use {
+  count: number;
+  readonly waiting: (() => void)[];
+}
+
+/** What a route may take of the pool. It works like `Permits`. */
+export interface RoomOfRoute {
+  /** Whether `take` would not wait. */
+  readonly isFree: boolean;
+  /** Resolves with the function that gives the connection back. It may be called twice. */
+  take(): Promise<() => void>;
+}
+
+/** Returns a route's part of its consumer's pool, or `undefined` if nothing else needs a connection of that pool. */
+export function roomOf(
+  store: Store,
+  share: Share,
+  { route, lanes }: { readonly route: DeclaredRoute | undefined; readonly lanes: number | undefined },
+): RoomOfRoute | undefined {
+  const { beside, maxConnections = 0 } = store.driver;
+  // Other drivers store a webhook through a connection beside the pool.
+  const forStoring = webhooksOf(share).areExpected && beside === undefined && maxConnections > 2 ? 1 : 0;
+  if (route?.hasNeighbours !== true && forStoring === 0) return undefined;
+  const pool = store.lanePool ?? store.driver;
+  return share("pool room", () => new PoolRoom(() => pool.maxConnections, forStoring)).add(
+    lanes !== undefined,
+  );
+}
+
+/**
+ * Keeps the transactions of one route from filling the pool of a consumer. A stall cannot be seen before it has taken its connections, so
+ * some always stay free: one for each route that has none now, up to a quarter of the pool.
+ */
+class PoolRoom {
+  readonly #size: () => number | undefined;
+  readonly #forStoring: number;
+  readonly #uses: Use[] = [];
+  #count = 0;
+
+  /** `size`: the connections of the pool, if that is known. `forStoring`: how many of them no transaction gets. */
+  constructor(size: () => number | undefined, forStoring: number) {
+    this.#size = size;
+    this.#forStoring = forStoring;
+  }
+
+  /** Adds a route. `isStated`: it has the option `lanes`, so it never waits here, and is only counted. */
+  add(isStated: boolean): RoomOfRoute {
+    const use: Use = { count: 0, waiting: [] };
+    this.#uses.push(use);
+    const isFree = (): boolean => isStated || (use.waiting.length === 0 && this.#allows(use));
+    return {
+      get isFree() {
+        return isFree();
+      },
+      take: async () => {
+        if (isFree()) this.#note(use, 1);
+        else await new Promise<void>((resolve) => use.waiting.push(resolve));
+        let isHeld = true;
+        return () => {
+          if (!isHeld) return;
+          isHeld = false;
+          this.#note(use, -1);
+          this.#letIn();
+        };
+      },
+    };
+  }
+
+  #allows(use: Use): boolean {
+    const size = this.#size() ?? Infinity;
+    const free = size - this.#forStoring - this.#count;
+    if (use.count === 0) return free > 0 || this.#forStoring === 0;
+    let idle = 0;
+    for (const other of this.#uses) if (other.count === 0) idle++;
+    return free > Math.min(idle, Math.max(1, Math.floor(size / 4)));
+  }
+
+  #note(use: Use, change: number): void {
+    use.count += change;
+    this.#count += change;
+  }
+
+  /** The route with the fewest transactions goes first. */
+  #letIn(): void {
+    for (;;) {
+      let next: Use | undefined;
+      for (const use of this.#uses)
+        if (use.waiting.length > 0 && use.count < (next?.count ?? Infinity)) next = use;
+      if (next === undefined || !this.#allows(next)) return;
+      this.#note(next, 1);
+      next.waiting.shift()!();
+    }
+  }
+}

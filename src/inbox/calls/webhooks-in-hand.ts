@@ -1,0 +1,42 @@
+import { ignore } from "../../errors.ts";
+import type { Driver } from "../../store/drivers/driver.ts";
+import { within } from "../../util/within.ts";
+import type { Share } from "../share.ts";
+
+const lookEveryMs = 500;
+
+/** The verified webhooks of a consumer that are neither applied nor stored yet. Its pool must stay open for them. */
+export class WebhooksInHand {
+  /** Whether any route takes webhooks. */
+  areExpected = false;
+  #count = 0;
+  #onEmpty: () => void = ignore;
+  #empty: Promise<void> | undefined;
+
+  /** Notes a request until the returned function is called. */
+  enter(): () => void {
+    this.#count++;
+    return () => {
+      if (--this.#count > 0) return;
+      this.#empty = undefined;
+      this.#onEmpty();
+    };
+  }
+
+  /**
+   * Waits until each is applied or stored, and resolves with how many are left after `longestMs`. A handler that still works may finish. One
+   * whose statement has hung for seconds, as behind a locked table, is rolled back: its transaction holds the id, and the copy needs it.
+   */
+  async finish({ endStalled }: Driver, longestMs: number): Promise<number> {
+    const endAt = performance.now() + longestMs;
+    while (this.#count > 0 && performance.now() < endAt) {
+      this.#empty ??= new Promise((resolve) => (this.#onEmpty = resolve));
+      if (!(await within(this.#empty, lookEveryMs))) await endStalled?.();
+    }
+    return this.#count;
+  }
+}
+
+/** Returns those of a consumer. */
+export const webhooksOf = (share: Share): WebhooksInHand =>
+  share("webhooks in hand", () => new WebhooksInHand());

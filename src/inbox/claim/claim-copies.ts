@@ -1,0 +1,72 @@
+import { ignore } from "../../errors.ts";
+import { hasPayload } from "../../message/same-payload.ts";
+import type { HeldCopy } from "../../store/queue/webhook-copies.ts";
+import type { ClaimTransaction, LaneTransaction } from "../../store/transaction/lane-transaction.ts";
+import type { Batch, Item } from "../item.ts";
+import type { LaneContext } from "../lane-context.ts";
+import { claimById } from "./claim-by-id.ts";
+import type { Claimed, Claiming } from "./claiming.ts";
+import { findParked } from "./parked.ts";
+
+/**
+ * Lets a message take the place of the copy that its failed delivery has left in the waiting queue. The transaction locks the copy, and
+ * removes it with its commit. So the repeat and a worker never both apply it, and the copy stays if the repeat fails too.
+ *
+ * `asksAlways`: `from` does not read the ledger, so it cannot tell that there may be a copy. The question then travels in its first statement.
+ */
+export function withCopies(from: Claiming<ClaimTransaction>, asksAlways: boolean): Claiming {
+  return {
+    async claim(context, tx, batch) {
+      for (const item of batch) item.copy = undefined;
+      const asked = asksAlways ? tx.holdCopies(batch) : undefined;
+      asked?.catch(ignore);
+      const claimed = await from.claim(context, tx, batch);
+      if (asked === undefined && claimed.known.length === 0) return claimed;
+      const stored = claimed.known.flatMap(({ item, as }) => (as === "stored" ? [item] : []));
+      if (asked === undefined && stored.length === 0) return claimed;
+      const copies = await (asked ?? tx.holdCopies(stored));
+      return copies.size === 0 ? claimed : take(context, tx, { batch, claimed, stored, copies });
+    },
+    // The id of a copy stays in the ledger.
+    release: (tx, { behind, left, unreadable }) =>
+      from.release(tx, {
+        behind,
+        left: left.filter((item) => !hasCopy(item)),
+        unreadable: unreadable.filter(({ item }) => !hasCopy(item)),
+      }),
+    finish: (tx, { ran }) => (ran.some(hasCopy) ? tx.finish(ran.filter(hasCopy)) : undefined),
+  };
+}
+
+/** `claimById` for the routes of a declared consumer. */
+export const claimByIdOrCopy: Claiming = withCopies(claimById, false);
+
+const hasCopy = ({ copy }: Item): boolean => copy !== undefined;
+
+interface Found {
+  readonly batch: Batch;
+  readonly claimed: Claimed;
+  readonly stored: Batch;
+  readonly copies: ReadonlyMap<string, HeldCopy>;
+}
+
+/** Gives each copy to its message. If an earlier message blocks the key, the copy goes on waiting. */
+async function take(
+  context: LaneContext,
+  tx: LaneTransaction,
+  { batch, claimed, stored, copies }: Found,
+): Promise<Claimed> {
+  const isCopied = ({ digest, fingerprint, message }: Item): boolean => {
+    const kept = copies.get(digest)?.fingerprint;
+    return kept !== undefined && (kept.digest === fingerprint.digest || hasPayload(message, kept));
+  };
+  const parked = await findParked(context, tx, context.lastClaim.keysParked ? stored : []);
+  for (const item of [...stored, ...claimed.open])
+    if (isCopied(item) && !parked.has(item)) item.copy = copies.get(item.digest);
+  const open = new Set(claimed.open);
+  return {
+    ...claimed,
+    open: batch.filter((item) => open.has(item) || hasCopy(item)),
+    known: claimed.known.filter(({ item }) => !hasCopy(item)),
+  };
+}

@@ -1,0 +1,15 @@
+/** How a webhook waits that was not applied. */
+export interface Unapplied {
+  /** Whether its sender is told to repeat it. If not, it is an ordinary stored message from now on. */
+  readonly isCopy: boolean;
+  /** Why it was not applied, and when a worker tries it. `undefined`: it is ready. */
+  readonly failure:
+    | {
+        readonly code: string;
+        readonly error: string;
+        readonly delayMs: number;
+        /** All attempts that count. `undefined` if this one does not. */
+        readonly attempts: number | undefined;
+      }
+    | undefined;
+}
