@@ -33,7 +33,7 @@ test("every test that test/guarantees.md names exists in the file it names", () 
 test("every promise of docs/guarantees.md has a test", () => {
   const tests = read("test/guarantees.md");
   const promises = [...read("docs/guarantees.md").matchAll(/^(\d+)\. /gm)];
-  assert.equal(promises.length, 14);
+  assert.equal(promises.length, 15);
   for (const [, number] of promises) assert.ok(tests.includes(`\n| ${number} | test/`), `promise ${number}`);
 });
 
