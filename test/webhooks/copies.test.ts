@@ -148,13 +148,16 @@ test("a handler that reads a secret header is applied by the repeat, although th
 test("a pause with nothing to apply the webhook keeps its 503, and stores it too", async (t) => {
   const { state, status, admin, consumer, bookings, runDue } = await hook(t);
   state.trouble = undefined;
+  await status(genuine(cases.stripe, 2));
   await admin.pause("shop", by);
+  // A new process reads the pause at once.
+  await consumer.close();
   assert.equal(await status(), 503);
   assert.equal(await status(signed(cases.stripe, { payload: "{" })), 202);
   await admin.resume("shop", by);
   await consumer.close();
   await runDue();
-  assert.deepEqual([await bookings(), await admin.countQuarantine()], [["evt_1"], 1]);
+  assert.deepEqual([await bookings(), await admin.countQuarantine()], [["evt_2", "evt_1"], 1]);
 });
 
 test("a built-in sender's format keeps a copy, and no caller that may act on our error does", async (t) => {
