@@ -192,7 +192,7 @@ test("a copy is encrypted, and erasing reaches it", async (t) => {
       )
     ).rows[0]!;
   const { payload, text } = await stored();
-  assert.ok(!payload!.includes("genuine") && !/genuine|webhooks/.test(text));
+  assert.ok(!payload!.includes("genuine") && !/genuine|localhost/.test(text));
   await admin.erase("shop", { tenant: "", producer: "stripe", id: "evt_1" }, by, { discard: true });
   assert.equal((await stored()).payload, null);
   state.trouble = undefined;
