@@ -1761,6 +1761,7 @@ CREATE OR REPLACE FUNCTION inbox.look_again(positions bigint[])
 AS $function$
 declare
   looked_at timestamptz;
+  parked record;
 begin
   -- Everyone who locks several slots does so in this order.
   perform from "inbox".slot s
@@ -1773,10 +1774,15 @@ begin
     from (select w.queue, w.slot, min(w.position) filter (where w.state = 'ready') as first, min(w.due_at) as due
             from "inbox".waiting w where w.position = any (positions) group by w.queue, w.slot) moved
    where s.queue = moved.queue and s.slot = moved.slot;
-  update "inbox".parked_key k set due_at = looked_at
-    from "inbox".waiting w
-   where w.position = any (positions) and k.queue = any (array[w.queue]) and k.tenant = any (array[w.tenant])
-     and k.message_key = any (array[w.message_key]) and k.due_at > looked_at;
+  for parked in
+    select distinct w.queue, w.tenant, w.message_key from "inbox".waiting w
+     where w.position = any (positions)
+       and (select k.due_at from "inbox".parked_key k
+             where k.queue = w.queue and k.tenant = w.tenant and k.message_key = w.message_key) > looked_at
+  loop
+    update "inbox".parked_key k set due_at = looked_at
+     where k.queue = parked.queue and k.tenant = parked.tenant and k.message_key = parked.message_key and k.due_at > looked_at;
+  end loop;
 end
 $function$;
 
@@ -2140,7 +2146,7 @@ begin
          greatest(coalesce(octet_length(w.payload), 0) - case when w.payload_key_id is null then 0 else 29 end, 0),
          w.queue, w.tenant, w.producer, w.message_id, w.message_key, w.message_type, coalesce(w.fingerprint, f.fingerprint, ''),
          'b', coalesce(w.last_code, ''), coalesce(w.last_error, ''), v.shape, v.name,
-         (select max(p.id) from "inbox".quarantine p where p.digest = w.digest and p.position = w.position)
+         (select max(p.id + 0) from "inbox".quarantine p where p.digest = w.digest and p.position = w.position)
     from unnest(ids, positions, groups, shapes) as v (id, position, name, shape)
    cross join lateral (select w.* from "inbox".waiting w where w.position = v.position offset 0) w
     left join lateral (select f.fingerprint from "inbox".effect f where f.digest = w.digest offset 0) f on true

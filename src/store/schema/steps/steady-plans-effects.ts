@@ -189,7 +189,7 @@ begin
          greatest(coalesce(octet_length(w.payload), 0) - case when w.payload_key_id is null then 0 else 29 end, 0),
          w.queue, w.tenant, w.producer, w.message_id, w.message_key, w.message_type, coalesce(w.fingerprint, f.fingerprint, ''),
          'b', coalesce(w.last_code, ''), coalesce(w.last_error, ''), v.shape, v.name,
-         (select max(p.id) from inbox.quarantine p where p.digest = w.digest and p.position = w.position)
+         (select max(p.id + 0) from inbox.quarantine p where p.digest = w.digest and p.position = w.position)
     from unnest(ids, positions, groups, shapes) as v (id, position, name, shape)
    cross join lateral (select w.* from inbox.waiting w where w.position = v.position offset 0) w
     left join lateral (select f.fingerprint from inbox.effect f where f.digest = w.digest offset 0) f on true

@@ -88,6 +88,7 @@ set enable_bitmapscan = off
 as $function$
 declare
   looked_at timestamptz;
+  parked record;
 begin
   -- Everyone who locks several slots does so in this order.
   perform from inbox.slot s
@@ -100,10 +101,15 @@ begin
     from (select w.queue, w.slot, min(w.position) filter (where w.state = 'ready') as first, min(w.due_at) as due
             from inbox.waiting w where w.position = any (positions) group by w.queue, w.slot) moved
    where s.queue = moved.queue and s.slot = moved.slot;
-  update inbox.parked_key k set due_at = looked_at
-    from inbox.waiting w
-   where w.position = any (positions) and k.queue = any (array[w.queue]) and k.tenant = any (array[w.tenant])
-     and k.message_key = any (array[w.message_key]) and k.due_at > looked_at;
+  for parked in
+    select distinct w.queue, w.tenant, w.message_key from inbox.waiting w
+     where w.position = any (positions)
+       and (select k.due_at from inbox.parked_key k
+             where k.queue = w.queue and k.tenant = w.tenant and k.message_key = w.message_key) > looked_at
+  loop
+    update inbox.parked_key k set due_at = looked_at
+     where k.queue = parked.queue and k.tenant = parked.tenant and k.message_key = parked.message_key and k.due_at > looked_at;
+  end loop;
 end
 $function$;
 
