@@ -64,7 +64,7 @@ select exists (select from inbox.ledger m where m.digest = $1::text::uuid and m.
        (select min(a.at) from inbox.attempt a
          where a.digest = $1::text::uuid and a.at > coalesce(e.decided_at, '-infinity'))::text as "failedAt"
   from (select max(q.id) as id, max(q.decided_at) as decided_at from inbox.quarantine q
-         where (q.digest = $1::text::uuid and q.status = 'retried') or q.repaired_digest = $1::text::uuid) e`;
+         where (q.digest = $1::text::uuid and q.status || '' = 'retried') or q.repaired_digest = $1::text::uuid) e`;
 
 /** By primary keys. */
 const waitingCopySql = `

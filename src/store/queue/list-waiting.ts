@@ -153,10 +153,11 @@ select count(*)::int from inbox.waiting w
 /** What is due already may be in the hands of a worker. A row that a worker has locked is left out, not waited for. */
 const hurrySql = `
 update inbox.waiting w set state = 'ready', due_at = null
- where w.position in (select w.position from inbox.waiting w
+ where w.position = any (array(
+                      select w.position from inbox.waiting w
                        where ${matchesFilter} and w.state = 'scheduled' and w.due_at > statement_timestamp()
                          and w.due_at is distinct from w.held_until and ($10::boolean or not ${isDelayed})
-                       limit 1000 for update skip locked)
+                       limit 1000 for update skip locked))
 returning w.position::text as "position"`;
 
 async function filterValues(

@@ -16,20 +16,20 @@ const isAwaited =
 const waitsSql = `
 select exists (select from generate_series(0, 63) as s (slot)
                 where exists (select from inbox.waiting w
-                               where w.queue = $1::text and w.slot = s.slot and w.state = 'ready'
-                                 and w.position <= coalesce($2::text::bigint, 9223372036854775807)))
+                               where w.queue = $1::text and w.state = 'ready' and w.slot >= s.slot
+                                 and (w.slot, w.position) <= (s.slot, coalesce($2::text::bigint, 9223372036854775807)) offset 0))
     or exists (select from inbox.waiting w
                 where w.queue = $1::text and w.state = 'scheduled' and ${isAwaited}
-                  and w.position <= coalesce($2::text::bigint, 9223372036854775807))
+                  and w.position + 0 <= coalesce($2::text::bigint, 9223372036854775807))
     or exists (select from inbox.effect_bundle b
                 where b.queue = $1::text and b.position <= coalesce($2::text::bigint, 9223372036854775807))
     or exists (select from inbox.parked_key k
                 where k.queue = $1::text and k.due_at < 'infinity'
                   and (select w.state = 'behind' and w.position <= coalesce($2::text::bigint, 9223372036854775807)
                          from inbox.waiting w
-                        where w.queue = k.queue and w.message_key = k.message_key and w.tenant = k.tenant and w.holds_key
+                        where w.queue = k.queue and w.message_key = k.message_key and w.tenant between k.tenant and k.tenant and w.holds_key
                           and w.state <> 'ready'
-                        order by w.position limit 1)) as waits`;
+                        order by w.tenant, w.position limit 1)) as waits`;
 
 /** The last position given out so far, for any queue: a number, as text. */
 export const lastPosition = (store: StoreCore): Promise<string> => onlyValue(query(store, lastPositionSql));
@@ -46,15 +46,15 @@ const waitsOfSql = `
 select exists (select from inbox.waiting w
                 where w.queue = $1::text and w.source = any ($3::text::text[])
                   and w.state in ('ready', 'scheduled') and not starts_with(w.queue, '>') and ${isAwaited}
-                  and w.position <= coalesce($2::text::bigint, 9223372036854775807))
+                  and w.position + 0 <= coalesce($2::text::bigint, 9223372036854775807))
     or exists (select from inbox.parked_key k
                 where k.queue = $1::text and k.due_at < 'infinity'
                   and (select w.state = 'behind' and w.source = any ($3::text::text[])
                               and w.position <= coalesce($2::text::bigint, 9223372036854775807)
                          from inbox.waiting w
-                        where w.queue = k.queue and w.message_key = k.message_key and w.tenant = k.tenant and w.holds_key
+                        where w.queue = k.queue and w.message_key = k.message_key and w.tenant between k.tenant and k.tenant and w.holds_key
                           and (w.source = any ($3::text::text[]) or w.state = 'quarantined' or w.source <> all ($4::text::text[]))
-                        order by w.position limit 1)) as waits`;
+                        order by w.tenant, w.position limit 1)) as waits`;
 
 /** Which waiting messages to look for. */
 export interface WaitsFilter {
