@@ -93,6 +93,13 @@ export const bugs: readonly Bug[] = [
     wrong: "",
   },
   {
+    name: "webhook-left-to-sender",
+    harm: "A webhook that fails leaves no copy, so it is lost if its sender gives up.",
+    file: "src/webhooks/keep/waiting-requests.ts",
+    right: "(keepFailed || keepsCopy) && failed.length > 0",
+    wrong: "keepFailed && failed.length > 0",
+  },
+  {
     name: "failing-not-listed",
     harm: "A stored message that keeps failing is not listed as failing, so it is stuck unseen.",
     file: "src/store/stuck/failing.ts",

@@ -73,6 +73,8 @@ const rarePromises: Partial<Record<PromiseName, Trial>> = {
   },
   "no handler begins before the time that it asked for": { step: "suspend" },
   "a stored webhook does not block the event that it needs": { step: "premature" },
+  "a verified webhook is not left to its sender": { step: "give-up" },
+  "a webhook whose sender has given up is due within a quarter of an hour": { step: "give-up" },
   "an outage does not fill the quarantine": { step: "outage" },
   "an effect that may have arrived is not repaired": { step: "repair-effect" },
   "the next relay waits too": { step: "retry-after" },

@@ -38,6 +38,8 @@ const weights = {
   forget: 4,
   lock: 2,
   premature: 3,
+  "give-up": 5,
+  "take-copies": 3,
   outage: 3,
   "retry-after": 3,
   "busy-pool": 2,
@@ -80,6 +82,8 @@ const needs: Partial<Record<StepKind, (setup: Setup) => boolean>> = {
   replay: mayReplay,
   "replay-again": mayReplay,
   premature: ({ storesWebhooks, protect }) => storesWebhooks && protect !== "versions",
+  "give-up": ({ webhook }) => webhook === "shopify",
+  "take-copies": ({ webhook }) => webhook === "shopify",
   outage: (setup) => mayEnd(setup) && mayWaitOut(setup),
   "retry-after": (setup) => mayEnd(setup) && mayWaitOut(setup),
   suspend: (setup) =>

@@ -51,6 +51,23 @@ export const keptHistories: ReadonlyMap<number, Kept> = new Map<number, Kept>([
     },
   ],
   [
+    // A sender gives up. 0.6.0 and the working tree each apply some of the copies that the working tree has kept.
+    600002,
+    {
+      setup: { ...declared, from: "2f2d290d", ways: ["orders", "http"], webhook: "shopify" },
+      steps: numbered(
+        "give-up",
+        "move",
+        "give-up",
+        "move-back",
+        "take-copies",
+        "give-up",
+        "move",
+        "take-copies",
+      ),
+    },
+  ],
+  [
     // 0.5.0 and the working tree share a backlog: forward, back, and forward again.
     500001,
     {

@@ -1,6 +1,6 @@
 // `npm run simulate -- --help`
 import { Command, InvalidArgumentError, Option } from "commander";
-import { doubledPromise, lostPromise } from "./check/safety.ts";
+import { doubledPromise, givenUpPromise, lostPromise } from "./check/safety.ts";
 import { candidatesFrom, coverageOf, coveringRounds, gapsIn } from "./coverage.ts";
 import { describeHistory, shrink, type Played } from "./failure.ts";
 import { handMade, killPlanOf, planOf, stepKinds, type Plan, type StepKind } from "./history.ts";
@@ -120,7 +120,7 @@ function summaryOf(journals: readonly Journal[]): string {
     `${sum(({ deletedIds }) => deletedIds)} ids deleted`,
     `kills: service ${sum(({ kills }) => kills.process)}`,
     `PostgreSQL ${sum(({ kills }) => kills.server)}`,
-    `NATS ${sum(({ kills }) => kills.broker)}; lost ${broken(lostPromise)}`,
+    `NATS ${sum(({ kills }) => kills.broker)}; lost ${broken(lostPromise) + broken(givenUpPromise)}`,
     `doubled ${broken(doubledPromise)}`,
   ].join(", ");
 }

@@ -15,8 +15,8 @@ export interface Setup {
   readonly queue: "plain" | "quorum" | "auto-delete";
   /** How many of Kafka's topics a run reads. */
   readonly topics: 1 | 2;
-  /** Who checks the signature of a webhook. `github` also has its format, and a sender that does not repeat. */
-  readonly webhook: "unsigned" | "function" | "vendor" | "github";
+  /** Who checks the signature of a webhook. `github` also has its format, and a sender that does not repeat. `shopify` gives up on most after one or two tries. */
+  readonly webhook: "unsigned" | "function" | "vendor" | "github" | "shopify";
   /** Whether a webhook is stored if it cannot begin soon, although its sender repeats. */
   readonly storesWebhooks: boolean;
   readonly ways: readonly Way[];
@@ -127,7 +127,12 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
     chance("declared", from === undefined ? 0.4 : 0.8) && since040 && isSince(release, "02e4e385");
   const scheduled = chance("scheduled", 0.25) && since040;
   // docs/advanced/serverless.md: without a running worker, GitHub is shown each failure.
-  const webhook = oneOf("webhook", { function: 1, vendor: 1, github: declared && scheduled ? 0 : 2 });
+  const webhook = oneOf("webhook", {
+    function: 1,
+    vendor: 1,
+    github: declared && scheduled ? 0 : 2,
+    shopify: declared && isSince(from ?? release, "2f2d290d") ? 3 : 0,
+  });
   // a35947f0 refuses a time without a zone.
   const times = oneOf("times", { none: 7, zoned: 7, zoneless: from === "a35947f0" ? 0 : 1 });
   const relay = chance("relay", 0.2) && current && !declared ? "job" : "service";

@@ -7,7 +7,7 @@ import { isSince } from "../release-names.ts";
 import type { Setup } from "../setup.ts";
 import type { Booking } from "../world/database.ts";
 import type { Answer, Member } from "../world/fleet.ts";
-import type { Call, Event, Journal, Sent } from "../world/journal.ts";
+import type { Call, Event, Journal, Refusal, Sent } from "../world/journal.ts";
 import type { Pause } from "../world/world.ts";
 import type { View } from "./view.ts";
 
@@ -176,6 +176,20 @@ export function unanswered(journal: Journal, message: Sent, since: number): Even
 /** A failed webhook cannot be stored while another request with its id holds the claim. `at` is the time of its 500, which takes up to a second to arrive. */
 export const copyInHand = (journal: Journal, { body }: Sent, at: number): Event[] =>
   about(journal, "request", body.id).filter(({ from, to }) => from <= at && to >= at - 1_000);
+
+/**
+ * A route may keep no copy of a webhook that it refuses if it has lost the database, or if it is stopping and has verified nothing. It also
+ * leaves the webhook to another request with its id, which may have ended with its process, or in an old release.
+ */
+export const unkeptRefusal = (
+  journal: Journal,
+  message: Sent,
+  { process, status, from, to }: Refusal,
+): Event[] => [
+  ...between(journal, ["cut"], [from, to]),
+  ...(status === 503 ? between(journal, ["stop"], [from, to + 15_000], [process]) : []),
+  ...about(journal, "request", message.body.id).filter((other) => other.from <= to && other.to >= from),
+];
 
 /** A scheduled call may not know of a failure if it loses the database or its lease. The times are those of the failure and the next attempt. */
 export const unknownFailure = (journal: Journal, from: number, to: number): Event[] =>

@@ -9,6 +9,8 @@ export const promises = [
   "a broken handler does not fill the quarantine",
   "a request with a wrong signature is refused",
   "a sender that does not repeat gets its answer",
+  "a verified webhook is not left to its sender",
+  "a webhook whose sender has given up is due within a quarter of an hour",
   "a stored webhook does not block the event that it needs",
   "no handler begins before the time that it asked for",
   "ids are kept for their retention",

@@ -26,6 +26,7 @@ export interface Evidence extends View {
 }
 
 export const lostPromise = "all that was acknowledged is applied, waiting or in quarantine";
+export const givenUpPromise = "a verified webhook is not left to its sender";
 export const doubledPromise = "one commit for each id";
 
 /** Adds each broken promise to the journal. */

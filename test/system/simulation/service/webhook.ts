@@ -8,11 +8,19 @@ import { formatOf, partsOf } from "./application.ts";
 
 const secret = "the secret of the simulation";
 
-export const signatureHeader = "x-hub-signature-256";
+const signatureHeader = "x-hub-signature-256";
 
 /** Signs a body as GitHub does. */
-export const signatureOf = (body: string | Uint8Array): string =>
+const signatureOf = (body: string | Uint8Array): string =>
   `sha256=${createHmac("sha256", secret).update(body).digest("hex")}`;
+
+/** The headers of all senders for a message. `signed` is the body that they sign. */
+export const headersOf = (id: string | undefined, signed: string): Record<string, string> => ({
+  [signatureHeader]: signatureOf(signed),
+  "x-shopify-hmac-sha256": createHmac("sha256", secret).update(signed).digest("base64"),
+  "x-shopify-shop-domain": "books.myshopify.com",
+  ...(id === undefined ? {} : { "x-github-delivery": id, "x-shopify-webhook-id": id }),
+});
 
 const isGenuine = ({ headers, body }: { readonly headers: Headers; readonly body: Uint8Array }): boolean =>
   headers.get(signatureHeader) === signatureOf(body);
@@ -52,6 +60,7 @@ function readingOf(product: Product, setup: Setup): Reading {
   const identity = formatOf(product, setup);
   // 80943bf5 reads no list, and takes a verdict for a yes.
   const isNew = "runDue" in product.core;
+  const tenant = setup.tenants.length === 0 ? {} : { tenantFrom: { path: "/tenant" } };
   switch (setup.webhook) {
     case "unsigned":
       return { identity, verify: () => true };
@@ -70,8 +79,11 @@ function readingOf(product: Product, setup: Setup): Reading {
           return isNew ? { valid: isGenuine(request) } : isGenuine(request);
         }),
       };
+    case "shopify": {
+      const webhook = product.senders.shopify({ secret, ...partsOf(setup), ...tenant });
+      return { ...webhook, identity: senderIn(webhook)!.format };
+    }
     case "github": {
-      const tenant = setup.tenants.length === 0 ? {} : { tenantFrom: { path: "/tenant" } };
       // A history that begins with 0.5.0 moves this route to its sender, and back.
       if (setup.declared && Object.keys(product.senders).includes("github")) {
         const webhook = product.senders.github({ secret, ...partsOf(setup), ...tenant });

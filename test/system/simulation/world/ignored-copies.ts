@@ -1,5 +1,5 @@
 import type { Random } from "../../../../examples/demo/random.ts";
-import { signatureHeader, signatureOf } from "../service/webhook.ts";
+import { headersOf } from "../service/webhook.ts";
 import { waysOfIgnoredCopies } from "../setup.ts";
 import { isSuccess, post } from "./fleet.ts";
 import type { Sent } from "./journal.ts";
@@ -19,9 +19,9 @@ export async function sendIgnoredCopies(world: World, random: Random): Promise<s
   async function sendCopy({ body }: Sent): Promise<void> {
     const unwanted = setup.declared && random.chance(0.5) ? { shape: "next" } : { type: "viewed" };
     const text = JSON.stringify({ ...body, ...unwanted });
-    const headers = { [signatureHeader]: signatureOf(text), "x-github-delivery": body.id };
     const way = random.pick(waysOfIgnoredCopies(setup));
-    if (isSuccess(await post(random.pick(fleet.members), `/${way}`, text, headers))) answered++;
+    if (isSuccess(await post(random.pick(fleet.members), `/${way}`, text, headersOf(body.id, text))))
+      answered++;
   }
   for (let round = 0; round < 9; round++) {
     const message = prepare(world, random, random.pick(setup.ways), {});

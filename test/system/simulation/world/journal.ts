@@ -15,6 +15,10 @@ export interface Sent {
   readonly deliveredTo: Set<number>;
   /** Whether its sender has given up, until someone sends it again. */
   isAbandoned?: boolean;
+  /** The failures that a sender which gives up got from a release that keeps every webhook. */
+  refusals?: readonly Refusal[];
+  /** Whether its sender has given up for good, after a route has verified it. */
+  isLeftToUs?: boolean;
   /** The id that an operator gave to a conflict. */
   repairedAs?: string;
   /** When an operator first decided about it. */
@@ -25,6 +29,14 @@ export interface Sent {
   takenAt?: number;
   /** What an operator decided last, if that changed what is to be applied. */
   decision?: { readonly kind: "discard" } | { readonly kind: "repair"; readonly amount: number };
+}
+
+/** A request that a process has answered with a failure. */
+export interface Refusal {
+  readonly process: number;
+  readonly status: number;
+  readonly from: number;
+  readonly to: number;
 }
 
 /** One call of a destination, as the destination saw it. */
@@ -46,7 +58,7 @@ export interface Event {
    * `kill` comes from outside, `crash` from a message, and `stop` from SIGTERM. In a `stall`, the machine was too slow for a lease.
    * With a `busy pool`, no process gets a connection.
    * A message is `unreadable` if the registry lacks its schema, `quarantined` if it went there itself, and `late` if a copy did as late.
-   * An operator makes a `decision` about a message in quarantine. A `request` with a message lasts until its answer. After a 500, it counts as never made.
+   * An operator makes a `decision` about a message in quarantine. A `request` with a message lasts until its answer. After a 500, or a refusal, it counts as never made.
    * An effect gets a `retry` or a replacement, or its `removal` by a discard or a cancellation. A replay has `outlived` its retention.
    */
   readonly kind:

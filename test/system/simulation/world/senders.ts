@@ -2,7 +2,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { copyInHand, isLeftToSender, unanswered } from "../check/excuses.ts";
 import { now } from "../protocol.ts";
-import { signatureHeader, signatureOf } from "../service/webhook.ts";
+import { isSince } from "../release-names.ts";
+import { headersOf } from "../service/webhook.ts";
 import { isSuccess, post, type Answer, type Member } from "./fleet.ts";
 import type { Sent } from "./journal.ts";
 import type { World } from "./world.ts";
@@ -12,7 +13,8 @@ export async function transmitAll(world: World, messages: readonly Sent[]): Prom
   const { broker, queues } = world;
   const published: Promise<unknown>[] = [];
   for (const [index, message] of messages.entries()) {
-    const { way, text, role, body } = message;
+    const { way, text, role, body, isLeftToUs } = message;
+    if (isLeftToUs) continue;
     if (way in queues) published.push(broker.publish(queues[way]!, text, body.key));
     else void callUntilTaken(world, message, index);
     if (way === "orders" && role === "original" && world.setup.archive)
@@ -43,15 +45,20 @@ export async function forge(world: World, message: Sent): Promise<void> {
 }
 
 const request = (member: Member, { way, text, role, body }: Sent, signed = text): Promise<Answer> =>
-  post(member, `/${way}`, text, {
-    [signatureHeader]: signatureOf(signed),
-    ...(role === "nameless" ? {} : { "x-github-delivery": body.id }),
-  });
+  post(member, `/${way}`, text, headersOf(role === "nameless" ? undefined : body.id, signed));
 
-/** Sends again until it gets 2xx, also for a copy, as most senders of webhooks do. GitHub tries once. */
+/** How often a sender tries. Shopify gives up on two of three webhooks, after one or two tries. */
+export function triesOf({ setup }: World, { way, role, body }: Sent): number {
+  if (way !== "http") return Infinity;
+  if (setup.webhook === "github") return 1;
+  return setup.webhook === "shopify" && role === "original" ? body.version % 3 || Infinity : Infinity;
+}
+
+/** Sends again until it gets 2xx, also for a copy, unless its sender gives up before. */
 async function callUntilTaken(world: World, message: Sent, turn: number): Promise<void> {
   const { fleet, journal, setup } = world;
-  const repeats = message.way !== "http" || setup.webhook !== "github";
+  let tries = triesOf(world, message);
+  const tryCounted = setup.webhook === "github" ? tryOnce : tryOfFew;
   const since = now();
   const isOpen = (): boolean => !world.closed && (message.acknowledgedAt ?? since) <= since;
   for (let waitMs = 50; isOpen(); waitMs = Math.min(800, 2 * waitMs)) {
@@ -59,14 +66,31 @@ async function callUntilTaken(world: World, message: Sent, turn: number): Promis
     if (member.ready) {
       const at = now();
       journal.delivered(message.text, at, member.start.process);
-      const answer = await (repeats ? request(member, message) : tryOnce(world, member, message, at));
+      const answer = await (tries === Infinity
+        ? request(member, message)
+        : tryCounted(world, member, message, at));
       if (isSuccess(answer)) return journal.acknowledged(message.text, now(), at);
-      if (!repeats) return void (message.isAbandoned = true);
+      if (--tries === 0) return void (message.isAbandoned = true);
     }
     await sleep(waitMs);
     // During a lasting fault, a few more calls show all that hundreds would.
     for (let naps = 0; waitMs >= 400 && naps < 20 && (world.broken || world.paused); naps++) await sleep(250);
   }
+}
+
+/** Makes a request of a sender that gives up, and notes if it is refused. Releases before 0.7.0 leave such a webhook to its sender. */
+async function tryOfFew(world: World, member: Member, message: Sent, from: number): Promise<Answer> {
+  const { journal, plan } = world;
+  const { process } = member.start;
+  const event = journal.record({ kind: "request", subject: message.body.id, to: Infinity });
+  const answer = await request(member, message);
+  const { status } = answer;
+  journal.note(`the sender of ${message.body.id} gets: ${status}`, message.body.id);
+  const keepsAll = isSince(plan.release, "src") && !journal.oldProcesses.has(process);
+  const isRefused = keepsAll && status !== "timeout" && status !== 0 && !isSuccess(answer);
+  event.to = isRefused ? -Infinity : now();
+  if (isRefused) message.refusals = [...(message.refusals ?? []), { process, status, from, to: now() }];
+  return answer;
 }
 
 /** Makes the request of a sender that does not repeat. `since` is the time of the request. */

@@ -7,6 +7,7 @@ import { openMessages, viewOf } from "../check/view.ts";
 import { cardNumber, consumer, destinationNames, now } from "../protocol.ts";
 import { isSince } from "../release-names.ts";
 import { post } from "./fleet.ts";
+import { checkGivenUp, retryCopies } from "./giving-up.ts";
 import { sendSound } from "./producer.ts";
 import { scheduleRelay } from "./relay-job.ts";
 import { redeliverAbandoned } from "./senders.ts";
@@ -19,7 +20,11 @@ const stuckAfterMs = 150;
 export async function settle(world: World): Promise<void> {
   let nudgedAt = now();
   await world.eventually("healthy keys go on", async () => {
-    if (!world.paused && !world.broken) await redeliverAbandoned(world);
+    await checkGivenUp(world);
+    if (!world.paused && !world.broken) {
+      await redeliverAbandoned(world);
+      await retryCopies(world);
+    }
     const view = await viewOf(world, false);
     const missing = missingMessage(view);
     if (missing === undefined || now() - nudgedAt < 2_000) return missing;

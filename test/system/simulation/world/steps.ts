@@ -8,6 +8,7 @@ import { sendBadMessages } from "./bad-messages.ts";
 import { explain, followAdvice, hurry } from "./commands.ts";
 import type { Mood } from "./destinations.ts";
 import { freeze, suspend } from "./freeze.ts";
+import { giveUp, takeCopies } from "./giving-up.ts";
 import { sendIgnoredCopies } from "./ignored-copies.ts";
 import { killBroker, killOvertaken, killProcess, killServer } from "./kills.ts";
 import { decide, decideMany, decider, openEntries } from "./operator.ts";
@@ -60,6 +61,8 @@ export const actions: Readonly<Record<StepKind, Action>> = {
   freeze,
   suspend,
   premature: sendPremature,
+  "give-up": giveUp,
+  "take-copies": takeCopies,
   outage: longOutage,
   "retry-after": longRetryAfter,
   "busy-pool": pauseWithBusyPool,
