@@ -1,7 +1,7 @@
 import { recallSpared } from "../../../src/store/queue/spared.ts";
 import { refused, sent } from "../../../src/relay/answer.ts";
 import { createOutbox } from "../../../src/outbox/outbox.ts";
-import { cleanupOf } from "../../operate/retention/cleanup-case.ts";
+import { cleanupOf, fastPace } from "../../operate/retention/cleanup-case.ts";
 import { effect, startRelay } from "../../relay/support.ts";
 import { until } from "../../support/wait.ts";
 import { payment, type Operations } from "../citus/message-operations.ts";
@@ -56,6 +56,7 @@ export const burstOperations: Operations = {
       update effect set requested_at = ${old} where fingerprint <> '';
       update attempt set at = ${old} where queue in ('accounting', '>mail');
       update quarantine set decided_at = ${old} where decided_at is not null`);
-    await cleanupOf(store).once();
+    // On a busy machine, the usual pace would make thousands of small parts.
+    await cleanupOf(store, { ...fastPace, partMs: 60_000 }).once();
   },
 };
