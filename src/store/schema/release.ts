@@ -25,6 +25,7 @@ import { workerHealth } from "./steps/worker-health.ts";
 import { movingRates } from "./steps/moving-rates.ts";
 import { passedTenants } from "./steps/passed-tenants.ts";
 import { routes } from "./steps/routes.ts";
+import { webhookCopies } from "./steps/webhook-copies.ts";
 import { steadyPlans } from "./steps/steady-plans.ts";
 import { routeTraffic } from "./steps/route-traffic.ts";
 
@@ -194,6 +195,12 @@ export const thisRelease: Release = {
       oldestRelease: "0.1.0",
       alters: [],
       sql: (schema) => nameSchema(steadyPlans(), schema),
+    },
+    {
+      name: "webhook-copies",
+      oldestRelease: "0.1.0",
+      alters: ["waiting"],
+      sql: (schema) => nameSchema(webhookCopies, schema),
     },
   ],
 };

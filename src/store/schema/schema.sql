@@ -674,6 +674,8 @@ create table inbox.waiting (
   held_until timestamp with time zone,
   -- For such an effect: the rate limit does not allow it before this time.
   turn_from timestamp with time zone,
+  -- Set for the copy of a webhook whose sender was told to repeat it: how many of the attempts were deliveries. A repeat takes the place of the copy.
+  failed_deliveries integer,
   constraint waiting_due CHECK ((state = 'scheduled'::text) = (due_at IS NOT NULL)),
   constraint waiting_pkey PRIMARY KEY ("position"),
   constraint waiting_state CHECK (state = ANY (ARRAY['ready'::text, 'scheduled'::text, 'behind'::text, 'quarantined'::text, 'discarded'::text]))
@@ -1565,6 +1567,30 @@ begin
            where held is null or c.position <> all (held));
 end
 $function$;
+
+-- Locks the copies of these webhooks, and returns them as JSON. Null: there are none.
+CREATE OR REPLACE FUNCTION inbox.hold_copies(digests uuid[])
+ RETURNS text
+ LANGUAGE plpgsql
+ SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
+AS $function$
+declare
+  places bigint[] := array(select m.position from "inbox".message m where m.digest = any (digests) and m.position is not null);
+begin
+  if cardinality(places) = 0 then
+    return null;
+  end if;
+  -- A copy that is locked is being applied already. Only the worker of its slot may take a message out of the line of a key.
+  return (select json_agg(json_build_array(c.digest, c.position::text, encode(c.fingerprint, 'hex'), c.fingerprint_mode,
+                                           greatest(c.attempts - c.failed_deliveries, 0)))
+            from (select w.digest, w.position, w.fingerprint, w.fingerprint_mode, w.attempts, w.failed_deliveries
+                    from "inbox".waiting w
+                   where w.position = any (places) and w.failed_deliveries is not null
+                     and w.state <> all ('{behind,quarantined,discarded}') and not w.holds_key
+                     for update skip locked) c);
+end $function$;
 
 -- Which of these messages are in the previous generation.
 CREATE OR REPLACE FUNCTION inbox.in_closed(digests uuid[])

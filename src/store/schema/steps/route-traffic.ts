@@ -1,8 +1,5 @@
-import { webhookCopies } from "./webhook-copies.ts";
-
 /** Keeps what each route has taken and refused, and which routes a process finds failing. */
-export const routeTraffic: string =
-  `
+export const routeTraffic: string = `
 create table inbox.route_tally (
   consumer  text collate "C" not null,
   source    text collate "C" not null,
@@ -22,4 +19,4 @@ comment on column inbox.route_tally.latest is 'The times of the last failures or
 
 alter table inbox.worker add column failing_routes text[];
 comment on column inbox.worker.failing_routes is 'The routes that make it failing. Null: the lower-level calls, or a release before 0.7.0.';
-` + webhookCopies;
+`;
