@@ -83,7 +83,8 @@ const advanceSql = advanceSqlBy("l.position");
 /** The effects behind a failing one have not failed, but cannot be sent. */
 const isFirstOfKey = `not exists (
   select from inbox.waiting e
-   where e.queue = $1::text and e.message_key = l.message_key and e.tenant = t.tenant and e.holds_key and e.position < l.position offset 0)`;
+   where e.queue = $1::text and e.message_key = l.message_key and e.holds_key
+     and e.tenant >= t.tenant and (e.tenant, e.position) < (t.tenant, l.position) offset 0)`;
 const advanceLeastFailedSql = advanceSqlBy("l.failures, l.position", isFirstOfKey);
 
 /**

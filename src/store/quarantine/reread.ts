@@ -12,7 +12,7 @@ export interface Unread {
 const findSql = `
 select q.id::text as id, w.source
   from inbox.quarantine q
-  join inbox.waiting w on w.position = q.position
+ cross join lateral (select w.source from inbox.waiting w where w.position = q.position offset 0) w
  where q.queue = $1::text and q.status = 'open' and q.reread_by is not null and q.id > $2::text::bigint
  order by q.id limit 500`;
 

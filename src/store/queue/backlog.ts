@@ -19,8 +19,8 @@ export interface Backlog {
  */
 export const backlogSql = `
 select q.name as queue,
-       case when exists (select from inbox.effect_bundle b where b.queue = q.name)
-              or exists (select from inbox.cancellation c where c.queue = q.name)
+       case when exists (select from inbox.effect_bundle b where b.queue = q.name offset 0)
+              or exists (select from inbox.cancellation c where c.queue = q.name offset 0)
               or (select true from inbox.waiting w where w.queue = q.name and w.state = 'ready' order by w.slot, w.position limit 1)
               or (select true from inbox.waiting w
                    where w.queue = q.name and w.state = 'scheduled' and w.last_code = 'consumer-failing' order by w.source limit 1)

@@ -84,7 +84,7 @@ select t.*, d.left_ms as "leftMs", d.tried_ms as "triedMs", d.unclear
 const givenBackSql = `
 select q.position::text as position from inbox.quarantine q
  where (q.digest = any ($1::text::uuid[]) or q.repaired_digest = any ($1::text::uuid[]))
-   and q.status in ('retried', 'repaired') and q.code <> 'late'`;
+   and q.status || '' in ('retried', 'repaired') and q.code <> 'late'`;
 
 /** A waiting message or effect, as it is stored. */
 interface TakenRow

@@ -16,7 +16,7 @@ const pages = (table: string): string =>
 
 const endsSql = `
 select ${pages("response")} as responses, ${pages("attempt")} as attempts,
-       coalesce((select max(q.id) + 1 from inbox.quarantine q), 0)::float8 as entries`;
+       coalesce((select q.id + 1 from inbox.quarantine q order by q.id desc limit 1), 0)::float8 as entries`;
 
 /** By a scan of some pages, and the primary keys of the ledger for what is old. */
 const responsesSql = `

@@ -16,7 +16,7 @@ import { scansThatReadTooMuch, scansWithoutBound, type Indexes } from "./wastefu
 const exempt = [
   // These run only when someone asks.
   /^(?:doctor|explain|reconcile|replay)\//,
-  /^quarantine\/(?:decide|decision|fate|find-entry|group-history|list-quarantine|open-groups|purge|quarantine-filter|repair|selection)\.ts/,
+  /^quarantine\/(?:decide|decision|entry-source|may-have-arrived|fate|find-entry|group-history|list-quarantine|open-groups|purge|quarantine-filter|repair|selection)\.ts/,
   /^queue\/(?:count-behind|list-waiting|next-waiting|queue-status|read-bodies|route-status)\.ts/,
   /^retention\/(?:erase|kept-by|measure-ledger|set-window)\.ts/,
   // These read all rows on purpose: after the clock went back, after a restore, and to begin a new generation.

@@ -11,6 +11,7 @@ export interface PlanNode {
   readonly Filter?: string;
   readonly "Subplan Name"?: string;
   readonly "Actual Rows": number;
+  readonly "Rows Removed by Filter"?: number;
   readonly "Actual Loops": number;
   readonly "Shared Hit Blocks": number;
   readonly "Shared Read Blocks": number;

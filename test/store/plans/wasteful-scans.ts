@@ -75,7 +75,7 @@ export const scansThatReadTooMuch = (plan: PlanNode): readonly string[] =>
         : other["Subplan Name"] !== undefined && node.Plans?.includes(other) === true,
     );
     const pages = subqueries.reduce((rest, child) => rest - pagesOf(child), pagesOf(node));
-    const rows = node["Actual Loops"] * (1 + node["Actual Rows"]);
+    const rows = node["Actual Loops"] * (1 + node["Actual Rows"] + (node["Rows Removed by Filter"] ?? 0));
     return pages > 100 + 5 * Math.min(rows, 5_000) || rows > 15_000
       ? [`${nameOf(node)} read ${pages} pages`]
       : [];
