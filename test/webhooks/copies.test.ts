@@ -16,7 +16,7 @@ import {
 import { stripe } from "../../src/senders.ts";
 import { shop } from "../consumer/support.ts";
 import { cases, genuine, signed } from "../senders/support.ts";
-import { gate } from "../support/wait.ts";
+import { gate, until } from "../support/wait.ts";
 
 const by = { by: "ann", why: "a trial" };
 const webhook = { secret: cases.stripe.secret, storeAfterMs: 600_000 };
@@ -121,6 +121,21 @@ test("a repeat that meets a worker at the copy is not applied again", async (t) 
   goOn.open();
   await working;
   assert.deepEqual([meanwhile, await status(request()), await bookings()], [202, 204, ["evt_1"]]);
+});
+
+test("a webhook whose id another transaction holds is stored when that one rolls back", async (t) => {
+  const { state, status, admin, consumer, pool, bookings, work } = await hook(t);
+  state.trouble = undefined;
+  const other = await pool.connect();
+  await other.query("begin");
+  await consumer
+    .route("hook" as never)
+    .acceptInTransaction(other, { producer: "stripe", id: "evt_1", json: { id: "evt_1" } });
+  const refused = await status();
+  await other.query("rollback").finally(() => other.release());
+  await until(() => admin.countWaiting());
+  await work();
+  assert.deepEqual([refused, await bookings()], [503, ["evt_1"]]);
 });
 
 test("another payload under the id of a copy is a conflict, and the copy stays", async (t) => {

@@ -81,7 +81,9 @@ export async function acceptUnapplied(
     const known = new Set(notNew.map(({ digest }) => digest));
     const copies = known.size === 0 ? undefined : await holdCopies(connection, [...known]);
     const scheduled = messages.flatMap(({ digest, fingerprint, isCopy, failure }, i) => {
-      if (known.has(digest) && copies?.get(digest)?.fingerprint.digest !== fingerprint.digest) return [];
+      const isOwn = copies?.get(digest)?.fingerprint.digest === fingerprint.digest;
+      // A delivery that did not run must not hide the error of one that did.
+      if (known.has(digest) && (!isOwn || failure?.code === "busy")) return [];
       if (failure === undefined) return [onlyValue<string>(connection.rows(readySql, [digest, isCopy]))];
       const values = [digest, isCopy, failure.delayMs, failure.attempts, failure.code, errors[i]];
       return [onlyValue<string>(connection.rows(scheduleSql, values))];

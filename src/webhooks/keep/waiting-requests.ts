@@ -15,6 +15,7 @@ import { bindHandler, refusalOf, type Binding } from "../../consumer/bind-handle
 import type { HttpReceiverOptions, ReceiverSettings } from "../http-options.ts";
 import { webRequestOf, type AnyRequest } from "../read/served-request.ts";
 import { requestOf } from "./stored-request.ts";
+import { storeWhenFree } from "./store-when-free.ts";
 import { isLasting, waitingFor } from "./waiting-for.ts";
 
 /** A message of a request, and how it has ended. */
@@ -135,13 +136,18 @@ export class WaitingRequests<Data> {
         addNotes(one, { unapplied: waitingFor(one, processed, !taken.has(one)) });
     const messages = failed.map(([one]) => one);
     const settled = new Map<Received, Processed>();
+    const held: Promise<void>[] = [];
     for (const [i, kept] of (await inbox.accept(messages, { source })).entries()) {
       const one = messages[i]!;
-      if (kept.settle !== "ack") this.#reportNotStored(one, kept);
+      if (kept.outcome === "busy" && this.#keepsAll)
+        held.push(storeWhenFree(inbox, one, source).then((last) => this.#reportIfLost(one, last), ignore));
+      else if (kept.settle !== "ack") this.#reportIfLost(one, kept);
       else if (taken.has(one) || (!keepsCopy && this.#isWorking())) settled.set(one, kept);
       // Nothing is known to retry it, so the sender still sees a failure.
       else if (!keepsCopy) this.#askForWorker();
     }
+    // A process without a worker may be frozen after its answer, and this sender does not come again.
+    if (held.length > 0 && !keepsCopy && !this.#isWorking()) await within(Promise.all(held), catchUpMs);
     return settled;
   }
 
@@ -158,14 +164,13 @@ export class WaitingRequests<Data> {
     ]);
   }
 
-  #reportNotStored(one: Received, { outcome, error }: Processed): void {
+  #reportIfLost(one: Received, { settle, error }: Processed): void {
+    if (settle === "ack") return;
     const { log } = this.#options.inbox;
     const which = isRejected(one) ? "A webhook" : `Webhook ${showValue(one.id)}`;
     const text = `${which} could not be stored: ${errorToLog(error)}`;
     if (!this.#settings.keepsCopy) log.error(`${text} Have its sender deliver it again.`);
-    // Otherwise another transaction is handling the same webhook.
-    else if (outcome !== "busy")
-      log.repeated("warn", "no copy", `${text} It is applied only if its sender repeats it.`);
+    else log.repeated("warn", "no copy", `${text} It is applied only if its sender repeats it.`);
   }
 
   /** Without a worker, a copy that is sent by hand would otherwise be answered and never applied. */
