@@ -4,10 +4,12 @@ import { requestOf } from "../webhooks/keep/stored-request.ts";
 import { mayHaveBeenRequest, webhookSources } from "../inbox/failure/webhook-rules.ts";
 import type { Handler } from "../inbox/handler.ts";
 import { storedName } from "../inbox/routing/source-names.ts";
+import { copiesWithin } from "../message/copy-name.ts";
 import { notesOf } from "../message/create-message.ts";
 import type { Format } from "../message/formats/format.ts";
 import { toFormat } from "../message/formats/formats.ts";
 import type { Message } from "../message/message.ts";
+import { senderIn } from "../message/senders/sender.ts";
 import { storedRequestOf } from "../message/stored-webhook.ts";
 import type { Log } from "../observe/log.ts";
 import type { AnyRoute } from "./check-definition.ts";
@@ -37,7 +39,8 @@ export function routeOf(
 ): ReadRoute {
   const { webhook, format: choice } = definition;
   const names = namesOf(name, definition);
-  const format = choice === undefined || choice === "idempotency-key" ? undefined : toFormat(choice);
+  const chosen = choice === undefined || choice === "idempotency-key" ? undefined : toFormat(choice);
+  const format = chosen && choice === senderIn(webhook)?.format ? copiesWithin(names[0]!, chosen) : chosen;
   const isWebhook = webhook !== undefined && format !== undefined && format.name !== "as4";
   const isOwn = (source: string | undefined): boolean => source === undefined || names.includes(source);
 

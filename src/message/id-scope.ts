@@ -6,19 +6,13 @@ import type { FingerprintMode } from "./fingerprint.ts";
 import { withFormerIdentity } from "./former-identity.ts";
 import { isRejected, type Message, type Received } from "./message.ts";
 
-/** What tells an event from others that have its id. */
-export interface IdScope {
-  /** The second id is the first one, a colon, and this name. */
-  readonly name: string;
-  /** Set for the scope that nearly all events with such an id have. An id that was stored without a scope counts as one of these. */
-  readonly isUsual?: boolean | undefined;
-}
+/** What tells an event from others that have its id. The second id is the first one, a colon, and this name. */
+export type IdScope = string;
 
 /** Notes the scope of a message's id. */
-export function withScope(received: Received, { name, isUsual = false }: IdScope): void {
+export function withScope(received: Received, name: IdScope): void {
   if (isRejected(received)) return;
   const secondId = `${received.id}:${name}`;
-  if (isUsual) return addNotes(received, { secondId });
   // The ledger keeps a fingerprint's mode. A pointer that no payload has stores the scope there, and changes no comparison in any release.
   addNotes(received, { secondId, scopeMode: `j-/(scope)${hash("sha256", name).slice(0, 12)}` });
   // A copy must find its second id even if the first one is free again.
@@ -31,8 +25,5 @@ export function secondIdOf(message: Message): string | undefined {
   return secondId === message.id ? undefined : secondId;
 }
 
-const scopeIn = (mode: FingerprintMode): string | undefined => /\/\(scope\)\w+/.exec(mode)?.[0];
-
-/** Whether two fingerprints belong to events of one scope. A comparison by bytes stores no scope. */
-export const isSameScope = (one: FingerprintMode, other: FingerprintMode): boolean =>
-  scopeIn(one) === scopeIn(other);
+/** Returns the scope that a fingerprint has stored. Those of release 0.6.0, and those by bytes, have none. */
+export const scopeIn = (mode: FingerprintMode): string | undefined => /\/\(scope\)\w+/.exec(mode)?.[0];

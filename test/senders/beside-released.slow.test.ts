@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { quietly } from "../consumer/support.ts";
 import { importReleased } from "../releases/build-release.ts";
-import { eachKind, entry, feed, placeholder, sharingIds, slack, text, twilio } from "./events.ts";
+import { adyen, eachKind, entry, feed, placeholder, sharingIds, slack, text, twilio } from "./events.ts";
 import { senderRoutes, type current } from "./routes.ts";
 
 const release = (await importReleased("2f2d290d", ["src/index.ts", "src/senders.ts"])) as typeof current;
@@ -39,7 +39,7 @@ test("an event that 0.6.0 has put into quarantine after a failure stays there, a
   assert.deepEqual([(await bookings()).length, await codes()], [all.length, []]);
 });
 
-test("an event that waits for one release is not applied by the other, and another app's copy is", async (t) => {
+test("an event that waits for one release is not applied by the other", async (t) => {
   const { open, bookings, booked, codes, admin } = await senderRoutes(t);
   const before = (): never => assert.fail("The handler fails.");
   await open({ release, before }).status(slack("old", "A1"));
@@ -49,18 +49,17 @@ test("an event that waits for one release is not applied by the other, and anoth
   await newer.send(slack("old", "A1"));
   await older.send(slack("new", "A1"));
   await newer.consumer.start(quietly);
-  await newer.send(slack("old", "A2"));
+  await newer.send(slack("new", "A2"));
   await booked(3);
-  assert.deepEqual([idsOf(await bookings()).sort(), await codes()], [["new", "old", "old:A2"], []]);
+  assert.deepEqual([idsOf(await bookings()).sort(), await codes()], [["new", "new:A2", "old"], []]);
 });
 
-test("an event whose id 0.6.0 has given to another is applied, and 0.6.0 does not apply it again", async (t) => {
+test("0.6.0 does not apply an event again that was applied under its second id", async (t) => {
   const { open, bookings, entries, admin } = await senderRoutes(t);
   const [older, newer] = [open({ release }), open()];
   const pairs = sharingIds("a");
   for (const [first, second, id] of pairs) {
-    await older.send(first);
-    await newer.send(second, first, second);
+    await newer.send(first, second, first, second);
     assert.equal(idsOf(await bookings()).at(-1), id);
     await older.send(second);
     await newer.send(second);
@@ -108,6 +107,19 @@ test("a copy with other fields of its attempt is a duplicate of what 0.6.0 has a
   await open().send(twilio("SM", { Body: "STOP", ErrorCode: "11200", ErrorUrl: "/" }), receipt("2"));
   await open().send(feed("comment", "add"), feed("comment", "add", 200));
   assert.deepEqual([(await bookings()).length, await codes()], [3, []]);
+});
+
+test("a repeat with another payload of what 0.6.0 has applied is a conflict", async (t) => {
+  const { open, bookings, codes } = await senderRoutes(t);
+  const all = (more?: object) => [
+    adyen("REPORT_AVAILABLE", "daily.csv", more && { originalReference: "" }),
+    slack("Ev", "A1", { type: "message", ...more }),
+    twilio("IM", { EventType: "onMessageAdded", Source: "API", ...more }),
+    twilio("IM2", { EventType: "onMessageRemoved", ...more }),
+  ];
+  await open({ release }).send(...all());
+  await open().send(...all({ WebhookSid: "WH1" }));
+  assert.deepEqual([(await bookings()).length, await codes()], [4, Array(4).fill("payload-conflict")]);
 });
 
 test("a message whose placeholder 0.6.0 has applied cannot be told from a conflict", async (t) => {

@@ -160,7 +160,7 @@ export const sharingIds = (n: string): readonly (readonly [Sent, Sent, string])[
     readBy(`g${n}`, { recipient_participant_user_id: "US.2" }),
     `g${n}:read:US.2`,
   ],
-  [chat({ message: { mid: `m${n}` } }), chat({ message: { mid: `m${n}` } }, "standby"), `m${n}:standby`],
+  [chat({ message: { mid: `m${n}` } }), chat({ message: { mid: `m${n}`, is_echo: true } }), `m${n}:echo`],
   [
     twilio(n, { EventType: "onMessageAdded" }),
     twilio(n, { EventType: "onDeliveryUpdated", DeliveryReceiptSid: "DY1", Status: "read" }),

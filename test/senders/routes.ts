@@ -15,19 +15,20 @@ interface Opening {
   readonly before?: (message: index.Message) => unknown;
   readonly options?: Partial<Pick<index.ConsumerDefinition, "pool" | "payloadKeys">>;
   readonly storeAfterMs?: number;
+  readonly protect?: index.Protection;
 }
 
 /** A database, and a way to open consumers on it that have a route for each sender. Their handlers book each message's type and id. */
 export async function senderRoutes(t: TestContext) {
   const place = await shop(t);
-  function open({ release = current, before, options, storeAfterMs = 600_000 }: Opening = {}) {
+  function open({ release = current, before, options, storeAfterMs = 600_000, protect }: Opening = {}) {
     async function handler(message: index.Message, { tx }: index.RouteContext): Promise<void> {
       await before?.(message);
       await tx.query("insert into public.booking (entry) values ($1)", [`${message.type} ${message.id}`]);
     }
     const routes = Object.entries(cases).map(([name, { secret }]) => {
       const given = { secret, storeAfterMs, ...(name === "meta" && { verifyToken: "token" }) };
-      return [name, { webhook: release[name as "stripe"](given), handler }] as const;
+      return [name, { webhook: release[name as "stripe"](given), handler, protect }] as const;
     });
     const consumer = place.closing(
       release.defineConsumer({ ...place.options, ...options, routes: Object.fromEntries(routes) }),

@@ -2,8 +2,16 @@ import assert from "node:assert/strict";
 import { createHmac, hash, randomBytes } from "node:crypto";
 import { test } from "node:test";
 import pg from "pg";
-import { createAdmin, PermanentError, type Message } from "../../src/index.ts";
+import {
+  createAdmin,
+  defineConsumer,
+  idempotent,
+  PermanentError,
+  versions,
+  type Message,
+} from "../../src/index.ts";
 import { senderIn } from "../../src/message/senders/sender.ts";
+import { meta } from "../../src/senders.ts";
 import { quietly } from "../consumer/support.ts";
 import { until } from "../support/wait.ts";
 import {
@@ -126,6 +134,39 @@ test("a comment that is sent later is a copy, also after a failure, but a commen
   assert.deepEqual([(await bookings()).length, await codes()], [5, []]);
 });
 
+test("a message that comes on standby, and again after a handover, runs its handler once", async (t) => {
+  const { open, bookings, codes } = await senderRoutes(t);
+  await open().send(chat({ message: { mid: "m" } }, "standby"), chat({ message: { mid: "m" } }));
+  assert.deepEqual([await bookings(), await codes()], [["message m"], ["payload-conflict"]]);
+});
+
+test("each of two routes gets a comment that Meta sends to both at different times", async (t) => {
+  const { closing, options } = await senderRoutes(t);
+  const seen: string[] = [];
+  const route = (name: string) => ({
+    webhook: meta({ secret: cases.meta.secret, verifyToken: "token", storeAfterMs: 600_000 }),
+    handler: () => void seen.push(name),
+  });
+  const consumer = closing(defineConsumer({ ...options, routes: { a: route("a"), b: route("b") } }));
+  for (const [time, name] of (["a", "b", "a", "b"] as const).entries())
+    await consumer.route(name).fetch(requestOf(feed("comment", "add", time)));
+  assert.deepEqual(seen, ["a", "b"]);
+});
+
+const byPayload = versions({ entity: (message) => hash("sha256", message.text()!), version: () => 1 });
+
+for (const protect of [idempotent(), byPayload])
+  test(`with ${protect.kind}(), two events with one id are both kept while the handler fails, and their repeats replace them`, async (t) => {
+    const { open, bookings, codes, admin } = await senderRoutes(t);
+    const all = [...sharingIds("a")[0]!.slice(0, 2), placeholder("w"), text("w")] as Sent[];
+    const failing = open({ protect, before: () => assert.fail("The handler fails.") });
+    for (const sent of all) assert.ok((await failing.status(sent)) >= 500);
+    assert.deepEqual([await admin.countWaiting({}), await codes()], [4, []]);
+    await open({ protect }).send(...all.toReversed());
+    assert.deepEqual((await bookings()).slice(0, 2), ["messages w:message", "messages w"]);
+    assert.deepEqual([(await bookings()).length, await admin.countWaiting({}), await codes()], [4, 0, []]);
+  });
+
 test("an event has its own type in each shape", async (t) => {
   const { open, bookings, codes } = await senderRoutes(t);
   const seen: unknown[] = [];
@@ -153,7 +194,7 @@ test("an event has its own type in each shape", async (t) => {
   await send(twilio("IM2", { EventType: "onMessageAdded", Source: "API" }));
   assert.equal(
     typesOf(await bookings()).join(" "),
-    "comments comments message history sent failed onMessageRemoved received onMessageAdded",
+    "comments comments message history sent failed onMessageRemoved received received",
   );
   assert.deepEqual(await codes(), []);
 });
@@ -196,6 +237,8 @@ test("a signed request of another product goes to quarantine, and the entry says
     [await status("adyen", post("/", form("5"))), await status("adyen", post("/", form("6")))],
     [202, 401],
   );
+  const disguised = `\ufeff\ufeff${JSON.stringify({ note: `&${form("5")}&`, notificationItems: [] })}`;
+  assert.equal(await status("adyen", post("/", disguised)), 401);
   const reasons = [
     /no MessageSid.*calls/,
     /slash commands/,

@@ -1,6 +1,6 @@
 // Some ids of release 0.6.0 include the time of sending, so a copy that is sent later has another id. They stay, because processes of
 // 0.6.0 may still run. Instead, the first copy notes its id under a name that all copies have, and the later copies take that id.
-import { notesOf } from "../../message/create-message.ts";
+import { copyIdentityOf } from "../../message/copy-name.ts";
 import { identityDigest } from "../../message/identity.ts";
 import { query } from "../../store/connection.ts";
 import type { Claim } from "../../store/ledger/claim.ts";
@@ -12,7 +12,7 @@ import { beginIgnoring } from "./pass-ignored.ts";
 import { changeId } from "./second-id.ts";
 
 /** Whether the copies of a message may have different ids. */
-export const hasCopyName = ({ message }: Item): boolean => notesOf(message)?.copyName !== undefined;
+export const hasCopyName = ({ message }: Item): boolean => copyIdentityOf(message) !== undefined;
 
 /**
  * Gives items the ids of their first copies. A note is a row like that of an ignored copy. It does not say that anything was applied, so
@@ -34,7 +34,7 @@ export async function takeFirstIds(context: LaneContext, batch: Batch): Promise<
 
 const noteOf = ({ name }: LaneContext, { tenant, producer, id, message }: Item): Claim =>
   ignoredClaim({
-    digest: identityDigest(name.consumer, { tenant, producer, id: notesOf(message)!.copyName! }),
+    digest: identityDigest(name.consumer, copyIdentityOf(message)!),
     tenant,
     producer,
     id,

@@ -5,6 +5,7 @@ import { findKnown } from "../../store/ledger/find-known.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { hasCopyName, takeFirstIds } from "./first-copies.ts";
+import { changeId, hasSecondId } from "./second-id.ts";
 
 /** Whether an earlier release may have stored the message under another identity. */
 export const hasFormerIdentity = (item: Item): boolean =>
@@ -21,11 +22,12 @@ export async function takeFormerIdentities(
   joined?: { findKnown(digests: readonly string[]): Promise<ReadonlySet<string>> },
 ): Promise<{ readonly merged: boolean }> {
   const { store, name, settings, inFlight } = context;
-  if (settings.protect.kind !== "ids") return { merged: false };
-  if (joined === undefined && batch.some(hasCopyName)) await takeFirstIds(context, batch);
+  const keepsIds = settings.protect.kind === "ids";
+  if (keepsIds && joined === undefined && batch.some(hasCopyName)) await takeFirstIds(context, batch);
   const formers = batch.flatMap((item) => {
     const identity = formerIdentityOf(item.message);
-    return identity === undefined
+    // With any protection, a repeat must find its stored copy under its second id.
+    return identity === undefined || !(keepsIds || hasSecondId(item))
       ? []
       : [{ item, identity, digest: identityDigest(name.consumer, identity) }];
   });
@@ -37,6 +39,7 @@ export async function takeFormerIdentities(
           findKnown({ rows: (sql, values) => query(store, sql, values) }, digests));
   for (const { item, identity, digest } of formers) {
     if (!known.has(digest) || item.digest === digest) continue;
+    if (hasSecondId(item) && changeId(context, item, identity.id)) continue;
     inFlight.keepPlace(item);
     Object.assign(item, identity, { digest });
   }

@@ -1,6 +1,6 @@
 import { changeMessage } from "../../message/create-message.ts";
 import type { Fingerprint } from "../../message/fingerprint.ts";
-import { isSameScope, secondIdOf } from "../../message/id-scope.ts";
+import { scopeIn, secondIdOf } from "../../message/id-scope.ts";
 import { identityDigest } from "../../message/identity.ts";
 import { isRejected } from "../../message/message.ts";
 import { hasPayload } from "../../message/same-payload.ts";
@@ -30,8 +30,8 @@ export function changeId({ name, inFlight }: LaneContext, item: Item, id: string
  * now, and must be tried again. `settled`: it has its outcome. `kept`: nothing has changed. Never rejects.
  */
 export async function takeSecondId(context: LaneContext, item: Item): Promise<"taken" | "settled" | "kept"> {
-  const { store, name, settings } = context;
-  if (!hasSecondId(item) || settings.protect.kind !== "ids" || context.isStandIn === true) return "kept";
+  const { store, name } = context;
+  if (!hasSecondId(item) || context.isStandIn === true) return "kept";
   const { message, digest, tenant, producer } = item;
   const id = secondIdOf(message)!;
   const isOwn = (payload: Fingerprint): boolean => hasPayload(message, payload);
@@ -40,7 +40,8 @@ export async function takeSecondId(context: LaneContext, item: Item): Promise<"t
     const [first, second] = await findRecords(store, digests);
     if (second === undefined) {
       if (first === undefined || first.payloads.some(isOwn)) return "kept";
-      if (isSameScope(first.payloads[0]!.mode, item.fingerprint.mode)) return "kept";
+      const scope = scopeIn(first.payloads[0]!.mode);
+      if (scope === scopeIn(item.fingerprint.mode)) return "kept";
       // Release 0.6.0 has put such events into quarantine as conflicts. That entry decides, or its repair would apply the event again.
       const { open, repaired, discarded } = (await findDecided(store, [digest]))[0]!;
       if (repaired.some(isOwn)) {
@@ -48,6 +49,8 @@ export async function takeSecondId(context: LaneContext, item: Item): Promise<"t
         return "settled";
       }
       if (open.some(isOwn) || discarded.some(isOwn)) return "kept";
+      // Without a scope, the row may be this very event with another payload.
+      if (scope === undefined) return "kept";
     }
     return changeId(context, item, id) ? "taken" : "kept";
   } catch (error) {

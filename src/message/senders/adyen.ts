@@ -76,8 +76,8 @@ const signatureOf = (item: Item, secret: string): string =>
 
 /** A report's file name is unique only in its merchant account. A stored card's token comes again with each payment that stores the card. */
 function scopeOf({ eventCode, merchantAccountCode, originalReference }: Item): IdScope | undefined {
-  if (eventCode === "REPORT_AVAILABLE") return { name: String(merchantAccountCode ?? "") };
-  if (eventCode === "RECURRING_CONTRACT") return { name: [merchantAccountCode, originalReference].join(":") };
+  if (eventCode === "REPORT_AVAILABLE") return String(merchantAccountCode ?? "");
+  if (eventCode === "RECURRING_CONTRACT") return [merchantAccountCode, originalReference].join(":");
   return undefined;
 }
 
@@ -135,7 +135,8 @@ export const adyen: SenderDefinition = {
     const isSigned = (item: Item): boolean =>
       isUnambiguous(item) &&
       isSameSecret(property(item.additionalData, "hmacSignature"), signatureOf(item, secret));
-    if (request === undefined) return isSigned(itemOfForm(body));
+    // A form escapes its braces. Otherwise, JSON that we cannot read could pass with a signed form in one of its texts.
+    if (request === undefined) return !body.includes("{".charCodeAt(0)) && isSigned(itemOfForm(body));
     const items = itemsOf(request);
     if (items.length > 0) return items.every(isSigned);
     // The webhooks of platforms, management and tokens sign their whole body.

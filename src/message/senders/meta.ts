@@ -64,17 +64,17 @@ const isObject = (text: string): boolean => text.startsWith("{");
 const besideEvent = ["sender", "recipient", "timestamp", "prior_message", "hop_context"];
 
 /** An update of Messenger or of Instagram's messaging. */
-function ofMessaging({ list, item, rest }: Picked): Update {
+function ofMessaging({ item, rest }: Picked): Update {
   if (!isObject(item)) return notAnObject(item);
   const event = JSON.parse(item) as Record<string, unknown>;
   const field = (name: string): unknown => property(event["message"], name);
   // The deletion of a message has that message's id.
   const mid = field("is_deleted") ? undefined : field("mid");
-  // One message may come as its writer's echo, on standby, and again after a handover.
-  const role = [list === "standby" && list, field("is_echo") && "echo"].filter(Boolean).join(":");
+  // If one of your accounts writes to another, the echo and the message have one id.
+  const role = field("is_echo") ? "echo" : "message";
   return {
     id: mid ?? digestOf(rest.get("id"), item),
-    scope: mid ? { name: role || "message", isUsual: role === "" } : undefined,
+    scope: mid ? role : undefined,
     key: property(event[field("is_echo") ? "recipient" : "sender"], "id"),
     type: "message" in event ? "message" : Object.keys(event).find((name) => !besideEvent.includes(name)),
     payload: item,
@@ -126,11 +126,11 @@ type Fields = Readonly<Record<string, string | undefined>>;
 
 /** Tells apart the updates of WhatsApp that have one id. `type`: the update's own. */
 function scopeOf(type: string, fields: Fields): IdScope | undefined {
-  if (type === "history") return { name: type };
+  if (type === "history") return type;
   if (type === "messages") {
     // A message that is not available yet comes as a placeholder, and may come again with its content.
     const isStandIn = fields["type"] === "unsupported" || fields["type"] === "unknown";
-    return isStandIn ? { name: "unsupported" } : { name: "message", isUsual: true };
+    return isStandIn ? "unsupported" : "message";
   }
   // The id has the phone number of a group's member, but a status may name the member in other ways.
   if (fields["recipient_participant_id"]) return undefined;
@@ -138,7 +138,7 @@ function scopeOf(type: string, fields: Fields): IdScope | undefined {
     fields["recipient_participant_user_id"] ||
     fields["recipient_participant_parent_user_id"] ||
     fields["participant_recipient_id"];
-  return name ? { name: String(name) } : undefined;
+  return name ? String(name) : undefined;
 }
 
 /** A change of WhatsApp holds lists of messages and statuses. Any other change is one update. */

@@ -18,8 +18,7 @@ export const slack: SenderDefinition = {
         throw new Error(`The body is not an event of the Events API: ${document}. ${onlyEvents}`);
       const text = (...keys: string[]): string | undefined => document.text(keys);
       // All apps that see an event get it under one id.
-      const app = text("api_app_id");
-      const scope = app ? { name: app } : undefined;
+      const scope = text("api_app_id") || undefined;
       // Slack says once a minute that it has left out events of a workspace.
       if (text("type") === "app_rate_limited") {
         const id = `app_rate_limited:${text("team_id")}:${document.raw(["minute_rate_limited"])}`;

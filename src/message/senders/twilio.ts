@@ -32,15 +32,14 @@ function eventOf(body: Uint8Array | string | null): VendorEvent {
   const event = { id: `${key}:${status ?? "received"}`, key, type, payload: JSON.stringify(fields) };
   if (status !== undefined && status !== "received") return event;
   // Conversations has many events for one message, and all of them have this id.
-  const name = [type, fields["DeliveryReceiptSid"], fields["Status"], fields["DateUpdated"]]
+  const scope = [type, fields["DeliveryReceiptSid"], fields["Status"], fields["DateUpdated"]]
     .filter(Boolean)
     .join(":");
-  return { ...event, scope: { name, isUsual: type === "received" }, notes: withoutAttempt(fields) };
+  return { ...event, scope, notes: withoutAttempt(fields) };
 }
 
-function typeWithoutStatus({ EventType, SmsStatus, Source }: Fields): string {
-  // A participant has written to a conversation.
-  if (EventType === "onMessageAdded" && Source !== "API") return "received";
+function typeWithoutStatus({ EventType, SmsStatus }: Fields): string {
+  if (EventType === "onMessageAdded") return "received";
   return EventType || (SmsStatus === "receiving" ? undefined : SmsStatus) || "received";
 }
 

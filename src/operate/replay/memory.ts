@@ -52,7 +52,7 @@ export async function recall(
     return messages.map((message, i) => {
       const choice = choices[i]!;
       if (choice !== "take" && choice !== "repaired") return choice;
-      const payload = replayed[2 * i] ?? replayed[2 * i + 1];
+      const payload = replayed[2 * i + 1] ?? replayed[2 * i];
       if (own[i] !== undefined) return choice === "take" ? "known-or-late" : choice;
       const late = choice === "take" ? "known-or-late" : "repaired-and-late";
       if (payload !== undefined) return hasPayload(message, payload) ? "replayed" : late;

@@ -1,5 +1,4 @@
 // Where a replay looks up what the original consumers have applied and decided.
-import { formerIdentityOf } from "../../message/former-identity.ts";
 import { identityDigest } from "../../message/identity.ts";
 import type { Message } from "../../message/message.ts";
 import { hasPayload } from "../../message/same-payload.ts";
@@ -12,7 +11,7 @@ import {
   type Decided,
   type DecidedDelivery,
 } from "../../store/replay/find-decisions.ts";
-import { findRecordsOf, type LedgerRecord } from "../../store/replay/find-records.ts";
+import { findRecordsOf, otherIdentities, type LedgerRecord } from "../../store/replay/find-records.ts";
 import type { ReplayTarget } from "./policy.ts";
 
 /** A schema that may hold decisions of a consumer, and the consumer's names there. */
@@ -97,10 +96,9 @@ export async function decidedIn(
   { store, names }: Place,
   messages: readonly Message[],
 ): Promise<readonly (readonly Decided[])[]> {
-  const digests = messages.flatMap((message) =>
-    [message, formerIdentityOf(message) ?? message].flatMap((identity) =>
-      names.map((name) => identityDigest(name, identity)),
-    ),
+  const others = await Promise.all(names.map((name) => otherIdentities(store, name, messages)));
+  const digests = messages.flatMap((message, i) =>
+    names.flatMap((name, n) => [message, others[n]![i]!].map((identity) => identityDigest(name, identity))),
   );
   const decided = await findDecided(store, digests);
   const each = 2 * names.length;

@@ -1,6 +1,8 @@
 import { InboxError } from "../../errors.ts";
+import { copyIdentityOf } from "../../message/copy-name.ts";
+import { secondIdOf } from "../../message/id-scope.ts";
 import { createIdentityDigest } from "../../message/identity.ts";
-import type { Message } from "../../message/message.ts";
+import type { Identity, Message } from "../../message/message.ts";
 import { earliestTime, sentAt } from "../../message/sent-at.ts";
 import {
   countApplied,
@@ -112,7 +114,7 @@ export async function planReplay(options: ReplayPlanOptions, basis: ReplayBasis)
   await survey(opened, target.consumer, {
     async messages(messages) {
       await tenants?.see(messages);
-      const fresh = messages.filter((message) => seen.add(digestOf(message)));
+      const fresh = messages.filter((message) => seen.add(digestOf(eventOf(message))));
       copies += messages.length - fresh.length;
       schemas?.see(fresh);
       if (fresh.length > 0) await compare(store, comparison, fresh);
@@ -141,6 +143,14 @@ export async function planReplay(options: ReplayPlanOptions, basis: ReplayBasis)
   const found = { ...own, skipped, unreadable, copies, original: of === undefined ? undefined : original };
   return { policy, consumer, of, effects, source: source.name, ...found };
 }
+
+/** Returns what a message has in common with its copies, and not with other events that have its id. */
+const eventOf = (message: Message): Identity =>
+  copyIdentityOf(message) ?? {
+    tenant: message.tenant,
+    producer: message.producer,
+    id: secondIdOf(message) ?? message.id,
+  };
 
 type Counts<T> = {
   -readonly [Field in keyof T]: T[Field] extends ByVersion ? Record<string, number> : T[Field];

@@ -15,9 +15,12 @@ export const ignoringName = ({ consumer }: ConsumerName): ConsumerName => ({
   handlerVersion: ignoredVersion,
 });
 
+/** Returns the digest of such a row. */
+export const ignoredDigest = (digest: string): string => [...digest].reverse().join("");
+
 /** The claim that notes an ignored copy. It is never late, because nothing is applied. */
 export const ignoredClaim = ({ digest, tenant, producer, id, fingerprint, origin }: Claim): Claim => ({
-  digest: [...digest].reverse().join(""),
+  digest: ignoredDigest(digest),
   tenant,
   producer,
   id,

@@ -1,13 +1,15 @@
+import { copyIdentityOf } from "../../message/copy-name.ts";
 import type { FingerprintMode } from "../../message/fingerprint.ts";
 import { formerIdentityOf } from "../../message/former-identity.ts";
 import { createIdentityDigest } from "../../message/identity.ts";
-import type { Message } from "../../message/message.ts";
+import type { Identity, Message } from "../../message/message.ts";
 import { hexArray } from "../array.ts";
 import { onlyValue, query, type StoreCore } from "../connection.ts";
-import { ignoredVersion } from "../ledger/ignored.ts";
+import { ignoredDigest, ignoredVersion } from "../ledger/ignored.ts";
 
 /** What a consumer's ledger says about a message. */
 export interface LedgerRecord {
+  readonly id: string;
   /** The handler version that took it. */
   readonly version: string;
   /** False: it is stored, and waits or is in quarantine. */
@@ -20,7 +22,7 @@ export interface LedgerRecord {
 
 /** By primary key and quarantine_repaired. Always one row for each digest, in their order. */
 const findSql = `
-select m.handler_version as version, m.processed_at is not null as applied,
+select m.message_id as id, m.handler_version as version, m.processed_at is not null as applied,
        coalesce(m.processed_at < $2::text::timestamptz, false) as "appliedBefore",
        (select json_agg(json_build_object('digest', encode(p.fingerprint, 'hex'), 'mode', p.mode))
           from (select m.fingerprint, m.fingerprint_mode as mode
@@ -42,7 +44,25 @@ export async function findRecords(
   return rows.map((row) => (row.version === undefined ? undefined : row));
 }
 
-/** The same for a consumer's messages. It also looks under the identities that earlier releases gave them. */
+/** For each message, the other identity that a consumer may have for it: its former one, or that of its first copy. Otherwise the message. */
+export async function otherIdentities(
+  store: StoreCore,
+  consumer: string,
+  messages: readonly Message[],
+): Promise<readonly Identity[]> {
+  const digestOf = createIdentityDigest(consumer);
+  const copies = messages.filter(copyIdentityOf);
+  const digests = copies.map((copy) => ignoredDigest(digestOf(copyIdentityOf(copy)!)));
+  const notes = copies.length === 0 ? [] : await findRecords(store, digests);
+  const firstIds = new Map(copies.map((copy, i) => [copy, notes[i]?.id]));
+  return messages.map((message) => {
+    const { tenant, producer } = message;
+    const id = firstIds.get(message);
+    return id === undefined ? (formerIdentityOf(message) ?? message) : { tenant, producer, id };
+  });
+}
+
+/** `findRecords` for a consumer's messages. It also looks under their other identities, and prefers the one that a claim would take. */
 export async function findRecordsOf(
   store: StoreCore,
   { consumer, before }: { readonly consumer: string; readonly before?: Date },
@@ -50,13 +70,10 @@ export async function findRecordsOf(
 ): Promise<readonly (LedgerRecord | undefined)[]> {
   const digestOf = createIdentityDigest(consumer);
   const records = await findRecords(store, messages.map(digestOf), before);
-  if (!messages.some(formerIdentityOf)) return records;
-  const formers = await findRecords(
-    store,
-    messages.map((message) => digestOf(formerIdentityOf(message) ?? message)),
-    before,
-  );
-  return records.map((record, i) => formers[i] ?? record);
+  const identities = await otherIdentities(store, consumer, messages);
+  if (identities.every((identity, i) => identity === messages[i])) return records;
+  const others = await findRecords(store, identities.map(digestOf), before);
+  return records.map((own, i) => (copyIdentityOf(messages[i]!) ? (own ?? others[i]) : (others[i] ?? own)));
 }
 
 /** By a scan of the ledger. */
