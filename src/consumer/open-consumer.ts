@@ -96,7 +96,10 @@ async function makeParts(definition: ConsumerDefinition, setup: Setup): Promise<
     watch: new RouteWatch(named, log),
   };
   const webhooks = webhooksOf(parts.share);
-  webhooks.areExpected = Object.values(defined).some(({ webhook }) => webhook !== undefined);
+  webhooks.areExpected = Object.values(defined).some(
+    ({ webhook, format }) =>
+      webhook !== undefined && webhook.keepFailed !== false && format !== "idempotency-key",
+  );
   const routes = new Map(
     Object.entries(defined).map(([own, route]) => [own, new OpenRoute(own, route, parts)]),
   );

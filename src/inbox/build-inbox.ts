@@ -128,7 +128,11 @@ function makeInbox(
   { limits, routing, share, laneLimit, wanted, createWorker = createOrdinaryWorker, isStandIn }: InboxParts,
 ): SchemaInbox {
   const made = createContext(options, limits, share);
-  const context = { ...made, store: laneLimit?.around(made.store) ?? made.store, isStandIn };
+  const context = {
+    ...made,
+    store: laneLimit?.around(made.store, made.settings.handlerTimeoutMs) ?? made.store,
+    isStandIn,
+  };
   const { store, settings, upkeep, breakers, pause } = context;
   const { consumer } = options;
   // The routes wake each other's workers, because a key's line runs across routes.

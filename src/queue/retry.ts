@@ -43,6 +43,8 @@ export interface RetryPolicies {
   readonly maxOutageMs: number;
   /** How long a stored webhook is retried, although it has used up its attempts. */
   readonly webhookPatienceMs: number;
+  /** The same for the copy of a webhook. `maxAttempts` counts its sender's deliveries, which may still come. */
+  readonly copyPatienceMs: number;
 }
 
 /** The part of the rules that is not up to the user. */
@@ -86,6 +88,7 @@ export function retryPolicies(options: RetryOptions, limits: RetryLimits): Retry
       3_650 * dayMs,
     ),
     webhookPatienceMs: options.maxAttempts === undefined ? (maxElapsedMs ?? 3 * dayMs) : 0,
+    copyPatienceMs: maxElapsedMs ?? 3 * dayMs,
     counted: {
       ...growth,
       delayMs,

@@ -7,6 +7,7 @@ import { toFormat, type FormatChoice } from "../message/formats/formats.ts";
 import type { Message, Received } from "../message/message.ts";
 import { schemes } from "../message/senders/older-names.ts";
 import {
+  questionsOf,
   senderIn,
   type Handshake,
   type SenderDefinition,
@@ -126,6 +127,8 @@ export interface ReceiverSettings {
   readonly keepFailed: boolean;
   /** Whether a webhook that is answered with a failure leaves a copy, in case its sender does not repeat it. */
   readonly keepsCopy: boolean;
+  /** The types that leave no copy. See `questionTypes`. */
+  readonly questions: readonly string[];
   /** `undefined`: a message that waits is never stored. */
   readonly storeAfterMs: number | undefined;
   readonly settledStatus: number | undefined;
@@ -228,6 +231,7 @@ export function receiverSettings<Data>(
     isWebhook,
     source,
     keepFailed,
+    questions: keepFailed ? [] : senders.flatMap(questionsOf),
     keepsCopy:
       rulesOf(options).keepsEveryWebhook &&
       isWebhook &&

@@ -96,6 +96,24 @@ test("a worker's attempts at the copy are ten minutes apart, and leave the sende
   assert.deepEqual([await status(), await bookings()], [204, ["evt_1"]]);
 });
 
+test("a worker does not use up the deliveries that maxAttempts allows", async (t) => {
+  const { statuses, work } = await hook(t, { retry: { maxAttempts: 3 } });
+  await statuses(1);
+  for (let i = 0; i < 3; i++) await work();
+  assert.deepEqual(await statuses(2), [500, 202]);
+});
+
+test("accept makes a copy due", async (t) => {
+  const { state, status, consumer, bookings, runDue } = await hook(t);
+  await status();
+  state.trouble = undefined;
+  await consumer
+    .route("hook" as never)
+    .accept({ producer: "stripe", id: "evt_1", json: cases.stripe.request([1], "").json });
+  await runDue();
+  assert.deepEqual(await bookings(), ["evt_1"]);
+});
+
 test("a copy waits as long as its handler has asked, and a permanent error of a repeat moves it to quarantine", async (t) => {
   const { state, status, admin } = await hook(t);
   state.trouble = () => retryIn(3_600_000);
@@ -189,8 +207,9 @@ test("a built-in sender's format keeps a copy, and no caller that may act on our
       await kept({ webhook: stripe({ ...webhook, keepFailed: false }) }),
       await kept({ webhook: { verify }, format: formats.json({ producer: "p", idPath: "/id" }) }),
       await kept({ webhook: { principal: () => ({ producer: "p" }) }, format: "idempotency-key" }, keyed),
+      await kept({}, signed(cases.stripe, { json: { id: "evt_1", type: "issuing_authorization.request" } })),
     ],
-    [1, 0, 0, 0],
+    [1, 0, 0, 0, 0],
   );
 });
 

@@ -102,6 +102,25 @@ for (const driver of ["pg", "postgres.js"] as const)
     await Promise.all([...stalled.map(({ answers }) => answers), allArePaid()]);
   });
 
+test("stated lanes leave postgres.js its connection for storing", async (t) => {
+  const webhook = stripe({ secret: cases.stripe.secret, storeAfterMs: 2_000 });
+  const routes = { pay: paying({ webhook, lanes: 5 }), refund: paying({ lanes: 5 }) };
+  const { stall, send, unlock, allArePaid } = await locked(t, routes, (url) => pools["postgres.js"](url, 10));
+  const stalled = [await stall(6, 5, "refund"), await stall(6, 4)];
+  assert.equal(await send(), 202);
+  await unlock();
+  await Promise.all([...stalled.map(({ answers }) => answers), allArePaid()]);
+});
+
+test("a route with a neighbour still gets both connections of a pool of two", async (t) => {
+  const routes = { pay: paying(), refund: paying() };
+  const { stall, blocked, unlock, allArePaid } = await locked(t, routes, (url) => pools.pg(url, 2));
+  const { answers } = await stall(2, 2);
+  assert.equal(await blocked(), 2);
+  await unlock();
+  await Promise.all([answers, allArePaid()]);
+});
+
 test("lanes also limit the statements that a handler returns", async (t) => {
   const webhook = stripe({ secret: cases.stripe.secret, storeAfterMs: 2_000 });
   const { stall, send, blocked, unlock, allArePaid } = await locked(

@@ -69,18 +69,25 @@ export class LaneLimit {
   }
 
   /** Returns the same store under these limits. With one lane, a handler sees what the one before it has committed. */
-  around(store: Store): Store {
+  around(store: Store, handlerTimeoutMs: number): Store {
     const [permits, room] = [this.#permits, (this.#room ??= this.#limits.roomIn(store))];
     const inRoom =
       room === undefined
         ? store
-        : beginInTurn(store, (options) => this.#turn(room, options, options.connectTimeoutMs), true);
+        : beginInTurn(
+            store,
+            (options) => this.#turn(room, options, options.connectTimeoutMs + handlerTimeoutMs),
+            true,
+          );
     return permits === undefined
       ? inRoom
       : beginInTurn(inRoom, (options) => this.#turn(permits, options), this.#limits.lanes !== 1);
   }
 
-  /** `timeoutMs`: the wait for room in the pool ends like any wait for a connection. */
+  /**
+   * `timeoutMs`: the wait for room in the pool ends like one for a connection. But a call that the whole pool would have served may now have
+   * to wait for a handler first.
+   */
   async #turn(
     permits: RoomOfRoute,
     { keys = [], signal }: BeginOptions,

@@ -5,6 +5,7 @@ import { webhooksOf } from "./webhooks-in-hand.ts";
 
 /** The transactions of one route. */
 interface Use {
+  readonly isStated: boolean;
   count: number;
   readonly waiting: (() => void)[];
 }
@@ -17,6 +18,9 @@ export interface RoomOfRoute {
   take(): Promise<() => void>;
 }
 
+/** A pool of this size has nothing to spare. */
+const tinyPool = 2;
+
 /** Returns a route's part of its consumer's pool, or `undefined` if nothing else needs a connection of that pool. */
 export function roomOf(
   store: Store,
@@ -25,7 +29,8 @@ export function roomOf(
 ): RoomOfRoute | undefined {
   const { beside, maxConnections = 0 } = store.driver;
   // Other drivers store a webhook through a connection beside the pool.
-  const forStoring = webhooksOf(share).areExpected && beside === undefined && maxConnections > 2 ? 1 : 0;
+  const forStoring =
+    webhooksOf(share).areExpected && beside === undefined && maxConnections > tinyPool ? 1 : 0;
   if (route?.hasNeighbours !== true && forStoring === 0) return undefined;
   const pool = store.lanePool ?? store.driver;
   return share("pool room", () => new PoolRoom(() => pool.maxConnections, forStoring)).add(
@@ -49,11 +54,11 @@ class PoolRoom {
     this.#forStoring = forStoring;
   }
 
-  /** Adds a route. `isStated`: it has the option `lanes`, so it never waits here, and is only counted. */
+  /** Adds a route. `isStated`: it has the option `lanes`, so it leaves only the connection for storing. */
   add(isStated: boolean): RoomOfRoute {
-    const use: Use = { count: 0, waiting: [] };
+    const use: Use = { isStated, count: 0, waiting: [] };
     this.#uses.push(use);
-    const isFree = (): boolean => isStated || (use.waiting.length === 0 && this.#allows(use));
+    const isFree = (): boolean => use.waiting.length === 0 && this.#allows(use);
     return {
       get isFree() {
         return isFree();
@@ -75,10 +80,10 @@ class PoolRoom {
   #allows(use: Use): boolean {
     const size = this.#size() ?? Infinity;
     const free = size - this.#forStoring - this.#count;
-    if (use.count === 0) return free > 0 || this.#forStoring === 0;
+    if (use.count === 0 || use.isStated || size <= tinyPool) return free > 0 || this.#forStoring === 0;
     let idle = 0;
     for (const other of this.#uses) if (other.count === 0) idle++;
-    return free > Math.min(idle, Math.max(1, Math.floor(size / 4)));
+    return free > Math.min(idle, Math.max(1 - this.#forStoring, Math.floor(size / 4)));
   }
 
   #note(use: Use, change: number): void {
@@ -91,8 +96,8 @@ class PoolRoom {
     for (;;) {
       let next: Use | undefined;
       for (const use of this.#uses)
-        if (use.waiting.length > 0 && use.count < (next?.count ?? Infinity)) next = use;
-      if (next === undefined || !this.#allows(next)) return;
+        if (use.waiting.length > 0 && use.count < (next?.count ?? Infinity) && this.#allows(use)) next = use;
+      if (next === undefined) return;
       this.#note(next, 1);
       next.waiting.shift()!();
     }

@@ -7,7 +7,7 @@ const lookEveryMs = 500;
 
 /** The verified webhooks of a consumer that are neither applied nor stored yet. Its pool must stay open for them. */
 export class WebhooksInHand {
-  /** Whether any route takes webhooks. */
+  /** Whether any route may have to store a webhook. */
   areExpected = false;
   #count = 0;
   #onEmpty: () => void = ignore;

@@ -66,7 +66,10 @@ export async function putOff(context: LaneContext, item: Item, failure: Failure)
         : nextDelay(retry.uncounted, { attempts: deferrals, elapsedMs: 0 });
     },
     copyDelayMs,
-    patientDelay: isWebhook && counts && limits.isPatient ? (count) => patientDelay(retry, count) : undefined,
+    patientDelay:
+      isWebhook && counts && limits.isPatient
+        ? (count, isCopy) => patientDelay(retry, count, isCopy)
+        : undefined,
   });
   if (answer.kind === "late") return answer;
   if (park || answer.kind === "gone") leaveFollowers(context, item);

@@ -13,7 +13,7 @@ export const webhookSources = new WeakMap<object, readonly string[]>();
 
 const hourMs = 3_600_000;
 
-/** How long the copy of a webhook waits for its sender's repeat. The worker's attempts are as far apart, or they would be used up before the repeat. */
+/** How long the copy of a webhook waits for its sender's repeat. The worker's attempts are as far apart. */
 export const copyDelayMs = 600_000;
 
 /** Whether a message is a webhook that a receiver has stored. */
@@ -60,10 +60,11 @@ export function orderAfter({ order, retry }: InboxSettings, item: Item): Order {
  * returns to quarantine as soon as any other message.
  */
 export function patientDelay(
-  { counted, webhookPatienceMs }: RetryPolicies,
+  { counted, webhookPatienceMs, copyPatienceMs }: RetryPolicies,
   { attempts, elapsedMs, isRetried }: AttemptCount,
+  isCopy = false,
 ): number | undefined {
-  if (isRetried === true || elapsedMs >= webhookPatienceMs) return undefined;
+  if (isRetried === true || elapsedMs >= (isCopy ? copyPatienceMs : webhookPatienceMs)) return undefined;
   return Math.max(delayAfter(counted, attempts, Math.random), Math.min(Math.round(elapsedMs / 20), hourMs));
 }
 

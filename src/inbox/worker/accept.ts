@@ -1,3 +1,4 @@
+import { ignore } from "../../errors.ts";
 import { notesOf } from "../../message/create-message.ts";
 import { acceptRecords, type AcceptedRecord } from "../../store/logs/accept-records.ts";
 import { accept, acceptHoldingKeys } from "../../store/queue/accept.ts";
@@ -86,6 +87,10 @@ async function acceptById(context: LaneContext, batch: Batch): Promise<Batch> {
   const notNew = await storing(store, name, claimLockTimeoutMs, part.map(withUnapplied));
   const { fresh, known, doubtful } = judge(part, notNew);
   for (const item of fresh) settleStored(context, item);
+  const stored = known.flatMap(({ item, as }) => (as === "stored" ? [storedMessage(item)] : []));
+  // This delivery is acknowledged, so a copy that a failed one has left need not wait for a repeat any more.
+  if (stored.length > 0 && settings.route !== undefined && storing !== acceptUnapplied)
+    await acceptUnapplied(store, name, claimLockTimeoutMs, stored).catch(ignore);
   answerKnown(context, known);
   return [...(await settleDoubtful(context, doubtful)), ...batch.slice(part.length)];
 }

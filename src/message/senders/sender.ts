@@ -83,6 +83,13 @@ export interface SenderDefinition<Needs extends string = never> {
   readonly maxBodyBytes?: number | undefined;
 }
 
+/** Marks the types of a built-in sender whose webhooks ask for a decision. The vendor acts on an error, so such a webhook leaves no copy. */
+export const questionTypes: unique symbol = Symbol.for("transactional-inbox.question-types") as never;
+
+/** Returns those types. */
+export const questionsOf = (sender: SenderDefinition): readonly string[] =>
+  (sender as { readonly [questionTypes]?: readonly string[] })[questionTypes] ?? [];
+
 /** A sender with the options that one route has given it. They are checked only when the route's receiver is made. */
 export interface ChosenSender {
   readonly sender: SenderDefinition;

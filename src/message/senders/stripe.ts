@@ -6,14 +6,14 @@ import { checkProducerOption, type ProducerOption } from "../formats/producer.ts
 import { carryingFingerprint, noted } from "../formats/notes.ts";
 import { readTimed } from "../formats/timed.ts";
 import { withParts } from "../formats/parts.ts";
-import type { SenderDefinition } from "./sender.ts";
+import { questionTypes, type SenderDefinition } from "./sender.ts";
 import { after, anyMatches, hmac } from "./signatures.ts";
 
 /**
  * Stripe (stripe.com/docs/webhooks/signatures): `Stripe-Signature: t=TIME,v1=HEX[,v1=HEX]`, HMAC-SHA256 over `t.body`.
  * Each attempt has a new time and signature.
  */
-export const stripe: SenderDefinition = {
+export const stripe: SenderDefinition & { readonly [questionTypes]: readonly string[] } = {
   name: "stripe",
   format: ({ producer }) => stripeFormat({ producer }),
   verify({ headers, body }, { secret, isFresh }) {
@@ -28,6 +28,8 @@ export const stripe: SenderDefinition = {
   signatureHeaders: ["stripe-signature"],
   repeats: true,
   timeoutMs: 10_000,
+  // Without our answer, Stripe approves or declines the card's payment by itself.
+  [questionTypes]: ["issuing_authorization.request"],
 };
 
 const why: Why = {

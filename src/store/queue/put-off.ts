@@ -32,7 +32,7 @@ export interface PutOff {
    */
   readonly delayAfter: (attempts: number, elapsedMs: number) => number | undefined;
   /** For a stored webhook: the wait if `delayAfter` gives none. It then waits with the code `webhook-failing`. */
-  readonly patientDelay?: ((count: AttemptCount) => number | undefined) | undefined;
+  readonly patientDelay?: ((count: AttemptCount, isCopy: boolean) => number | undefined) | undefined;
   /** The shortest wait after an attempt that counts, if the message is the copy of a webhook. */
   readonly copyDelayMs?: number | undefined;
 }
@@ -85,23 +85,23 @@ export async function putOffMessage(
     if (pending !== undefined && !(await hold(connection, name.consumer, pending))) return { kind: "gone" };
     if (record !== undefined && (await lockRecord(connection, name.consumer, record)) === "passed")
       return { kind: "duplicate" };
-    let leastMs = 0;
+    let isCopy = false;
     if (pending !== undefined && counts) {
       const [now] = await connection.rows<{ attempts: number; isCopy: boolean }>(attemptsSql, [
         pending.position,
       ]);
       if (now!.attempts !== pending.attempts) return { kind: "stored", attempts: now!.attempts, delayMs: 0 };
-      if (now!.isCopy) leastMs = request.copyDelayMs ?? 0;
+      isCopy = now!.isCopy;
     }
     const count = counts
       ? await insertAttempt(connection, name, { ...message, code: request.code, error })
       : { attempts: (await countAttempts(connection, digest)).attempts, elapsedMs: 0 };
     const { attempts } = count;
     const usualMs = delayAfter(attempts, count.elapsedMs);
-    const askedMs = usualMs ?? request.patientDelay?.(count);
+    const askedMs = usualMs ?? request.patientDelay?.(count, isCopy);
     const code = usualMs === undefined ? "webhook-failing" : request.code;
     if (askedMs === undefined) return { kind: "exhausted", attempts };
-    const delayMs = Math.max(askedMs, leastMs);
+    const delayMs = Math.max(askedMs, isCopy ? (request.copyDelayMs ?? 0) : 0);
 
     let position: string;
     if (body === undefined) {

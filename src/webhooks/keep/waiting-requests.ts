@@ -107,7 +107,7 @@ export class WaitingRequests<Data> {
   /** Stores the messages of a request that were not settled, if the receiver keeps them. Returns the outcomes to answer with. */
   async after(all: readonly Outcome[], request: AnyRequest): Promise<Processed[]> {
     this.rivals?.warn();
-    const { keepFailed, keepsCopy } = this.#settings;
+    const { keepFailed, keepsCopy, questions } = this.#settings;
     if (keepFailed) {
       const stored = all.flatMap(([one, { outcome }]) =>
         outcome === "stored" && !isRejected(one) ? [one] : [],
@@ -115,7 +115,8 @@ export class WaitingRequests<Data> {
       if (stored.length > 0 && !this.#isWorking()) await this.#catchUp(stored, request);
     }
     const failed = all.filter(
-      ([one, { settle }]) => settle !== "ack" && (this.#keepsAll || !isRejected(one)),
+      ([one, { settle }]) =>
+        settle !== "ack" && (isRejected(one) ? this.#keepsAll : !questions.includes(one.type ?? "")),
     );
     const kept = (keepFailed || keepsCopy) && failed.length > 0 ? await this.#keep(failed) : undefined;
     return all.map(([one, processed]) => kept?.get(one) ?? processed);
