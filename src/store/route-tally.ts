@@ -1,6 +1,6 @@
 import type { RefusalReason } from "../message/refusal-reason.ts";
 import { numberArray, textArray } from "./array.ts";
-import { onlyValue, transaction, type Connection, type StoreCore } from "./connection.ts";
+import { onlyValue, query, type Connection, type StoreCore } from "./connection.ts";
 import { addToTallySql, tallyValues, type OutcomeCount } from "./tally.ts";
 
 /** `taken`: a new delivery was applied, stored, quarantined or known already. `passed`: a request has passed the route's checks. */
@@ -20,38 +20,36 @@ export interface RouteCount {
 /** How many times a row keeps in `latest`. */
 export const mostLatest = 20;
 
-/** By primary key, in one order for all. */
+/** By primary key, in one order for all. One statement writes both tables, so that routes cost no statement of their own. */
 const addSql = (): string => `
-insert into inbox.route_tally as r (consumer, source, hour, outcome, messages, last_at, latest)
-select $1::text, c.source, date_trunc('hour', statement_timestamp()), c.outcome, c.messages,
-       statement_timestamp() - c.ago_ms * interval '1 millisecond',
-       array(select statement_timestamp() - ms * interval '1 millisecond' from unnest(string_to_array(c.latest, ',')::float8[]) as ms)
-  from (select * from unnest($2::text::text[], $3::text::text[], $4::text::bigint[], $5::text::float8[], $6::text::text[]) offset 0)
-       as c (source, outcome, messages, ago_ms, latest)
- order by c.source, c.outcome
-on conflict (consumer, source, hour, outcome) do update
-   set messages = r.messages + excluded.messages, last_at = greatest(r.last_at, excluded.last_at),
-       latest = (excluded.latest || r.latest)[1:${mostLatest}]`;
+with of_routes as (
+  insert into inbox.route_tally as r (consumer, source, hour, outcome, messages, last_at, latest)
+  select $1::text, c.source, date_trunc('hour', statement_timestamp()), c.outcome, c.messages,
+         statement_timestamp() - c.ago_ms * interval '1 millisecond',
+         array(select statement_timestamp() - ms * interval '1 millisecond' from unnest(string_to_array(c.latest, ',')::float8[]) as ms)
+    from unnest($6::text::text[], $7::text::text[], $8::text::bigint[], $9::text::float8[], $10::text::text[])
+         as c (source, outcome, messages, ago_ms, latest)
+   order by c.source, c.outcome
+  on conflict (consumer, source, hour, outcome) do update
+     set messages = r.messages + excluded.messages, last_at = greatest(r.last_at, excluded.last_at),
+         latest = trim_array(excluded.latest || r.latest, greatest(cardinality(excluded.latest) + cardinality(r.latest) - ${mostLatest}, 0))
+)${addToTallySql}`;
 
-/** Adds to the counts of a consumer, and to those of its routes. One statement for both tables crashes the coordinator of Citus 13.2. */
-export const addToTallies = (
+/** Adds to the counts of a consumer, and to those of its routes. */
+export async function addToTallies(
   store: StoreCore,
   consumer: string,
   { counts, routes }: { readonly counts: readonly OutcomeCount[]; readonly routes: readonly RouteCount[] },
-): Promise<void> =>
-  transaction(store, async (connection) => {
-    await Promise.all([
-      connection.rows(addSql(), [
-        consumer,
-        textArray(routes.map(({ source }) => source)),
-        textArray(routes.map(({ outcome }) => outcome)),
-        numberArray(routes.map(({ messages }) => messages)),
-        numberArray(routes.map(({ agoMs }) => agoMs)),
-        textArray(routes.map(({ latestMs }) => latestMs.join())),
-      ]),
-      counts.length > 0 && connection.rows(addToTallySql, tallyValues(consumer, counts)),
-    ]);
-  });
+): Promise<void> {
+  await query(store, addSql(), [
+    ...tallyValues(consumer, counts),
+    textArray(routes.map(({ source }) => source)),
+    textArray(routes.map(({ outcome }) => outcome)),
+    numberArray(routes.map(({ messages }) => messages)),
+    numberArray(routes.map(({ agoMs }) => agoMs)),
+    textArray(routes.map(({ latestMs }) => latestMs.join())),
+  ]);
+}
 
 const mayForgetSql = `
 select has_table_privilege('inbox.route_tally'::regclass, 'select') and has_table_privilege('inbox.route_tally'::regclass, 'delete')`;

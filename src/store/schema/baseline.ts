@@ -36,7 +36,7 @@ const topics = (): readonly string[] => [
  * 1. To change rows, use `statement_timestamp()` in `where` and `set`, never `clock_timestamp()`. In functions, read the time into a variable.
  * 2. Do not use any time inside `case` or `coalesce` there, and do not add an interval to a column. Do it before, in a variable or in a
  *    subquery with `offset 0`.
- * 3. In `on conflict`, use the times of `excluded`. In `returning`, do not turn times into text.
+ * 3. In `on conflict`, use the times of `excluded`, and no slice of an array. In `returning`, do not turn times into text.
  * 4. Read sequences and take advisory locks in a statement that reads no table. Each server has its own.
  * 5. Read tables before an `insert`, not in it, if the row gets a new id or the time.
  * 6. An `insert` inside `with` that reads another part of it must also read a table. Otherwise it needs a second worker.

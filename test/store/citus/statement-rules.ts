@@ -105,6 +105,9 @@ function faultsIn({ fields }: TreeNode, catalog: Catalog): readonly string[] {
     const { onConflictSet, onConflictWhere } = onConflict.fields;
     if (worstIn([onConflictSet, onConflictWhere], catalog) !== "i")
       faults.push("a function in on conflict that is not immutable");
+    // The coordinator of Citus 13.2 crashes.
+    if (subqueries.length > 0 && [...nodesIn(onConflictSet)].some(({ kind }) => kind === "SUBSCRIPTINGREF"))
+      faults.push("a subscript in on conflict of an insert that selects");
     // Citus 13.2 sends it on without its type.
     if (subqueries.length > 0 && [...nodesIn([onConflictSet, onConflictWhere])].some(isParameter))
       faults.push("a parameter in on conflict of an insert that selects");

@@ -46,6 +46,8 @@ const refusedStatements = {
     "a function in on conflict that is not immutable",
   "insert into bookmark select s, s, s from unnest(array['a']) s on conflict (consumer, source) do update set position = $1::text":
     "a parameter in on conflict of an insert that selects",
+  "insert into slot as t (queue, slot) select s, 0 from unnest(array['a']) s on conflict (queue, slot) do update set lost = t.lost[1:2]":
+    "a subscript in on conflict of an insert that selects",
   "insert into bookmark values ('', 'other', (select coalesce(max(source), '') from source))":
     "a subquery in an insert of values",
   "insert into bookmark select consumer, source, '', now() from source":
