@@ -52,7 +52,7 @@ export async function workLane(context: LaneContext, batch: Batch, lane?: Lane):
           ? afterWait(watched, ready, { way, lane: undefined, wait: tried })
           : tried;
       };
-      next.unshift(...(await besideWitness(context, alone)));
+      next.unshift(...(await besideWitness(context, ready[0]!, alone)));
     } else next.unshift(ready.slice(0, at), ready.slice(at, at + 1), ready.slice(at + 1));
     for (const item of ready) item.limit?.waitsAgain(item);
   }

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { hasCode, ignore } from "../../errors.ts";
+import { hasCode, ignore, InboxError } from "../../errors.ts";
 import { openWitness, type Witness } from "../../store/witness.ts";
 import type { Blame } from "../failure/blame.ts";
 import type { Batch, Item } from "../item.ts";
@@ -92,17 +92,57 @@ async function spareWitness({ store, settings }: LaneContext): Promise<Witness |
   }
 }
 
-/** Runs an attempt at a suspect alone in its route, with a witness beside it if the pool has a connection for one. */
-export function besideWitness<T>(
+/** An attempt at a suspect. */
+interface Turn {
+  readonly metCrash: boolean;
+  /** Whether another suspect has run at the same time. A crash of the server then proves nothing about either. */
+  hadCompany: boolean;
+}
+
+/** The suspects that are running in this process, in any route. */
+const running = new Set<Turn>();
+
+/** Begins an attempt, unless a suspect that has met a crash would have company. */
+function beginTurn(metCrash: boolean): Turn | undefined {
+  if ([...running].some((other) => metCrash || other.metCrash)) return undefined;
+  const turn = { metCrash, hadCompany: running.size > 0 };
+  for (const other of running) other.hadCompany = true;
+  running.add(turn);
+  return turn;
+}
+
+/**
+ * Runs an attempt at a suspect alone in its route, with a witness beside it if the pool has a connection for one. If it is not the suspect's
+ * turn, it is put off without using an attempt. Waiting here would stop its route for as long as a handler of another route runs.
+ */
+export async function besideWitness(
   context: LaneContext,
-  attempt: (context: LaneContext) => Promise<T>,
-): Promise<T> {
-  return context.alone(async () => {
-    const witness = await spareWitness(context);
+  item: Item,
+  attempt: (context: LaneContext) => Promise<readonly Batch[]>,
+): Promise<readonly Batch[]> {
+  const next = await context.alone(async () => {
+    const turn = beginTurn(context.suspects.metCrash(item));
+    if (turn === undefined) return undefined;
+    const opened = await spareWitness(context);
+    const close = async (): Promise<void> => {
+      running.delete(turn);
+      await opened?.close();
+    };
+    const witness: Witness | undefined = opened && {
+      ...opened,
+      async sawCrash() {
+        if (!(await opened.sawCrash())) return false;
+        context.suspects.noteCrash(item);
+        return !turn.hadCompany;
+      },
+      close,
+    };
     try {
       return await attempt({ ...context, witness });
     } finally {
-      await witness?.close();
+      await close();
     }
   });
+  const text = "The database has crashed, so the messages that were running then are tried one at a time.";
+  return next ?? failedAlone(context, item, { thrown: new InboxError("busy", text), kind: "environment" });
 }

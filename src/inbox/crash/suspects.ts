@@ -8,7 +8,8 @@ const maxSuspects = 1_000;
 
 /** Messages that were running when their connection ended. Any of them may be the reason. */
 export class Suspects {
-  readonly #digests = new Set<string>();
+  /** Says of each one whether the server has crashed while it ran as a suspect. */
+  readonly #digests = new Map<string, boolean>();
 
   has(item: Item): boolean {
     return this.#digests.size > 0 && this.#digests.has(item.digest);
@@ -16,7 +17,15 @@ export class Suspects {
 
   add(item: Item): void {
     if (this.#digests.size >= maxSuspects) this.#digests.clear();
-    this.#digests.add(item.digest);
+    this.#digests.set(item.digest, this.metCrash(item));
+  }
+
+  metCrash(item: Item): boolean {
+    return this.#digests.get(item.digest) === true;
+  }
+
+  noteCrash(item: Item): void {
+    this.#digests.set(item.digest, true);
   }
 
   /** For messages that ran to their end: they did not end a connection. */

@@ -3,13 +3,21 @@ import { once } from "node:events";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import postgresJs from "postgres";
-import { createInbox, migrate, postgres, statement, type MessageHandler } from "../../../src/index.ts";
+import {
+  createInbox,
+  defineConsumer,
+  migrate,
+  postgres,
+  statement,
+  type MessageHandler,
+} from "../../../src/index.ts";
 import { openWitness } from "../../../src/store/witness.ts";
 import { message, recordEffect, testInbox } from "../support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { faultProxy } from "../../support/fault-proxy.ts";
 import { testPool } from "../../support/postgres.ts";
 import { ownServer } from "../../support/server.ts";
+import { until } from "../../support/wait.ts";
 import { listSource } from "./support.ts";
 
 const endings: Readonly<Record<string, MessageHandler>> = {
@@ -122,6 +130,49 @@ test("a message that crashes the server each time costs its slow neighbours no a
   assert.deepEqual(rows, [{ message_id: "bad", attempts: 3 }]);
   const attempts = await pool.query("select distinct message_id from inbox.attempt");
   assert.deepEqual(attempts.rows, [{ message_id: "bad" }]);
+});
+
+test("a crash of the server counts only against a suspect that ran without a suspect of another route", async (t) => {
+  const server = await ownServer(t, { log_min_messages: "fatal" });
+  const pool = await testPool(t, { url: server.url, schema: "inbox" });
+  await migrate(pool);
+  // This driver does not tell the other connections that they were not the cause.
+  const sql = postgresJs(server.url, { max: 10, onnotice: () => undefined });
+  onTestEnd(t, () => sql.end({ timeout: 1 }));
+  const runs = { good: 0, bad: 0 };
+  // Each loses its connection once. Then both are running at the first crash.
+  const handler: MessageHandler = async ({ id }, { tx }) => {
+    const run = ++runs[id as keyof typeof runs];
+    if (run === 1) await tx.query("select pg_terminate_backend(pg_backend_pid())");
+    if (id === "good" && run > 2) return;
+    if (id === "bad") {
+      const { rows } = await tx.query<{ pid: number }>("select pg_backend_pid() as pid");
+      await until(() => runs.good >= 2, Boolean);
+      process.kill(rows[0]!.pid, "SIGKILL");
+    }
+    await tx.query("select pg_sleep(60)");
+  };
+  const routes = { good: { handler }, bad: { handler } };
+  const consumer = defineConsumer({
+    name: "shop",
+    pool: () => sql,
+    retry: { delayMs: 50, maxAttempts: 1 },
+    routes,
+  });
+  onTestEnd(t, () => consumer.close());
+  await consumer.start({ port: false, signals: false });
+  for (const id of ["good", "bad"] as const) await consumer.route(id).accept(message(id, { key: id }));
+  const ids = (text: string) =>
+    pool.query<{ message_id: string }>(text).then(
+      ({ rows }) => rows.map((row) => row.message_id),
+      () => undefined,
+    );
+  await until(
+    () => ids("select message_id from inbox.waiting where state <> 'quarantined'"),
+    (waiting) => waiting?.length === 0,
+  );
+  assert.deepEqual(await ids("select message_id from inbox.quarantine"), ["bad"]);
+  assert.equal(runs.bad, 3);
 });
 
 for (const way of ["a proxy", "an operator"] as const) {
