@@ -2,7 +2,7 @@
 // So the JSON is checked at once too, and the effect is stored with the places where it does not fit. An issue there is no sign of a change.
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { ignore, InboxError } from "../errors.ts";
-import { computeFingerprint } from "../message/fingerprint.ts";
+import { property } from "../message/property.ts";
 import { showValue } from "../message/show-value.ts";
 import { decodeUtf8 } from "../message/utf8.ts";
 import type { AskedEffect } from "../store/effects/effect.ts";
@@ -18,12 +18,13 @@ type Place = readonly string[];
 export interface Acceptance {
   /** The parts that cannot be checked as JSON. */
   readonly unchecked: readonly Place[];
-  /** Whether this is still that body. A repair replaces it. */
-  isOf(payload: Payload): boolean;
 }
 
 /** The most characters of places that are stored with an effect. */
 const longestPlaces = 1_000;
+
+/** A `Date` as JSON has it. */
+export const isoTime: RegExp = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/;
 
 /** Returns what a destination's schema finds wrong with a body. Throws `invalid-effect` if the schema is asynchronous. */
 export function issuesOf(schema: StandardSchemaV1, destination: string, json: unknown): Issues | undefined {
@@ -46,7 +47,7 @@ export function jsonIn(payload: Payload): unknown {
   }
 }
 
-/** Checks the JSON of a body that the schema has accepted. Returns the text to store, such as `accepted 9f86d081 [["due"]]`. Never throws. */
+/** Checks the JSON of a body that the schema has accepted. Returns the text to store, such as `accepted [["due"]]`. Never throws. */
 export function acceptanceOf(schema: StandardSchemaV1, { destination, payload }: AskedEffect): string {
   let places: readonly Place[];
   try {
@@ -55,23 +56,42 @@ export function acceptanceOf(schema: StandardSchemaV1, { destination, payload }:
     // A rule has called a method of a Date, for example.
     places = [[]];
   }
-  return `accepted ${shortHash(payload)} ${placesText(places)}`;
+  return `accepted ${placesText(places)}`;
 }
 
 /** Reads what `acceptanceOf` wrote. Earlier releases and `createOutbox` store effects without that. */
 export function readAcceptance(stored: string | undefined): Acceptance | undefined {
-  const [, hash, places] = /^accepted (\w*) (\[.*\])$/s.exec(stored ?? "") ?? [];
+  const [, places] = /^accepted (\[.*\])$/s.exec(stored ?? "") ?? [];
   if (places === undefined) return undefined;
-  return { unchecked: JSON.parse(places) as Place[], isOf: (payload) => shortHash(payload) === hash };
+  return { unchecked: JSON.parse(places) as Place[] };
 }
 
-/** Returns the issues that JSON cannot have caused. A union reports a Date's issue for all that is around it, so that counts as the same place. */
-export function issuesSince({ unchecked }: Acceptance, find: () => Issues | undefined): Issues {
+/** Returns the issues of a body that JSON cannot have caused. `find` asks today's schema. */
+export function issuesSince(
+  { unchecked }: Acceptance,
+  json: unknown,
+  find: (body: unknown) => Issues | undefined,
+): Issues {
   if (unchecked.some((place) => place.length === 0)) return [];
-  return Array.from(find() ?? []).filter((issue) => {
+  const issues = Array.from(find(json) ?? []).filter((issue) => {
     const own = placeOf(issue);
-    return !unchecked.some((place) => place.every((key, at) => at >= own.length || key === own[at]));
+    return !unchecked.some((place) => place.every((key, at) => key === own[at]));
   });
+  if (issues.length === 0 || unchecked.length === 0) return issues;
+  try {
+    // A union that has been added since reports a Date's issue for all that is around it. So does a real change, but that fails with the Date too.
+    return find(unchecked.reduce(withDateAt, json)) === undefined ? [] : issues;
+  } catch {
+    return issues;
+  }
+}
+
+/** Returns a copy in which a time at this place is a `Date` again. */
+function withDateAt(value: unknown, [key, ...rest]: Place): unknown {
+  if (key === undefined) return typeof value === "string" && isoTime.test(value) ? new Date(value) : value;
+  if (Array.isArray(value)) return value.map((item) => withDateAt(item, rest));
+  const inner = property(value, key);
+  return inner === undefined ? value : { ...(value as object), [key]: withDateAt(inner, rest) };
 }
 
 /** Returns the schema that the repair of an effect must fit. A repair is JSON too, so it cannot hold a Date either. */
@@ -83,7 +103,7 @@ export function forRepair(
   const acceptance = readAcceptance(stored);
   if (acceptance === undefined || acceptance.unchecked.length === 0) return schema;
   function validate(value: unknown): StandardSchemaV1.Result<unknown> {
-    const issues = issuesSince(acceptance!, () => issuesOf(schema, destination, value));
+    const issues = issuesSince(acceptance!, value, (json) => issuesOf(schema, destination, json));
     return issues.length === 0 ? { value } : { issues };
   }
   return { "~standard": { version: 1, vendor: schema["~standard"].vendor, validate } };
@@ -103,5 +123,3 @@ function placesText(places: readonly Place[]): string {
     if (text.length <= longestPlaces) return text;
   }
 }
-
-const shortHash = (payload: Payload): string => computeFingerprint("b", payload).digest.slice(0, 8);

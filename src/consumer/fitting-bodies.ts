@@ -6,7 +6,15 @@ import { showValue } from "../message/show-value.ts";
 import { refused, type Answer } from "../relay/answer.ts";
 import type { DeliveryContext, Destination } from "../relay/destination.ts";
 import { orderOf, originOf, type Effect } from "../relay/effect.ts";
-import { issuesOf, issuesSince, jsonIn, pathOf, readAcceptance, type Issues } from "./accepted-body.ts";
+import {
+  isoTime,
+  issuesOf,
+  issuesSince,
+  jsonIn,
+  pathOf,
+  readAcceptance,
+  type Issues,
+} from "./accepted-body.ts";
 
 /** Returns a destination that refuses effects whose bodies do not fit the schema, and passes the others on. */
 export function onlyFitting(schema: StandardSchemaV1, real: Destination): Destination {
@@ -49,9 +57,10 @@ function unfitBody(schema: StandardSchemaV1, effect: Effect): unknown {
     const { destination, payload } = effect;
     const json = jsonIn(payload);
     const acceptance = readAcceptance(originOf(effect));
-    const find = (): Issues | undefined => issuesOf(schema, destination, json);
-    const found = acceptance === undefined ? Array.from(find() ?? []) : issuesSince(acceptance, find);
-    const issues = acceptance?.isOf(payload) ? found : found.filter((issue) => !isLostInJson(issue, json));
+    const find = (body: unknown): Issues | undefined => issuesOf(schema, destination, body);
+    const found =
+      acceptance === undefined ? Array.from(find(json) ?? []) : issuesSince(acceptance, json, find);
+    const issues = found.filter((issue) => !isLostInJson(issue, json));
     if (issues.length === 0) return undefined;
     return new InboxError(
       "invalid-effect",
@@ -64,11 +73,10 @@ function unfitBody(schema: StandardSchemaV1, effect: Effect): unknown {
 }
 
 const className = /^(?:an? |an instance of )?(?!Object$|Array$)[A-Z][\w$]*(?: instance)?$/;
-const isoTime = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/;
 
 /**
- * Guesses whether a schema asks for a `Date` or another class, which is stored as a text. Only for a body that no handler has shown to its
- * schema in this form: one of an earlier release, of `createOutbox`, or of a repair. Add no case to it.
+ * Guesses whether a schema asks for a `Date` or another class, which is stored as a text. Earlier releases sent every body that passes this
+ * way, so it holds for all bodies. Add no case to it.
  */
 function isLostInJson(issue: StandardSchemaV1.Issue, json: unknown): boolean {
   const value = pathOf(issue).map(String).reduce(property, json);

@@ -98,6 +98,41 @@ test("a change beside a Date is noticed, and a retry sends the body once both sh
   assert.deepEqual(got, [{ due: due.toISOString(), amount: 5 }]);
 });
 
+test("a Date does not hide a change of what is around it, and a text still passes for a Date", async (t) => {
+  const { options, closing, admin } = await shop(t);
+  const at = z.date();
+  let isEarly = true;
+  const early = z.object({ due: z.coerce.date().refine(() => isEarly) });
+  const lines = z.array(z.object({ at }));
+  const changes: Record<string, readonly [before: StandardSchemaV1, after: StandardSchemaV1, json: unknown]> =
+    {
+      early: [early, early, { due }],
+      isoToDate: [z.object({ at: z.iso.datetime() }), z.object({ at }), { at: due.toISOString() }],
+      coerceToDate: [z.object({ at: z.coerce.date() }), z.object({ at }), { at: due }],
+      wider: [lines, z.union([lines, z.string()]), [{ at: due }]],
+      gone: [z.strictObject({ at, n: z.int() }), z.strictObject({ at }), { at: due, n: 5 }],
+      toList: [z.object({ at }), lines, { at: due }],
+      toText: [z.object({ to: z.object({ at }) }), z.object({ to: z.email() }), { to: { at: due } }],
+      toUnion: [amount, z.union([cents, z.string()]), { due, amount: 5 }],
+    };
+  const handler: MessageHandler = (_, { outbox }) => {
+    for (const [destination, [, , json]] of Object.entries(changes)) outbox.send({ destination, json });
+  };
+  const got: string[] = [];
+  const deliver = ({ destination }: Effect) => (got.push(destination), sent());
+  function release(which: 0 | 1) {
+    const destinations = Object.fromEntries(
+      Object.entries(changes).map(([name, change]) => [name, { validate: change[which], deliver }]),
+    );
+    return closing(defineConsumer({ ...options, routes: { pay: { handler } }, destinations }));
+  }
+  await release(0).route("pay").process(message("a"));
+  isEarly = false;
+  await release(1).runDue(limit);
+  assert.deepEqual(got.sort(), ["coerceToDate", "early", "isoToDate", "wider"]);
+  assert.equal(await admin.countQuarantine(), 4);
+});
+
 test("the repair of a body with a Date is checked everywhere else, and is sent", async (t) => {
   const { release, open, got, admin, store } = await releases(t, { due, amount: 5 });
   await release(amount).route("pay").process(message("a"));
@@ -119,7 +154,7 @@ test("a new rule is not taken for a loss in JSON, and a repair may add a Date", 
   await release(z.object({ iban: z.string() }))
     .route("pay")
     .process(message("a"));
-  const iban = z.string().refine((text) => text.startsWith("DE"));
+  const iban = z.string().refine((text) => text.startsWith("DE"), "Not German.");
   await release(z.object({ iban })).runDue(limit);
   assert.deepEqual(got, []);
   await admin.repair((await open())[0]!.id, { payload: JSON.stringify({ iban: "DE1", due }) }, decider);
