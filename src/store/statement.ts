@@ -92,13 +92,18 @@ interface Watched {
   readonly [workOf]: BuiltWork;
 }
 
+/** Notes a use of a statement. Someone who freezes a statement deeply freezes its work too, and an assignment would then throw. */
+function note(work: BuiltWork, use: "isRead" | "areValuesRead" | "isFragment"): void {
+  Reflect.set(work, use, true);
+}
+
 /** The text of a statement that a handler has built. It is an own property, so that `{ ...statement }` still copies it. */
 const watchedText: PropertyDescriptor = {
   enumerable: true,
   configurable: true,
   get(this: Watched): string {
     const work = this[workOf];
-    work.isRead = true;
+    note(work, "isRead");
     return work.text;
   },
   set(this: Watched, text: string): void {
@@ -111,7 +116,7 @@ const watchedValues: PropertyDescriptor = {
   configurable: true,
   get(this: Watched): readonly unknown[] | undefined {
     const work = this[workOf];
-    work.areValuesRead = true;
+    note(work, "areValuesRead");
     return work.values;
   },
   set(this: Watched, values: readonly unknown[]): void {
@@ -236,7 +241,9 @@ function withFragments(
   const gaps = given.map((value) => (isBuiltStatement(value) ? asFragment(value, watch) : { value }));
   for (const gap of gaps) if ("value" in gap) refuseStatementsIn([gap.value]);
   const isWatched = watch !== undefined && watch.listed === undefined;
-  const work = new JoinedWork({ parts, gaps }, isWatched ? placeOfTemplate(parts) : unknownPlace);
+  // The text is written later, and a caller may change an array of its own before that.
+  const template = { parts: Object.isFrozen(parts) ? parts : [...parts], gaps };
+  const work = new JoinedWork(template, isWatched ? placeOfTemplate(parts) : unknownPlace);
   const joined = new BuiltStatement(work, []);
   if (isWatched) watch.add(work);
   else watch?.listed?.push(joined);
@@ -251,7 +258,10 @@ function asFragment(inner: BuiltStatement & Partial<Watched>, watch: WorkWatch |
       "A fragment cannot expect rows. Call expecting() on the whole statement.",
     );
   const work = inner[workOf];
-  if (work !== undefined) work.isRead = work.isFragment = true;
+  if (work !== undefined) {
+    note(work, "isRead");
+    note(work, "isFragment");
+  }
   if (watch?.listed !== undefined) (watch.fragments ??= new Set()).add(inner);
   const template = work instanceof JoinedWork ? work.template : undefined;
   if (template !== undefined) return template;

@@ -70,6 +70,22 @@ test("a joined statement has the fields of any other, and keeps what its fragmen
   assert.equal(sql`select ${0}, ${inner}`.text, "select $1, $2::text");
 });
 
+test("a joined statement may be frozen deeply, and keeps the parts that it was built from", () => {
+  function freeze<T extends object>(object: T): T {
+    for (const key of Reflect.ownKeys(object)) {
+      const inner: unknown = Reflect.get(object, key);
+      if (typeof inner === "object" && inner !== null) freeze(inner);
+    }
+    return Object.freeze(object);
+  }
+  const frozen = freeze(sql`where ${sql`a = ${1}`}`);
+  assert.deepEqual([frozen.text, frozen.values], ["where a = $1", [1]]);
+  const parts = Object.assign(["select ", " from t ", ""], { raw: [] });
+  const joined = sql(parts, 0, frozen);
+  parts[0] = "delete ";
+  assert.deepEqual([joined.text, joined.values], ["select $1 from t where a = $2", [0, 1]]);
+});
+
 test("an unused fragment is not dropped work, but an unused statement is", async (t) => {
   const { options, closing, bookings } = await shop(t);
   let calls = 0;
