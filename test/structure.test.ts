@@ -384,6 +384,7 @@ const sharedState: Readonly<Record<string, string>> = {
   "cli/loader/import-module: modules": "a module of the user runs once in a process",
   "cli/loader/tsconfig: warned": "each warning is given once in a process",
   "inbox/attempt/key-turn: followed": "promise hooks are on or off for the whole process",
+  "inbox/crash/lost-connection: running": "a crash of the server ends the connections of every route",
   "message/json-meaning: openKeys": "scratch space of one synchronous call",
   "observe/events: listeners": "subscriptions are for the whole process",
   "observe/events: mirrors": "diagnostics channels belong to the process",
