@@ -76,6 +76,8 @@ class Writer {
   readonly #values: unknown[] = [];
   #endsWithDash = false;
   #comments = 0;
+  /** The last template without a parameter in its text. A list is mostly joined with one template. */
+  #plain: readonly string[] | undefined;
   /** The fragments of a list mostly have the same text. */
   readonly #split = new Map<string, readonly (string | number)[]>();
 
@@ -101,7 +103,8 @@ class Writer {
 
   #open({ parts, gaps }: Template): Open {
     // A `$1` that is written into a template means that template's first value. SQL cannot hold a NUL.
-    const own = parts.some(mayHaveParameter) ? this.#renumbered(parts.join("\0")).split("\0") : parts;
+    if (parts !== this.#plain && !parts.some(mayHaveParameter)) this.#plain = parts;
+    const own = parts === this.#plain ? parts : this.#renumbered(parts.join("\0")).split("\0");
     return { parts: own, gaps, comments: this.#comments, next: 0 };
   }
 
@@ -123,7 +126,9 @@ class Writer {
     if (before === 0) return text;
     let pieces = this.#split.get(text);
     if (pieces === undefined) this.#split.set(text, (pieces = splitAtParameters(text)));
-    return pieces.map((piece) => (typeof piece === "string" ? piece : piece + before)).join("");
+    let written = "";
+    for (const piece of pieces) written += typeof piece === "string" ? piece : piece + before;
+    return written;
   }
 }
 

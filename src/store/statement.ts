@@ -94,7 +94,11 @@ interface Watched {
 
 /** Notes a use of a statement. Someone who freezes a statement deeply freezes its work too, and an assignment would then throw. */
 function note(work: BuiltWork, use: "isRead" | "areValuesRead" | "isFragment"): void {
-  Reflect.set(work, use, true);
+  try {
+    work[use] = true;
+  } catch {
+    // Nobody watches a frozen statement any more.
+  }
 }
 
 /** The text of a statement that a handler has built. It is an own property, so that `{ ...statement }` still copies it. */
