@@ -72,6 +72,7 @@ const contract: Readonly<Record<string, readonly string[]>> = {
   // Only a declared consumer has routes: see consumer/route-names.test.ts.
   "inbox.route.messages counter {message}": [],
   "inbox.route.handler.failures counter {failure}": [],
+  "inbox.route.refusals counter {request}": [],
   "inbox.route.handler.duration histogram s": [],
   "inbox.outbox.attempts counter {attempt}": [
     `inbox_outbox_attempts_total{${d},inbox_answer="sent"} 1`,
@@ -112,6 +113,10 @@ const contract: Readonly<Record<string, readonly string[]>> = {
   "inbox.route.waiting.messages gauge {message}": [],
   "inbox.route.waiting.age gauge s": [],
   "inbox.route.quarantine.open gauge {entry}": [],
+  "inbox.route.day.taken gauge {message}": [],
+  "inbox.route.day.refused gauge {request}": [],
+  "inbox.route.taken.age gauge s": [],
+  "inbox.route.refusing gauge {route}": [],
   "inbox.storage.size gauge By": ["ledger", "other", "outbox", "quarantine", "waiting"].map(
     (table) => `inbox_storage_size_bytes{inbox_table="${table}"} ?`,
   ),
