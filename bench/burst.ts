@@ -30,7 +30,9 @@ const kinds: Readonly<Record<string, (store: Store, onDone: () => void) => Promi
     return { add: (tx, ids) => outbox.sendAll(tx, ids.map(effect)), stop: () => relay.stop() };
   },
   async messages(store, onDone) {
-    const inbox = createInbox({ store, consumer: "billing", transactions: "shared" });
+    // It would warn of a handler that writes nothing.
+    const logger = { debug() {}, info() {}, warn() {}, error: console.error };
+    const inbox = createInbox({ store, consumer: "billing", transactions: "shared", logger });
     const run = inbox.work(onDone);
     const message = (id: string) => ({ producer: "shop", id, payload: "{}" });
     return { add: (tx, ids) => inbox.acceptInTransaction(tx, ids.map(message)), stop: () => run.stop() };
@@ -120,7 +122,9 @@ async function drain({ url, kind, citus, analyzes, size }: Job): Promise<number>
     await pool.query(`vacuum analyze ${named.join()}`);
     await quietTime(20);
     const before = done;
-    await add(size, analyzes ? `analyze ${named.join()}` : undefined);
+    // A worker finds the messages of a transaction that took over two seconds only when it next searches whole slots, once a minute.
+    const searchNow = kind === "messages" ? `update ${schema}.slot set whole_at = '-infinity'` : "select";
+    await add(size, analyzes ? `analyze ${named.join()}; ${searchNow}` : searchNow);
     const startedAt = performance.now();
     await drained();
     return (1_000 * (done - before)) / (performance.now() - startedAt);
