@@ -15,12 +15,11 @@ const pools = {
   "postgres.js": (url: string, max: number) => postgresJs(url, { max }),
 };
 const pay = ({ id }: Message) => sql`insert into public.payment values (${id})`;
-const paying = (more: Partial<RouteDefinition> = {}): RouteDefinition =>
-  ({
-    webhook: stripe({ secret: cases.stripe.secret, storeAfterMs: 600_000 }),
-    handler: pay,
-    ...more,
-  }) as never;
+const paying = (more: Partial<RouteDefinition> = {}): RouteDefinition => ({
+  webhook: stripe({ secret: cases.stripe.secret, storeAfterMs: 600_000 }),
+  handler: pay,
+  ...more,
+});
 
 async function locked(
   t: TestContext,
