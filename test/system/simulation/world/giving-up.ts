@@ -56,13 +56,28 @@ export async function retryCopies(world: World, only?: readonly Sent[]): Promise
   for (const schema of database.schemas) {
     const admin = world.admin(schema);
     const rows = await admin.listWaiting({ consumer, state: "scheduled", limit: 1_000 });
-    for (const { messageId, dueAt } of rows) {
+    for (const { messageId, dueAt, code } of rows) {
       const sent = journal.original(messageId);
       if (sent?.way !== "http" || sent.acknowledgedAt === undefined || only?.includes(sent) === false)
         continue;
-      if (dueAt!.getTime() > clock.now() + farMs) await admin.retryNow({ consumer, messageId }, decider);
+      if (dueAt!.getTime() <= clock.now() + farMs) continue;
+      if (code === "webhook-failing") await endPatience(world, schema, messageId);
+      await admin.retryNow({ consumer, messageId }, decider);
     }
   }
+}
+
+/** A copy that has used up its attempts is retried for three days. This lets them pass, so that its next failure sends it to quarantine. */
+async function endPatience({ database }: World, schema: string, messageId: string): Promise<void> {
+  const { rows } = await database.pool.query<{ first: string | null; earlier: string | null }>(
+    `select min(at)::text as first, (min(at) - interval '73 hours')::text as earlier
+       from ${schema}.attempt where message_id = $1 and digest is not null`,
+    [messageId],
+  );
+  await database.pool.query(
+    `update ${schema}.attempt set at = $3::timestamptz where message_id = $1 and at = $2::timestamptz`,
+    [messageId, rows[0]!.first, rows[0]!.earlier],
+  );
 }
 
 /** Sends webhooks that fail until their sender has given up, and then the message that some of them need. Their copies stay as a backlog. */
