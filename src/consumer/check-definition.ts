@@ -13,6 +13,7 @@ import { checkNames, oneOf, type OptionNames } from "../options/known-options.ts
 import { shapeOf } from "../store/drivers/shapes.ts";
 import type { ConsumerDefinition } from "./definition.ts";
 import type { DestinationDefinition, MadeDestination, OwnDestination } from "./destination-definition.ts";
+import { historyWindow } from "./history-window.ts";
 import type { RouteOverrides, Webhook } from "./route-definition.ts";
 
 /** A route, whatever its types. */
@@ -55,6 +56,7 @@ const routeNames: OptionNames<AnyRoute> = {
   tenant: true,
   validate: true,
   ignore: true,
+  history: true,
   handler: true,
   transactions: true,
   formerNames: true,
@@ -113,6 +115,7 @@ export function checkDefinition(definition: ConsumerDefinition): void {
     throw invalidOption("orm must be a function that makes your ORM, such as (pool) => drizzle(pool).");
   if (entriesOf("routes", routes).length === 0) throw invalidOption("routes needs at least one route.");
   checkEach("routes", routes, checkRoute);
+  checkEach("routes", routes, (_, { history }) => void historyWindow(history, definition.retention));
   checkEach("destinations", destinations, checkDestination);
   refuseShared("name", routes, (own, { formerNames = [] }) => [own, ...formerNames].map(storedName));
   refuseShared("path", routes, (own, { webhook }) => (webhook === undefined ? [] : [pathOf(own, webhook)]));

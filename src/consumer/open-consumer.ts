@@ -14,6 +14,7 @@ import type { Store } from "../store/store.ts";
 import { namesOf } from "./bind-route.ts";
 import { makesPool } from "./check-definition.ts";
 import type { AnyPool, ConsumerDefinition } from "./definition.ts";
+import { historyWindow } from "./history-window.ts";
 import { effectCheck, openDestinations } from "./open-destinations.ts";
 import { OpenRoute, type RouteParts } from "./open-route.ts";
 import { Closers, type Setup } from "./setup.ts";
@@ -72,6 +73,7 @@ async function makeParts(definition: ConsumerDefinition, setup: Setup): Promise<
     name: own,
     names: namesOf(own, route),
     handler: route.handler,
+    historyMs: historyWindow(route.history, definition.retention),
   }));
   const store: Store | SchemaStores = postgres(pool, {
     schema,

@@ -21,6 +21,7 @@ import { declared } from "../options/rules.ts";
 import { tuned } from "../util/tuning.ts";
 import { routeOf, type ReadRoute } from "./bind-route.ts";
 import { named, pathOf, type AnyRoute } from "./check-definition.ts";
+import { historyWindow } from "./history-window.ts";
 import type { ForReceiver, ForSource, MakeSource } from "./route-definition.ts";
 import type { Setup } from "./setup.ts";
 
@@ -80,7 +81,7 @@ export class OpenRoute {
       kept,
       ...rest
     } = definition;
-    const { source: _1, webhook: _2, tenant: _3, formerNames: _4, ignore, ...overrides } = rest;
+    const { source: _1, webhook: _2, tenant: _3, formerNames: _4, ignore, history, ...overrides } = rest;
     const { log, hasNeighbours, checkEffect, watch } = parts;
     this.name = name;
     this.definition = definition;
@@ -98,6 +99,7 @@ export class OpenRoute {
       names: this.names,
       storesAs: this.storesAs,
       ignore,
+      historyMs: historyWindow(history, parts.inbox.retention),
       handler,
       log,
       hasNeighbours,

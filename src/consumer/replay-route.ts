@@ -17,7 +17,7 @@ import { openPartsOf, type Consumer } from "./define-consumer.ts";
 import type { OpenRoute } from "./open-route.ts";
 import type { ForSource } from "./route-definition.ts";
 import { openRouteOf } from "./route.ts";
-import { ofRoute as routeKey, routeIn } from "../inbox/routing/declared-route.ts";
+import { ofRoute as routeKey, routeIn, type DeclaredRoute } from "../inbox/routing/declared-route.ts";
 
 /** What a replay of a declared consumer reads. */
 export interface RouteReplayPlanOptions<Name extends string = string> extends Pick<
@@ -120,7 +120,12 @@ export async function openReplay(
       source: ofRoute(route.name, source),
       handler: handler === undefined ? route.handler : route.bind(handler as Handler),
       // With their symbols, so that stored messages carry the route's name, and effects have the same tenants as the original's.
-      inbox: handler === undefined ? route.options : withHandler(route.options, handler),
+      inbox: withRoute(route.options, {
+        // Another handler may take types that the route's own ignores.
+        ...(handler !== undefined && { handler }),
+        // The original's history has these messages already.
+        ...(consumer.name !== target.consumer && { historyMs: undefined }),
+      }),
       allowMissingTenant,
     },
     basis: declaredBasis({ home, allowDoubts, allowMissingSchema }),
@@ -128,10 +133,9 @@ export async function openReplay(
   };
 }
 
-/** Another handler may take types that the route's own ignores. */
-const withHandler = <Options extends object>(options: Options, handler: unknown): Options => ({
+const withRoute = <Options extends object>(options: Options, changes: Partial<DeclaredRoute>): Options => ({
   ...options,
-  [routeKey]: { ...routeIn(options), handler },
+  [routeKey]: { ...routeIn(options), ...changes },
 });
 
 /** `planReplay` for a declared consumer. */

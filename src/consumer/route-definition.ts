@@ -109,6 +109,11 @@ export interface RouteDefinition<Schema = unknown, Orm = undefined, Bodies = obj
    * free for another copy. It runs before `validate`, and must not be asynchronous. See docs/advanced/ignored-copies.md.
    */
   readonly ignore?: ((message: Message) => boolean) | undefined;
+  /**
+   * Keeps each message that the route applies or ignores for this long, such as `"30d"`. It cannot be longer than the consumer's
+   * `retention`. See docs/operations/history.md. Default: no history, because payloads may hold personal data.
+   */
+  readonly history?: string | undefined;
   /** A Standard Schema (Zod, Valibot, ArkType, …) for the payload's JSON. `message.data` is the result. Other payloads go to quarantine. */
   readonly validate?: Schema;
   /** Applies a new message, in the transaction that stores its id. `{ handleBatch }` gets several messages at once. */

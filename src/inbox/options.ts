@@ -306,7 +306,8 @@ export function settingsFrom(
   };
 }
 
-function retentionFrom(given: unknown = "30d"): number {
+/** Reads the option `retention` as milliseconds. Throws `invalid-option`. */
+export function retentionFrom(given: unknown = "30d"): number {
   if (given === "forever") return Infinity;
   // A number would have no unit, and 90 days in seconds are two hours in milliseconds.
   const ms = typeof given === "string" ? parseDuration(given) : undefined;

@@ -14,7 +14,7 @@ import {
   type SignedRequest,
 } from "../message/senders/sender.ts";
 import type { AnyRequest } from "./read/served-request.ts";
-import { requestHeader } from "../message/stored-webhook.ts";
+import { credentialHeaders, requestHeader } from "../message/stored-webhook.ts";
 import { rulesOf } from "../options/rules.ts";
 import { wholeNumber } from "../options/whole-number.ts";
 import type { Principal } from "./read/idempotency-key.ts";
@@ -158,7 +158,7 @@ export interface VerifiedRequest<Data> {
   readonly now: () => number;
 }
 
-const alwaysSecret = ["authorization", "proxy-authorization", "cookie", "x-api-key", requestHeader];
+const alwaysSecret = [...credentialHeaders, requestHeader];
 
 /** Returns the names of the headers that are never stored, in lower case. */
 export const secretHeadersOf = ({

@@ -15,6 +15,7 @@ import { hasFormerIdentity, takeFormerIdentities } from "../claim/former-identit
 import type { Item } from "../item.ts";
 import { join, knownResult, orBusy, quarantinedResult, type JoinedResult } from "./joined-result.ts";
 import { resultJson } from "../claim/kept-results.ts";
+import { historyOf } from "../keep-history.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { newItem } from "../new-item.ts";
 
@@ -70,8 +71,9 @@ export async function processInTransaction<Result>(
     await claiming.release(joined, { behind: [item], left: [], unreadable: [] });
     result = { outcome: "stored" };
   } else {
-    const { keepResults, protect } = context.settings;
-    if (keepResults || protect.kind === "versions") await joined.rememberRole();
+    const { keepResults, protect, route } = context.settings;
+    if (keepResults || protect.kind === "versions" || route?.historyMs !== undefined)
+      await joined.rememberRole();
     const watch = context.dropped.watch(true);
     let value: Result | undefined;
     let statements: readonly BuiltStatement[] | undefined;
@@ -90,6 +92,8 @@ export async function processInTransaction<Result>(
     if (dropped !== undefined) throw dropped;
     if (keepResults && value !== undefined)
       await joined.keepResults([{ digest: item.digest, json: resultJson(value) }]);
+    const history = historyOf(context, "applied", [item]);
+    if (history !== undefined) await joined.keepHistory(await history);
     await claiming.finish(joined, { ran: [item], done: [item] });
     claiming.committed?.(context, { ran: [item] });
     result = { outcome: "applied", result: value };

@@ -9,6 +9,7 @@ import { afterFailedClaim } from "../failure/after-rollback.ts";
 import { quarantineDoubtful } from "../failure/quarantine-doubtful.ts";
 import { ignoring } from "../handlers/ignoring.ts";
 import type { Batch, Item } from "../item.ts";
+import { historyOf } from "../keep-history.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { storeAway } from "../outage/store-away.ts";
 import { settle } from "../settle.ts";
@@ -67,6 +68,7 @@ export async function commitIgnored(
     if (pending !== undefined) await freeIds(own, open);
     const noting = {
       claim: tx.claim.bind(tx),
+      keepHistory: tx.keepHistory.bind(tx),
       findKnown: (digests: readonly string[]) => findKnown(own, digests),
     };
     const noted = await noteIgnored(context, noting, open);
@@ -81,6 +83,17 @@ export async function commitIgnored(
 
 /** Notes that ignored copies came, in a transaction under `ignoringName`. Resolves with whether each is the first copy of its id. */
 export async function noteIgnored(
+  context: LaneContext,
+  tx: Pick<JoinedTransaction, "claim" | "findKnown" | "keepHistory">,
+  batch: Batch,
+): Promise<ReadonlyMap<Item, boolean>> {
+  const noted = await claimIgnored(context, tx, batch);
+  const history = historyOf(context, "ignored", batch);
+  if (history !== undefined) await tx.keepHistory(await history);
+  return noted;
+}
+
+async function claimIgnored(
   { settings: { protect } }: LaneContext,
   tx: Pick<JoinedTransaction, "claim" | "findKnown">,
   batch: Batch,

@@ -4,6 +4,7 @@ import { unexpectedRows, type BuiltStatement, type QueryResult } from "../../sto
 import { collectEffects, type CollectedEffects } from "./handler-outbox.ts";
 import type { BatchHandler, MessageHandler } from "../handler.ts";
 import { keyOf, type Batch, type Item } from "../item.ts";
+import { historyOf } from "../keep-history.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { obstacles, type HandlerProfile } from "../sharing/handler-profile.ts";
 import { overlappingParts } from "../sharing/overlap.ts";
@@ -15,7 +16,7 @@ import type { Claimed } from "../claim/claiming.ts";
 import { Blame } from "../failure/blame.ts";
 import type { Interrupt } from "./interrupt.ts";
 import type { Readable, Unreadable } from "../attempt/read-payloads.ts";
-import { sendEffects } from "./send-effects.ts";
+import { sendEffects, sent } from "./send-effects.ts";
 import { sendResults } from "./send-results.ts";
 import { superviseOrm } from "./supervise-orm.ts";
 import { OutOfTurn, Turns } from "./turns.ts";
@@ -98,6 +99,8 @@ export async function runHandlers(
     if (effects.any()) await sendEffects(context, stage, done.ran);
     if (context.settings.keepResults) await sendResults(stage, done);
     if (done.ran.some(isIgnored)) done = withoutIgnored(done);
+    const history = historyOf(context, "applied", done.ran);
+    if (history !== undefined) statements.push(sent("history", tx.keepHistory(await history), undefined));
     return {
       ran: done.ran,
       results: done.results,

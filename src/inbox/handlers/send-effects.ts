@@ -17,7 +17,7 @@ export async function sendEffects(
   const descent = descentOf(context.name.consumer);
   // Other versions would not find an effect in a bundle.
   const { bundles, single: own } = effects.toStore(tx.bundleEffects !== undefined && descent === undefined);
-  for (const bundle of bundles) statements.push(sent(tx.bundleEffects!(bundle), undefined));
+  for (const bundle of bundles) statements.push(sent("outbox", tx.bundleEffects!(bundle), undefined));
   if (own.length === 0) return;
   const itemOf = (effect: NewEffect | undefined): Item | undefined => {
     const index = effect && effects.indexOf(effect.digest);
@@ -33,12 +33,17 @@ export async function sendEffects(
     atFault = itemOf(own[at]);
     throw effectConflict(single[at]);
   });
-  statements.push(sent(answer, () => atFault));
+  statements.push(sent("outbox", answer, () => atFault));
 }
 
-function sent(answer: Promise<QueryResult>, atFault: SentStatement["atFault"]): SentStatement {
+/** A statement of the inbox whose answer is still on the way. */
+export function sent(
+  name: string,
+  answer: Promise<QueryResult>,
+  atFault: SentStatement["atFault"],
+): SentStatement {
   answer.catch(ignore);
-  return { statement: new BuiltStatement("outbox", []), answer, atFault, ofHandler: false };
+  return { statement: new BuiltStatement(name, []), answer, atFault, ofHandler: false };
 }
 
 const effectConflict = (effect: NewEffect | undefined): InboxError =>

@@ -1,5 +1,6 @@
 import { errorToStore } from "../../message/error-text.ts";
 import { besidePool, type StoreCore } from "../../store/connection.ts";
+import { oldHistory } from "../../store/history/old-history.ts";
 import {
   giveTask,
   listCleanups,
@@ -104,6 +105,6 @@ async function prepare(store: StoreCore, { pace, onStart }: CleanupRunOptions): 
 
 async function jobsOf(store: StoreCore, { task, firstToday }: TaskLease): Promise<readonly CleanupJob[]> {
   if (task === "effects") return [await oldEffects(store)];
-  const jobs = [await oldMessages(store)];
+  const jobs = [await oldMessages(store), ...(await oldHistory(store))];
   return firstToday ? [...jobs, ...(await leftovers(store))] : jobs;
 }

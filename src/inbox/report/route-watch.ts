@@ -12,6 +12,8 @@ export interface WatchedRoute {
   /** Its name and its former names, as waiting messages carry them. */
   readonly names: readonly string[];
   readonly handler: unknown;
+  /** See `DeclaredRoute`. */
+  readonly historyMs?: number | undefined;
 }
 
 /** A message that a route has applied, or has skipped as a copy. */
@@ -127,9 +129,9 @@ export class RouteWatch {
     const isReported = notes.isReported;
     notes.isReported = true;
     const reports = this.#routes
-      .flatMap(({ name: route, names }) => {
+      .flatMap(({ name: route, names, historyMs }) => {
         const own = sample.filter(([, seen]) => seen.route === route).map(([digest]) => shortDigest(digest));
-        return names.map((source, at) => ({ source, route, applied: at === 0 ? own : [] }));
+        return names.map((source, at) => ({ source, route, historyMs, applied: at === 0 ? own : [] }));
       })
       .filter(({ applied }) => !isReported || applied.length > 0);
     if (reports.length > 0) await reportRoutes(store, consumer, reports);

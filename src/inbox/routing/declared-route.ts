@@ -20,6 +20,8 @@ export interface DeclaredRoute {
   readonly checkEffect: EffectCheck;
   /** The route's option of this name. */
   readonly ignore?: ((message: Message) => unknown) | undefined;
+  /** How long it keeps its history, in milliseconds. `undefined`: it keeps none. */
+  readonly historyMs?: number | undefined;
   /** Its handler before anything wraps it. A `byType` tells which types it ignores. */
   readonly handler?: unknown;
   /** Knows all routes of the consumer. */

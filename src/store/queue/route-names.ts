@@ -1,5 +1,5 @@
 import { hasCode } from "../../errors.ts";
-import { textArray } from "../array.ts";
+import { nullableNumberArray, textArray } from "../array.ts";
 import { query, queryCommitted, type StoreCore } from "../connection.ts";
 import { comparable } from "../safe-text.ts";
 
@@ -88,15 +88,18 @@ export async function routeValue(store: StoreCore, name: string | undefined): Pr
 
 /** By primary key, in one order for all. A row keeps the last 100 digests, of 12 characters each. */
 const reportSql = `
-insert into inbox.declared_route as d (consumer, source, route, applied)
-select $1::text, r.source, r.route, r.applied
-  from unnest($2::text::text[], $3::text::text[], $4::text::text[]) as r (source, route, applied)
+insert into inbox.declared_route as d (consumer, source, route, applied, history_ms)
+select $1::text, r.source, r.route, r.applied, r.history_ms
+  from unnest($2::text::text[], $3::text::text[], $4::text::text[], $5::text::bigint[]) as r (source, route, applied, history_ms)
  order by r.source
-on conflict (consumer, source) do update set route = excluded.route, applied = left(excluded.applied || d.applied, 1200)`;
+on conflict (consumer, source) do update
+   set route = excluded.route, applied = left(excluded.applied || d.applied, 1200), history_ms = coalesce(excluded.history_ms, d.history_ms)`;
 
 /** A name of a route, with the short digests of some messages that it has applied. */
 export interface RouteReport extends Omit<RouteName, "consumer"> {
   readonly applied: readonly string[];
+  /** How long it keeps its history, in milliseconds. */
+  readonly historyMs?: number | undefined;
 }
 
 /** Records names of routes, and adds to what they have applied. */
@@ -110,6 +113,7 @@ export async function reportRoutes(
     textArray(reports.map(({ source }) => source)),
     textArray(reports.map(({ route }) => route)),
     textArray(reports.map(({ applied }) => applied.join(""))),
+    nullableNumberArray(reports.map(({ historyMs }) => historyMs)),
   ]);
 }
 

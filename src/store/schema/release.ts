@@ -27,6 +27,7 @@ import { passedTenants } from "./steps/passed-tenants.ts";
 import { routes } from "./steps/routes.ts";
 import { webhookCopies } from "./steps/webhook-copies.ts";
 import { steadyPlans } from "./steps/steady-plans.ts";
+import { history } from "./steps/history.ts";
 import { routeTraffic } from "./steps/route-traffic.ts";
 
 /** One step of the schema. Never edited once released: a change is a new step. */
@@ -201,6 +202,12 @@ export const thisRelease: Release = {
       oldestRelease: "0.1.0",
       alters: ["waiting"],
       sql: (schema) => nameSchema(webhookCopies, schema),
+    },
+    {
+      name: "history",
+      oldestRelease: "0.1.0",
+      alters: ["declared_route"],
+      sql: (schema) => nameSchema(history, schema),
     },
   ],
 };

@@ -136,6 +136,10 @@ create table inbox.declared_route (
   route text collate "C" not null,
   -- The ends of the digests of some messages that the route has applied, the newest first. By these, another route notices that it misses messages.
   applied text collate "C" not null default ''::text,
+  -- How long its history is kept. It stays if the option is removed, so that the rows still expire.
+  history_ms bigint,
+  -- The time of the newest row that the cleanup has deleted from its history.
+  history_deleted_to timestamp with time zone,
   constraint declared_route_pkey PRIMARY KEY (consumer, source)
 ) with (fillfactor=50);
 
@@ -201,6 +205,37 @@ create table inbox.former_name (
   former text collate "C" not null,
   constraint former_name_pkey PRIMARY KEY (consumer, former)
 );
+
+-- The messages that routes with the option history have applied or ignored. Each row commits together with what its handler did.
+create table inbox.history (
+  -- As in message.
+  digest uuid not null,
+  -- When its handler had run. The key was still locked then, so this gives the order of the messages of a key.
+  handled_at timestamp with time zone not null,
+  outcome text collate "C" not null,
+  consumer text collate "C" not null,
+  -- The name under which the route stores its messages, as in declared_route.
+  source text collate "C" not null,
+  tenant text collate "C" not null,
+  producer text collate "C" not null,
+  message_id text collate "C" not null,
+  message_key text collate "C",
+  message_type text collate "C",
+  message_time text collate "C",
+  handler_version text collate "C" not null,
+  fingerprint_mode text collate "C" not null,
+  fingerprint bytea not null,
+  payload_key_id text collate "C",
+  -- As in waiting. Null: the message was erased. Its row stays, so that a repeat does not bring it back.
+  headers text,
+  payload bytea,
+  constraint history_outcome CHECK (outcome = ANY (ARRAY['applied'::text, 'ignored'::text])),
+  constraint history_pkey PRIMARY KEY (digest, source, fingerprint)
+) with (autovacuum_vacuum_scale_factor=0.02);
+CREATE INDEX history_key ON inbox.history USING btree (message_key, handled_at) WHERE (message_key IS NOT NULL);
+CREATE INDEX history_tenant ON inbox.history USING btree (tenant, handled_at) WHERE (tenant <> ''::text);
+CREATE INDEX history_time ON inbox.history USING btree (consumer, source, handled_at);
+CREATE INDEX history_type ON inbox.history USING btree (message_type, handled_at) WHERE (message_type IS NOT NULL);
 
 -- Which worker deletes old messages and old effects, or looks for problems to tell someone, until when, and what the last run did.
 create table inbox.housekeeping (
@@ -1465,6 +1500,27 @@ begin
 end
 $function$;
 
+-- Deletes some of the oldest rows of the history of a route.
+CREATE OR REPLACE FUNCTION inbox.forget_history(consumer_name text, source_name text, cut timestamp with time zone, most integer)
+ RETURNS void
+ LANGUAGE plpgsql
+ SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
+AS $function$
+declare
+  newest timestamptz;
+begin
+  select max(o.handled_at) into newest
+    from (select h.handled_at from "inbox".history h
+           where h.consumer = consumer_name and h.source = source_name and h.handled_at < cut order by h.handled_at limit most) o;
+  if newest is not null then
+    delete from "inbox".history h where h.consumer = consumer_name and h.source = source_name and h.handled_at <= newest;
+    update "inbox".declared_route d set history_deleted_to = greatest(d.history_deleted_to, newest)
+     where d.consumer = consumer_name and d.source = source_name;
+  end if;
+end $function$;
+
 -- If the schema was distributed before release 0.4.0, it translates the name of that copy into the name that its consumers have noted.
 CREATE OR REPLACE FUNCTION inbox.former_copy_name(copy text)
  RETURNS text
@@ -1529,6 +1585,27 @@ begin
   return current_server || '/' || known_name;
 end
 $function$;
+
+-- The routes that have rows in the history. It reads one row of each.
+CREATE OR REPLACE FUNCTION inbox.history_routes()
+ RETURNS TABLE(consumer text, source text)
+ LANGUAGE plpgsql
+ STABLE
+ SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
+AS $function$
+declare
+  last_consumer text := '';
+  last_source text := '';
+begin
+  loop
+    select h.consumer, h.source into last_consumer, last_source from "inbox".history h
+     where (h.consumer, h.source) > (last_consumer, last_source) order by h.consumer, h.source limit 1;
+    exit when not found;
+    return query select last_consumer, last_source;
+  end loop;
+end $function$;
 
 -- Locks waiting messages at the start of the transaction that handles them. Null: all of them. Otherwise a JSON array of those that this worker no longer leases.
 CREATE OR REPLACE FUNCTION inbox.hold(queue_name text, lock_timeout_ms integer, positions bigint[], slots smallint[], tokens bigint[])
@@ -1631,6 +1708,37 @@ CREATE OR REPLACE FUNCTION inbox.iso_time(at timestamp with time zone)
  LANGUAGE sql
  STABLE
 RETURN to_char((at AT TIME ZONE 'UTC'::text), 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"'::text);
+
+-- Adds messages to the history, in their order.
+CREATE OR REPLACE FUNCTION inbox.keep_history(consumer_name text, source_name text, version text, how text, digests uuid[], tenants text[], producers text[], ids text[], prints bytea[], modes text[], keys text[], types text[], times text[], header_texts text[], payloads bytea[], key_ids text[])
+ RETURNS void
+ LANGUAGE plpgsql
+ SET jit TO 'off'
+AS $function$
+declare
+  began constant timestamptz := clock_timestamp();
+  moments timestamptz[] := array(select began + (n - 1) * interval '1 microsecond' from generate_series(1, cardinality(digests)) n order by n);
+begin
+  if how = 'ignored' then
+    insert into "inbox".history
+    select m.digest, m.at, how, consumer_name, source_name, m.tenant, m.producer, m.id, m.key, m.type, m.time, version, m.mode, m.print,
+           m.key_id, m.headers, m.payload
+      from unnest(digests, moments, tenants, producers, ids, prints, modes, keys, types, times, header_texts, payloads, key_ids)
+           as m (digest, at, tenant, producer, id, print, mode, key, type, time, headers, payload, key_id)
+    on conflict (digest, source, fingerprint) do nothing;
+  else
+    -- The row is there if the message was ignored before, or if the route keeps no ids.
+    insert into "inbox".history
+    select m.digest, m.at, how, consumer_name, source_name, m.tenant, m.producer, m.id, m.key, m.type, m.time, version, m.mode, m.print,
+           m.key_id, m.headers, m.payload
+      from unnest(digests, moments, tenants, producers, ids, prints, modes, keys, types, times, header_texts, payloads, key_ids)
+           as m (digest, at, tenant, producer, id, print, mode, key, type, time, headers, payload, key_id)
+    on conflict (digest, source, fingerprint) do update
+       set handled_at = excluded.handled_at, outcome = excluded.outcome, message_key = excluded.message_key,
+           message_type = excluded.message_type, message_time = excluded.message_time, handler_version = excluded.handler_version,
+           payload_key_id = excluded.payload_key_id, headers = excluded.headers, payload = excluded.payload;
+  end if;
+end $function$;
 
 -- Notes what is left to do after a cancellation or a replacement, if anything.
 CREATE OR REPLACE FUNCTION inbox.leave_to_relay(effect record, is_pending boolean)
@@ -2085,6 +2193,37 @@ begin
   end if;
 end
 $function$;
+
+-- How many rows of the history of each route are older than its window.
+CREATE OR REPLACE FUNCTION inbox.old_history()
+ RETURNS TABLE(consumer text, source text, before timestamp with time zone, messages bigint)
+ LANGUAGE plpgsql
+ SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
+AS $function$
+declare
+  route record;
+  window_ms bigint;
+  cut timestamptz;
+begin
+  -- A role with rights on only some tables cleans up the rest.
+  if not pg_catalog.has_table_privilege('"inbox".history', 'select') then
+    return;
+  end if;
+  for route in select * from "inbox".history_routes() loop
+    -- A process may have died before it reported its routes.
+    select coalesce((select d.history_ms from "inbox".declared_route d where d.consumer = route.consumer and d.source = route.source),
+                    (select r.window_ms from "inbox".retention r where r.consumer = route.consumer and r.producer = ''))
+      into window_ms;
+    cut := clock_timestamp() - window_ms * interval '1 millisecond';
+    select route.consumer, route.source, cut into consumer, source, before;
+    select count(*) into messages from "inbox".history h where h.consumer = route.consumer and h.source = route.source and h.handled_at < cut;
+    if messages > 0 then
+      return next;
+    end if;
+  end loop;
+end $function$;
 
 -- Parks the keys of failed messages that hold them, in the transaction that records the failure.
 CREATE OR REPLACE FUNCTION inbox.park_keys(positions bigint[])

@@ -35,7 +35,7 @@ export interface JoinRequest {
 export interface JoinedTransaction extends ClaimTransaction {
   /** Throws `not-a-transaction` unless a transaction is open and healthy. */
   prove(): Promise<void>;
-  /** Call it before the caller's work, which may change the role. Results and versions are then stored in the present one. */
+  /** Call it before the caller's work, which may change the role. Results, versions and the history are then stored in the present one. */
   rememberRole(): Promise<void>;
   /** Resolves with those of the digests that are in the ledger. */
   findKnown(digests: readonly string[]): Promise<ReadonlySet<string>>;
@@ -123,6 +123,8 @@ export function joinedTransaction(
       if (moved.length < moves.length) throw new InboxError("busy", overtaken);
     },
     keepResults: (results) => inOwnRole(() => keepResults(own, name.consumer, results)),
+    keepHistory: ({ text, values }) =>
+      inOwnRole(async () => ({ ...(await tx.query(text, values)), command: "SELECT" })),
     findResults: (digests) => findResults(own, name.consumer, digests),
     parked: (messages) => findParked(own, name.consumer, messages),
     storeBehind: (messages) => storeBehind(own, name, "claims", messages),

@@ -116,6 +116,8 @@ export interface LaneTransaction {
   storeRecordsBehind(messages: readonly StoredMessage[]): Promise<void>;
   /** Stores what handlers returned. */
   keepResults(results: readonly KeptResult[]): Promise<void>;
+  /** Sends a `historyStatement`. */
+  keepHistory(statement: Statement): Promise<QueryResult>;
   /** Resolves with the stored results of messages, by digest. */
   findResults(digests: readonly string[]): Promise<ReadonlyMap<string, unknown>>;
   /** Locks entities, no two alike. Resolves with the version of each that is applied, `undefined` if none is. */
@@ -160,6 +162,7 @@ export type ClaimTransaction = Pick<
   | "parked"
   | "storeBehind"
   | "keepResults"
+  | "keepHistory"
   | "findResults"
   | "lockEntities"
   | "moveEntities"
@@ -367,6 +370,7 @@ export function laneTransaction(
     },
     storeRecordsBehind: (messages) => storeBehind(behind, name, "records of a log", messages),
     keepResults: (results) => keepResults(behind, consumer, results),
+    keepHistory: (statement) => sendInRole(connection, statement, { role, isBareSelect: true }),
     findResults: (digests) => findResults(own, consumer, digests),
     async lockEntities(entities) {
       // Keys first: the transaction that has a key may be about to lock the same entity.

@@ -1,4 +1,5 @@
 import { effectOperations } from "./effect-operations.ts";
+import { historyOperations } from "./history-operations.ts";
 import { messageOperations, type Operations } from "./message-operations.ts";
 import { peopleOperations } from "./people-operations.ts";
 import { routeOperations } from "./route-operations.ts";
@@ -8,5 +9,6 @@ export const operations: Operations = {
   ...messageOperations,
   ...peopleOperations,
   ...routeOperations,
+  ...historyOperations,
   ...effectOperations,
 };

@@ -59,6 +59,11 @@ const fillers: Readonly<Record<string, readonly string[]>> = {
   response: [
     `insert into response (digest, consumer, status, headers, body) select ${digest}, '${busy}', 200, '{}', '' from numbers`,
   ],
+  history: [
+    `insert into history
+     select ${digest}, now() - n * interval '1 second', 'applied', 'filler', 'filler', 'tenant ' || n % 100, 'filler', n, 'key ' || n,
+            'type ' || n % 10, null, '1', 'b', '', null, '{}', '' from numbers`,
+  ],
   entity: [`insert into entity select 1, '${busy}', '', n from numbers`],
   replayed: [`insert into replayed select ${digest}, '', 'b' from numbers`],
 };

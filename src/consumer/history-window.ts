@@ -1,0 +1,19 @@
+import { invalidOption } from "../errors.ts";
+import { retentionFrom } from "../inbox/options.ts";
+import { showValue } from "../message/show-value.ts";
+import { maxDurationMs, parseDuration, showDuration } from "../util/duration.ts";
+
+/** Reads a route's option `history` as milliseconds. `retention` is the option of its consumer. Throws `invalid-option`. */
+export function historyWindow(history: unknown, retention: unknown): number | undefined {
+  if (history === undefined) return undefined;
+  const ms = typeof history === "string" ? (history === "forever" ? Infinity : parseDuration(history)) : 0;
+  if (!ms)
+    throw invalidOption(`history must be a duration such as "30d", or "forever"; got ${showValue(history)}.`);
+  const retentionMs = retentionFrom(retention);
+  if (ms > retentionMs)
+    throw invalidOption(
+      `history is ${showValue(history)}, but ids are only kept for ${showDuration(retentionMs)}. Without its id, a message from the history could be applied twice. ` +
+        `Shorten the history, or give the consumer retention: ${showValue(history)}.`,
+    );
+  return Math.min(ms, maxDurationMs);
+}

@@ -1,0 +1,127 @@
+/** Keeps the messages that a route has applied or ignored. */
+export const history: string = `
+create table inbox.history (
+  digest           uuid not null,
+  handled_at       timestamptz not null,
+  outcome          text collate "C" not null,
+  consumer         text collate "C" not null,
+  source           text collate "C" not null,
+  tenant           text collate "C" not null,
+  producer         text collate "C" not null,
+  message_id       text collate "C" not null,
+  message_key      text collate "C",
+  message_type     text collate "C",
+  message_time     text collate "C",
+  handler_version  text collate "C" not null,
+  fingerprint_mode text collate "C" not null,
+  fingerprint      bytea not null,
+  payload_key_id   text collate "C",
+  headers          text,
+  payload          bytea,
+  constraint history_pkey primary key (digest, source, fingerprint),
+  constraint history_outcome check (outcome in ('applied', 'ignored'))
+) with (autovacuum_vacuum_scale_factor = 0.02);
+create index history_time on inbox.history (consumer, source, handled_at);
+create index history_key on inbox.history (message_key, handled_at) where message_key is not null;
+create index history_type on inbox.history (message_type, handled_at) where message_type is not null;
+create index history_tenant on inbox.history (tenant, handled_at) where tenant <> '';
+comment on table inbox.history is
+  'The messages that routes with the option history have applied or ignored. Each row commits together with what its handler did.';
+comment on column inbox.history.digest is 'As in message.';
+comment on column inbox.history.handled_at is
+  'When its handler had run. The key was still locked then, so this gives the order of the messages of a key.';
+comment on column inbox.history.source is 'The name under which the route stores its messages, as in declared_route.';
+comment on column inbox.history.headers is 'As in waiting. Null: the message was erased. Its row stays, so that a repeat does not bring it back.';
+
+alter table inbox.declared_route add column history_ms bigint, add column history_deleted_to timestamptz;
+comment on column inbox.declared_route.history_ms is 'How long its history is kept. It stays if the option is removed, so that the rows still expire.';
+comment on column inbox.declared_route.history_deleted_to is 'The time of the newest row that the cleanup has deleted from its history.';
+
+create function inbox.keep_history(
+  consumer_name text, source_name text, version text, how text, digests uuid[], tenants text[], producers text[], ids text[], prints bytea[],
+  modes text[], keys text[], types text[], times text[], header_texts text[], payloads bytea[], key_ids text[]
+) returns void language plpgsql set jit = off as $$
+declare
+  began constant timestamptz := clock_timestamp();
+  moments timestamptz[] := array(select began + (n - 1) * interval '1 microsecond' from generate_series(1, cardinality(digests)) n order by n);
+begin
+  if how = 'ignored' then
+    insert into inbox.history
+    select m.digest, m.at, how, consumer_name, source_name, m.tenant, m.producer, m.id, m.key, m.type, m.time, version, m.mode, m.print,
+           m.key_id, m.headers, m.payload
+      from unnest(digests, moments, tenants, producers, ids, prints, modes, keys, types, times, header_texts, payloads, key_ids)
+           as m (digest, at, tenant, producer, id, print, mode, key, type, time, headers, payload, key_id)
+    on conflict (digest, source, fingerprint) do nothing;
+  else
+    -- The row is there if the message was ignored before, or if the route keeps no ids.
+    insert into inbox.history
+    select m.digest, m.at, how, consumer_name, source_name, m.tenant, m.producer, m.id, m.key, m.type, m.time, version, m.mode, m.print,
+           m.key_id, m.headers, m.payload
+      from unnest(digests, moments, tenants, producers, ids, prints, modes, keys, types, times, header_texts, payloads, key_ids)
+           as m (digest, at, tenant, producer, id, print, mode, key, type, time, headers, payload, key_id)
+    on conflict (digest, source, fingerprint) do update
+       set handled_at = excluded.handled_at, outcome = excluded.outcome, message_key = excluded.message_key,
+           message_type = excluded.message_type, message_time = excluded.message_time, handler_version = excluded.handler_version,
+           payload_key_id = excluded.payload_key_id, headers = excluded.headers, payload = excluded.payload;
+  end if;
+end $$;
+comment on function inbox.keep_history(text, text, text, text, uuid[], text[], text[], text[], bytea[], text[], text[], text[], text[], text[], bytea[], text[]) is
+  'Adds messages to the history, in their order.';
+
+create function inbox.history_routes() returns table (consumer text, source text) language plpgsql stable
+set jit = off set enable_seqscan = off set enable_bitmapscan = off as $$
+declare
+  last_consumer text := '';
+  last_source text := '';
+begin
+  loop
+    select h.consumer, h.source into last_consumer, last_source from inbox.history h
+     where (h.consumer, h.source) > (last_consumer, last_source) order by h.consumer, h.source limit 1;
+    exit when not found;
+    return query select last_consumer, last_source;
+  end loop;
+end $$;
+comment on function inbox.history_routes() is 'The routes that have rows in the history. It reads one row of each.';
+
+create function inbox.old_history() returns table (consumer text, source text, before timestamptz, messages bigint) language plpgsql
+set jit = off set enable_seqscan = off set enable_bitmapscan = off as $$
+declare
+  route record;
+  window_ms bigint;
+  cut timestamptz;
+begin
+  -- A role with rights on only some tables cleans up the rest.
+  if not pg_catalog.has_table_privilege('inbox.history', 'select') then
+    return;
+  end if;
+  for route in select * from inbox.history_routes() loop
+    -- A process may have died before it reported its routes.
+    select coalesce((select d.history_ms from inbox.declared_route d where d.consumer = route.consumer and d.source = route.source),
+                    (select r.window_ms from inbox.retention r where r.consumer = route.consumer and r.producer = ''))
+      into window_ms;
+    cut := clock_timestamp() - window_ms * interval '1 millisecond';
+    select route.consumer, route.source, cut into consumer, source, before;
+    select count(*) into messages from inbox.history h where h.consumer = route.consumer and h.source = route.source and h.handled_at < cut;
+    if messages > 0 then
+      return next;
+    end if;
+  end loop;
+end $$;
+comment on function inbox.old_history() is 'How many rows of the history of each route are older than its window.';
+
+create function inbox.forget_history(consumer_name text, source_name text, cut timestamptz, most integer) returns void language plpgsql
+set jit = off set enable_seqscan = off set enable_bitmapscan = off as $$
+declare
+  newest timestamptz;
+begin
+  select max(o.handled_at) into newest
+    from (select h.handled_at from inbox.history h
+           where h.consumer = consumer_name and h.source = source_name and h.handled_at < cut order by h.handled_at limit most) o;
+  if newest is not null then
+    delete from inbox.history h where h.consumer = consumer_name and h.source = source_name and h.handled_at <= newest;
+    update inbox.declared_route d set history_deleted_to = greatest(d.history_deleted_to, newest)
+     where d.consumer = consumer_name and d.source = source_name;
+  end if;
+end $$;
+comment on function inbox.forget_history(text, text, timestamptz, integer) is 'Deletes some of the oldest rows of the history of a route.';
+`;
