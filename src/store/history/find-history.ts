@@ -1,0 +1,178 @@
+// The history is read in steps. A step finds by one index alone where its rows end, and tests the rest of the filter on these rows only.
+// So no statement takes long, also if nothing matches, and the reader can stop after any step and continue later.
+import { invalidOption } from "../../errors.ts";
+import { storableKey } from "../../message/check-message.ts";
+import { showValue } from "../../message/show-value.ts";
+import { textArray } from "../array.ts";
+import { query, transaction, type StoreCore } from "../connection.ts";
+import { readRouteNames } from "../queue/route-names.ts";
+import { comparable } from "../safe-text.ts";
+import {
+  exactTime,
+  historyColumns,
+  historyEntry,
+  routeOf,
+  type HistoryEntry,
+  type ReadRow,
+} from "./history-row.ts";
+import type { HistoryOutcome } from "./keep.ts";
+
+/** Which messages of the history. Everything that is given must match. */
+export interface HistoryFilter {
+  /** Only of this consumer. */
+  readonly consumer?: string | undefined;
+  /** Only of this route, also under its former names. */
+  readonly route?: string | undefined;
+  /** Only those that were applied, or only those that were ignored. */
+  readonly outcome?: HistoryOutcome | undefined;
+  /** Only of this tenant. */
+  readonly tenant?: string | undefined;
+  /** Only from this producer. */
+  readonly producer?: string | undefined;
+  /** Only with this id. */
+  readonly messageId?: string | undefined;
+  /** Only of this type. */
+  readonly type?: string | undefined;
+  /** Only with this key. */
+  readonly key?: string | undefined;
+  /** Applied or ignored at this time or later. */
+  readonly since?: Date | undefined;
+  /** Applied or ignored before this time. */
+  readonly until?: Date | undefined;
+}
+
+/** How to read the history. */
+export interface ScanOptions {
+  /** Default `newest-first`. */
+  readonly order?: "newest-first" | "oldest-first" | undefined;
+  /** Continue behind this cursor of a row or a step. */
+  readonly after?: string | undefined;
+  /** Set it if you will open most bodies. They are then read together with their rows. */
+  readonly bodies?: boolean | undefined;
+  /** Whether to include erased rows. */
+  readonly erased?: boolean | undefined;
+}
+
+/** The matching rows of a stretch of the history. There may be none. */
+export interface HistoryStep {
+  readonly entries: readonly HistoryEntry[];
+  /** The cursor at which the stretch ends. `undefined`: nothing follows. */
+  readonly next: string | undefined;
+}
+
+/** What leads a scan, and the condition of its index. Parameter 1 holds the value, or the consumer and source of each route. */
+const leads = {
+  key: "h.message_key = ($1::text::text[])[1]",
+  tenant: "h.tenant = ($1::text::text[])[1] and h.tenant <> ''",
+  type: "h.message_type = ($1::text::text[])[1]",
+  route: "h.consumer = split_part(r.name, chr(31), 1) and h.source = split_part(r.name, chr(31), 2)",
+} as const;
+
+/** Both statements of a step. `offset 0` hides the rest of the filter from the scan, so that it uses the leading index. */
+function statements(lead: keyof typeof leads, isForward: boolean): { end: string; rows: string } {
+  const [direction, behind, nearest] = isForward ? ["asc", ">", "min"] : ["desc", "<", "max"];
+  const stretch = `${leads[lead]} and h.handled_at >= $2::text::timestamptz and h.handled_at < $3::text::timestamptz`;
+  const end = `
+select ${exactTime(`${nearest}(e.handled_at)`)} as time
+  from unnest($1::text::text[]) as r (name)
+ cross join lateral (select h.handled_at from inbox.history h
+                      where ${stretch} and h.handled_at ${behind} $4::text::timestamptz
+                      order by h.handled_at ${direction} offset $5::int - 1 limit 1) e`;
+  const rows = `
+select ${historyColumns("$8::boolean")}
+  from (select h.* from unnest($1::text::text[]) as r (name)
+         cross join lateral (select h.* from inbox.history h
+                              where ${stretch} and h.handled_at ${behind}= $4::text::timestamptz
+                                and $6::text::timestamptz ${behind}= h.handled_at offset 0) h
+         where (h.handled_at, h.digest) ${behind} ($4::text::timestamptz, $7::text::uuid)
+           and ($9::boolean or h.headers is not null)
+           and h.consumer || chr(31) || h.source = any ($10::text::text[])
+           and ($11::text is null or h.outcome = $11::text)
+           and ($12::text is null or h.tenant = $12::text)
+           and ($13::text is null or h.producer = $13::text)
+           and ($14::text is null or h.message_id = $14::text)
+           and ($15::text is null or h.message_type = $15::text)
+         order by h.handled_at ${direction}, h.digest ${direction}
+         limit $5::int) h
+ order by h.handled_at ${direction}, h.digest ${direction}`;
+  return { end, rows };
+}
+
+/** The function is in schema/steps/history.ts. */
+const routesSql = "select consumer, source from inbox.history_routes()";
+
+/** The consumers and sources that have rows in the history. */
+export const historySources = (store: StoreCore): Promise<{ consumer: string; source: string }[]> =>
+  query(store, routesSql);
+
+const cursorForm = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z)_([0-9a-f]{32})$/;
+
+/** The time and the digest in a cursor. Throws `invalid-option` for another text. */
+export function cursorParts(cursor: string): readonly [time: string, digest: string] {
+  const [, time = "", digest = ""] = cursorForm.exec(cursor) ?? [];
+  if (new Date(time).toJSON()?.slice(0, 19) === time.slice(0, 19) && time > "0001") return [time, digest];
+  throw invalidOption(
+    `${showValue(cursor)} is not a place in the history. Give the cursor that a list has shown.`,
+  );
+}
+
+/** A step is small at first, so that a page costs little. */
+const stepRows = { first: 128, withBodies: 1_024, most: 8_192 };
+
+/** Reads all rows that match, step by step, in the order of their times. It holds no connection between two steps. */
+export async function* scanHistory(
+  store: StoreCore,
+  filter: HistoryFilter,
+  { order, after, bodies = false, erased = false }: ScanOptions = {},
+): AsyncGenerator<HistoryStep> {
+  const isForward = order === "oldest-first";
+  const [start, finish, lastDigest] = isForward
+    ? ["-infinity", "infinity", "f"]
+    : ["infinity", "-infinity", "0"];
+  let [time, digest] = after === undefined ? [start, "0".repeat(32)] : cursorParts(after);
+  const names = await readRouteNames(store);
+  const routes = (await historySources(store))
+    .filter(({ consumer }) => (filter.consumer ?? consumer) === consumer)
+    .filter((one) => filter.route === undefined || [one.source, routeOf(names, one)].includes(filter.route))
+    .map(({ consumer, source }) => `${consumer}\u001f${source}`);
+  if (routes.length === 0) return;
+  const given = { key: storableKey(filter.key), tenant: filter.tenant || undefined, type: filter.type };
+  const lead = (["key", "tenant", "type"] as const).find((name) => given[name] !== undefined);
+  const sql = statements(lead ?? "route", isForward);
+  const led = textArray(lead === undefined ? routes : [comparable(given[lead])!]);
+  const period = [filter.since?.toISOString() ?? "-infinity", filter.until?.toISOString() ?? "infinity"];
+  const rest = [filter.outcome, filter.tenant, filter.producer, filter.messageId, filter.type].map(
+    comparable,
+  );
+  const most = bodies ? stepRows.withBodies : stepRows.most;
+
+  for (let size = stepRows.first; ; size = Math.min(size * 4, most)) {
+    const from = [led, ...period, time, size];
+    const { end, rows } = await transaction(store, async (connection) => {
+      void connection.rows("set local enable_seqscan = off");
+      void connection.rows("set local enable_bitmapscan = off");
+      const end = (await connection.rows<{ time: string | undefined }>(sql.end, from))[0]?.time;
+      const values = [...from, end ?? finish, digest, bodies, erased, textArray(routes), ...rest];
+      return { end, rows: await connection.rows<ReadRow>(sql.rows, values) };
+    });
+    const next = rows.length === size ? rows.at(-1)!.cursor : end && `${end}_${lastDigest.repeat(32)}`;
+    yield { entries: rows.map((row) => historyEntry(store, names, row)), next };
+    if (next === undefined) return;
+    [time, digest] = cursorParts(next);
+  }
+}
+
+/** By primary key. */
+const messageSql = `
+select ${historyColumns("true")} from inbox.history h where h.digest = any ($1::text::uuid[]) order by h.handled_at`;
+
+/** All rows of the messages with these digests, oldest first, also erased ones. */
+export async function historyOfMessages(
+  store: StoreCore,
+  digests: readonly string[],
+): Promise<readonly HistoryEntry[]> {
+  const rows = await query<ReadRow>(store, messageSql, [textArray(digests)]);
+  if (rows.length === 0) return [];
+  const names = await readRouteNames(store);
+  return rows.map((row) => historyEntry(store, names, row));
+}

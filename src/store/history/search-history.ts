@@ -1,0 +1,90 @@
+import { textSearch, type SearchedBody } from "../../message/text-search.ts";
+import type { StoreCore } from "../connection.ts";
+import type { Body } from "../sealer.ts";
+import { cursorParts, scanHistory, type HistoryFilter, type ScanOptions } from "./find-history.ts";
+import type { HistoryEntry, HistoryRow } from "./history-row.ts";
+
+/** How many messages could not be searched for a text, for each reason. */
+export interface Unsearched {
+  /** They are encrypted with a key that this process lacks. */
+  readonly keyMissing: number;
+  /** They do not decrypt with their key. */
+  readonly damaged: number;
+  /** Their payloads are hidden as a whole, because the redacted parts cannot be found in them. */
+  readonly redacted: number;
+  /** Their payloads are not UTF-8. The text is not in their bytes, but they may hold it compressed. */
+  readonly notText: number;
+}
+
+/** What a list of the history has found, and how far it has looked. */
+export interface HistoryPage {
+  /** The messages that match. */
+  readonly rows: readonly HistoryRow[];
+  /** Give it as `after` to continue. `undefined`: the list has reached the end of the history. */
+  readonly next: string | undefined;
+  /** Set if the time ran out before the page was full: the time in the history up to which the list has looked. */
+  readonly stoppedAt: Date | undefined;
+  /** How many messages were searched for the text. 0 without a text. */
+  readonly searched: number;
+  /** How many more could not be searched, or not for certain. */
+  readonly unsearched: Unsearched;
+}
+
+export interface SearchOptions extends Pick<ScanOptions, "order" | "after"> {
+  /** The most rows to return. Default: all. */
+  readonly limit?: number | undefined;
+  /** How long to look, in milliseconds. Default: it reads to the end. */
+  readonly withinMs?: number | undefined;
+  /** What the reader may see of a body. Only that is searched. `hidden`: the payload is left out as a whole. Default: all of it. */
+  readonly visible?: ((body: Body) => SearchedBody & { readonly hidden?: boolean }) | undefined;
+}
+
+/** The rows that match. A `text` matches an id or a key that equals it, and a body in which `textSearch` finds it. */
+export async function searchHistory(
+  store: StoreCore,
+  { text, ...filter }: HistoryFilter & { readonly text?: string | undefined },
+  { limit = Infinity, withinMs = Infinity, visible = (body) => body, ...scan }: SearchOptions = {},
+): Promise<HistoryPage> {
+  const deadline = performance.now() + withinMs;
+  const search = text === undefined ? undefined : textSearch(text);
+  const rows: HistoryRow[] = [];
+  const unsearched = { keyMissing: 0, damaged: 0, redacted: 0, notText: 0 };
+  let searched = 0;
+  const page = (next?: string, stoppedAt?: Date): HistoryPage => ({
+    rows,
+    next,
+    stoppedAt,
+    searched,
+    unsearched,
+  });
+
+  async function judge(entry: HistoryEntry): Promise<"found" | "absent" | keyof Unsearched> {
+    if (search === undefined || entry.row.messageId === text || entry.row.key === text) return "found";
+    const body = await entry.open();
+    if (body === "gone") return "absent";
+    if (typeof body === "string") return body === "damaged" ? body : "keyMissing";
+    const shown = visible(body);
+    const result = search(shown);
+    if (result === "not-text") return "notText";
+    return result === "absent" && shown.hidden === true ? "redacted" : result;
+  }
+
+  for await (const { entries, next } of scanHistory(store, filter, {
+    ...scan,
+    bodies: search !== undefined,
+  })) {
+    for (const entry of entries) {
+      const { row } = entry;
+      const verdict = await judge(entry);
+      if (verdict !== "found" && verdict !== "absent") unsearched[verdict]++;
+      else if (search !== undefined) searched++;
+      if (verdict === "found") rows.push(row);
+      if (next === undefined && entry === entries.at(-1)) break;
+      if (rows.length >= limit) return page(row.cursor);
+      // Long payloads are read one by one, so a step of a search can be slow.
+      if (search !== undefined && performance.now() > deadline) return page(row.cursor, row.handledAt);
+    }
+    if (next !== undefined && performance.now() > deadline) return page(next, new Date(cursorParts(next)[0]));
+  }
+  return page();
+}
