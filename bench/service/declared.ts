@@ -6,7 +6,7 @@ import { book, type Payment, type Receipt } from "./booking.ts";
 import type { Start } from "./plan.ts";
 
 /** The service as a declared consumer, with the defaults. */
-export const startDeclared: Start = async ({ pool, transactions, queue, send }) => {
+export const startDeclared: Start = async ({ pool, transactions, history, queue, send }) => {
   const entrance: Pick<RouteDefinition, "source" | "webhook"> =
     queue === undefined
       ? { webhook: { verify: false } }
@@ -27,6 +27,7 @@ export const startDeclared: Start = async ({ pool, transactions, queue, send }) 
       payments: {
         ...entrance,
         transactions,
+        history,
         format: formats.json({ producer: "bank", idPath: "/id", keyPath: "/account" }),
         async handler(message, { db, outbox }) {
           const receipt = await book(db, JSON.parse(message.text()!) as Payment);

@@ -1,5 +1,5 @@
 import { fork, type ChildProcess } from "node:child_process";
-import { randomUUID } from "node:crypto";
+import { randomBytes, randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -20,6 +20,8 @@ interface Job extends Pick<Plan, "side" | "transactions" | "url" | "delayMs"> {
   /** So many payments warm the processes up, and as many again are measured. */
   readonly messages: number;
   readonly seed: number;
+  /** So many random characters are added to each payload. */
+  readonly padding: number;
   /** Whether to count what PostgreSQL does. */
   readonly counts: boolean;
   readonly openSender: () => Sender | Promise<Sender>;
@@ -32,15 +34,18 @@ interface Figures {
   /** Processor time of all replicas for a payment, in microseconds. */
   readonly cpuUs: number;
   readonly counts: Counts | undefined;
+  /** Of the table `history` with its indexes, for each payment. */
+  readonly historyBytes: number;
 }
 
 const patienceMs = 300_000;
 
 /**
- * `npm run bench -- service [--by broker|webhook] [--transactions own|shared] [--delay MS] [--replicas N] [--messages N] [--count] [--quick]`: a
+ * `npm run bench -- service [--by broker|webhook] [--transactions own|shared] [--delay MS] [--replicas N] [--messages N] [--count] [--history] [--padding N] [--quick]`: a
  * whole service against the same by hand.
  * Its Drizzle handler reads, writes a table with `created_at default now()`, and requests a receipt. The time ends when the last
  * receipt has been sent. `--count` also counts the pages, statements and plans of a receipt, which slows both sides down.
+ * `--history` compares the service with and without a history.
  */
 export async function benchService(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({
@@ -51,6 +56,8 @@ export async function benchService(args: readonly string[]): Promise<void> {
       replicas: { type: "string", multiple: true, default: ["1", "4"] },
       transactions: { type: "string", default: "own" },
       count: { type: "boolean", default: false },
+      history: { type: "boolean", default: false },
+      padding: { type: "string", default: "0" },
       messages: { type: "string" },
       quick: { type: "boolean", default: false },
     },
@@ -77,10 +84,12 @@ export async function benchService(args: readonly string[]): Promise<void> {
               replicas,
               messages,
               counts,
+              padding: Number(values.padding),
               openSender,
             } as const;
+            const sides: Sides = values.history ? ["with history", "inbox"] : ["inbox", "by hand"];
             console.log(
-              `by ${by}, ${transactions} transactions, ${delayMs} ms, replicas: ${replicas}. ${await compare(job, values.quick ? 1 : 3)}`,
+              `by ${by}, ${transactions} transactions, ${delayMs} ms, replicas: ${replicas}. ${await compare(job, sides, values.quick ? 1 : 3)}`,
             );
           }
         }
@@ -93,21 +102,32 @@ export async function benchService(args: readonly string[]): Promise<void> {
   }
 }
 
-async function compare(job: Omit<Job, "side" | "seed">, rounds: number): Promise<string> {
-  const pairs: { readonly hand: Figures; readonly inbox: Figures }[] = [];
+/** The side that is measured, and the side that it is compared with. */
+type Sides = readonly [Plan["side"], Plan["side"]];
+
+async function compare(
+  job: Omit<Job, "side" | "seed">,
+  [side, other]: Sides,
+  rounds: number,
+): Promise<string> {
+  const pairs: { readonly base: Figures; readonly own: Figures }[] = [];
   for (let seed = 1; seed <= rounds; seed++)
     pairs.push({
-      hand: await inNewDatabase({ ...job, seed, side: "by hand" }),
-      inbox: await inNewDatabase({ ...job, seed, side: "inbox" }),
+      base: await inNewDatabase({ ...job, seed, side: other }),
+      own: await inNewDatabase({ ...job, seed, side }),
     });
   const both = (figure: (one: Figures) => number, digits = 0): string =>
-    (["inbox", "hand"] as const)
-      .map((side) => median(pairs.map((pair) => figure(pair[side]))).toFixed(digits))
+    (["own", "base"] as const)
+      .map((one) => median(pairs.map((pair) => figure(pair[one]))).toFixed(digits))
       .join(" against ");
-  const ratio = median(pairs.map(({ hand, inbox }) => inbox.rate / hand.rate));
-  const summary = `${ratio.toFixed(2)} times by hand; ${both(({ rate }) => rate)} a second; ${both(({ cpuUs }) => cpuUs)} µs in Node`;
-  const names = Object.keys(pairs[0]!.inbox.counts ?? {}) as (keyof Counts)[];
-  return [summary, ...names.map((name) => `  ${name}: ${both(({ counts }) => counts![name], 2)}`)].join("\n");
+  const ratio = median(pairs.map(({ base, own }) => own.rate / base.rate));
+  const summary = `${ratio.toFixed(2)} times ${other}; ${both(({ rate }) => rate)} a second; ${both(({ cpuUs }) => cpuUs)} µs in Node`;
+  const names = Object.keys(pairs[0]!.own.counts ?? {}) as (keyof Counts)[];
+  return [
+    summary,
+    ...(side === "with history" ? [`  bytes of history: ${both(({ historyBytes }) => historyBytes)}`] : []),
+    ...names.map((name) => `  ${name}: ${both(({ counts }) => counts![name], 2)}`),
+  ].join("\n");
 }
 
 async function inNewDatabase(job: Job): Promise<Figures> {
@@ -118,7 +138,7 @@ async function inNewDatabase(job: Job): Promise<Figures> {
   const pool = new pg.Pool({ connectionString: url, max: 1 }).on("error", () => undefined);
   try {
     await pool.query(tables);
-    if (job.side === "inbox") await migrate(pool);
+    if (job.side !== "by hand") await migrate(pool);
     return await measure({ ...job, url }, pool);
   } finally {
     await pool.end();
@@ -128,7 +148,7 @@ async function inNewDatabase(job: Job): Promise<Figures> {
 
 /** Throws unless each payment was booked once, and got one receipt. */
 async function measure(
-  { side, transactions, url, delayMs, replicas, messages, seed, counts, openSender }: Job,
+  { side, transactions, url, delayMs, replicas, messages, seed, padding, counts, openSender }: Job,
   pool: pg.Pool,
 ): Promise<Figures> {
   const program = await bundle(join(import.meta.dirname, "replica.ts"));
@@ -150,6 +170,7 @@ async function measure(
         id: randomUUID(),
         account: draw(accounts),
         cents: draw(10_000),
+        ...(padding > 0 && { note: randomBytes(padding).toString("base64url").slice(0, padding) }),
       }));
       all.push(...payments);
       const started = performance.now();
@@ -170,7 +191,7 @@ async function measure(
     const rate = await pay();
     const figures = { rate, cpuUs: (allCpuUs() - before) / messages, counts: await counted?.(messages) };
     await checkSums(pool, all, receipts);
-    return figures;
+    return { ...figures, historyBytes: side === "with history" ? await historyBytes(pool, all.length) : 0 };
   } finally {
     const running = children.filter(({ exitCode, signalCode }) => exitCode === null && signalCode === null);
     await Promise.all(running.map((child) => (child.kill("SIGKILL"), once(child, "exit"))));
@@ -183,6 +204,16 @@ const answerOf = <Answer>(child: ChildProcess): Promise<Answer> =>
     child.removeAllListeners("exit").once("exit", () => reject(new Error("A replica has ended.")));
     child.once("message", resolve);
   });
+
+/** Throws unless the history has a row for each payment. */
+async function historyBytes(pool: pg.Pool, payments: number): Promise<number> {
+  const { rows } = await pool.query<{ count: number; bytes: number }>(
+    "select count(*)::int, pg_total_relation_size('inbox.history')::float8 as bytes from inbox.history",
+  );
+  const { count, bytes } = rows[0]!;
+  if (count !== payments) throw new Error(`The history has ${count} rows for ${payments} payments.`);
+  return bytes / count;
+}
 
 async function checkSums(
   pool: pg.Pool,

@@ -9,7 +9,7 @@ export interface Queue {
 
 /** What a replica is told. */
 export interface Plan {
-  readonly side: "inbox" | "by hand";
+  readonly side: "inbox" | "with history" | "by hand";
   readonly transactions: "own" | "shared";
   readonly url: string;
   /** Added to each round trip to the database. */
@@ -22,6 +22,7 @@ export interface Plan {
 export type Start = (parts: {
   readonly pool: Pool;
   readonly transactions: Plan["transactions"];
+  readonly history: string | undefined;
   readonly queue: Queue | undefined;
   /** Stands for the mail provider, and answers at once. */
   readonly send: (receipt: Receipt) => void;

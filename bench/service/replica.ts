@@ -8,10 +8,11 @@ import type { Plan } from "./plan.ts";
 const plan = JSON.parse(process.argv[2]!) as Plan;
 const pool = new pg.Pool({ connectionString: await delayed(plan), max: 10 });
 const receipts: string[] = [];
-const start = plan.side === "inbox" ? startDeclared : startByHand;
+const start = plan.side === "by hand" ? startByHand : startDeclared;
 const port = await start({
   pool,
   transactions: plan.transactions,
+  history: plan.side === "with history" ? "30d" : undefined,
   queue: plan.queue,
   send: ({ payment }) => void receipts.push(payment),
 });

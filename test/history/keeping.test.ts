@@ -109,7 +109,7 @@ test("a shared transaction keeps its order, encrypted, whatever role the handler
 });
 
 test("the cleanup follows the latest window of each route, also after the option is removed", async (t) => {
-  const { options, pool, store } = await shop(t);
+  const { options, pool, store, admin } = await shop(t);
   const run = async (short: string | undefined, id: string) => {
     const routes = { short: { history: short, handler() {} }, long: { history: "20d", handler() {} } };
     const consumer = defineConsumer({ ...options, routes });
@@ -127,4 +127,9 @@ test("the cleanup follows the latest window of each route, also after the option
     "select route from inbox.declared_route where history_deleted_to is not null",
   );
   assert.deepEqual(rows, [{ route: "short" }]);
+
+  const setDays = (days: number) =>
+    admin.setWindow({ consumer: "shop" }, days * 86_400_000, { by: "ann", why: "space" });
+  await assert.rejects(setDays(19), /The route long keeps its history for 20d/);
+  await setDays(20);
 });

@@ -1,3 +1,5 @@
+import { hasCode, invalidOption } from "../../errors.ts";
+import { showDuration } from "../../util/duration.ts";
 import { query, type StoreCore } from "../connection.ts";
 import type { CleanupJob } from "../retention/delete-part.ts";
 
@@ -27,3 +29,31 @@ export const oldHistory = async (store: StoreCore): Promise<readonly CleanupJob[
       return 0;
     },
   }));
+
+/** By the primary key of a small table. */
+const longerSql = `
+select d.route, d.history_ms::float8 as "historyMs"
+  from inbox.declared_route d
+ where d.consumer = $1::text and d.history_ms > $2::float8
+   and d.source in (select r.source from inbox.history_routes() r where r.consumer = $1::text)
+ order by d.history_ms desc limit 1`;
+
+/** Rejects with `invalid-option` if a route of the consumer keeps its history for longer than this window of ids. */
+export async function refuseBelowHistory(
+  store: StoreCore,
+  consumer: string,
+  windowMs: number,
+): Promise<void> {
+  const [longer] = await query<{ readonly route: string; readonly historyMs: number }>(store, longerSql, [
+    consumer,
+    windowMs,
+  ]).catch((error: unknown) => {
+    // A role with rights on only some tables can set windows as before.
+    if (hasCode(error, "42501")) return [];
+    throw error;
+  });
+  if (longer === undefined) return;
+  throw invalidOption(
+    `The route ${longer.route} keeps its history for ${showDuration(longer.historyMs)}, so its ids must be kept as long. Shorten its option history first.`,
+  );
+}

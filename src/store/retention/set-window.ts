@@ -1,4 +1,5 @@
 import { onlyValue, query, type StoreCore } from "../connection.ts";
+import { refuseBelowHistory } from "../history/old-history.ts";
 import { insertDecision, type Decider } from "../quarantine/decision.ts";
 import { changeRetention } from "./move-horizons.ts";
 
@@ -50,18 +51,21 @@ const keyOf = (scope: RetentionScope): readonly [consumer: string, producer: str
   scope === "effects" ? [">", ""] : [scope.consumer, scope.producer ?? ""];
 
 /** Sets how long ids are kept, and records who decided it. What is deleted stays deleted. */
-export const setWindow = (
+export async function setWindow(
   store: StoreCore,
   scope: RetentionScope,
   windowMs: number | "forever",
   decider: Decider,
-): Promise<void> =>
-  changeRetention(store, async (connection) => {
+): Promise<void> {
+  if (scope !== "effects" && windowMs !== "forever")
+    await refuseBelowHistory(store, scope.consumer, windowMs);
+  await changeRetention(store, async (connection) => {
     const [consumer, producer] = keyOf(scope);
     const subject = { producer: producer === "" ? undefined : producer, windowMs };
     await insertDecision(connection, decider, { kind: "window", queue: consumer, subject });
     await connection.rows(setSql, [consumer, producer, windowMs === "forever" ? null : windowMs]);
   });
+}
 
 /** How many ids are older than a window, without regard to sources that made no progress. */
 export const countOlder = (store: StoreCore, scope: RetentionScope, windowMs: number): Promise<number> =>

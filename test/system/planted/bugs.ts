@@ -22,6 +22,13 @@ export const bugs: readonly Bug[] = [
     wrong: "committed.catch(ignore);",
   },
   {
+    name: "history-of-unhandled",
+    harm: "The history calls a message applied that its transaction has left for the next one, or that no handler took.",
+    file: "src/inbox/handlers/run-handlers.ts",
+    right: 'historyOf(context, "applied", done.ran)',
+    wrong: 'historyOf(context, "applied", items)',
+  },
+  {
     name: "claim-kept",
     harm: "A message that is left for the next transaction keeps its claim, so it counts as a duplicate and is lost.",
     file: "src/inbox/claim/claim-by-id.ts",

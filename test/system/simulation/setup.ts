@@ -58,6 +58,8 @@ export interface Setup {
   readonly forgets: boolean;
   /** Whether the service is written with `defineConsumer`. Before an upgrade from 0.4.0, it uses the older calls. */
   readonly declared: boolean;
+  /** Whether its routes keep a history, if `keepsHistory` allows it. */
+  readonly history: boolean;
   readonly startService: boolean;
   /** `job`: the service has no relay, and one is started with `untilDrained` now and then. */
   readonly relay: "service" | "job";
@@ -80,6 +82,10 @@ export const isKafka = ({ broker }: Pick<Setup, "broker">): boolean =>
 /** Whether the history begins with a release before 0.5.0, which has no `defineConsumer`. */
 export const beginsBefore050 = ({ from }: Pick<Setup, "from">): boolean =>
   !isSince(from ?? "src", "02e4e385");
+
+/** Ids cannot be deleted before the history is. */
+export const keepsHistory = ({ history, declared, forgets }: Setup): boolean =>
+  history && declared && !forgets;
 
 /** The ways on which the service knows its handler before it claims a message, and which need no broker. */
 export const waysOfIgnoredCopies = ({ ways, declared }: Pick<Setup, "ways" | "declared">): Way[] =>
@@ -176,6 +182,7 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
     sharedKeys: chance("sharedKeys", 0.6) && (from === undefined || since040),
     forgets: chance("forgets", 0.6) && times === "zoned" && protect === "ids",
     declared,
+    history: chance("history", 0.8) && release === "src",
     startService: chance("startService", 0.3),
     relay,
     scheduled,

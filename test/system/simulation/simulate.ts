@@ -1,14 +1,17 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { seededRandom } from "../../../examples/demo/random.ts";
+import { checkHistory } from "./check/kept-history.ts";
 import { checkSafety } from "./check/safety.ts";
 import { viewOf } from "./check/view.ts";
 import type { Plan } from "./history.ts";
 import { destinationNames } from "./protocol.ts";
+import { keepsHistory } from "./setup.ts";
 import type { Stage } from "./stage.ts";
 import type { Journal } from "./world/journal.ts";
 import { decide } from "./world/operator.ts";
 import { setPause } from "./world/pause.ts";
 import { sendOfOneKey, sendSound } from "./world/producer.ts";
+import { remembered } from "./world/remembered.ts";
 import { leftOver, settle, waitingIds } from "./world/settle.ts";
 import { actions, setBroken } from "./world/steps.ts";
 import { deploy } from "./world/upgrade.ts";
@@ -36,7 +39,10 @@ async function playAndCheck(plan: Plan, stage: Stage): Promise<Journal> {
     await world.halt();
     // The commit of a killed process may still take a message out of the queue, so the queue is read first.
     const waiting = await waitingIds(world);
-    checkSafety({ ...(await viewOf(world)), waiting });
+    const before = keepsHistory(plan.setup) && world.release.name === "src" && (await remembered(world));
+    const evidence = { ...(await viewOf(world)), waiting };
+    checkSafety(evidence);
+    if (before) checkHistory(evidence, { before, after: await remembered(world) });
   } catch (error) {
     journal.violate("the result can be read", String(error));
   } finally {

@@ -15,6 +15,7 @@ export const promises = [
   "no handler begins before the time that it asked for",
   "ids are kept for their retention",
   "a namesake from another producer or tenant is new",
+  "a route's history equals what it has applied",
   // Keys
   "keys keep their order",
   "one process keeps the order of its queue",

@@ -1,7 +1,7 @@
 import type { Consumer, ConsumerDefinition, Run, formats } from "transactional-inbox";
 import { tuning } from "../../../../src/util/tuning.ts";
 import { consumer as name, timing } from "../protocol.ts";
-import { beginsBefore050, type Way } from "../setup.ts";
+import { beginsBefore050, keepsHistory, type Way } from "../setup.ts";
 import { encryptionOf, handlerOf, schemasOf } from "./application.ts";
 import { destinationsOf } from "./destinations.ts";
 import {
@@ -62,6 +62,7 @@ function routeOf(materials: Materials, way: Way): Route {
   const routeWith = (formerName: string, parts: Partial<Route>): Route => ({
     handler: handlerOf(application, way),
     ...(setup.ignoresCopies && { ignore: (message) => "shape" in (message.json() as object) }),
+    ...(keepsHistory(setup) && { history: "30d" }),
     transactions: setup.transactions,
     formerNames: beginsBefore050(setup) ? [formerName] : [],
     ...parts,
