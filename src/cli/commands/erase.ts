@@ -74,13 +74,18 @@ export const eraseCommand = (io: Io): Command =>
           ...(isAtHome && { defaultSchema: atHome }),
         };
         if (json) io.print(JSON.stringify({ ...oldErased(erased), ...left }));
-        const places = Object.entries<number>({ ...erased }).filter(([, rows]) => rows > 0);
+        const { lacksHistoryRights, ...rows } = erased;
+        const places = Object.entries<number>(rows).filter(([, rows]) => rows > 0);
         const what = places.map(([place, rows]) => `${place} (${counted(rows, "row", "rows")})`).join(", ");
         if (places.length > 0) io.say(`${dryRun ? "Would erase" : "Erased"} of ${cell(id)}: ${what}.`);
         else if (isAtHome) io.say(`In this schema, ${cell(consumer)} has only the id of ${cell(id)}.`);
+        else if (lacksHistoryRights)
+          io.say(`Outside the history, ${cell(consumer)} has only the id of ${cell(id)}.`);
         else if (unsearched.length > 0) io.say(`Nothing is kept under the id ${cell(id)}.`);
         else if (elsewhere.length === 0) io.say(`Nothing of ${cell(id)} is kept but its id.`);
         else io.say(`${cell(consumer)} has only the id of ${cell(id)}.`);
+        if (lacksHistoryRights)
+          io.say('The history was left out: this role may not read and update the table "history".');
         sayUnsearched();
         for (const other of elsewhere)
           io.say(

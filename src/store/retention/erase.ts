@@ -1,6 +1,6 @@
 import { InboxError } from "../../errors.ts";
 import type { Identity } from "../../message/message.ts";
-import { numberArray, textArray } from "../array.ts";
+import { hexArray, numberArray, textArray } from "../array.ts";
 import { onlyValue, transaction, undone, type Connection, type StoreCore } from "../connection.ts";
 import { lookAgain } from "../queue/parked.ts";
 import { insertDecision, type Decider } from "../quarantine/decision.ts";
@@ -40,40 +40,62 @@ export interface Erased {
   readonly attempts: number;
   /** Bodies, errors and results of its effects. */
   readonly effects: number;
+  /** Rows of the history. Missing if there was none. */
+  readonly history?: number;
+  /** Set if the database role may not read and update the table `history`, so that the message may still be there. */
+  readonly lacksHistoryRights?: true;
 }
+
+/** Whether a value is in an array parameter. With `= any`, a scan would parse the array again for each row. */
+export const among = (parameter: string, type = "uuid"): string =>
+  `in (select unnest(${parameter}::text::${type}[]))`;
+
+/** A digest as 32 hex digits. */
+export const hexOf = (digest: string): string => `replace(${digest}::text, '-', '')`;
 
 /** A scan of quarantine, in the order in which everyone locks them. */
 const lockEntriesSql = `
 select q.id::text as id, q.position::text as position, q.status = 'open' as open,
-       case when q.code <> 'payload-conflict' then q.digest::text end as "failedAs"
+       case when q.code <> 'payload-conflict' then q.digest::text end as "failedAs",
+       replace(array_to_string(array[q.digest, q.repaired_digest] || q.reread_as, ' '), '-', '') as digests
   from inbox.quarantine q
- where q.digest = $1::text::uuid or q.repaired_digest = $1::text::uuid or $1::text::uuid = any (q.reread_as)
+ where q.digest ${among("$1")} or q.repaired_digest ${among("$1")} or q.reread_as && array(select unnest($1::text::uuid[]))
+    or q.id ${among("$2", "bigint")}
  order by q.id for update`;
 
 /** By primary keys. Waits for a worker that is handling the message. */
 const lockBodiesSql = `
-select w.position::text as position, w.state
+select w.position::text as position, w.state not in ('discarded', 'quarantined') as waits, ${hexOf("w.digest")} as digest
   from inbox.waiting w
- where w.digest = $1::text::uuid
-   and (w.position = any ($2::text::bigint[])
-        or w.position = (select m.position from inbox.message m where m.digest = $1::text::uuid))
+ where (w.digest ${among("$1")} or w.digest is null and w.position ${among("$3", "bigint")})
+   and w.position in (select unnest($2::text::bigint[])
+                      union all
+                      select m.position from inbox.message m where m.digest ${among("$1")})
  order by w.position for update`;
 
 /** By primary keys. A rotation waits for it. */
 const knownSql = `select m.digest from inbox.ledger m where m.digest in ($1::text::uuid, ${ignoredDigestSql("$1::text::uuid")})`;
 
+/** By primary key. A route that keeps no ids knows a message only here. */
+const keptSql = "select from inbox.history h where h.digest = $1::text::uuid";
+
+const historyRightsSql =
+  "select has_table_privilege('inbox.history', 'select') and has_table_privilege('inbox.history', 'update') as may";
+
+const isDerived = "left(e.message_id, 33) in (select d || '-' from unnest($1::text::text[]) d)";
+
 /** Effects that the handler requested. Without an id from the handler they begin with the digest of the message. */
 const isEffect = `
        starts_with(e.queue, '>')
-   and (left(e.message_id, 33) = $1::text || '-'
-        or exists (select from unnest($2::text::text[], $3::text::text[]) as n (queue, id)
-                    where n.queue = e.queue and n.id = e.message_id))`;
+   and (${isDerived} or e.digest ${among("$4")}
+        or (e.queue, e.message_id) in (select * from unnest($2::text::text[], $3::text::text[])))`;
 
-/** A scan of what waits. The ids of effects in a bundle are in one text. */
+/** Scans of what waits, and of the bundles. */
 const unsentSql = `
-select ((select count(*) from inbox.waiting e where ${isEffect} and e.state <> 'discarded')
-        + (select coalesce(sum(length(b.ids) - length(replace(b.ids, $1::text || '-', ''))), 0) / 33
-             from inbox.effect_bundle b))::int as effects`;
+select substr(e.queue, 2) as destination, e.message_id as id, ${hexOf("e.digest")} as digest
+  from inbox.waiting e where ${isEffect} and e.state <> 'discarded'
+union all
+select substr(b.queue, 2), e.message_id, null from inbox.effect_bundle b cross join unnest(b.ids::text[]) as e (message_id) where ${isDerived}`;
 
 const discardEntriesSql = "select inbox.decide($1::text::bigint, 'discard', $2::text::bigint[])";
 
@@ -81,7 +103,7 @@ const discardEntriesSql = "select inbox.decide($1::text::bigint, 'discard', $2::
 const discardWaitingSql = `
 with gone as (
   update inbox.waiting w set state = 'discarded', due_at = null, holds_key = false
-   where w.position = any ($1::text::bigint[]) and w.state in ('ready', 'scheduled', 'behind')
+   where w.position ${among("$1", "bigint")} and w.state in ('ready', 'scheduled', 'behind')
   returning w.position, w.digest, w.stored_at, w.attempts, w.queue, w.tenant, w.producer, w.message_id, w.fingerprint,
             w.fingerprint_mode
 )
@@ -111,20 +133,27 @@ update inbox.quarantine e
 returning 1`;
 
 /** By primary keys. */
-const eraseBodiesSql = eraseBodies("e.position = any ($1::text::bigint[])");
-const eraseEntriesSql = eraseEntries("e.id = any ($1::text::bigint[])");
+const eraseBodiesSql = eraseBodies(`e.position ${among("$1", "bigint")}`);
+const eraseEntriesSql = eraseEntries(`e.id ${among("$1", "bigint")}`);
+
+/** By primary key. The rows stay, so that a repeat does not bring the message back. */
+const eraseHistorySql = `
+update inbox.history h
+   set payload = null, headers = null, payload_key_id = null, message_key = null, message_type = null, message_time = null
+ where h.digest ${among("$1")} and h.headers is not null
+returning 1`;
 
 /** By primary key. A duplicate request then gets the answer of a message without a response. */
-const eraseResponseSql = "delete from inbox.response r where r.digest = $1::text::uuid returning 1";
+const eraseResponseSql = `delete from inbox.response r where r.digest ${among("$1")} returning 1`;
 
-/** By attempt_digest, and a scan of attempt_awaited. A repair may have changed the message's digest. */
+/** A scan. A repair may have changed the message's digest. */
 const eraseAttemptsSql = `
 update inbox.attempt a set error = 'erased'
- where (a.digest = any ($1::text::uuid[]) or a.awaited = any ($1::text::uuid[])) and a.error <> 'erased' returning 1`;
+ where (a.digest ${among("$1")} or a.awaited ${among("$1")}) and a.error <> 'erased' returning 1`;
 
 /** Scans: this is done rarely. */
 const eraseEffectsSql = [
-  eraseBodies(isEffect),
+  eraseBodies(`${isEffect} and e.state = 'discarded'`),
   eraseEntries(isEffect),
   `
 update inbox.attempt e set result = case when e.outcome = 'failed' then e.result end, error = null
@@ -135,7 +164,7 @@ returning 1`,
 /** Relays report the last error of each destination. By the new mark, a running relay learns that it must forget the text: see `reportDestinations`. */
 const eraseReportsSql = `
 update inbox.worker w
-   set report = w.report || jsonb_build_object('erased', $4::text)
+   set report = w.report || jsonb_build_object('erased', $5::text)
                 || case when w.report -> 'lastError' is null then '{}' else '{"lastError": "erased"}' end::jsonb
  where w.queue in (select e.queue from inbox.attempt e where ${isEffect} and e.outcome <> 'sent')`;
 
@@ -144,7 +173,7 @@ const eraseFiltersSql = `
 update inbox.decision d
    set subject = d.subject || (select jsonb_object_agg(f, 'erased'::text) from unnest('{text,key}'::text[]) f where d.subject -> f is not null)
  where coalesce(d.subject -> 'text', d.subject -> 'key') is not null
-   and d.id in (select e.decision_id from inbox.quarantine e where e.id = any ($4::text::bigint[]) or ${isEffect})`;
+   and d.id in (select e.decision_id from inbox.quarantine e where e.id ${among("$5", "bigint")} or ${isEffect})`;
 
 /**
  * Erases everything that the tables hold of a message except that it was there, and records who decided it. Rejects with
@@ -163,39 +192,88 @@ async function eraseIn(
   { consumer, identity, digest, discard, effects }: EraseRequest,
   decider: Decider,
 ): Promise<Erased> {
-  const named = [
-    digest,
-    textArray(effects.map(({ destination }) => destinationQueue(destination))),
-    textArray(effects.map(({ id }) => id)),
-  ];
-  const entries = await connection.rows<Entry>(lockEntriesSql, [digest]);
-  const bodies = await connection.rows<Body>(lockBodiesSql, [digest, positionsOf(entries)]);
+  const targets = { digests: [digest], entries: [], effects: [], named: effects };
+  const locked = await lockTargets(connection, targets);
+  const reachesHistory = await mayEraseHistory(connection);
   const known = await connection.rows(knownSql, [digest]);
-  const open = entries.filter((entry) => entry.open);
-  const waiting = bodies.filter(({ state }) => state !== "discarded" && state !== "quarantined");
-  if (known.length + entries.length + bodies.length === 0) {
+  const kept = reachesHistory ? await connection.rows(keptSql, [digest]) : [];
+  if (known.length + kept.length + locked.entries.length + locked.bodies.length === 0) {
     throw new InboxError(
       "identity-unknown",
       `${JSON.stringify(consumer)} knows no message ${JSON.stringify(identity.id)} from this producer and tenant.`,
     );
   }
-  if (open.length + waiting.length > 0 && !discard) {
+  const isOpen = locked.entries.some(({ open }) => open);
+  if ((isOpen || locked.bodies.some(({ waits }) => waits)) && !discard) {
     throw new InboxError(
       "decision-needs",
-      `The message ${open.length > 0 ? "is in quarantine" : "is waiting"} and needs its payload. To erase it and never process it, ` +
+      `The message ${isOpen ? "is in quarantine" : "is waiting"} and needs its payload. To erase it and never process it, ` +
         "add --discard, or discard: true.",
     );
   }
-  const unsent = await onlyValue<number>(connection.rows(unsentSql, named));
-  if (unsent > 0) {
+  const unsent = await unsentEffects(connection, targets);
+  if (unsent.length > 0) {
     throw new InboxError(
       "decision-needs",
-      `${unsent} effects of the message are not sent yet. Wait until they are, or discard them.`,
+      `${unsent.length} effects of the message are not sent yet. Wait until they are, or discard them.`,
     );
   }
-  const subject = { ...identity };
-  const decided = { kind: "erase", queue: consumer, subject, matched: 1 };
+  const decided = { kind: "erase", queue: consumer, subject: { ...identity }, matched: 1 };
   const decision = await insertDecision(connection, decider, decided);
+  const erased = await eraseLocked(connection, { ...targets, reachesHistory, decision }, locked);
+  return reachesHistory ? erased : { ...erased, lacksHistoryRights: true };
+}
+
+/** What to erase. Each statement runs once for all of it. */
+export interface Targets {
+  /** Of messages. */
+  readonly digests: readonly string[];
+  /** Entries of quarantine that have no message's id. */
+  readonly entries: readonly string[];
+  /** The digests of effects, besides those whose ids follow from the messages. */
+  readonly effects: readonly string[];
+  readonly named: readonly ErasedEffect[];
+}
+
+/** The rows of messages that this transaction has locked. */
+export interface Locked {
+  readonly entries: readonly Entry[];
+  readonly bodies: readonly Body[];
+}
+
+/** Locks the rows of messages, so that nobody processes them or decides about them. */
+export async function lockTargets(connection: Connection, targets: Targets): Promise<Locked> {
+  const [digests, unnamed] = [hexArray(targets.digests), numberArray(targets.entries)];
+  const entries = await connection.rows<Entry>(lockEntriesSql, [digests, unnamed]);
+  const isUnnamed = new Set(targets.entries);
+  const positions = [entries, entries.filter(({ id }) => isUnnamed.has(id))].map(positionsOf);
+  return { entries, bodies: await connection.rows<Body>(lockBodiesSql, [digests, ...positions]) };
+}
+
+/** The effects of the targets that are still to be sent, or wait for a decision. */
+export const unsentEffects = (connection: Connection, targets: Targets): Promise<readonly UnsentEffect[]> =>
+  connection.rows(unsentSql, effectValues(targets));
+
+/** A role that was made for an earlier release may have no rights on the history. */
+export const mayEraseHistory = (connection: Connection): Promise<boolean> =>
+  onlyValue(connection.rows(historyRightsSql));
+
+const effectValues = ({ digests, named, effects }: Targets): readonly string[] => [
+  hexArray(digests),
+  textArray(named.map(({ destination }) => destinationQueue(destination))),
+  textArray(named.map(({ id }) => id)),
+  hexArray(effects),
+];
+
+/** Discards those of the locked messages that are not processed yet, and erases all of them. None of their effects may be unsent. */
+export async function eraseLocked(
+  connection: Connection,
+  targets: Targets & { readonly reachesHistory: boolean; readonly decision: string },
+  { entries, bodies }: Locked,
+): Promise<Erased> {
+  const { decision, digests } = targets;
+  const open = entries.filter((entry) => entry.open);
+  const waiting = bodies.filter(({ waits }) => waits);
   if (open.length > 0) await connection.rows(discardEntriesSql, [decision, idsOf(open)]);
   if (waiting.length > 0) {
     const discarded = await onlyValue(connection.rows(discardWaitingSql, [positionsOf(waiting)]));
@@ -205,19 +283,29 @@ async function eraseIn(
   }
   const count = async (sql: string, values: readonly string[]): Promise<number> =>
     (await connection.rows(sql, values)).length;
+  const named = effectValues(targets);
   let erasedEffects = 0;
   for (const sql of eraseEffectsSql) erasedEffects += await count(sql, named);
   await connection.rows(eraseFiltersSql, [...named, idsOf(entries)]);
   await connection.rows(eraseReportsSql, [...named, decision]);
+  const history = targets.reachesHistory ? await count(eraseHistorySql, [hexArray(digests)]) : 0;
   return {
     bodies: await count(eraseBodiesSql, [positionsOf(bodies)]),
     quarantine: await count(eraseEntriesSql, [idsOf(entries)]),
-    responses: await count(eraseResponseSql, [digest]),
+    responses: await count(eraseResponseSql, [hexArray(digests)]),
     attempts: await count(eraseAttemptsSql, [
-      textArray([digest, ...entries.flatMap(({ failedAs }) => failedAs ?? [])]),
+      hexArray([...digests, ...entries.flatMap(({ failedAs }) => failedAs ?? [])]),
     ]),
     effects: erasedEffects,
+    ...(history > 0 && { history }),
   };
+}
+
+interface UnsentEffect {
+  readonly destination: string;
+  readonly id: string;
+  /** `undefined` in a bundle. */
+  readonly digest: string | undefined;
 }
 
 interface Entry {
@@ -226,11 +314,14 @@ interface Entry {
   readonly open: boolean;
   /** The digest under which its attempts were recorded. A conflict has had no attempt. */
   readonly failedAs: string | undefined;
+  /** Those of the messages that it belongs to, with spaces between them. */
+  readonly digests: string;
 }
 
 interface Body {
   readonly position: string;
-  readonly state: string;
+  readonly waits: boolean;
+  readonly digest: string | undefined;
 }
 
 const idsOf = (entries: readonly Entry[]): string => numberArray(entries.map(({ id }) => id));

@@ -1,5 +1,7 @@
 import type { Identity } from "../../message/message.ts";
-import { query, type StoreCore } from "../connection.ts";
+import { textArray } from "../array.ts";
+import { query, transaction, type StoreCore } from "../connection.ts";
+import { mayEraseHistory } from "./erase.ts";
 
 const isMessage = (row: string): string =>
   `${row}.tenant = $1::text and ${row}.producer = $2::text and ${row}.message_id = $3::text`;
@@ -17,14 +19,23 @@ select r.consumer from inbox.retention k
   join inbox.response r on r.digest = inbox.digest_of(k.consumer, $1::text, $2::text, $3::text)
 order by 1`;
 
+/** By primary key, for each consumer that has a history. */
+const inHistorySql = `
+select h.consumer from inbox.history h
+ where h.digest = any (array(select inbox.digest_of(c, $1::text, $2::text, $3::text) from unnest($4::text::text[]) c)) and h.headers is not null`;
+
 /** The consumers that have the payload of a message, or a response to it. */
-export const keptBy = async (
-  store: StoreCore,
-  { tenant, producer, id }: Identity,
-): Promise<readonly string[]> =>
-  (await query<{ readonly consumer: string }>(store, keptSql, [tenant, producer, id])).map(
-    ({ consumer }) => consumer,
-  );
+export const keptBy = (store: StoreCore, { tenant, producer, id }: Identity): Promise<readonly string[]> =>
+  transaction(store, async (connection) => {
+    const consumers = async (sql: string, values?: readonly string[]): Promise<string[]> =>
+      (await connection.rows<{ readonly consumer: string }>(sql, values)).map(({ consumer }) => consumer);
+    const found = await consumers(keptSql, [tenant, producer, id]);
+    if (!(await mayEraseHistory(connection))) return found;
+    const keeping = textArray(await consumers("select consumer from inbox.history_routes()"));
+    return [
+      ...new Set([...found, ...(await consumers(inHistorySql, [tenant, producer, id, keeping]))]),
+    ].sort();
+  });
 
 /** By a scan of quarantine, and primary keys. */
 const unnamedSql = `

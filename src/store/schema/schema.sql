@@ -1714,29 +1714,39 @@ CREATE OR REPLACE FUNCTION inbox.keep_history(consumer_name text, source_name te
  RETURNS void
  LANGUAGE plpgsql
  SET jit TO 'off'
+ SET enable_seqscan TO 'off'
+ SET enable_bitmapscan TO 'off'
 AS $function$
 declare
   began constant timestamptz := clock_timestamp();
   moments timestamptz[] := array(select began + (n - 1) * interval '1 microsecond' from generate_series(1, cardinality(digests)) n order by n);
+  erased uuid[];
 begin
   if how = 'ignored' then
+    -- The repeat of an erased message may differ from it, or come by another route.
+    erased := array(select h.digest from "inbox".history h where h.digest = any (digests) and h.headers is null);
     insert into "inbox".history
     select m.digest, m.at, how, consumer_name, source_name, m.tenant, m.producer, m.id, m.key, m.type, m.time, version, m.mode, m.print,
            m.key_id, m.headers, m.payload
       from unnest(digests, moments, tenants, producers, ids, prints, modes, keys, types, times, header_texts, payloads, key_ids)
            as m (digest, at, tenant, producer, id, print, mode, key, type, time, headers, payload, key_id)
+     where m.digest <> all (erased)
     on conflict (digest, source, fingerprint) do nothing;
   else
-    -- The row is there if the message was ignored before, or if the route keeps no ids.
-    insert into "inbox".history
+    -- The row is there if the message was ignored before, or if the route keeps no ids. What was erased stays erased.
+    insert into "inbox".history as h
     select m.digest, m.at, how, consumer_name, source_name, m.tenant, m.producer, m.id, m.key, m.type, m.time, version, m.mode, m.print,
            m.key_id, m.headers, m.payload
       from unnest(digests, moments, tenants, producers, ids, prints, modes, keys, types, times, header_texts, payloads, key_ids)
            as m (digest, at, tenant, producer, id, print, mode, key, type, time, headers, payload, key_id)
     on conflict (digest, source, fingerprint) do update
-       set handled_at = excluded.handled_at, outcome = excluded.outcome, message_key = excluded.message_key,
-           message_type = excluded.message_type, message_time = excluded.message_time, handler_version = excluded.handler_version,
-           payload_key_id = excluded.payload_key_id, headers = excluded.headers, payload = excluded.payload;
+       set handled_at = excluded.handled_at, outcome = excluded.outcome, handler_version = excluded.handler_version,
+           message_key = case when h.headers is not null then excluded.message_key end,
+           message_type = case when h.headers is not null then excluded.message_type end,
+           message_time = case when h.headers is not null then excluded.message_time end,
+           payload_key_id = case when h.headers is not null then excluded.payload_key_id end,
+           headers = case when h.headers is not null then excluded.headers end,
+           payload = case when h.headers is not null then excluded.payload end;
   end if;
 end $function$;
 
