@@ -1,34 +1,39 @@
-import { randomBytes } from "node:crypto";
-import pg from "pg";
-import { createMessage, migrate, type Delivery, type Intake, type Source } from "../../../src/index.ts";
+import type pg from "pg";
+import {
+  createMessage,
+  migrate,
+  printMigrations,
+  type Delivery,
+  type Intake,
+  type Source,
+} from "../../../src/index.ts";
 import type { MessageInput } from "../../../src/message/message.ts";
 import { onTestEnd, type Scope } from "../../support/cleanup.ts";
-import { testPool, testUrl } from "../../support/postgres.ts";
+import { copiedDatabase } from "../../support/copied-database.ts";
+import { testPool } from "../../support/postgres.ts";
 
 /** A database of the test's own, because all inboxes of a database share the schema "inbox". */
 export async function tenantDatabase(
   t: Scope,
   tenants: readonly string[],
 ): Promise<{ readonly url: string; readonly pool: pg.Pool }> {
-  const name = `test_${randomBytes(8).toString("hex")}`;
-  const server = await testUrl();
-  await once(server, `create database ${name}`);
-  onTestEnd(t, () => once(server, `drop database ${name} with (force)`));
-  const url = Object.assign(new URL(server), { pathname: `/${name}` }).href;
-  // Checks of the functions take half of the time. Tests of the migration have them.
-  const pool = await testPool(t, { url, options: "-c check_function_bodies=off" });
-  await migrate(pool);
-  for (const tenant of tenants) await addTenant(pool, tenant);
-  return { url, pool };
+  const scripts: string[] = [await printMigrations()];
+  for (const tenant of tenants)
+    scripts.push(await printMigrations({ schema: `tenant_${tenant}` }), accountsOf(tenant));
+  const url = await copiedDatabase(t, scripts);
+  // Checks of the functions take half of the time of `addTenant`.
+  return { url, pool: await testPool(t, { url, options: "-c check_function_bodies=off" }) };
 }
 
 /** Creates a tenant's schema, with an inbox and a table of accounts. */
 export async function addTenant(pool: pg.Pool, tenant: string): Promise<void> {
-  const schema = `tenant_${tenant}`;
-  await migrate(pool, { schema });
-  await pool.query(`create table ${schema}.account (id text primary key, balance bigint not null default 0);
-                    insert into ${schema}.account select 'a' || i from generate_series(0, 9) as i`);
+  await migrate(pool, { schema: `tenant_${tenant}` });
+  await pool.query(accountsOf(tenant));
 }
+
+const accountsOf = (tenant: string): string => `
+create table tenant_${tenant}.account (id text primary key, balance bigint not null default 0);
+insert into tenant_${tenant}.account select 'a' || i from generate_series(0, 9) as i`;
 
 /** Locks all tables of a tenant, so that its schema does not answer. Returns what unlocks them. */
 export async function lockTenant(t: Scope, pool: pg.Pool, tenant: string): Promise<() => Promise<void>> {
@@ -54,12 +59,6 @@ export async function lockTenant(t: Scope, pool: pg.Pool, tenant: string): Promi
       await client.query("rollback");
     }
   }
-}
-
-async function once(url: string, statement: string): Promise<void> {
-  const client = new pg.Client({ connectionString: url });
-  await client.connect();
-  await client.query(statement).finally(() => client.end());
 }
 
 /** A broker in memory. It delivers again what it gets back, and holds at most 500 messages that are not settled. */
