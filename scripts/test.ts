@@ -1,17 +1,14 @@
 // Runs the tests. CONTRIBUTING.md tells how to use it.
-import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { readFileSync, statSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { join, resolve } from "node:path";
-import { parseArgs } from "node:util";
 import { shareServices } from "../test/support/services/share.ts";
 import { testSeed } from "../test/support/seed.ts";
 import { startTestServer } from "../test/support/server.ts";
 import { bundleTests } from "./bundle-tests.ts";
+import { chosenFiles, isSlow, testFiles } from "./chosen-tests.ts";
 import { runTests, type GroupResult } from "./run-tests.ts";
 import { sideBySide, type Width } from "./side-by-side.ts";
 
-/** `npm test` leaves these out: they need a broker or another program, kill processes, or take long. */
-const isSlow = (path: string): boolean => path.startsWith("test/system/") || path.endsWith(".slow.test.ts");
 /** These measure time, so they do not run beside everything else. */
 const needsQuiet = /\bconformance\b/;
 /** A process takes 0.3 s to start, so a long run starts fewer. */
@@ -22,21 +19,7 @@ const cores = availableParallelism();
 process.exitCode = await main(process.argv.slice(2));
 
 async function main(argv: readonly string[]): Promise<number> {
-  const { values, positionals: words } = parseArgs({
-    args: [...argv],
-    allowPositionals: true,
-    options: {
-      all: { type: "boolean", default: false },
-      slow: { type: "boolean", default: false },
-      except: { type: "string", multiple: true, default: [] },
-    },
-  });
-  const everything = values.all || values.slow || words.length > 0;
-  const named = words.filter((word) => word.endsWith(".test.ts") && existsSync(word));
-  const files = [...new Set([...testFiles(), ...named])]
-    .filter((path) => (isSlow(path) ? everything : !values.slow))
-    .filter((path) => words.length === 0 || words.some((word) => path.includes(word)))
-    .filter((path) => !values.except.some((word) => path.includes(word)));
+  const { files, words, everything } = chosenFiles(argv);
   if (files.length === 0) {
     console.error(`No path of a test file holds ${words.join(" or ")}.`);
     return 1;
@@ -66,13 +49,6 @@ async function main(argv: readonly string[]): Promise<number> {
     await services.close();
     await server?.stop();
   }
-}
-
-function testFiles(): readonly string[] {
-  return readdirSync(resolve(import.meta.dirname, "../test"), { recursive: true, encoding: "utf8" })
-    .filter((path) => path.endsWith(".test.ts"))
-    .map((path) => join("test", path).replaceAll("\\", "/"))
-    .sort();
 }
 
 /**

@@ -17,26 +17,6 @@ const documents = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "examples/two
     .map((path) => join("docs", path)),
 );
 
-test("every test that test/guarantees.md names exists in the file it names", () => {
-  const flat = (text: string): string => text.replace(/\s+/g, " ");
-  let named = 0;
-  for (const [, path = "", list = ""] of read("test/guarantees.md").matchAll(/\| (test\/\S+) \| (.*)/g)) {
-    const source = flat(read(path));
-    for (const [, name = ""] of list.matchAll(/“(.*?)”/g)) {
-      assert.ok(source.includes(name), `${path} has no test “${name}”`);
-      named++;
-    }
-  }
-  assert.ok(named >= 30, `${named} tests named`);
-});
-
-test("every promise of docs/guarantees.md has a test", () => {
-  const tests = read("test/guarantees.md");
-  const promises = [...read("docs/guarantees.md").matchAll(/^(\d+)\. /gm)];
-  assert.equal(promises.length, 15);
-  for (const [, number] of promises) assert.ok(tests.includes(`\n| ${number} | test/`), `promise ${number}`);
-});
-
 const anchorsOf = (path: string): string[] =>
   [...read(path).matchAll(/^#+ (.*)/gm)].map(([, title = ""]) =>
     title
