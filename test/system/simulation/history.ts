@@ -37,6 +37,7 @@ const weights = {
   rotate: 2,
   forget: 4,
   lock: 2,
+  "lock-schema": 3,
   premature: 3,
   "give-up": 5,
   "take-copies": 3,
@@ -73,6 +74,13 @@ const needs: Partial<Record<StepKind, (setup: Setup) => boolean>> = {
   "rename-consumer": ({ tenants }) => tenants.length === 0,
   "kill-broker": ({ broker }) => broker === "nats",
   partitions: isKafka,
+  "lock-schema": ({ tenants, protect, rough, scheduled, mode, replicas }) =>
+    tenants.length > 0 &&
+    protect === "ids" &&
+    rough &&
+    !scheduled &&
+    // docs/advanced/many-schemas.md: a replica can overtake what another has stored in the default schema.
+    (mode === "inline" || replicas === 1),
   explain: ({ protect }) => protect === "ids",
   "ignored-copies": ({ ignoresCopies }) => ignoresCopies,
   namesake: ({ protect }) => protect === "ids",

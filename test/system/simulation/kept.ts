@@ -68,6 +68,14 @@ export const keptHistories: ReadonlyMap<number, Kept> = new Map<number, Kept>([
     },
   ],
   [
+    // Conflicts go to quarantine in the default schema while their tenant's schema is locked. They come again after the decisions.
+    600003,
+    {
+      setup: { ...declared, from: undefined, ways: ["orders"], tenants: ["a", "b"] },
+      steps: numbered("lock-schema", "settle", "decide", "redrive", "settle", "decide"),
+    },
+  ],
+  [
     // 0.5.0 and the working tree share a backlog: forward, back, and forward again.
     500001,
     {

@@ -173,6 +173,9 @@ export const now = (): number => Number(process.hrtime.bigint() / 1_000n) / 1_00
 export const schemaOf = (name: string, tenant: string): string =>
   tenant === "" ? name : `${name}_${tenant}`;
 
+/** Whether a name is the consumer's, or one under which the default schema keeps the messages of a tenant's schema, such as `books@tenant_7`. */
+export const isOurs = (name: string | undefined): boolean => name?.split("@")[0] === consumer;
+
 /** The FIFO group of a key in SQS. It is the same for all tenants, so only the source keeps their messages in order. */
 export const groupOf = (key: string): string => key.replace(/\/\w*\//, "//");
 

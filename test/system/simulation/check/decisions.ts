@@ -30,7 +30,7 @@ export function noteLate(
 export function checkQuarantined(
   { journal, setup }: Pick<View, "journal" | "setup">,
   message: Sent,
-  { code, error }: Pick<QuarantineRow, "code" | "error">,
+  { code, error, consumer: name }: Pick<QuarantineRow, "code" | "error"> & Partial<QuarantineRow>,
 ): void {
   const {
     body: { id, nature },
@@ -38,9 +38,16 @@ export function checkQuarantined(
     decision,
   } = message;
   const unseen = unseenAttempts(journal, message).length;
+  // docs/advanced/many-schemas.md: the default schema knows only the payloads that it keeps, so a conflict may get there before a copy.
+  const isKeptCopy =
+    name?.includes("@") === true &&
+    [...journal.sent.values()].some((other) => other.role === "conflict" && other.body.id === id);
   const reasons: Record<string, boolean> = {
     "payload-conflict":
-      role === "conflict" || decision?.kind === "repair" || cameLate(journal, message).length > 0,
+      role === "conflict" ||
+      decision?.kind === "repair" ||
+      cameLate(journal, message).length > 0 ||
+      isKeptCopy,
     "no-identity": role === "nameless",
     malformed: wasUnreadable(journal, message).length > 0,
     "handler-rejected": nature === "poison",

@@ -269,6 +269,19 @@ test("an original may be a conflict only if a late entry has its id", () => {
   assert.deepEqual(brokenWithLate("m2"), ["only what cannot be processed goes to quarantine"]);
 });
 
+test("a copy of an original may be a conflict in the default schema, but only if its id was sent with another payload", () => {
+  function brokenIn(name: string, conflictId: string): string[] {
+    const { journal, setup, m1 } = madeUp();
+    journal.sent.set("other", { ...m1, role: "conflict", body: { ...m1.body, id: conflictId } });
+    checkQuarantined({ journal, setup }, m1, { code: "payload-conflict", error: "", consumer: name });
+    return promisesIn(journal);
+  }
+  const broken = ["only what cannot be processed goes to quarantine"];
+  assert.deepEqual(brokenIn(`${consumer}@tenant_a`, "m1"), []);
+  assert.deepEqual(brokenIn(`${consumer}@tenant_a`, "m2"), broken);
+  assert.deepEqual(brokenIn(consumer, "m1"), broken);
+});
+
 test("the checker refuses a replay that leaves a message out, or that ignores a decision", () => {
   function brokenByReplay(booked: number, change: Change = () => undefined): string[] {
     const history = madeUp();

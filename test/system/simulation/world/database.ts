@@ -115,6 +115,25 @@ export class Database {
     }
   }
 
+  /** Locks the tables of one inbox while `work` runs. It takes all locks or none, so it causes no deadlock. */
+  async withSchemaLocked(schema: string, work: () => Promise<void>): Promise<void> {
+    const client = await this.pool.connect();
+    try {
+      const { rows } = await client.query<{ name: string }>(
+        `select oid::regclass::text as name from pg_class
+          where relkind = 'r' and relnamespace = $1::regnamespace and relname not in ('booking', 'deferred')`,
+        [schema],
+      );
+      await client.query(`begin; do $$ begin loop
+        begin lock table ${rows.map(({ name }) => name).join()} nowait; return;
+        exception when lock_not_available then perform pg_sleep(0.01); end;
+      end loop; end $$`);
+      await work();
+    } finally {
+      client.release(true);
+    }
+  }
+
   /** `last` runs when the schemas are gone. */
   async close(last?: () => Promise<void>): Promise<void> {
     try {

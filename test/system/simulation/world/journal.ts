@@ -21,10 +21,13 @@ export interface Sent {
   isLeftToUs?: boolean;
   /** The id that an operator gave to a conflict. */
   repairedAs?: string;
+  /** The schema in which the operator did that. */
+  repairedIn?: string;
   /** When an operator first decided about it. */
   decidedAt?: number;
   firstDeliveredAt?: number;
   acknowledgedAt?: number;
+  lastAcknowledgedAt?: number;
   /** When the delivery arrived that was acknowledged first. */
   takenAt?: number;
   /** What an operator decided last, if that changed what is to be applied. */
@@ -215,6 +218,7 @@ export class Journal {
   acknowledged(text: string, at: number, deliveredAt: number): void {
     const sent = this.sent.get(text)!;
     sent.acknowledgedAt = Math.min(at, sent.acknowledgedAt ?? at);
+    sent.lastAcknowledgedAt = Math.max(at, sent.lastAcknowledgedAt ?? at);
     sent.takenAt ??= deliveredAt;
     this.note(`${sent.role} ${sent.body.id} acknowledged`, sent.body.id);
   }

@@ -3,7 +3,7 @@ import type { Random } from "../../../../examples/demo/random.ts";
 import { checkQuarantined, checkRefused, noteLate } from "../check/decisions.ts";
 import { lineOf } from "../check/effects.ts";
 import { cameSecond } from "../check/excuses.ts";
-import { consumer, now, type Body, type EffectBody } from "../protocol.ts";
+import { consumer, isOurs, now, type Body, type EffectBody } from "../protocol.ts";
 import { effectName, type Sent } from "./journal.ts";
 import type { World } from "./world.ts";
 
@@ -30,7 +30,7 @@ export async function openEntries(world: World): Promise<Entry[]> {
     const rows = await world.admin(schema).listQuarantine({ status: "open", limit: 1_000 });
     noteLate(world.journal, rows);
     for (const row of rows) {
-      if (row.consumer !== undefined && row.consumer !== consumer) continue;
+      if (row.consumer !== undefined && !isOurs(row.consumer)) continue;
       const name = `${schema} ${row.id}`;
       if (!entries.has(name)) entries.set(name, await examine(world, schema, row));
       found.push(entries.get(name)!);
@@ -134,13 +134,18 @@ async function decideAgain(world: World, { schema, row }: Entry, first: Choice):
   );
 }
 
+const queueOf = ({ consumer, destination }: QuarantineRow): string | undefined => consumer ?? destination;
+
 /** Retries all entries with the code of one, as docs/quarantine.md shows. The first try has a wrong number. */
 export async function decideMany(world: World, random: Random): Promise<string | undefined> {
   const codes = ["handler-rejected", "attempts-exhausted", "destination-refused"];
   const entries = (await openEntries(world)).filter(({ row }) => codes.includes(row.code));
   if (entries.length === 0) return undefined;
   const { schema, row } = random.pick(entries);
-  const filter = { code: row.code, ...(row.consumer ? { consumer } : { destination: row.destination }) };
+  const filter = {
+    code: row.code,
+    ...(row.consumer ? { consumer: row.consumer } : { destination: row.destination }),
+  };
   const admin = world.admin(schema);
   const expected = await admin.countQuarantine(filter, "retry");
   const wrong = await refusalOf(
@@ -153,7 +158,7 @@ export async function decideMany(world: World, random: Random): Promise<string |
     `${wrong?.code}`,
   );
   for (const entry of await openEntries(world))
-    if (entry.schema === schema && entry.row.code === row.code && entry.row.destination === row.destination)
+    if (entry.schema === schema && entry.row.code === row.code && queueOf(entry.row) === queueOf(row))
       noteDecision(world, entry, "retry");
   const refusal = await refusalOf(world, admin.decideMany("retry", filter, { ...decider, expected }));
   if (refusal !== undefined && refusal.code !== "count-changed") throw refusal;
@@ -168,8 +173,10 @@ async function chooseForLate({ database }: World, { row, message }: Entry): Prom
   return role !== "original" || isBooked || decision !== undefined ? "discard" : "apply";
 }
 
-function choose({ row, message }: Entry, random: Random, lastWord: boolean): Choice {
+function choose({ schema, row, message }: Entry, random: Random, lastWord: boolean): Choice {
   if (row.messageId !== undefined && row.messageId === message?.repairedAs) return "retry";
+  // docs/advanced/many-schemas.md: one schema does not know of a repair in the other, so the operator must look there.
+  if (row.code === "payload-conflict" && (message?.repairedIn ?? schema) !== schema) return "discard";
   // docs/reference/errors.md advises that for another event. The operator does not remember having done it before.
   if (row.code === "payload-conflict" && message?.body.event !== undefined && !lastWord)
     return "give an id to";
@@ -200,6 +207,7 @@ async function carryOut(world: World, { schema, row, message, effect }: Entry, k
     const id = `${message!.body.event}-${row.id}`;
     await admin.repair(row.id, { id }, decider);
     message!.repairedAs ??= id;
+    message!.repairedIn ??= schema;
     return;
   }
   await admin.decide(kind, row.id, decider);

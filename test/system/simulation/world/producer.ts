@@ -6,6 +6,7 @@ import { isSince } from "../release-names.ts";
 import type { EarlyBody } from "../service/registry.ts";
 import { isCall, type Setup, type Way } from "../setup.ts";
 import type { Sent } from "./journal.ts";
+import { keptRows } from "./kept-rows.ts";
 import { forge, transmitAll } from "./senders.ts";
 import type { World } from "./world.ts";
 
@@ -38,6 +39,7 @@ export async function sendBurst(
     ...given,
   };
   const count = given?.count ?? (random.chance(0.15) ? random.whole(30, 70) : random.whole(2, 12));
+  const taken = burst.faults ? await holdersOfIds(world) : [];
   const messages: Sent[] = [];
   for (let i = 0; i < count; i++) {
     const message = record(world, burst.way, "original", newBody(world, random, burst));
@@ -46,7 +48,7 @@ export async function sendBurst(
     if (random.chance(isCall(burst.way) && message.body.nature !== "sound" ? 0.6 : 0.1))
       messages.push(message);
   }
-  if (burst.faults) messages.push(...oddOnes(world, random, burst), ...aheadOfSchema(world, burst));
+  if (burst.faults) messages.push(...oddOnes(world, random, burst, taken), ...aheadOfSchema(world, burst));
   await transmitAll(world, messages);
   if (burst.way === "http" && world.setup.webhook !== "unsigned") void forge(world, messages[0]!);
   return `${messages[0]!.body.id} and ${messages.length - 1} more by ${burst.way}, ${burst.keys} keys`;
@@ -100,6 +102,13 @@ export async function sendAlike(
 /** Makes a sound message with these parts, and does not send it yet. */
 export const prepare = (world: World, random: Random, way: Way, parts: Partial<Body>): Sent =>
   record(world, way, "original", { ...newBody(world, random, sound(way)), ...parts });
+
+/** Makes another event with the id of a message, and does not send it yet. */
+export function prepareConflict(world: World, { way, body }: Sent): Sent {
+  const { size } = world.journal.sent;
+  const event = `event${size}`;
+  return record(world, way, "conflict", { ...body, amount: -size, event, key: event, effects: [] });
+}
 
 /** Sends sound messages to the queue `orders` that all have one new key. */
 export function sendOfOneKey(world: World, random: Random, count: number): Promise<void> {
@@ -190,8 +199,20 @@ function timesOf({ rough, days }: Setup, random: Random): Pick<Wish, "lifetimeMs
   return delayMs === undefined ? { lifetimeMs: 700 } : { lifetimeMs, delayMs };
 }
 
-/** A payload without an id, and another payload under an id that the inbox has taken. */
-function oddOnes(world: World, random: Random, burst: Burst): Sent[] {
+/** The sound messages whose ids no other payload can take any more. */
+async function holdersOfIds(world: World): Promise<Sent[]> {
+  const taken = world.journal
+    .originals()
+    .filter(({ acknowledgedAt, body }) => acknowledgedAt !== undefined && body.nature === "sound")
+    // A malformed message is acknowledged without taking its id.
+    .filter(({ body }) => !("schemaAt" in body));
+  // docs/advanced/many-schemas.md: a message takes its id only when it reaches its tenant's schema. A step may be killing the server.
+  const kept = await keptRows(world).catch(() => undefined);
+  return taken.filter(({ body }) => kept?.every(({ messageId }) => messageId !== body.id));
+}
+
+/** A payload without an id, and another payload under the id of a message in `taken`. */
+function oddOnes(world: World, random: Random, burst: Burst, taken: readonly Sent[]): Sent[] {
   const { journal, setup } = world;
   const found: Sent[] = [];
   if (random.chance(0.3) && !["accept", "call"].includes(burst.way))
@@ -201,11 +222,6 @@ function oddOnes(world: World, random: Random, burst: Burst): Sent[] {
         key: `nameless${journal.sent.size}`,
       }),
     );
-  const taken = journal
-    .originals()
-    .filter(({ acknowledgedAt, body }) => acknowledgedAt !== undefined && body.nature === "sound")
-    // A malformed message is acknowledged without taking its id.
-    .filter(({ body }) => !("schemaAt" in body));
   if (random.chance(burst.conflict ?? 0.6) && taken.length > 0 && setup.protect === "ids") {
     const { way, body } = random.pick(taken);
     const event = `event${journal.sent.size}`;

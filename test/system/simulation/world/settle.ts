@@ -8,6 +8,7 @@ import { cardNumber, consumer, destinationNames, now } from "../protocol.ts";
 import { isSince } from "../release-names.ts";
 import { post } from "./fleet.ts";
 import { checkGivenUp, retryCopies } from "./giving-up.ts";
+import { keptRows } from "./kept-rows.ts";
 import { sendSound } from "./producer.ts";
 import { scheduleRelay } from "./relay-job.ts";
 import { redeliverAbandoned } from "./senders.ts";
@@ -52,16 +53,14 @@ export async function settle(world: World): Promise<void> {
 
 /** Finds anything that still waits, and anything that the product reports. */
 export async function leftOver(world: World): Promise<Missing> {
-  for (const schema of world.database.schemas) {
-    for (const queue of [{ consumer }, ...destinationNames.map((destination) => ({ destination }))]) {
-      const rows = await world.admin(schema).listWaiting({ ...queue, limit: 1_000 });
-      const row = rows.find(({ dueAt }) => (dueAt?.getTime() ?? 0) < world.clock.now() + 3_600_000);
-      if (row !== undefined)
-        return {
-          id: row.messageId,
-          detail: `${row.messageId} is still ${row.state} for ${row.consumer ?? row.destination} in ${schema}`,
-        };
-    }
+  for (const queue of [{ consumer }, ...destinationNames.map((destination) => ({ destination }))]) {
+    const rows = await waitingRows(world, queue);
+    const row = rows.find(({ dueAt }) => (dueAt?.getTime() ?? 0) < world.clock.now() + 3_600_000);
+    if (row !== undefined)
+      return {
+        id: row.messageId,
+        detail: `${row.messageId} is still ${row.state} for ${row.consumer ?? row.destination}`,
+      };
   }
   const alarm = falseAlarm(await reportsOf(world, 1, true));
   if (alarm !== undefined) return alarm;
@@ -77,27 +76,21 @@ export const stuckNow = async (world: World): Promise<readonly Stuck[]> =>
 /** A backlog at the broker must not pass for the report of another message. */
 const isNotAtBroker = ({ waitsFor }: Stuck): boolean => waitsFor !== "reader";
 
-/** What waits for the consumer or a destination, in all schemas. */
+/** What waits for the consumer or a destination, in all schemas. That includes what the default schema keeps for a tenant's schema. */
 export async function waitingRows(
   world: World,
   queue: { readonly consumer: string } | { readonly destination: string },
 ): Promise<WaitingRow[]> {
-  const lists = await Promise.all(
-    world.database.schemas.map((schema) => world.admin(schema).listWaiting({ ...queue, limit: 10_000 })),
-  );
-  return lists.flat();
+  // The default schema comes first, because a message leaves it after it has reached its own.
+  const rows = "consumer" in queue ? await keptRows(world) : [];
+  for (const schema of world.database.schemas)
+    rows.push(...(await world.admin(schema).listWaiting({ ...queue, limit: 10_000 })));
+  return rows;
 }
 
-/** The ids of the consumer's stored messages, with those that the default schema keeps for a tenant's schema. */
-export async function waitingIds(world: World): Promise<Set<string>> {
-  const [home, ...ofTenants] = world.database.schemas;
-  const rows: WaitingRow[] = [];
-  // First, because a message leaves the default schema after it has reached its own.
-  for (const schema of ofTenants)
-    rows.push(...(await world.admin(home).listWaiting({ consumer: `${consumer}@${schema}`, limit: 10_000 })));
-  rows.push(...(await waitingRows(world, { consumer })));
-  return new Set(rows.map(({ messageId }) => messageId));
-}
+/** The ids of the consumer's stored messages. */
+export const waitingIds = async (world: World): Promise<Set<string>> =>
+  new Set((await waitingRows(world, { consumer })).map(({ messageId }) => messageId));
 
 async function reportsOf(world: World, afterMs: number, withDoctor: boolean): Promise<Reports> {
   const { schemas } = world.database;

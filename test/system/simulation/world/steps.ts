@@ -11,6 +11,7 @@ import { freeze, suspend } from "./freeze.ts";
 import { giveUp, takeCopies } from "./giving-up.ts";
 import { sendIgnoredCopies } from "./ignored-copies.ts";
 import { killBroker, killOvertaken, killProcess, killServer } from "./kills.ts";
+import { lockSchema } from "./lock-schema.ts";
 import { decide, decideMany, decider, openEntries } from "./operator.ts";
 import { cancel } from "./cancel.ts";
 import { longOutage, longRetryAfter, repairArrived } from "./outages.ts";
@@ -60,6 +61,7 @@ export const actions: Readonly<Record<StepKind, Action>> = {
   days: passDays,
   freeze,
   suspend,
+  "lock-schema": lockSchema,
   premature: sendPremature,
   "give-up": giveUp,
   "take-copies": takeCopies,
