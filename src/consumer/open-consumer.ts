@@ -1,5 +1,6 @@
 import { ignore, invalidOption } from "../errors.ts";
 import { webhooksOf } from "../inbox/calls/webhooks-in-hand.ts";
+import { defaultHandlerTimeoutMs } from "../inbox/options.ts";
 import { RouteWatch } from "../inbox/report/route-watch.ts";
 import { createShare } from "../inbox/share.ts";
 import { showValue } from "../message/show-value.ts";
@@ -115,7 +116,9 @@ async function makeParts(definition: ConsumerDefinition, setup: Setup): Promise<
     routes,
     routeOf: (source) => [...routes.values()].find(({ names }) => names.includes(source)),
     async finishWebhooks() {
-      const timeouts = [...routes.values()].map((route) => route.options.handlerTimeoutMs ?? usualHandlerMs);
+      const timeouts = [...routes.values()].map(
+        (route) => route.options.handlerTimeoutMs ?? defaultHandlerTimeoutMs,
+      );
       const left = await webhooks.finish(store.driver, Math.max(...timeouts) + storingMs);
       if (left > 0)
         log.error(
@@ -130,7 +133,6 @@ async function makeParts(definition: ConsumerDefinition, setup: Setup): Promise<
 }
 
 const endSeconds = 5;
-const usualHandlerMs = 30_000;
 const storingMs = 5_000;
 
 async function poolOf({ name, pool }: ConsumerDefinition, { url, onClose }: Setup): Promise<AnyPool> {

@@ -180,6 +180,9 @@ export interface InboxSettings {
 /** What happens to later messages with the key of a failed one. */
 export type Order = "park-key" | "block" | "skip";
 
+/** The default of `handlerTimeoutMs`. */
+export const defaultHandlerTimeoutMs = 30_000;
+
 const orders = ["park-key", "block", "skip"] as const;
 const transactionModes = ["auto", "own", "shared"] as const;
 const isolationLevels = ["read committed", "repeatable read", "serializable"] as const;
@@ -282,7 +285,13 @@ export function settingsFrom(
     transactions: oneOf("transactions", options.transactions, transactionModes),
     maxBatch: wholeNumber("maxBatch", options.maxBatch, 500, 1, 10_000),
     maxTransactionMs: wholeNumber("maxTransactionMs", options.maxTransactionMs, 250, 1, 60_000),
-    handlerTimeoutMs: wholeNumber("handlerTimeoutMs", options.handlerTimeoutMs, 30_000, 1, 86_400_000),
+    handlerTimeoutMs: wholeNumber(
+      "handlerTimeoutMs",
+      options.handlerTimeoutMs,
+      defaultHandlerTimeoutMs,
+      1,
+      86_400_000,
+    ),
     transaction: Object.freeze({
       isolation,
       claimLockTimeoutMs: limits.claimLockTimeoutMs,

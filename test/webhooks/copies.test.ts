@@ -13,6 +13,7 @@ import {
   type Message,
   type RouteDefinition,
 } from "../../src/index.ts";
+import { openPartsOf } from "../../src/consumer/define-consumer.ts";
 import { stripe } from "../../src/senders.ts";
 import { shop } from "../consumer/support.ts";
 import { cases, genuine, signed } from "../senders/support.ts";
@@ -114,6 +115,21 @@ test("accept makes a copy due", async (t) => {
   assert.deepEqual(await bookings(), ["evt_1"]);
 });
 
+test("accept says so if it cannot make a copy due, and the copy stays", async (t) => {
+  const { state, status, consumer, pool, logged, bookings, work } = await hook(t);
+  await status();
+  state.trouble = undefined;
+  await pool.query("alter table inbox.waiting add constraint never_ready check (state <> 'ready')");
+  const { settle } = await consumer
+    .route("hook" as never)
+    .accept({ producer: "stripe", id: "evt_1", json: cases.stripe.request([1], "").json });
+  assert.equal(settle, "ack");
+  assert.match(logged.join("\n"), /warn: .*could not be made due: .*never_ready/);
+  await pool.query("alter table inbox.waiting drop constraint never_ready");
+  await work();
+  assert.deepEqual(await bookings(), ["evt_1"]);
+});
+
 test("a copy waits as long as its handler has asked, and a permanent error of a repeat moves it to quarantine", async (t) => {
   const { state, status, admin } = await hook(t);
   state.trouble = () => retryIn(3_600_000);
@@ -154,6 +170,22 @@ test("a webhook whose id another transaction holds is stored when that one rolls
   await until(() => admin.countWaiting());
   await work();
   assert.deepEqual([refused, await bookings()], [503, ["evt_1"]]);
+});
+
+test("an error is logged if such a webhook cannot be stored later", async (t) => {
+  const { state, status, consumer, pool, logged } = await hook(t);
+  state.trouble = undefined;
+  const other = await pool.connect();
+  await other.query("begin");
+  await consumer
+    .route("hook" as never)
+    .acceptInTransaction(other, { producer: "stripe", id: "evt_1", json: { id: "evt_1" } });
+  await status();
+  const { inbox } = (await openPartsOf(consumer)).routes.get("hook")!;
+  t.mock.method(inbox, "accept", () => Promise.reject(new Error("The schema is gone.")));
+  await until(() =>
+    logged.some((line) => /"evt_1" could not be stored: .*The schema is gone/.test(line)),
+  ).finally(() => other.release(true));
 });
 
 test("another payload under the id of a copy is a conflict, and the copy stays", async (t) => {

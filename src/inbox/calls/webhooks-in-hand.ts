@@ -9,15 +9,16 @@ const lookEveryMs = 500;
 export class WebhooksInHand {
   /** Whether any route may have to store a webhook. */
   areExpected = false;
-  #count = 0;
+  readonly #requests = new Set<object>();
   #onEmpty: () => void = ignore;
   #empty: Promise<void> | undefined;
 
   /** Notes a request until the returned function is called. */
   enter(): () => void {
-    this.#count++;
+    const request = {};
+    this.#requests.add(request);
     return () => {
-      if (--this.#count > 0) return;
+      if (!this.#requests.delete(request) || this.#requests.size > 0) return;
       this.#empty = undefined;
       this.#onEmpty();
     };
@@ -26,14 +27,17 @@ export class WebhooksInHand {
   /**
    * Waits until each is applied or stored, and resolves with how many are left after `longestMs`. A handler that still works may finish. One
    * whose statement has hung for seconds, as behind a locked table, is rolled back: its transaction holds the id, and the copy needs it.
+   * It gives up on those that are left, so a second call waits only for webhooks that have come since.
    */
   async finish({ endStalled }: Driver, longestMs: number): Promise<number> {
     const endAt = performance.now() + longestMs;
-    while (this.#count > 0 && performance.now() < endAt) {
+    while (this.#requests.size > 0 && performance.now() < endAt) {
       this.#empty ??= new Promise((resolve) => (this.#onEmpty = resolve));
       if (!(await within(this.#empty, lookEveryMs))) await endStalled?.();
     }
-    return this.#count;
+    const left = this.#requests.size;
+    this.#requests.clear();
+    return left;
   }
 }
 

@@ -140,9 +140,8 @@ export class WaitingRequests<Data> {
     const held: Promise<void>[] = [];
     for (const [i, kept] of (await inbox.accept(messages, { source })).entries()) {
       const one = messages[i]!;
-      if (kept.outcome === "busy" && this.#keepsAll)
-        held.push(storeWhenFree(inbox, one, source).then((last) => this.#reportIfLost(one, last), ignore));
-      else if (kept.settle !== "ack") this.#reportIfLost(one, kept);
+      if (kept.outcome === "busy" && this.#keepsAll) held.push(this.#keepWhenFree(one));
+      else if (kept.settle !== "ack") this.#reportLost(one, kept.error);
       else if (taken.has(one) || (!keepsCopy && this.#isWorking())) settled.set(one, kept);
       // Nothing is known to retry it, so the sender still sees a failure.
       else if (!keepsCopy) this.#askForWorker();
@@ -165,8 +164,17 @@ export class WaitingRequests<Data> {
     ]);
   }
 
-  #reportIfLost(one: Received, { settle, error }: Processed): void {
-    if (settle === "ack") return;
+  /** Never rejects. */
+  async #keepWhenFree(one: Received): Promise<void> {
+    try {
+      const { settle, error } = await storeWhenFree(this.#options.inbox, one, this.#settings.source);
+      if (settle !== "ack") this.#reportLost(one, error);
+    } catch (error) {
+      this.#reportLost(one, error);
+    }
+  }
+
+  #reportLost(one: Received, error: unknown): void {
     const { log } = this.#options.inbox;
     const which = isRejected(one) ? "A webhook" : `Webhook ${showValue(one.id)}`;
     const text = `${which} could not be stored: ${errorToLog(error)}`;
