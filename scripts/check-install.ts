@@ -1,4 +1,4 @@
-// Installs the package in each way that docs/tutorial.md shows, outside the checkout, and runs the README's program.
+// Installs the package in each way that the guides show, outside the checkout, and runs the README's program.
 // The git URL gives the last commit. The packed file needs a build in dist/.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";

@@ -15,7 +15,7 @@ import { inboxConsole } from "../../src/console/console.ts";
 import { entryId, put, testStore } from "../operate/quarantine/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { compileErrors } from "../support/compile-examples.ts";
-import { examplesOf } from "../support/run-example.ts";
+import { exampleDatabase, examplesOf, runExample } from "../support/run-example.ts";
 
 const [mounting = "", forEachRequest = ""] = examplesOf("docs/operations/console.md");
 const program = mounting.replace(
@@ -23,12 +23,33 @@ const program = mounting.replace(
   'declare const billing: import("transactional-inbox").Consumer<"payments">;',
 );
 
-test("the programs of docs/operations/console.md compile under strict", () => {
+const behindProxy = examplesOf("docs/deploying.md")[0]!.replace('import billing from "./billing.js";', () =>
+  examplesOf("docs/doctor.md")[0]!.replace("export default", "const billing ="),
+);
+
+test("the console of docs/deploying.md refuses a stranger, and lets only its operator decide", async (t) => {
+  const requests = `
+    await new Promise((resolve) => server.once("listening", resolve));
+    const url = "http://127.0.0.1:" + server.address().port;
+    console.log((await fetch(url)).status);
+    for (const name of ["bob", "ann"]) {
+      const headers = { "x-forwarded-user": name + "@example.com", "sec-fetch-site": "same-origin" };
+      const posted = await fetch(url, { method: "POST", headers, body: "" });
+      console.log((await fetch(url, { headers })).status, posted.status === 403 ? "reads" : "decides");
+    }
+    server.close();
+    await billing.close();`;
+  const onFreePort = behindProxy.replace(/^createServer(.*)4090/m, "const server = createServer$1 0");
+  const output = await runExample(t, await exampleDatabase(t), "console", onFreePort + requests, {});
+  assert.equal(output, "401\n200 reads\n200 decides\n");
+});
+
+test("the programs of docs/operations/console.md and docs/deploying.md compile under strict", () => {
   const known = program.replace(
     "app.use(",
     "declare function userOf(request: express.Request): { name: string };\napp.use(",
   );
-  assert.deepEqual(compileErrors([program, known + forEachRequest]), []);
+  assert.deepEqual(compileErrors([program, known + forEachRequest, behindProxy]), []);
 });
 
 test("the console works in each framework that docs/operations/console.md names, and takes decisions there", async (t) => {

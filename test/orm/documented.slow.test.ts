@@ -49,3 +49,22 @@ test("the programs of docs/advanced/drivers.md compile under strict, and store a
     assert.deepEqual((await pool.query("select id from orders")).rows, [{ id: "order-1" }]);
   }
 });
+
+test("the consumer with Prisma in docs/handlers.md compiles under strict, and books a payment once", async (t) => {
+  const client = await generatePrismaClient();
+  const example = examplesOf("docs/handlers.md").find((text) => text.includes("PrismaClient"))!;
+  const programIn = (root: string) => example.replace("./generated/prisma/client.js", root + client);
+  assert.deepEqual(compileErrors([programIn("../")]), []);
+  const database = await exampleDatabase(t);
+  const program = programIn("./")
+    .replace("export default", "const accounting =")
+    .replace("new PrismaPg(pool)", `new PrismaPg(pool, { schema: "${database.schema}" })`);
+  const rest = `
+    for (const account of ["a", "a", "unknown"]) {
+      const payment = { producer: "bank", id: account, json: { account, amount: 5 } };
+      console.log((await accounting.route("payments").process(payment)).outcome);
+    }
+    await accounting.close();`;
+  assert.equal(await runExample(t, database, "prisma", program + rest, {}), "applied\nduplicate\nfailed\n");
+  assert.deepEqual((await database.pool.query("select balance::int from account")).rows, [{ balance: 5 }]);
+});

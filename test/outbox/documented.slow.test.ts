@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { exampleDatabase, examplesOf, runExample } from "../support/run-example.ts";
 
-const [shop = "", reminders = ""] = examplesOf("docs/outbox.md");
-const [placeOrder = "", pay = ""] = examplesOf("docs/advanced/effects.md");
+const [shop = ""] = examplesOf("docs/outbox.md");
+const [placeOrder = "", pay = "", reminders = ""] = examplesOf("docs/advanced/effects.md");
 const ledger = examplesOf("docs/advanced/destinations.md").find((text) => text.includes("inboxDestination"))!;
 
 const sendDue = `await shop.runDue({ timeLimitMs: 50_000 });`;
@@ -28,10 +28,12 @@ test("the consumer of docs/outbox.md sends one mail for an order, from its handl
   ]);
 });
 
-test("an example of docs/outbox.md reminds only of unpaid invoices, in whichever order the events come", async (t) => {
+test("an example of docs/advanced/effects.md reminds only of unpaid invoices, in whichever order the events come", async (t) => {
   const database = await exampleDatabase(t);
   await database.pool.query("create table dunning (invoice text primary key, due timestamptz, paid boolean)");
   const events = `
+    import pg from "pg";
+    import { defineConsumer, sent } from "transactional-inbox";
     const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
     const routes = { invoices: { validate: Invoice, handler: remind } };
     const billing = defineConsumer({ name: "billing", pool, routes, destinations: { email: { validate: Mail, deliver: () => sent() } } });
@@ -48,7 +50,7 @@ test("an example of docs/outbox.md reminds only of unpaid invoices, in whichever
     console.log(rows.map(({ line }) => line).join());
     await pool.end();`;
   assert.equal(
-    await runExample(t, database, "outbox", shop + reminders + events, {}),
+    await runExample(t, database, "outbox", reminders + events, {}),
     "reminder/a true,reminder/d true,reminder/e false\n",
   );
 });

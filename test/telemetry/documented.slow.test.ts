@@ -18,7 +18,10 @@ test("the examples of docs/reference/metrics.md and docs/doctor.md compile, coun
   const outsideOfRoutes = `import type { Message } from "transactional-inbox";
     import { traced } from "transactional-inbox/opentelemetry";
     export const credit = traced((message: Message, { tx }) => tx.query(message.id));`;
-  assert.deepEqual(compileErrors([program, told!, outsideOfRoutes]), []);
+  const serving = examples
+    .find((text) => text.includes("metrics.page()"))!
+    .replace('import billing from "./billing.js";', () => told!.replace("export default", "const billing ="));
+  assert.deepEqual(compileErrors([program, serving, outsideOfRoutes]), []);
   const lines = (await runExample(t, await exampleDatabase(t), "watching", program, {})).split("\n");
   assert.deepEqual(lines.slice(0, 2), [
     "applied",
