@@ -8,7 +8,8 @@ writePages();
 
 export default defineConfig({
   title: "transactional-inbox",
-  description: "Effects in PostgreSQL applied once for each message, however often the broker delivers it.",
+  description:
+    "Stores each message's id in the same PostgreSQL transaction as your change, so a second delivery changes nothing.",
   srcDir: pagesFolder,
   outDir: "dist",
   cacheDir: ".cache/vite",

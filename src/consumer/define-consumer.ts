@@ -28,8 +28,8 @@ export interface Consumer<Name extends string = string> extends AsyncDisposable 
    */
   start(options?: StartOptions): Promise<Service>;
   /**
-   * Does what is due, and returns: applies stored messages, sends effects, deletes old ids, and calls `onProblem`. It reads no broker. Call
-   * it from a schedule where no process keeps running.
+   * Does what is due, and returns: applies stored messages, sends effects, deletes old ids, and calls `onProblem`. Call it from a schedule
+   * where no process keeps running. It does not read a route's `source`: those messages stay at the broker until a process calls `start`.
    */
   runDue(options: Pick<RunDueOptions, "timeLimitMs" | "everyMs">): Promise<DueReport>;
   /** Returns a route, to give it requests or messages from your own code. Throws `invalid-option` for an unknown name. */

@@ -130,13 +130,14 @@ export interface RouteDefinition<Schema = unknown, Orm = undefined, Bodies = obj
         ) => unknown;
       };
   /**
-   * `own`: each message has a transaction of its own. `shared`: messages that wait share one, which is faster. `auto`: they share one
-   * where the inbox finds that this cannot be seen. See docs/advanced/transactions.md. Default `own`, or `shared` for `handleBatch`.
+   * `own`: each message has a transaction of its own. `shared`: messages that wait share one, which is faster for a quick handler, and
+   * slower for a handler that waits, as for an API. `auto`: they share one if that cannot change the result. See
+   * docs/advanced/transactions.md. Default `own`, or `shared` for `handleBatch`.
    */
   readonly transactions?: "own" | "shared" | "auto" | undefined;
   /**
    * The names under which earlier versions of your program stored this route's messages, oldest first, such as `rabbitmq:payments`. The
-   * route handles those messages too. It goes on storing under the first name, so that you can roll back.
+   * route handles those messages too. It stores new messages under the oldest name, so that you can roll back.
    */
   readonly formerNames?: readonly string[] | undefined;
 }
