@@ -29,7 +29,7 @@ const retryable = {
   "consumer-failing":
     "The handler failed while nearly every message did. This does not use up an attempt. The message is tried again when the handler works.",
   "consumer-paused":
-    "Someone has paused this consumer, so the handler did not run. Deliver the message again after inbox resume.",
+    "Someone has paused this consumer or this route, so the handler did not run. Deliver the message again after inbox resume.",
   interrupted:
     "The process was stopping, so the handler's changes were rolled back. This does not use up an attempt.",
   "lease-lost":

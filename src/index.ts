@@ -118,6 +118,7 @@ export type {
 export type { QueueFilter } from "./store/queue/queue-name.ts";
 export type { QueueStatus } from "./store/queue/queue-status.ts";
 export type { RefusalReason } from "./message/refusal-reason.ts";
+export type { Pausable, PausedPart } from "./store/queue/part-pauses.ts";
 export type { RouteStatus } from "./store/queue/route-status.ts";
 export type {
   AttemptRow,

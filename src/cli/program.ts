@@ -114,7 +114,11 @@ export async function runProgram(args: readonly string[], io: Io): Promise<ExitC
     const call = callOf(args, io);
     const declared = call && (await declaredIn(call, io.env));
     if (call === undefined || declared === undefined) {
-      if (call?.values["route"] !== undefined && !filtersByRoute(call))
+      if (
+        call?.values["route"] !== undefined &&
+        !filtersByRoute(call) &&
+        !["pause", "resume"].includes(call.words[0]!)
+      )
         throw new UsageError("--route needs the module of a declared consumer.");
       return await runForEachSchema(args, io, runOnce);
     }

@@ -1,5 +1,6 @@
 import { hasMoreIds, lastApplied, mostIdsRead } from "../store/explain/last-applied.ts";
 import { listFailing, mostStuck, type Failing } from "../store/stuck/failing.ts";
+import { destinationTable } from "./destination-table.ts";
 import { entryLink } from "./entries.ts";
 import { html, type Html } from "./html.ts";
 import { messagePath } from "./message.ts";
@@ -31,6 +32,7 @@ export async function consumerPage(visit: Visit): Promise<Page> {
 <p class="row"><a href="${link(visit, "waiting", { consumer })}">${count(queue ? waitingIn(queue) : 0, mostCounted)} waiting</a>
 <a href="${link(visit, "entries", { consumer })}">${count(queue?.quarantined ?? 0, mostCounted)} in quarantine</a></p></div>
 ${routes}
+${routes !== false && destinationTable(visit, await visit.admin.pausedParts())}
 ${failingSection(visit, await listFailing(store, { consumer }))}
 ${await quarantineSection(visit, consumer)}
 ${applied ?? html`<section>${bar("Applied last")}${empty("No id of an applied message is kept.", "Only the protection ids() keeps them.")}</section>`}`,

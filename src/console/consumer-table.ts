@@ -1,4 +1,5 @@
 import type { ConsumerState } from "../store/consumer-states.ts";
+import type { PausedPart } from "../store/queue/part-pauses.ts";
 import { isUnattended, type QueueStatus } from "../store/queue/queue-status.ts";
 import { listSources, type SourceRow } from "../store/sources/list-sources.ts";
 import { activityHistory, type ActivityStep } from "../store/tally.ts";
@@ -6,6 +7,7 @@ import { spark } from "./chart.ts";
 import { commandLine, shortCommand } from "./command-line.ts";
 import { html, type Html } from "./html.ts";
 import { bar, empty, is } from "./page.ts";
+import { pauseLink } from "./pause-link.ts";
 import { count, counted, duration, mostCounted, short } from "./show.ts";
 import { table, type Row } from "./table.ts";
 import { rangeLinks, rangeOf } from "./time-range.ts";
@@ -22,7 +24,7 @@ const busyMs = 15_000;
 export async function consumerTable(
   visit: Visit,
   states: readonly ConsumerState[],
-  routes: readonly RouteTraffic[],
+  { routes, paused }: { readonly routes: readonly RouteTraffic[]; readonly paused: readonly PausedPart[] },
 ): Promise<Html> {
   const { store, queues } = visit;
   const range = rangeOf(visit);
@@ -53,6 +55,7 @@ export async function consumerTable(
         queue: queues.find(({ consumer }) => consumer === name),
         history: history.filter(({ consumer }) => consumer === name),
         routes: routes.filter(({ consumer }) => consumer === name),
+        pausedRoutes: paused.flatMap(({ consumer, route }) => (consumer === name ? route! : [])),
         sources: sources.filter(({ consumer, source }) => consumer === name && source !== ""),
       }),
     ),
@@ -65,6 +68,7 @@ interface Consumer {
   readonly queue: QueueStatus | undefined;
   readonly history: readonly ActivityStep[];
   readonly routes: readonly RouteTraffic[];
+  readonly pausedRoutes: readonly string[];
   readonly sources: readonly SourceRow[];
 }
 
@@ -80,10 +84,7 @@ function consumerRow(visit: Visit, consumer: Consumer): Row {
   const label = `${counted(sum(applied), "message")} applied and ${counted(sum(failures), "failure")} in ${span}`;
   // The last minute is not over. While messages are applied, that must not look like a drop.
   const isBusy = (now?.lastAppliedMs ?? Infinity) < busyMs;
-  const verb = now?.state === "paused" ? "Resume" : "Pause";
-  const action =
-    visit.me.may === "decide" &&
-    html` <a class="action" href="${link(visit, "pause", { consumer: name })}" aria-label="${verb} ${name}">${verb}</a>`;
+  const action = pauseLink(visit, { consumer: name }, now?.state === "paused");
   return {
     live: `consumer ${name}`,
     cells: [
@@ -99,7 +100,7 @@ function consumerRow(visit: Visit, consumer: Consumer): Row {
   };
 }
 
-function stateOf({ schemasPath }: Visit, { now, queue, sources, routes }: Consumer): Html {
+function stateOf({ schemasPath }: Visit, { now, queue, sources, routes, pausedRoutes }: Consumer): Html {
   const { state = "stopped", unrouted = [] } = now ?? {};
   if (state === "paused") return is("wait", "Paused");
   const refusing = routes.filter((row) => row.refusing !== undefined).map(({ route }) => route);
@@ -112,6 +113,7 @@ function stateOf({ schemasPath }: Visit, { now, queue, sources, routes }: Consum
   if (unrouted.length > 0) return is("bad", "A handler is missing");
   if (queue !== undefined && queue.behind > 0 && queue.quarantined > 0)
     return is("bad", `${count(queue.behind, mostCounted)} behind failures`);
+  if (pausedRoutes.length > 0) return is("wait", `Paused: ${short(pausedRoutes.join(", "), 40)}`);
   if (state === "stopped") return is("", "Stopped");
   const lagMs = Math.max(0, ...sources.map(({ behindMs = 0 }) => behindMs));
   // With many schemas, each hears of the source a quarter as often.

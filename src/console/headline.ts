@@ -4,7 +4,7 @@ import { groupHistory } from "../store/quarantine/group-history.ts";
 import type { QuarantineGroup } from "../store/quarantine/list-quarantine.ts";
 import { openGroups } from "../store/quarantine/open-groups.ts";
 import { nextWaiting } from "../store/queue/next-waiting.ts";
-import type { PausedConsumer } from "../store/queue/pauses.ts";
+import { partName, type PausedPart } from "../store/queue/part-pauses.ts";
 import { refusalsOf, type RouteTraffic } from "../store/queue/route-traffic.ts";
 import { failureChart } from "./chart.ts";
 import { routesOf } from "./entries.ts";
@@ -19,7 +19,10 @@ const shortestChartMs = 300_000;
 export async function headline(
   visit: Visit,
   states: readonly ConsumerState[],
-  refusing: readonly RouteTraffic[],
+  {
+    refusing,
+    paused,
+  }: { readonly refusing: readonly RouteTraffic[]; readonly paused: readonly PausedPart[] },
 ): Promise<Html | undefined> {
   if (refusing[0] !== undefined) return refuses(visit, refusing[0]);
   for (const now of states.filter(({ state }) => state === "failing")) {
@@ -32,11 +35,14 @@ export async function headline(
   const withoutQueue = states.find(({ state }) => state === "failing");
   if (withoutQueue !== undefined) return title(failingText(withoutQueue), "Its log has the errors.");
   const pause = states.find((now) => now.pause !== undefined)?.pause;
-  return pause && title(`${pause.consumer} is paused`, pauseText(pause));
+  if (pause !== undefined) return title(`${pause.consumer} is paused`, pauseText(pause));
+  return (
+    paused[0] && title(`${partName(paused[0], String).replace("the", "The")} is paused`, pauseText(paused[0]))
+  );
 }
 
-/** Who paused a consumer, when and why. */
-export const pauseText = ({ by, why, pausedMs }: PausedConsumer): string =>
+/** Who paused something, when and why. */
+export const pauseText = ({ by, why, pausedMs }: PausedPart): string =>
   `${short(by, 60)} paused it ${duration(pausedMs)} ago: “${short(why, 500)}”`;
 
 const title = (heading: string, text: string): Html =>

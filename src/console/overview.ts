@@ -1,17 +1,16 @@
 import { doctor, type Finding } from "../doctor/doctor.ts";
-import type { QueueStatus } from "../store/queue/queue-status.ts";
 import { routeTraffic } from "../store/queue/route-traffic.ts";
 import type { Store } from "../store/store.ts";
 import { listFailing } from "../store/stuck/failing.ts";
 import { commandLine } from "./command-line.ts";
-import { consumerTable, problemsLink } from "./consumer-table.ts";
+import { consumerTable } from "./consumer-table.ts";
+import { destinationTable } from "./destination-table.ts";
 import { failingTable } from "./failing.ts";
 import { headline } from "./headline.ts";
 import { html, type Html } from "./html.ts";
-import { bar, is, type Page } from "./page.ts";
-import { count, counted, duration, mostCounted, short } from "./show.ts";
-import { table, type Row } from "./table.ts";
-import { link, waitingIn, type Visit } from "./visit.ts";
+import { bar, type Page } from "./page.ts";
+import { counted } from "./show.ts";
+import type { Visit } from "./visit.ts";
 
 /** All viewers ask every few seconds, and the checks read much more than a page. */
 const checkEveryMs = 10_000;
@@ -29,29 +28,27 @@ function findingsOf(store: Store): Promise<readonly Finding[]> {
 /** How everything is doing, and the one thing that needs somebody most. */
 export async function overview(visit: Visit): Promise<Page> {
   const { store, queues } = visit;
-  const [states, findings, traffic] = await Promise.all([
+  const [states, paused, findings, traffic] = await Promise.all([
     visit.admin.consumers(),
+    visit.admin.pausedParts(),
     findingsOf(store),
     routeTraffic(store),
   ]);
   const refusing = traffic.filter((row) => row.refusing !== undefined);
   const [urgent, consumers] = await Promise.all([
-    headline(visit, states, refusing),
-    consumerTable(visit, states, traffic),
+    headline(visit, states, { refusing, paused }),
+    consumerTable(visit, states, { routes: traffic, paused }),
   ]);
   // The findings may be a few seconds old.
   const current = findings.filter(
     ({ code }) =>
       code !== "consumer-paused" &&
+      code !== "part-paused" &&
       code !== "consumer-failing" &&
       (code !== "route-refusing" || refusing.length > 0),
   );
-  const destinations = queues.flatMap((row) =>
-    row.destination === undefined ? [] : destinationRow(visit, row),
-  );
   const failing = await listFailing(store);
   const tried = queues.find((row) => row.destination === visit.query.get("tried"))?.destination;
-  const command = commandLine(visit, ["status"]);
   return {
     title: "Overview",
     tab: "",
@@ -60,24 +57,7 @@ ${tried !== undefined && html`<p role="status">The relays were asked to try ${tr
 <div data-live="notes">${notes(visit, current)}</div>
 <div data-live="failing">${failingTable(visit, failing)}</div>
 <div data-live="consumers">${consumers}</div>
-<div data-live="destinations">${
-      destinations.length > 0 &&
-      table({
-        kind: "even",
-        heading: bar("Destinations", command),
-        columns: {
-          Name: "",
-          "Last error": "",
-          Waiting: "n",
-          Later: "n",
-          Refused: "n",
-          "Last sent": "n",
-          "Oldest wait": "n",
-          Now: "",
-        },
-        rows: destinations,
-      })
-    }</div>`,
+<div data-live="destinations">${destinationTable(visit, paused)}</div>`,
   };
 }
 
@@ -93,34 +73,4 @@ function notes(visit: Visit, findings: readonly Finding[]): Html | false {
   const item = ({ problem, why, fix, commands }: Finding): Html =>
     html`<li><details><summary>${problem}</summary><p>${why}</p><p>${fix}</p>${commands.length > 0 && html`<pre>${commands.join("\n")}</pre>`}</details></li>`;
   return html`<section>${bar(`${counted(others.length, "thing")} to look at`, commandLine(visit, ["doctor"]))}<ul class="notes">${others.map(item)}</ul></section>`;
-}
-
-function destinationRow(visit: Visit, row: QueueStatus): Row {
-  const { destination, lastSentMs } = row;
-  const canTry =
-    visit.me.may === "decide" &&
-    (row.pausedForMs !== undefined || (row.workers > 0 && row.error !== undefined));
-  return {
-    live: `destination ${destination}`,
-    cells: [
-      html`<a href="${link(visit, "waiting", { destination })}">${destination}</a>`,
-      row.error === undefined ? html`<span class="dim">None</span>` : short(row.error, 120),
-      count(row.ready, mostCounted),
-      count(row.scheduled + row.behind, mostCounted),
-      problemsLink(row.quarantined, link(visit, "problems", { destination })),
-      lastSentMs === undefined ? "–" : `${duration(lastSentMs)} ago`,
-      duration(row.oldestMs),
-      html`${destinationState(row)}${canTry && html` <a class="action" href="${link(visit, "try", { destination })}" aria-label="Try now: ${destination}">Try now</a>`}`,
-    ],
-  };
-}
-
-function destinationState(row: QueueStatus): Html {
-  if (row.workers === 0 && row.calledEveryMs !== undefined)
-    return row.pausedForMs === undefined
-      ? is("good", `Called every ${duration(row.calledEveryMs)}`)
-      : is("wait", `Paused for ${duration(row.pausedForMs)}`);
-  if (row.workers === 0) return waitingIn(row) > 0 ? is("bad", "No relay is running") : is("", "Idle");
-  if (row.paused > 0) return is("wait", `Paused for ${duration(row.pausedForMs)}`);
-  return row.rateLimited === undefined ? is("good", "Sending") : is("wait", "At its rate limit");
 }

@@ -1,4 +1,6 @@
 import { checkConsumer } from "../operate/pause-consumer.ts";
+import { findPart, olderProcessesText, otherPauses } from "../operate/pause-part.ts";
+import { isSamePart, partName, partWords, type Pausable } from "../store/queue/part-pauses.ts";
 import { listPaused } from "../store/queue/pauses.ts";
 import { commandLine, longCommand } from "./command-line.ts";
 import { pauseText } from "./headline.ts";
@@ -6,24 +8,48 @@ import { html } from "./html.ts";
 import { notice, type Page } from "./page.ts";
 import { link, type Visit } from "./visit.ts";
 
-const whatHappens =
-  "Within two seconds, no process starts a handler any more. New messages wait at the broker, and callers are told to deliver them again. The pause lasts until someone resumes the consumer.";
+const whatHappens = {
+  consumer:
+    "Within two seconds, no process starts a handler any more. New messages wait at the broker, and callers are told to deliver them again. The pause lasts until someone resumes the consumer.",
+  route:
+    "Within two seconds, no process starts the handler of this route any more. Its messages wait, and the other routes go on. The pause lasts until someone resumes the route.",
+  destination:
+    "Within two seconds, no relay sends to this destination any more. Handlers go on, and their effects wait in order. The pause lasts until someone resumes the destination.",
+};
 
-/** The form that pauses or resumes a consumer. */
+/** What the address names: a consumer's name, or a part. */
+function namedIn({ query }: Visit): string | Pausable {
+  const [consumer, route, destination] = ["consumer", "route", "destination"].map(
+    (name) => query.get(name) ?? undefined,
+  );
+  return (route ?? destination) === undefined ? (consumer ?? "") : { consumer, route, destination };
+}
+
+/** The form that pauses or resumes a consumer, a route or a destination. */
 export async function pausePage(visit: Visit): Promise<Page> {
-  const { store, query, me } = visit;
-  const consumer = query.get("consumer") ?? "";
-  await checkConsumer(store, consumer);
-  const pause = (await listPaused(store)).find((one) => one.consumer === consumer);
+  const { store, admin, me } = visit;
+  const named = namedIn(visit);
+  const isWhole = typeof named === "string";
+  if (isWhole) await checkConsumer(store, named);
+  const part = isWhole ? { consumer: named } : await findPart(store, named);
+  const pause = (await (isWhole ? listPaused(store) : admin.pausedParts())).find((one) =>
+    isSamePart(one, part),
+  );
   const [kind, verb] = pause === undefined ? ["pause", "Pause"] : ["resume", "Resume"];
-  const form = html`<form class="panel alone" method="post" action="${link(visit, "pause", { consumer })}">
+  const title = `${verb} ${partName(part, String)}`;
+  const what = whatHappens[isWhole ? "consumer" : part.route === undefined ? "destination" : "route"];
+  const warning = isWhole ? undefined : await olderProcessesText(store, part);
+  const others = pause === undefined ? [] : await otherPauses(store, part);
+  const form = html`<form class="panel alone" method="post" action="${link(visit, "pause", { ...part })}">
 <label>Reason, recorded with your name (${me.name}) <input name="why" required maxlength="4096" autocomplete="off"></label>
 <div class="row"><button class="main" name="do" value="${kind}">${verb}</button></div>
-${longCommand(commandLine(visit, [kind, consumer], { why: "…" }))}</form>`;
+${longCommand(commandLine(visit, [kind, ...partWords(part)], { why: "…" }))}</form>`;
   return {
-    title: `${verb} ${consumer}`,
+    title,
     tab: "",
-    body: html`<div class="title"><h1>${verb} ${consumer}</h1><p>${pause === undefined ? whatHappens : pauseText(pause)}</p></div>
+    body: html`<div class="title"><h1>${title}</h1><p>${pause === undefined ? what : pauseText(pause)}</p>
+${warning !== undefined && html`<p role="alert"><b>${warning}</b></p>`}
+${others.length > 0 && html`<p>Also paused: ${others.join("; ")}. Each pause needs its own resume.</p>`}</div>
 ${me.may === "decide" ? form : html`<p class="dim">You can read here, but not decide.</p>`}`,
   };
 }
@@ -33,9 +59,6 @@ export async function decidePause(visit: Visit, form: URLSearchParams): Promise<
   const kind = form.get("do");
   if (kind !== "pause" && kind !== "resume")
     return notice(400, "Nothing happened", "The form is incomplete. Load the page again.");
-  await visit.admin[kind](visit.query.get("consumer") ?? "", {
-    by: visit.me.name,
-    why: form.get("why") ?? "",
-  });
+  await visit.admin[kind](namedIn(visit), { by: visit.me.name, why: form.get("why") ?? "" });
   return link(visit, "");
 }

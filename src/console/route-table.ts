@@ -1,8 +1,10 @@
+import { isSamePart } from "../store/queue/part-pauses.ts";
 import { mayBeOlder, routeStatus, type RouteStatus } from "../store/queue/route-status.ts";
 import { refusalsOf } from "../store/queue/route-traffic.ts";
 import { commandLine } from "./command-line.ts";
 import { html, type Html } from "./html.ts";
 import { bar, is } from "./page.ts";
+import { pauseLink } from "./pause-link.ts";
 import { count, duration, mostCounted } from "./show.ts";
 import { table, type Row } from "./table.ts";
 import { link, type Visit } from "./visit.ts";
@@ -11,6 +13,7 @@ import { link, type Visit } from "./visit.ts";
 export async function routeTable(visit: Visit, consumer: string, current?: string): Promise<Html | false> {
   const routes = await routeStatus(visit.store, { consumer, most: mostCounted + 1 });
   const states = routes.length > 0 ? await visit.admin.consumers() : [];
+  const paused = routes.length > 0 ? await visit.admin.pausedParts() : [];
   const failing = states.find((now) => now.consumer === consumer)?.failingRoutes ?? [];
   return (
     routes.length > 0 &&
@@ -29,18 +32,26 @@ export async function routeTable(visit: Visit, consumer: string, current?: strin
         Now: "",
       },
       rows: routes.map((row) => ({
-        ...routeRow(visit, row, failing.includes(row.route)),
+        ...routeRow(visit, row, {
+          isFailing: failing.includes(row.route),
+          isPaused: paused.some((one) => isSamePart(one, row)),
+        }),
         current: row.route === current,
       })),
     })
   );
 }
 
-function routeRow(visit: Visit, row: RouteStatus, isFailing: boolean): Row {
+function routeRow(
+  visit: Visit,
+  row: RouteStatus,
+  { isFailing, isPaused }: Record<"isFailing" | "isPaused", boolean>,
+): Row {
   const { consumer, route } = row;
   const atLeast = (what: "behind" | "quarantined"): string =>
     row.atLeast.includes(what) ? `${count(Math.min(row[what], mostCounted))}+` : count(row[what]);
   const quarantined = atLeast("quarantined");
+  const trouble = row.refusing !== undefined ? is("bad", "Refusing") : isFailing && is("bad", "Failing");
   return {
     cells: [
       html`<a href="${link(visit, "waiting", { consumer, route })}">${route}</a>`,
@@ -53,7 +64,7 @@ function routeRow(visit: Visit, row: RouteStatus, isFailing: boolean): Row {
         ? "0"
         : html`<a href="${link(visit, "entries", { consumer, route })}">${quarantined}</a>`,
       duration(row.oldestMs) + (mayBeOlder(row) ? "+" : ""),
-      row.refusing !== undefined ? is("bad", "Refusing") : isFailing ? is("bad", "Failing") : "–",
+      html`${trouble || (isPaused ? is("wait", "Paused") : "–")}${pauseLink(visit, row, isPaused)}`,
     ],
   };
 }

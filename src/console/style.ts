@@ -104,7 +104,7 @@ tr.gone { color: var(--dim); text-decoration: line-through; }
 .groups thead th:nth-child(2) { width: 50%; }
 .ranges { display: flex; flex-wrap: wrap; gap: 0 12px; margin-right: auto; font-size: .857rem; line-height: 24px; color: var(--dim); }
 .ranges [aria-current] { color: var(--ink); font-weight: 600; text-decoration: none; }
-.action { float: right; color: var(--dim); }
+.action { float: right; margin-left: 12px; color: var(--dim); }
 .spark { display: block; width: 140px; max-width: 100%; height: 24px; }
 .spark .line { fill: none; stroke: var(--dim); stroke-width: 1.25; vector-effect: non-scaling-stroke; }
 .spark .area { fill: var(--dim); opacity: .1; }

@@ -1,5 +1,6 @@
 import type { WaitingRow } from "../store/queue/list-waiting.ts";
 import { nextWaiting } from "../store/queue/next-waiting.ts";
+import { isSamePart } from "../store/queue/part-pauses.ts";
 import type { QueueStatus } from "../store/queue/queue-status.ts";
 import { commandLine } from "./command-line.ts";
 import { html, type Part } from "./html.ts";
@@ -12,6 +13,7 @@ import type { ConsumerState } from "../store/consumer-states.ts";
 import { routeTable } from "./route-table.ts";
 
 const shown = 30;
+const endOfPause = "the end of the pause";
 
 /** What waits for a consumer or a destination, and why. */
 export async function waiting(visit: Visit): Promise<Page> {
@@ -28,6 +30,10 @@ export async function waiting(visit: Visit): Promise<Page> {
   const rows = name === undefined ? [] : await nextWaiting(store, { consumer, destination, route }, shown);
   const hasRoutes = rows.some((row) => row.route !== undefined);
   const now = (await visit.admin.consumers()).find((one) => one.consumer === consumer);
+  const paused = await visit.admin.pausedParts();
+  const isPaused = (row: WaitingRow): boolean =>
+    row.state !== "behind" &&
+    paused.some((one) => isSamePart(one, { consumer, destination, route: row.route }));
   const next = bar(`Next for ${name}`, commandLine(visit, ["waiting"], { consumer, destination, route }));
   return {
     title: "Waiting",
@@ -60,7 +66,7 @@ ${
     rows: rows.map((row) =>
       waitingRow(visit, row, [
         ...(hasRoutes ? [row.route ?? "–"] : []),
-        obstacleTo(row, now) ?? turnOf(visit, row, chosen),
+        isPaused(row) ? endOfPause : (obstacleTo(row, now) ?? turnOf(visit, row, chosen)),
       ]),
     ),
   })
@@ -95,7 +101,7 @@ function obstacleTo(
   now: ConsumerState | undefined,
 ): string | undefined {
   if (state === "behind" || now === undefined) return undefined;
-  if (now.state === "paused") return "the end of the pause";
+  if (now.state === "paused") return endOfPause;
   if (now.unrouted.some((one) => one.source === source))
     return `a handler${route === "" ? "" : ` for ${short(route, 60)}`}: none is running`;
   return state === "scheduled" && code === "consumer-failing" ? "the handler to work again" : undefined;

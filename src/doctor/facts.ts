@@ -10,6 +10,7 @@ import {
   serverFacts,
 } from "../store/doctor/server-facts.ts";
 import { tableFaults } from "../store/doctor/table-faults.ts";
+import { listPausedParts } from "../store/queue/part-pauses.ts";
 import { queueStatus } from "../store/queue/queue-status.ts";
 import { routeTraffic } from "../store/queue/route-traffic.ts";
 import { listCleanups } from "../store/retention/task-lease.ts";
@@ -53,6 +54,7 @@ export async function readFacts(given: Store, now: () => number, { oldMs, stuckA
     queues: await rowsOf((from) => queueStatus(from, mostCounted + 1)),
     stuck: await rowsOf((from) => findStuck(from, stuckAfterMs)),
     consumers: await rowsOf(consumerStates),
+    pausedParts: await rowsOf(listPausedParts),
     traffic: await rowsOf((from) => routeTraffic(from, stuckAfterMs)),
     sources: await rowsOf(listSources),
     windows: await rowsOf(listRetention),

@@ -15,8 +15,9 @@ export function stalledSources(
   const stalled = sources
     .filter(standsStill)
     .filter(
-      ({ consumer, source }) =>
+      ({ consumer, source, routePaused }) =>
         source !== "" &&
+        !routePaused &&
         !paused.includes(consumer) &&
         !unread.some((one) => one.consumer === consumer && one.source === source),
     );

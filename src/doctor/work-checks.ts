@@ -1,5 +1,6 @@
 import { showDuration } from "../util/duration.ts";
 import { shellWord, showValue } from "../message/show-value.ts";
+import { partName, partWords } from "../store/queue/part-pauses.ts";
 import type { QueueStatus } from "../store/queue/queue-status.ts";
 import { countedPart, ifAny, type Check, type Part } from "./check.ts";
 import { stuckChecks } from "./stuck-checks.ts";
@@ -40,6 +41,22 @@ export const workChecks = {
       commands: pauses.slice(0, 5).map(({ consumer }) => `inbox resume ${shellWord(consumer)} --why "..."`),
     }));
   },
+
+  "part-paused": ({ pausedParts }) =>
+    ifAny(
+      pausedParts.map((one): Part => ({
+        name: partName(one, showValue),
+        details: `by ${showValue(one.by)}: ${showValue(one.why, 200)}`,
+      })),
+      (list) => ({
+        problem: `Someone has paused ${list}.`,
+        why: "A paused route applies no message, and a paused destination gets no effect. They wait until someone resumes it.",
+        fix: "When the reason is gone, run:",
+        commands: pausedParts
+          .slice(0, 5)
+          .map((one) => `inbox resume ${partWords(one).map(shellWord).join(" ")} --why "..."`),
+      }),
+    ),
 
   ...stuckChecks,
 

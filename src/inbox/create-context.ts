@@ -49,7 +49,7 @@ export function createContext(
     name: { consumer, handlerVersion: options.handlerVersion ?? "1" },
     settings,
     source: noSource,
-    pause,
+    pause: pause.ofRoute(settings.route?.name),
     breakers,
     payloadSchema: options.payloadSchema,
     identify: createIdentify(

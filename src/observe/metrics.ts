@@ -263,6 +263,14 @@ export const storeMetrics = {
     description: "How long ago each route last took a message. Missing for a route that has taken none.",
     attributes: [consumer, route],
   },
+  paused: {
+    name: "inbox.paused",
+    type: "gauge",
+    unit: "{pause}",
+    description:
+      "1 for each consumer, route and destination that someone has paused, and otherwise missing. Attributes that do not apply are empty.",
+    attributes: [consumer, route, destination],
+  },
   routeRefusing: {
     name: "inbox.route.refusing",
     type: "gauge",

@@ -54,7 +54,8 @@ import { retentionStatus, type RetentionStatus } from "./retention/retention-sta
 import { bodyOf, repairOf, triedMessage, type RepairChecks, type RepairInput } from "./repair-message.ts";
 import { showEntry, showRepair, type RepairPreview, type ShownEntry } from "./show-entry.ts";
 import { consumerStates, type ConsumerState } from "../store/consumer-states.ts";
-import { pauseConsumer } from "./pause-consumer.ts";
+import { setPause } from "./pause-consumer.ts";
+import { listPausedParts, type Pausable, type PausedPart } from "../store/queue/part-pauses.ts";
 import { withKnownNames, warnOfNames } from "../options/known-options.ts";
 import { routeStatus, type RouteStatus } from "../store/queue/route-status.ts";
 
@@ -110,11 +111,12 @@ export interface Admin extends Added<AdminAdditions> {
   stuck(options?: { readonly afterMs?: number | undefined }): Promise<readonly Stuck[]>;
   /**
    * Keeps all processes of a consumer from starting handlers, within two seconds. Resolves with false if it was paused already.
-   * Rejects with `invalid-option` for a consumer that has never used this inbox.
+   * `{ consumer, route }` pauses one route, and `{ destination }` keeps relays from sending there. Processes before 0.7.0 do not obey these two.
+   * Rejects with `invalid-option` for a name that has never been used in this inbox.
    */
-  pause(consumer: string, decider: Decider): Promise<boolean>;
-  /** Ends a pause. Resolves with false if there was none. */
-  resume(consumer: string, decider: Decider): Promise<boolean>;
+  pause(consumer: string | Pausable, decider: Decider): Promise<boolean>;
+  /** Ends one pause. Resolves with false if there was none. The pause of a consumer and that of its route are independent. */
+  resume(consumer: string | Pausable, decider: Decider): Promise<boolean>;
   /** What became of a message or an effect, and what it waits for. */
   explain(request: ExplainRequest): Promise<readonly Explanation[]>;
 
@@ -205,6 +207,8 @@ export interface Admin extends Added<AdminAdditions> {
 }
 
 interface AdminAdditions {
+  /** The routes and destinations that someone has paused. `consumers` has the pauses of whole consumers. */
+  pausedParts(): Promise<readonly PausedPart[]>;
   /** What waits for each route of the declared consumers. Counting ends at 10,000, and `atLeast` says where it did. */
   routes(): Promise<readonly RouteStatus[]>;
   /** Cancels an effect that has not been sent, records that as a decision, and says whether it came in time. */
@@ -269,8 +273,9 @@ export function adminWith(
       const { afterMs } = withKnownNames("stuck: ", options, { afterMs: true });
       return findStuck(store, wholeNumber("afterMs", afterMs, stuckAfterMs, 0, 1e12));
     },
-    pause: (consumer, decider) => pauseConsumer(store, { kind: "pause", consumer }, decider),
-    resume: (consumer, decider) => pauseConsumer(store, { kind: "resume", consumer }, decider),
+    pause: (what, decider) => setPause(store, { kind: "pause", what }, decider),
+    resume: (what, decider) => setPause(store, { kind: "resume", what }, decider),
+    pausedParts: () => listPausedParts(store),
     explain: (request) =>
       explain(
         store,

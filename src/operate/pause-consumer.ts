@@ -2,8 +2,10 @@ import { invalidOption } from "../errors.ts";
 import { showList, showValue } from "../message/show-value.ts";
 import type { StoreCore } from "../store/connection.ts";
 import type { Decider } from "../store/quarantine/decision.ts";
+import { recordPartPause, type Pausable } from "../store/queue/part-pauses.ts";
 import { knownConsumers, recordPause } from "../store/queue/pauses.ts";
 import { checkedDecider } from "./decider.ts";
+import { findPart } from "./pause-part.ts";
 import { findSchemas } from "../store/many-schemas/find-schemas.ts";
 
 /** Throws `invalid-option` for a name that no process has used, because a typing error would pause nothing. */
@@ -25,13 +27,15 @@ async function usesOtherSchema(store: StoreCore, consumer: string): Promise<bool
   return false;
 }
 
-/** Pauses or resumes a consumer. Resolves with false if it was in that state already. */
-export async function pauseConsumer(
+/** Pauses or resumes a consumer, a route or a destination. Resolves with false if it was in that state already. */
+export async function setPause(
   store: StoreCore,
-  request: { readonly kind: "pause" | "resume"; readonly consumer: string },
+  { kind, what }: { readonly kind: "pause" | "resume"; readonly what: string | Pausable },
   decider: Decider,
 ): Promise<boolean> {
   const checked = checkedDecider(decider);
-  await checkConsumer(store, request.consumer);
-  return recordPause(store, request, checked);
+  if (typeof what === "object" && what !== null)
+    return recordPartPause(store, { kind, part: await findPart(store, what) }, checked);
+  await checkConsumer(store, what);
+  return recordPause(store, { kind, consumer: what }, checked);
 }

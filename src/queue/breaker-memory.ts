@@ -3,7 +3,7 @@ import { errorToLog } from "../message/error-text.ts";
 import type { Log } from "../observe/log.ts";
 import type { StoreCore } from "../store/connection.ts";
 import { isStoreAway } from "../store/outage.ts";
-import { readBreakers, saveBreakers, type ReadBreaker } from "../store/queue/breakers.ts";
+import { pausedByOperator, readBreakers, saveBreakers, type ReadBreaker } from "../store/queue/breakers.ts";
 import { within } from "../util/within.ts";
 import { troubleOf, type BreakerState, type Recalled, type Trouble } from "./breaker.ts";
 
@@ -32,6 +32,8 @@ export interface BreakerMemoryParts {
   readonly trustsItselfMs: number;
   /** How long an answer of the database is good enough while nothing fails, in milliseconds. */
   readonly freshMs: number;
+  /** Called after each read, with whether someone has paused the destination. */
+  readonly onRead?: (isPaused: boolean, askedAt: number) => void;
 }
 
 /** Why the stored state has not been read yet. Without an error, the first answer is still to come. */
@@ -174,7 +176,9 @@ export class BreakerMemory {
     const found = await readBreakers(store, queue, { withinMs, names: this.#toSave(this.#news) });
     this.#readAt = startedAt;
     this.#unread = undefined;
-    for (const stored of found) this.#learn(stored);
+    const rows = found.filter(({ name }) => name !== pausedByOperator);
+    this.#parts.onRead?.(rows.length < found.length, startedAt);
+    for (const stored of rows) this.#learn(stored);
   }
 
   #learn({ name, version, state, ageMs, pausedForMs }: ReadBreaker): void {

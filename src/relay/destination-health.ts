@@ -21,6 +21,8 @@ export interface DestinationHealth {
   readonly lastError: string | undefined;
   /** How many of its recipients are paused, such as customers with their own URLs. */
   readonly pausedRecipients: number;
+  /** Set while its effects wait because someone has run `inbox pause`. `state` is `open` then, so that nothing restarts the process. */
+  readonly pausedByOperator?: true | undefined;
   /** Set while effects wait for a rate limit: that of the whole `destination`, or those of some `tenants`. */
   readonly rateLimited?: "destination" | "tenants" | undefined;
   /** Its effects that have been failing or overdue for a minute, as of 15 seconds ago at most. Missing if there are none. */

@@ -28,6 +28,8 @@ const maxBytesInHand = 64 * 1024 * 1024;
 /** The pause after a take grows by this time with each effect taken, up to `gatherMs`. So only a steady stream waits noticeably. */
 const gatherEachMs = 10;
 const longestPauseMs = 60_000;
+/** How often a worker that sends nothing asks whether someone has paused or resumed it, for its health. Effects wake it sooner. */
+const pausedLookMs = 5_000;
 const openDelays: Delays = { delayMs: firstPauseMs, factor: 2, maxDelayMs: longestPauseMs, jitter: 0 };
 
 /** What to take with one statement. */
@@ -136,7 +138,7 @@ export class DestinationWorker {
 
   /** Whether a pause keeps it from sending anything now, even an effect that has not failed yet. */
   get isWaitingOutPause(): boolean {
-    return this.#pause.waitMs(performance.now(), true) > 0;
+    return this.#memory.isPausedByOperator || this.#pause.waitMs(performance.now(), true) > 0;
   }
 
   /** Whether effects wait only a moment, for the rate limit or for a busy recipient. */
@@ -196,7 +198,7 @@ export class DestinationWorker {
   health(): DestinationHealth {
     const isProbing = this.#pause.isOn && this.#hand.size > 0;
     const waitMs = Math.max(this.#pause.waitMs(performance.now(), false), isProbing ? firstPauseMs : 0);
-    return {
+    const health: DestinationHealth = {
       ...this.#record.health(),
       state: this.#pause.isOn || waitMs > 0 ? "paused" : this.#record.failing ? "failing" : "open",
       inHand: this.#hand.size,
@@ -204,6 +206,9 @@ export class DestinationWorker {
       pausedRecipients: this.#recipients.paused(),
       ...(this.#limiter?.reached && { rateLimited: this.#limiter.reached }),
     };
+    if (!this.#memory.isPausedByOperator) return health;
+    // Nothing tries the destination now, so earlier failures would never end.
+    return { ...health, state: "open", pausedForMs: undefined, pausedRecipients: 0, pausedByOperator: true };
   }
 
   async #run(): Promise<void> {
@@ -219,7 +224,8 @@ export class DestinationWorker {
       const most = this.#limiter?.mostToTake ?? Infinity;
       const room = this.#pause.isOn ? this.#roomForProbe() : Math.min(this.#hand.room(), most);
       if (unread !== undefined) await this.#waitForPauses(unread);
-      else if (pausedMs > 0) await this.#room.wait(pausedMs);
+      else if (this.#memory.isPausedByOperator) await this.#waitForWork(pausedLookMs);
+      else if (pausedMs > 0) await this.#room.wait(Math.min(pausedMs, pausedLookMs));
       else if (room === 0) await this.#room.wait(firstPauseMs);
       else if (!(await this.#take(room))) await this.#waitForWork();
     }
@@ -229,7 +235,7 @@ export class DestinationWorker {
   async #recall(): Promise<Unread | undefined> {
     const wasWaiting = this.isWaitingOutPause || this.#hand.size > 0;
     const unread = await this.#memory.refresh();
-    if (wasWaiting || !this.isWaitingOutPause) return unread;
+    if (wasWaiting || !this.isWaitingOutPause || this.#memory.isPausedByOperator) return unread;
     const name = showValue(this.name);
     const seconds = (this.#pause.waitMs(performance.now(), true) / 1_000).toFixed(1);
     const text = `${name} is paused for ${seconds} s, because of its answers to another relay or an earlier call.`;
@@ -359,12 +365,12 @@ export class DestinationWorker {
     this.#hand.leave(taken);
   }
 
-  async #waitForWork(): Promise<void> {
+  async #waitForWork(mostMs = this.#limiter?.tendInMs): Promise<void> {
     // What waits may be in other hands. Asking for it at every turn would only cost time.
     if (this.#emptyTakes > 0 && !this.#stopping) await sleep(Math.min(this.#emptyTakes * 5, 100));
     this.#emptyTakes++;
     this.#idle = true;
-    await this.#work.wait(this.#limiter?.tendInMs);
+    await this.#work.wait(mostMs);
     this.#idle = false;
   }
 }

@@ -1,7 +1,9 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { publish } from "../observe/events.ts";
 import type { SlotLeases } from "../queue/slot-leases.ts";
 import type { Verdict } from "../store/effects/settle.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
+import { within } from "../util/within.ts";
 import { isAgain, kindOf, type Answer } from "./answer.ts";
 import type { DestinationSettings } from "./destination-settings.ts";
 import { orderOf } from "./effect.ts";
@@ -36,6 +38,7 @@ export interface Answered {
 
 const mostInHand = 1_000;
 const sendableMs = 100;
+const askAgainMs = 250;
 
 /** The effects of one destination that this relay has taken. Each leaves it once: with a verdict, or back to its queue. */
 export class EffectsInHand {
@@ -68,9 +71,27 @@ export class EffectsInHand {
   /** Whether an effect may be sent now. If not, `leave` it. */
   maySend(taken: TakenMessage): boolean {
     const slot = this.#parts.slots.of(taken.lease);
-    if (this.#closed || slot === undefined) return false;
+    if (this.#closed || slot === undefined || this.#parts.memory.isPausedByOperator) return false;
     if (slot.stuck.size > 0 && slot.stuck.has(orderOf(taken))) return false;
     return this.#parts.pause.waitMs(performance.now(), isFresh(taken)) === 0;
+  }
+
+  /** Whether `maySend` could miss that someone has paused the destination. Call `catchUp` then. */
+  get isOutdated(): boolean {
+    return this.#parts.memory.isOutdated;
+  }
+
+  /** Resolves when `maySend` is up to date, or says no to all of these effects. */
+  async catchUp(effects: readonly TakenMessage[]): Promise<void> {
+    const { memory } = this.#parts;
+    let asking: Promise<void> | undefined;
+    while (memory.isOutdated && effects.some((taken) => this.maySend(taken))) {
+      asking ??= memory.renew().then(async () => {
+        if (memory.isOutdated) await sleep(askAgainMs);
+        asking = undefined;
+      });
+      await within(asking, askAgainMs);
+    }
   }
 
   answered(taken: TakenMessage, { answer: given, startedAt, now, recipient }: Answered): void {

@@ -24,7 +24,8 @@ export function watchLiftedPauses(
 
   async function isLifted(destination: string, pause: AskedPause): Promise<boolean> {
     const which = { withinMs: 0, names: [rowNames.asked] };
-    const [row] = await readBreakers(home, destinationQueue(destination), which);
+    const rows = await readBreakers(home, destinationQueue(destination), which);
+    const row = rows.find(({ name }) => name === rowNames.asked);
     if (row === undefined || row.pausedForMs !== undefined) return false;
     // The row may be of an earlier pause, if this one is not saved yet.
     const { until } = JSON.parse(row.state) as AskedLesson;

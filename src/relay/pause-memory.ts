@@ -2,6 +2,8 @@ import { BreakerMemory, type Learner, type Lesson, type Unread } from "../queue/
 import { transaction, type StoreCore } from "../store/connection.ts";
 import { liftStoredPause } from "../store/queue/breakers.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
+import { within } from "../util/within.ts";
+import { OperatorPause } from "./operator-pause.ts";
 import type { AskedPause, Pause } from "./pause.ts";
 import type { Recipient, Recipients } from "./recipients.ts";
 import type { RelayContext } from "./relay-context.ts";
@@ -23,7 +25,14 @@ export const rowNames = { outage: "", asked: "asked" };
 /** Failures that come within this time are saved together. */
 const gatherMs = 100;
 /** The relays of all schemas share one memory of the home schema. If that schema is locked, only one connection waits for it. */
-const homes = new WeakMap<AskedPause, BreakerMemory>();
+const homes = new WeakMap<AskedPause, InSchema>();
+const homeAnswerMs = 1_000;
+
+/** What a relay knows of one schema. */
+interface InSchema {
+  readonly memory: BreakerMemory;
+  readonly operator: OperatorPause;
+}
 
 /** Keeps the pauses of one destination in PostgreSQL, for the next scheduled call, a restart, and other relays. */
 export class PauseMemory {
@@ -31,31 +40,57 @@ export class PauseMemory {
   readonly #ofSchema: BreakerMemory;
   /** Has the pause that the destination asked for. With many schemas, that holds for all. */
   readonly #ofHome: BreakerMemory;
+  /** The pauses that someone has decided: in the relay's schema, and in the home schema, where a pause holds for all. */
+  readonly #operator: { readonly own: OperatorPause; readonly home: OperatorPause };
   #timer: NodeJS.Timeout | undefined;
 
   constructor(parts: PauseMemoryParts) {
     const { context, destination, pause, recipients } = parts;
     const { store, home, log } = context;
     const asked = askedLearner(parts.asked);
-    const memoryOf = (of: StoreCore, learnerOf: (name: string) => Learner | undefined): BreakerMemory =>
-      new BreakerMemory({
+    const memoryOf = (of: StoreCore, learnerOf: (name: string) => Learner | undefined): InSchema => {
+      const operator = new OperatorPause(of, destination, log);
+      const memory = new BreakerMemory({
         store: of,
         queue: destinationQueue(destination),
         log,
         learnerOf,
         trustsItselfMs: Infinity,
         freshMs: 1_000,
+        onRead: (isPaused, askedAt) => operator.note(isPaused, askedAt),
       });
+      return { memory, operator };
+    };
     this.#parts = parts;
-    this.#ofSchema = memoryOf(store, (name) => {
+    const own = memoryOf(store, (name) => {
       if (name === rowNames.asked) return asked;
       return name === rowNames.outage ? pause : recipients.pauseOf(name);
     });
-    this.#ofHome =
+    const atHome =
       home === store
-        ? this.#ofSchema
+        ? own
         : (homes.get(parts.asked) ?? memoryOf(home, (name) => (name === rowNames.asked ? asked : undefined)));
-    if (home !== store) homes.set(parts.asked, this.#ofHome);
+    if (home !== store) homes.set(parts.asked, atHome);
+    this.#ofSchema = own.memory;
+    this.#ofHome = atHome.memory;
+    this.#operator = { own: own.operator, home: atHome.operator };
+  }
+
+  /** Whether someone has paused the destination, by the last answers. */
+  get isPausedByOperator(): boolean {
+    return this.#operator.own.isOn || this.#operator.home.isOn;
+  }
+
+  /** Whether these answers are too old to send on them. */
+  get isOutdated(): boolean {
+    return this.#operator.own.isOutdated;
+  }
+
+  /** Asks again whether someone has paused the destination. The home schema is asked first, but its answer is not required. Never rejects. */
+  async renew(): Promise<void> {
+    const { own, home } = this.#operator;
+    if (home !== own && home.isOutdated) await within(home.read(), homeAnswerMs);
+    await own.read();
   }
 
   /**
@@ -65,6 +100,8 @@ export class PauseMemory {
   async refresh(): Promise<Unread | undefined> {
     await (this.#ofSchema.unread === undefined ? this.#ofSchema.refresh() : this.#ofSchema.recall());
     await this.#ofHome.refresh();
+    // A resume must arrive even if the breakers cannot be read.
+    for (const one of Object.values(this.#operator)) if (one.isOn && one.isOutdated) void one.read();
     return this.#ofSchema.unread;
   }
 

@@ -154,7 +154,7 @@ export class RelayOnce {
       const dueInMs = backlogs.find(({ queue }) => queue === destinationQueue(name))?.dueInMs;
       const turnInMs = turns.get(name) ?? Infinity;
       const limitedMs = workers.find((worker) => worker.name === name)?.limiter?.closedForMs ?? 0;
-      if (dueInMs !== undefined)
+      if (dueInMs !== undefined && healths[name]?.pausedByOperator !== true)
         call.effects.noteDue(Math.max(Math.min(dueInMs, turnInMs), pausedMs, limitedMs));
     }
   }

@@ -60,7 +60,8 @@ export class SchemaRelay {
       backlogs.some(({ queue, dueInMs }) => queue === destinationQueue(name) && dueInMs === 0);
     // A paused destination only gets a probe now and then, which is not worth a heartbeat in each schema.
     const hasWork = workers.some((worker) => {
-      const { inHand, state, pausedForMs } = worker.health();
+      const { inHand, state, pausedForMs, pausedByOperator } = worker.health();
+      if (pausedByOperator) return inHand > 0;
       return state !== "paused" && pausedForMs === undefined && (inHand > 0 || isDue(worker.name));
     });
     if (hasWork !== this.#isSending) {

@@ -98,12 +98,17 @@ export class Sender {
   }
 
   async #send(work: Work): Promise<boolean> {
-    if (this.#parts.settings.batches) {
+    const { settings, hand } = this.#parts;
+    if (settings.batches) {
+      if (hand.isOutdated) await hand.catchUp(work);
       const ready = work.filter((taken) => this.#isReady(taken));
       return this.#withinLimit(ready, (allowed) => this.#sendBatch(allowed));
     }
     let allSent = true;
-    for (const taken of work) allSent = this.#isReady(taken) && (await this.#sendOne(taken)) && allSent;
+    for (const taken of work) {
+      if (hand.isOutdated) await hand.catchUp([taken]);
+      allSent = this.#isReady(taken) && (await this.#sendOne(taken)) && allSent;
+    }
     return allSent;
   }
 
@@ -122,8 +127,9 @@ export class Sender {
   #withinLimit(effects: Work, call: (allowed: Work) => Promise<boolean>): Promise<boolean> {
     const { limiter, hand } = this.#parts;
     if (limiter === undefined || effects.length === 0) return call(effects);
-    return limiter.within(effects, (allowed) => {
-      // A lease or a lifetime may have ended during the wait.
+    return limiter.within(effects, async (allowed) => {
+      // During the wait, a lease or a lifetime may have ended, or a pause begun.
+      if (hand.isOutdated) await hand.catchUp(allowed);
       const ready = allowed.filter((taken) => this.#isReady(taken));
       const isAllowed = new Set(allowed);
       for (const taken of effects) if (!isAllowed.has(taken)) hand.leave(taken);

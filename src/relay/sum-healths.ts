@@ -16,6 +16,7 @@ export function sumHealths(list: readonly Healths[]): Healths {
       sum.rateLimited === "destination" ? sum.rateLimited : (one.rateLimited ?? sum.rateLimited);
     sums[name] = {
       ...(rateLimited && { rateLimited }),
+      ...((sum.pausedByOperator ?? one.pausedByOperator) && { pausedByOperator: true }),
       ...(stuck.length > 0 && { stuck }),
       state: one.state === "open" ? sum.state : one.state,
       inHand: sum.inHand + one.inHand,

@@ -10,13 +10,13 @@ export interface StoreFacts {
   /** The schema, as given to `inbox migrate`. */
   readonly schema: string;
   readonly sealer: Sealer;
+  /** The routes of the declared consumer that has made this store. */
+  readonly routes?: readonly RouteName[] | undefined;
 }
 
 /** What `postgres(pool)` gives to every operation. */
 export interface StoreCore extends StoreFacts {
   readonly driver: Driver;
-  /** The routes of the declared consumer that has made this store. */
-  readonly routes?: readonly RouteName[] | undefined;
   /** Takes a connection from the pool and checks the schema on first use. `timeoutMs`: default as `connectTimeoutMs` says. */
   connect(timeoutMs?: number): Promise<DriverConnection>;
 }

@@ -1,5 +1,6 @@
 import { query, type StoreCore } from "./connection.ts";
 import { failingRoutes } from "./queue/failing-routes.ts";
+import { listPausedParts } from "./queue/part-pauses.ts";
 import { listPaused, type PausedConsumer } from "./queue/pauses.ts";
 import { listUnrouted, type Unrouted } from "./queue/unrouted.ts";
 import { isLiveSchedule } from "./workers/schedule.ts";
@@ -111,7 +112,13 @@ export async function consumerStates(store: StoreCore): Promise<readonly Consume
   });
   for (const [at, now] of states.entries()) {
     const routes = now.state === "failing" ? await failingRoutes(store, now.consumer) : [];
-    if (routes.length > 0) states[at] = { ...now, failingRoutes: routes };
+    if (routes.length === 0) continue;
+    // A route is often paused because it fails. Its handler is not tried then, so it would never recover.
+    const paused = (await listPausedParts(store)).filter(({ consumer }) => consumer === now.consumer);
+    const failing = routes.filter((name) => !paused.some(({ route }) => route === name));
+    const { isAlive, isCalled } = rows[at]!;
+    const working = isAlive ? "running" : isCalled ? "receiving" : "stopped";
+    states[at] = failing.length > 0 ? { ...now, failingRoutes: failing } : { ...now, state: working };
   }
   return states;
 }

@@ -2,6 +2,8 @@ import { storeMetrics as metrics } from "../observe/metrics.ts";
 import type { Tally } from "../observe/tally.ts";
 import { countRecovered, ledgerAge } from "../store/ledger-figures.ts";
 import { countDecided } from "../store/quarantine/decision.ts";
+import { listPausedParts, type Pausable } from "../store/queue/part-pauses.ts";
+import { listPaused } from "../store/queue/pauses.ts";
 import { queueStatus } from "../store/queue/queue-status.ts";
 import { listRetention } from "../store/retention/list-retention.ts";
 import { storageSize } from "../store/storage-size.ts";
@@ -22,7 +24,10 @@ export async function measureStore(store: Store, tally: Tally): Promise<void> {
       await countRecovered(store),
       await ledgerAge(store),
     ];
+    const pauses: readonly Pausable[] = [...(await listPaused(store)), ...(await listPausedParts(store))];
     clear(tally);
+    for (const { consumer = "", route = "", destination = "" } of pauses)
+      tally.record(metrics.paused, [consumer, route, destination], 1);
     for (const { consumer, destination, ...queue } of queues) {
       const name = consumer ?? destination!;
       const [waiting, age] =

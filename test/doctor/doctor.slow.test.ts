@@ -27,6 +27,7 @@ import { pgbouncerPath, startPgbouncer } from "../support/pgbouncer.ts";
 import { installInbox, ownServer, testDatabase, testPool, type TestDatabase } from "../support/postgres.ts";
 import { requireOrSkip } from "../support/require-or-skip.ts";
 import { gate, until } from "../support/wait.ts";
+import { recordPartPause } from "../../src/store/queue/part-pauses.ts";
 import { recordPause } from "../../src/store/queue/pauses.ts";
 
 interface Given extends TestDatabase {
@@ -113,6 +114,12 @@ const faults: Record<FindingCode, (given: Given) => Promise<Planted | "skipped" 
   "consumer-failing": count("failed"),
   "consumer-paused": async ({ store }) =>
     void (await recordPause(store, { kind: "pause", consumer }, { by: "ann", why: "wrong rates" })),
+  "part-paused": async ({ store }) =>
+    void (await recordPartPause(
+      store,
+      { kind: "pause", part: { destination: "email" } },
+      { by: "ann", why: "wrong" },
+    )),
   "handler-missing": async ({ store, pool }) => {
     await createInbox({ store, consumer }).accept(message("1"), { source: "refunds" });
     await pool.query(

@@ -116,6 +116,7 @@ const contract: Readonly<Record<string, readonly string[]>> = {
   "inbox.route.day.taken gauge {message}": [],
   "inbox.route.day.refused gauge {request}": [],
   "inbox.route.taken.age gauge s": [],
+  "inbox.paused gauge {pause}": [],
   "inbox.route.refusing gauge {route}": [],
   "inbox.storage.size gauge By": ["ledger", "other", "outbox", "quarantine", "waiting"].map(
     (table) => `inbox_storage_size_bytes{inbox_table="${table}"} ?`,

@@ -1,44 +1,90 @@
 import type { Command } from "commander";
+import { checkedDecider } from "../../operate/decider.ts";
 import { checkConsumer } from "../../operate/pause-consumer.ts";
+import { findPart, olderProcessesText, otherPauses } from "../../operate/pause-part.ts";
+import { isPartPaused, partName, recordPartPause, type Pausable } from "../../store/queue/part-pauses.ts";
 import { isPaused } from "../../store/queue/pauses.ts";
-import { deciderOf, decisionCommand, withStore, type DecisionOptions } from "../command.ts";
+import { deciderOf, decisionCommand, withStore, type DecisionOptions, type Opened } from "../command.ts";
 import { UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { cell } from "../output/table.ts";
+
+type Options = DecisionOptions & Omit<Pausable, "consumer">;
 
 const notes = `
 It reaches all processes within two seconds. Handlers that have begun finish.
 New messages wait at the broker, and callers are told to deliver them again. A
 pause lasts until "inbox resume", also across restarts.
 
+With --route, the consumer's other routes go on. With --destination, handlers
+go on, and their effects for that destination wait in order. Each pause needs
+its own resume. Processes before 0.7.0 only obey the pause of a whole consumer.
+
 Examples:
   $ inbox pause accounting --why "the tax rates are wrong"
-  $ inbox resume accounting --why "the rates are corrected"`;
+  $ inbox resume accounting --why "the rates are corrected"
+  $ inbox pause --route refunds --why "wrong amounts"
+  $ inbox pause --destination payouts --why "wrong accounts"`;
 
 const texts = {
-  pause: { help: "keep a consumer from handling messages", done: "paused", same: "is paused already" },
-  resume: { help: "let a paused consumer go on", done: "resumed", same: "is not paused" },
+  pause: { help: "stop a consumer, a route or a destination", done: "paused", same: "is paused already" },
+  resume: { help: "end a pause", done: "resumed", same: "is not paused" },
 };
 
-const commandTo = (kind: keyof typeof texts, io: Io): Command =>
+type Kind = keyof typeof texts;
+
+const commandTo = (kind: Kind, io: Io): Command =>
   decisionCommand(kind, texts[kind].help, notes)
     .argument("[consumer]", "its name, as inbox status shows it; not needed with --module")
-    .action((given: string | undefined, options: DecisionOptions) => {
+    .option("--route <name>", "only this route")
+    .option("--destination <name>", "the sending of effects to this destination")
+    .action((given: string | undefined, { route, destination, ...options }: Options) => {
       const consumer = io.declared?.definition.name ?? given;
-      if (consumer === undefined) throw new UsageError("Name the consumer, or give --module.");
+      if ((consumer ?? route ?? destination) === undefined)
+        throw new UsageError("Name the consumer, or give --module.");
+      if (destination !== undefined && (given ?? route) !== undefined)
+        throw new UsageError(
+          "Consumers share their destinations. Give --destination without a consumer or --route.",
+        );
       io.declared?.agree("The name", given, consumer);
-      return withStore(io, options, async ({ admin, store }) => {
-        await checkConsumer(store, consumer);
-        const changed = options.dryRun
-          ? (await isPaused(store, consumer)) !== (kind === "pause")
-          : await admin[kind](consumer, await deciderOf(io, options));
-        if (options.json) io.print(JSON.stringify({ consumer, paused: kind === "pause", changed }));
-        const { done, same } = texts[kind];
-        io.say(`${cell(consumer)} ${changed ? `${options.dryRun ? "would be" : "is"} ${done}` : same}.`);
-      });
+      const wanted = destination === undefined ? { consumer, route } : { destination };
+      return withStore(io, options, (opened) => decide(io, opened, { kind, wanted, options }));
     });
 
-/** `inbox pause`: no process of a consumer starts a handler any more. */
+async function decide(
+  io: Io,
+  { admin, store }: Opened,
+  {
+    kind,
+    wanted,
+    options,
+  }: { readonly kind: Kind; readonly wanted: Pausable; readonly options: DecisionOptions },
+): Promise<void> {
+  const isWhole = (wanted.route ?? wanted.destination) === undefined;
+  const declared = Object.keys(io.declared?.definition.destinations ?? {}).map((destination) => ({
+    destination,
+  }));
+  if (isWhole) await checkConsumer(store, wanted.consumer!);
+  const part = isWhole ? wanted : await findPart(store, wanted, declared);
+  let changed: boolean;
+  if (options.dryRun)
+    changed =
+      (await (isWhole ? isPaused(store, part.consumer!) : isPartPaused(store, part))) !== (kind === "pause");
+  else if (isWhole) changed = await admin[kind](part.consumer!, await deciderOf(io, options));
+  else changed = await recordPartPause(store, { kind, part }, checkedDecider(await deciderOf(io, options)));
+  const { done, same } = texts[kind];
+  const name = partName(part, cell).replace(/^the /, isWhole ? "the " : "The ");
+  io.say(`${name} ${changed ? `${options.dryRun ? "would be" : "is"} ${done}` : same}.`);
+  const warning = kind === "pause" && !isWhole ? await olderProcessesText(store, part) : undefined;
+  if (warning !== undefined) io.say(`warning: ${warning}`);
+  const stillPaused = kind === "resume" ? await otherPauses(store, part) : [];
+  if (stillPaused.length > 0)
+    io.say(`Still paused: ${stillPaused.join("; ")}. Each pause needs its own resume.`);
+  const more = { warning, stillPaused: stillPaused.length > 0 ? stillPaused : undefined };
+  if (options.json) io.print(JSON.stringify({ ...part, paused: kind === "pause", changed, ...more }));
+}
+
+/** `inbox pause`: no process starts a handler of a consumer or a route any more, or sends to a destination. */
 export const pauseCommand = (io: Io): Command => commandTo("pause", io);
 
 /** `inbox resume`: ends a pause. */

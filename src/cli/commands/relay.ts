@@ -77,7 +77,9 @@ export const relayCommand = (io: Io): Command =>
         const stopped = { sent: sum("sent"), failed: sum("failed") };
         if (!options.once) return tell("stopped", stopped);
         const left = await leftIn(await all(), names);
-        const paused = ended.filter((one) => one.state === "paused" || one.pausedRecipients > 0).length;
+        const paused = ended.filter(
+          (one) => one.state === "paused" || one.pausedByOperator || one.pausedRecipients > 0,
+        ).length;
         tell("stopped", { ...stopped, ...left, paused });
         io.say(`Effects that wait: ${left.waiting}. In quarantine: ${left.quarantined}.`);
         if (left.quarantined > 0 || paused > 0) io.end(exitCodes.foundSomething);

@@ -22,9 +22,9 @@ waited. Then, what each route took and refused in the last 24 hours, what the
 consumers did in the last five minutes, how far their sources are settled, how
 long ids are kept, and what the tables take on disk.
 
-Exit code 3: a consumer or a route is failing, a consumer is paused, a route
-refuses all its requests, or something needs a decision, is stuck for a minute,
-or keeps ids longer than their window.
+Exit code 3: a consumer or a route is failing, someone has paused something, a
+route refuses all its requests, or something needs a decision, is stuck for a
+minute, or keeps ids longer than their window.
 "inbox doctor" says what to do.`;
 
 /** `inbox status`: one page of numbers. */
@@ -53,6 +53,7 @@ export const statusCommand = (io: Io): Command =>
         if (
           queues.some(({ quarantined }) => quarantined > 0) ||
           others.stuck.length > 0 ||
+          others.pausedParts.length > 0 ||
           others.consumers.some(isHeldUp) ||
           others.routes.some(({ refusing }) => refusing !== undefined) ||
           retentionNeedsAttention(others.retention)
@@ -67,6 +68,7 @@ async function readStatus({ admin, store }: Opened): Promise<Status> {
     queues: await admin.status(),
     consumers: await admin.consumers(),
     routes: await admin.routes(),
+    pausedParts: await admin.pausedParts(),
     stuck: await admin.stuck(),
     activity: await recentActivity(store),
     retention,

@@ -26,7 +26,8 @@ With --retry-now, messages and effects that failed are tried again now. This is
 recorded as a decision. Attempts still count. What waits behind another message
 keeps waiting. An effect's delayMs ends only if you name that one effect by its
 id. A handler that returned retryIn runs now, and may ask for a delay again.
-With --destination, a pause of that destination ends too.
+With --destination, a pause that began with its failures ends too. A pause that
+someone has decided only ends with "inbox resume".
 
 Examples:
   $ inbox waiting --consumer accounting

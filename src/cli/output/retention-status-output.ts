@@ -48,7 +48,11 @@ const sourceCells = (row: SourceRow, now: ConsumerState["state"] | undefined) =>
   source: row.source,
   // A source also makes progress while its messages are only stored for another attempt.
   state:
-    now === "paused" || (now === "failing" && row.state === "progressing") ? `consumer ${now}` : row.state,
+    now === "paused" || (now === "failing" && row.state === "progressing")
+      ? `consumer ${now}`
+      : row.routePaused
+        ? "route paused"
+        : row.state,
   "settled up to": row.behindMs === undefined ? undefined : `${age(row.behindMs)} ago`,
   workers: row.workers,
 });

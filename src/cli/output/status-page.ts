@@ -3,6 +3,7 @@ import type { Forecast } from "../../doctor/growth.ts";
 import { obstacleLines, retentionTables } from "./retention-status-output.ts";
 import type { RetentionStatus } from "../../operate/retention/retention-status.ts";
 import { obstacleOf } from "../../store/retention/overdue.ts";
+import { isSamePart, partName, type Pausable, type PausedPart } from "../../store/queue/part-pauses.ts";
 import type { QueueStatus } from "../../store/queue/queue-status.ts";
 import type { StorageSize } from "../../store/storage-size.ts";
 import type { RecentActivity } from "../../store/tally.ts";
@@ -20,6 +21,7 @@ export interface Status {
   readonly queues: readonly QueueStatus[];
   readonly consumers: readonly ConsumerState[];
   readonly routes: readonly RouteStatus[];
+  readonly pausedParts: readonly PausedPart[];
   readonly stuck: readonly Stuck[];
   readonly activity: readonly RecentActivity[];
   readonly retention: RetentionStatus;
@@ -28,7 +30,17 @@ export interface Status {
 }
 
 /** The numbers, with an empty line between the tables. Empty if the inbox was never used. */
-export function pageOf({ queues, consumers, routes, activity, retention, storage }: Status): string {
+export function pageOf({
+  queues,
+  consumers,
+  routes,
+  pausedParts,
+  activity,
+  retention,
+  storage,
+}: Status): string {
+  const pausedState = (part: Pausable): { readonly state?: string } =>
+    pausedParts.some((one) => isSamePart(one, part)) ? { state: "paused until resumed" } : {};
   const nowOf = (row: Pick<QueueLine, "consumer">): ConsumerState | undefined =>
     consumers.find(({ consumer }) => consumer === row.consumer);
   // A receiver has no worker, and mostly nothing that waits.
@@ -36,9 +48,12 @@ export function pageOf({ queues, consumers, routes, activity, retention, storage
     .filter(({ consumer, state }) => state !== "stopped" && !queues.some((row) => row.consumer === consumer))
     .map(({ consumer }): QueueLine => ({ consumer, destination: undefined }));
   const tables = [
-    plainTable([...others, ...queues], (row) => queueCells(row, nowOf(row), routes)),
+    plainTable([...others, ...queues], (row) => ({
+      ...queueCells(row, nowOf(row), routes),
+      ...pausedState(row),
+    })),
     plainTable(routes, routeCells),
-    plainTable(routes, (row) => trafficCells(row, nowOf(row))),
+    plainTable(routes, (row) => ({ ...trafficCells(row, nowOf(row)), ...pausedState(row) })),
     plainTable(activity, activityCells),
     ...retentionTables(retention, consumers),
   ].filter((table) => table !== "");
@@ -50,12 +65,14 @@ export function notesOf({
   queues,
   consumers: states,
   routes,
+  pausedParts,
   stuck,
   retention,
   forecast,
 }: Status): readonly string[] {
   return [
     ...states.flatMap(heldUpLines),
+    ...pausedParts.map(pausedLine),
     ...[routeChecks["route-refusing"]({ traffic: routes })].flatMap((found) => found?.problem ?? []),
     ...(queues.length === 0 && states.every(({ state }) => state === "stopped")
       ? ["Nothing waits, and no process is running."]
@@ -82,13 +99,16 @@ function heldUpLines({ consumer, state, pause, failingRoutes }: ConsumerState): 
     cell(consumer),
   ];
   const lines = [
-    pause && `${cell(pause.by)} paused ${cell(consumer)} ${age(pause.pausedMs)} ago: ${cell(pause.why, 200)}`,
+    pause && pausedLine(pause),
     ...(state === "failing" ? failing : []).map(
       (name) => `The handler of ${name} keeps failing. "inbox doctor" says what to do.`,
     ),
   ];
   return lines.filter((line) => line !== undefined);
 }
+
+const pausedLine = (pause: PausedPart): string =>
+  `${cell(pause.by)} paused ${partName(pause, cell)} ${age(pause.pausedMs)} ago: ${cell(pause.why, 200)}`;
 
 const growthLine = ({ bytesPerDay, finalBytes }: Forecast): string =>
   `The ledger grows by ${showBytes(bytesPerDay)} a day${finalBytes === Infinity ? "" : `, to ${showBytes(finalBytes)}`}.`;

@@ -30,7 +30,8 @@ export async function waitInLane(
   const canStash = item.pending === undefined && key !== undefined;
   await context.aside(async () => {
     await pause(delayMs, stopping, givesBack);
-    if (!canStash && !givesBack()) await context.pause.over(stopping);
+    // A stored message must not keep its slot from other routes, so the worker gives it back.
+    if (!canStash && item.pending === undefined && !givesBack()) await context.pause.over(stopping);
   });
   if (!stopping.aborted && !givesBack() && !(canStash && context.pause.isOn)) return true;
   // Later messages of the lane must not run either. They join this one, and a stop or a pause gives all of them back.

@@ -35,9 +35,11 @@ class DeclaredRouter implements Router {
 
   async start(): Promise<void> {
     const { store, consumer } = this.#place;
-    const { name, storesAs } = this.#route;
+    const { name, storesAs, watch } = this.#route;
     // A former name stays as the earlier program recorded it, so that this program can take over again.
     if (storesAs === name) await changeRoutes(store, consumer, { change: "reserve", sources: [name] });
+    // At once, because an operator may want to pause a route right after a deployment.
+    if (!watch.notesOf(store, consumer).isReported) await watch.sync(store, consumer);
   }
 
   async sourcesIn(): Promise<Sources> {

@@ -4,7 +4,12 @@ import { showValue } from "../../message/show-value.ts";
 import { LogNotes } from "../../store/logs/settled-records.ts";
 import { isStoreAway } from "../../store/outage.ts";
 import { othersWork, reportBacklog, withdrawBacklog } from "../../store/sources/backlog.ts";
-import { leaveSource, reportProgress, type SourceReader } from "../../store/sources/progress.ts";
+import {
+  leaveSource,
+  reportProgress,
+  reportRouteOf,
+  type SourceReader,
+} from "../../store/sources/progress.ts";
 import { endSource } from "../../store/sources/retire-source.ts";
 import { within } from "../../util/within.ts";
 import { Acknowledgements } from "./acknowledgements.ts";
@@ -317,12 +322,19 @@ export class SourceRun implements Run {
     const { consumer } = context.name;
     const everyMs = context.settings.limits.progressEveryMs;
     const tell: Worker["tellStores"] = (what) => this.#worker.tellStores(what);
+    const { route } = context.settings;
+    const toldOfRoute = new Set<string>();
     return createProgress({
       consumer,
       source,
       records: {
         report: (report) =>
-          tell((store) => reportProgress(store, reader, { ...report, keptMs: this.#keptMs })),
+          tell(async (store) => {
+            await reportProgress(store, reader, { ...report, keptMs: this.#keptMs });
+            if (route === undefined || toldOfRoute.has(store.schema)) return;
+            await reportRouteOf(store, reader, route.name);
+            toldOfRoute.add(store.schema);
+          }),
         leave: () => tell((store) => leaveSource(store, reader)),
         // With many schemas, only the home schema is told: the broker does not know whose messages wait.
         reportBacklog: (report) => reportBacklog(context.store, reader, { ...report, everyMs }),

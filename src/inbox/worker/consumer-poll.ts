@@ -86,15 +86,15 @@ export class ConsumerPoll {
     const { context, workers, report } = this.#parts;
     const { store, name, pause, settings } = context;
     const askedAt = performance.now();
-    const { dueInMs, isPaused, hasUnread } = await lookAround(store, name.consumer);
-    pause.note(isPaused, askedAt);
+    const { dueInMs, hasUnread, ...pauses } = await lookAround(store, name.consumer);
+    pause.note(pauses, askedAt);
     if (this.#isStopped) return undefined;
     for (const worker of workers) void worker.context.breakers.memory.sync();
     if (hasUnread && askedAt - this.#rereadAt >= looksBetween * settings.limits.lookEveryMs) {
       this.#rereadAt = askedAt;
       for (const worker of workers) worker.reread();
     }
-    if (dueInMs === 0 && !isPaused) for (const worker of await this.#withWork()) worker.wake();
+    if (dueInMs === 0) for (const worker of await this.#withWork()) worker.wake();
     await report();
     return dueInMs;
   }
@@ -103,7 +103,8 @@ export class ConsumerPoll {
   async #withWork(): Promise<readonly Watched[]> {
     const { store, name } = this.#parts.context;
     const all = [...this.#parts.workers];
-    if (all.length === 1) return all;
+    const running = all.filter(({ context }) => !context.pause.isOn);
+    if (all.length === 1 || running.length === 0) return running;
     // Workers that take at the same time skip each other's slots, so one without work would be in the way.
     const sources = await dueSources(
       store,
@@ -111,7 +112,7 @@ export class ConsumerPoll {
       all.flatMap(({ router }) => router.taker.owns),
     );
     const found = all.filter(({ router }) => sources.some((source) => isTakenBy(router.taker, source)));
-    return found.length > 0 ? found : all.slice(0, 1);
+    return found.length > 0 ? found.filter((one) => running.includes(one)) : running.slice(0, 1);
   }
 
   /** Each worker must learn of an outage, because its source may have to read again after a failover. */

@@ -11,6 +11,7 @@ import { openSlots } from "../../store/queue/slots.ts";
 import type { Store } from "../../store/store.ts";
 import { wholeNumber } from "../../options/whole-number.ts";
 import { within } from "../../util/within.ts";
+import { leave } from "../failure/blocked-keys.ts";
 import { keepMessages } from "../failure/keep-messages.ts";
 import { ServerGate } from "../outage/server-gate.ts";
 import { createStoreWatch } from "../outage/store-watch.ts";
@@ -298,13 +299,24 @@ export function createWorker({
   /** Resolves with true when the batch may begin, and with false if it was given back or the worker stops. */
   async function waitOutPause(batch: Batch): Promise<boolean> {
     while (isPaused() && !stopping.signal.aborted) {
-      if (givesBack()) {
-        // Stored messages may hold all lanes, so each lane gives back what waits for one.
-        for (const item of [...batch.filter(isOfSource), ...stash.takeAll(), ...lanes.takeUnstarted()]) {
-          if (isOfSource(item)) settle(running, item, notBegun);
-          else lanes.submit(item);
+      const isGivenBack = givesBack();
+      const ofSource = isGivenBack ? [...batch.filter(isOfSource), ...stash.takeAll()] : [];
+      // Messages that wait for the end of the pause may hold all lanes, so each lane gives back what waits for one.
+      const unstarted = isGivenBack || feed.inHand > 0 ? lanes.takeUnstarted() : [];
+      for (const item of [...ofSource, ...unstarted]) {
+        if (isOfSource(item) && isGivenBack) settle(running, item, notBegun);
+        else if (isOfSource(item) || !context.pause.isOn) lanes.submit(item);
+        else {
+          leave(running, item);
+          feed.done(item);
         }
-        if (isOfSource(batch[0]!)) return false;
+      }
+      if (isOfSource(batch[0]!)) {
+        if (isGivenBack) return false;
+      } else if (context.pause.isOn) {
+        // Stored messages go back to their queue, because other routes need their slots.
+        for (const item of batch) leave(running, item);
+        return false;
       }
       await context.pause.askSoon(stopping.signal);
     }

@@ -17,7 +17,7 @@ export interface Backlog {
  * `waiting_spared`, `waiting_scheduled`, `parked_key_due`, `attempt_awaited` and `slot_pkey`. If the clock went back, it is unknown what
  * is due. It calls no function, because each server process would compile it for each schema.
  */
-export const backlogSql = `
+export const backlogSql = (queues: string): string => `
 select q.name as queue,
        case when exists (select from inbox.effect_bundle b where b.queue = q.name offset 0)
               or exists (select from inbox.cancellation c where c.queue = q.name offset 0)
@@ -39,8 +39,8 @@ select q.name as queue,
        exists (select from inbox.attempt a
                 where a.queue = q.name and a.awaited is not null and a.at > statement_timestamp() - interval '1 day') as "awaitsSender",
        exists (select from inbox.slot s where s.queue = q.name) as "hasSlots"
-  from unnest($1::text::text[]) as q (name)`;
+  from unnest(${queues}) as q (name)`;
 
 /** Finds out with one statement what these queues hold. */
 export const readBacklogs = (store: StoreCore, queues: readonly string[]): Promise<readonly Backlog[]> =>
-  query<Backlog>(store, backlogSql, [textArray(queues)]);
+  query<Backlog>(store, backlogSql("$1::text::text[]"), [textArray(queues)]);

@@ -1,5 +1,6 @@
 import { nullableNumberArray, numberArray, textArray } from "../array.ts";
 import { query, queryCommitted, type Connection, type StoreCore } from "../connection.ts";
+import { destinationPausedSql } from "./pauses.ts";
 import { destinationQueue } from "./queue-name.ts";
 
 /** A row of `breaker`. */
@@ -18,6 +19,9 @@ export interface ReadBreaker extends StoredBreaker {
   readonly ageMs: number;
 }
 
+/** The name of a row that is not stored. It is read with the breakers of a destination that someone has paused, which saves a statement. */
+export const pausedByOperator = "operator";
+
 /** By `breaker_pkey`. A queue that has had no failure lately has no rows. */
 const readSql = `
 select b.name, b.version, b.state::text as state, greatest(0, b.age)::float8 as "ageMs",
@@ -25,7 +29,9 @@ select b.name, b.version, b.state::text as state, greatest(0, b.age)::float8 as 
   from (select b.*, extract(epoch from statement_timestamp() - b.saved_at) * 1000 as age,
                extract(epoch from b.paused_until - statement_timestamp()) * 1000 as paused
           from inbox.breaker b where b.queue = $1::text) b
- where $2::float8 is null or b.age < $2::float8 or b.name = any ($3::text::text[])`;
+ where $2::float8 is null or b.age < $2::float8 or b.name = any ($3::text::text[])
+union all
+select '${pausedByOperator}', 0, '{}', 0, null where ${destinationPausedSql}`;
 
 /** Reads the rows of a queue that were saved within `withinMs`, and those with these `names`. Without `withinMs`, it reads all. */
 export const readBreakers = (

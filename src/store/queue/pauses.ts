@@ -1,3 +1,4 @@
+import { textArray } from "../array.ts";
 import { query, transaction, type Connection, type StoreCore } from "../connection.ts";
 import { insertDecision, type Decider } from "../quarantine/decision.ts";
 
@@ -23,33 +24,84 @@ export const isPaused = async (store: StoreCore, consumer: string): Promise<bool
 const isPausedIn = async (connection: Connection, consumer: string): Promise<boolean> =>
   saysPause(await connection.rows(lastSql, [consumer]));
 
-/** What a transaction sees of a pause. */
-export interface PauseSeen {
+/**
+ * The condition of `decision_part_pause`. Releases before 0.7.0 take the kind `pause` for that of a whole consumer, so parts have kinds
+ * of their own.
+ */
+export const isAboutPart =
+  "d.kind in ('pause-route', 'resume-route', 'pause-destination', 'resume-destination')";
+
+/** The second column of that index. Empty for a destination. */
+export const routeDecided = "coalesce(d.subject ->> 'route', '')";
+
+/** Whether the destination with the queue `$1` is paused. One probe of `decision_part_pause`. */
+export const destinationPausedSql = `
+coalesce((select d.kind = 'pause-destination' from inbox.decision d
+           where d.queue = $1::text and ${routeDecided} = '' and ${isAboutPart} order by d.id desc limit 1), false)`;
+
+/** What is paused of a consumer. */
+export interface Pauses {
+  /** Whether the whole consumer is paused. */
   readonly isOn: boolean;
+  /** The names of its routes that are paused by themselves, with spaces between them. Missing if there are none. */
+  readonly routes?: string | undefined;
+}
+
+/**
+ * The columns of `Pauses`, for the `pauseValues` in `$1` to `$3`. One probe of `decision_pause`, and one of `decision_part_pause` for
+ * each name of a route. A route stays paused when it is renamed, so the last decision about any of its names holds.
+ */
+export const pauseColumns = `
+       coalesce((${lastSql}) = 'pause', false) as "isOn",
+       (select string_agg(r.route, ' ')
+          from (select distinct on (n.route) n.route, d.kind from unnest($2::text::text[], $3::text::text[]) as n (name, route)
+                 cross join lateral (select d.id, d.kind from inbox.decision d
+                                      where d.queue = $1::text and ${routeDecided} = n.name and ${isAboutPart}
+                                      order by d.id desc limit 1) d
+                 order by n.route, d.id desc) r
+         where r.kind = 'pause-route') as routes`;
+
+/** A consumer, with the routes that its store knows. */
+export interface Paused extends Pick<StoreCore, "routes"> {
+  readonly consumer: string;
+}
+
+export const pauseValues = ({ consumer, routes = [] }: Paused): readonly string[] => [
+  consumer,
+  textArray(routes.map(({ source }) => source)),
+  textArray(routes.map(({ route }) => route)),
+];
+
+/** Reads what is paused of a consumer. */
+export const readPauses = async (store: StoreCore, consumer: string): Promise<Pauses> =>
+  (await query<Pauses>(store, `select ${pauseColumns}`, pauseValues({ consumer, routes: store.routes })))[0]!;
+
+/** What a transaction sees of a pause. */
+export interface PauseSeen extends Pauses {
   /** Above `read committed`, a transaction does not see what was decided after it began. */
   readonly ageMs: number;
 }
 
 const seenSql = `
-select (${lastSql}) as kind,
+select ${pauseColumns},
        case when current_setting('transaction_isolation') = 'read committed' then 0
-            else extract(epoch from statement_timestamp() - transaction_timestamp()) * 1000 end::float8 as age`;
+            else extract(epoch from statement_timestamp() - transaction_timestamp()) * 1000 end::float8 as "ageMs"`;
 
 /** Reads the pause in the transaction of a handler. */
-export async function readPauseIn(connection: Connection, consumer: string): Promise<PauseSeen> {
-  const rows = await connection.rows<{ readonly kind: string; readonly age: number }>(seenSql, [consumer]);
-  return { isOn: saysPause(rows), ageMs: Number(rows[0]!.age) };
+export async function readPauseIn(connection: Connection, of: Paused): Promise<PauseSeen> {
+  const [row] = await connection.rows<PauseSeen>(seenSql, pauseValues(of));
+  return { ...row!, ageMs: Number(row!.ageMs) };
 }
 
 /** The same, but a table that is missing, forbidden or locked gives its error, and leaves the transaction as it was. */
 export async function tryReadPauseIn(
   connection: Connection,
-  consumer: string,
+  of: Paused,
   lockTimeoutMs: number,
 ): Promise<PauseSeen | { readonly error: unknown }> {
   void connection.rows("savepoint inbox_pause");
   void connection.rows("select set_config('lock_timeout', $1::text, true)", [String(lockTimeoutMs)]);
-  const seen = await readPauseIn(connection, consumer).catch((error: unknown) => ({ error }));
+  const seen = await readPauseIn(connection, of).catch((error: unknown) => ({ error }));
   void connection.rows("rollback to savepoint inbox_pause");
   await connection.rows("release savepoint inbox_pause");
   return seen;

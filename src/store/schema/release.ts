@@ -23,6 +23,7 @@ import { noJit } from "./steps/no-jit.ts";
 import { shardMoves } from "./steps/shard-moves.ts";
 import { workerHealth } from "./steps/worker-health.ts";
 import { movingRates } from "./steps/moving-rates.ts";
+import { partPauses } from "./steps/part-pauses.ts";
 import { passedTenants } from "./steps/passed-tenants.ts";
 import { routes } from "./steps/routes.ts";
 import { webhookCopies } from "./steps/webhook-copies.ts";
@@ -208,6 +209,12 @@ export const thisRelease: Release = {
       oldestRelease: "0.1.0",
       alters: ["declared_route"],
       sql: (schema) => nameSchema(history, schema),
+    },
+    {
+      name: "part-pauses",
+      oldestRelease: "0.1.0",
+      alters: ["decision", "source"],
+      sql: (schema) => nameSchema(partPauses, schema),
     },
   ],
 };

@@ -121,9 +121,10 @@ create table inbox.decision (
   finished_at timestamp with time zone,
   -- For a purge: whether it wrote decided_entry. False: a release before 0.4.0 ran it, and deleted decisions with the entries.
   keeps_decisions boolean not null default false,
-  constraint decision_kind CHECK (kind = ANY (ARRAY['retry'::text, 'apply'::text, 'repair'::text, 'discard'::text, 'purge'::text, 'window'::text, 'erase'::text, 'retire'::text, 'retire-source'::text, 'pause'::text, 'resume'::text, 'cancel'::text])),
+  constraint decision_kind CHECK (kind = ANY (ARRAY['retry'::text, 'apply'::text, 'repair'::text, 'discard'::text, 'purge'::text, 'window'::text, 'erase'::text, 'retire'::text, 'retire-source'::text, 'pause'::text, 'resume'::text, 'cancel'::text, 'pause-route'::text, 'resume-route'::text, 'pause-destination'::text, 'resume-destination'::text])),
   constraint decision_pkey PRIMARY KEY (id)
 );
+CREATE INDEX decision_part_pause ON inbox.decision USING btree (queue, COALESCE((subject ->> 'route'::text), ''::text), id) WHERE (kind = ANY (ARRAY['pause-route'::text, 'resume-route'::text, 'pause-destination'::text, 'resume-destination'::text]));
 CREATE INDEX decision_pause ON inbox.decision USING btree (queue, id) WHERE (kind = ANY (ARRAY['pause'::text, 'resume'::text]));
 CREATE UNIQUE INDEX decision_retired ON inbox.decision USING btree (queue) WHERE (kind = 'retire'::text);
 CREATE INDEX decision_unfinished ON inbox.decision USING btree (id) WHERE (finished_at IS NULL);
@@ -641,6 +642,8 @@ create table inbox.source (
   copy_name text collate "C",
   -- For any use of the consumer: how often each producer sends copies, as JSON. A new process starts from it.
   usual_ids text,
+  -- The route that last read it. Null: the lower-level calls, or a release before 0.7.0.
+  route text collate "C",
   constraint source_pkey PRIMARY KEY (consumer, source)
 );
 

@@ -1,5 +1,6 @@
 import { query, type StoreCore } from "../connection.ts";
 import type { LostTime } from "../retention/report-use.ts";
+import { withoutPaused } from "../stuck/paused-sources.ts";
 import { stuckAfterMs } from "../stuck/stuck.ts";
 import { listRunning } from "../stuck/unread.ts";
 import { listBacklogs, type SourceBacklog } from "./backlog.ts";
@@ -32,6 +33,8 @@ export interface SourceRow {
   readonly stoppedMs: number;
   /** When messages were applied that a failover may have lost. `undefined`: never, or someone has dealt with it. */
   readonly lost: LostTime | undefined;
+  /** Set if it stands still because someone has paused its route. */
+  readonly routePaused?: true | undefined;
 }
 
 /** Whether someone should look at a source. A new one needs time to catch up, which is fine while a process reads it. */
@@ -76,9 +79,14 @@ async function excuseResumed(store: StoreCore, sources: readonly SourceRow[]): P
   const resumed = (await listRunning(store, names))
     .filter(({ runsMs = Infinity }) => runsMs <= stuckAfterMs)
     .map(({ consumer }) => consumer);
-  return sources.map((one) =>
-    waiting.includes(one) && resumed.includes(one.consumer) ? { ...one, state: "progressing" } : one,
-  );
+  const still = sources.filter((one) => standsStill(one) && one.source !== "");
+  const unpaused = await withoutPaused(store, still, 0);
+  const unexcused = await withoutPaused(store, unpaused, stuckAfterMs);
+  return sources.map((one): SourceRow => {
+    if (still.includes(one) && !unpaused.includes(one)) return { ...one, routePaused: true };
+    const isResumed = resumed.includes(one.consumer) || (still.includes(one) && !unexcused.includes(one));
+    return waiting.includes(one) && isResumed ? { ...one, state: "progressing" } : one;
+  });
 }
 
 /** A source does not advance until it has worked off a whole backlog. Only the broker's side tells that from a standstill. */

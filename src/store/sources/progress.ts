@@ -43,6 +43,19 @@ export async function reportProgress(
   await query(store, reportSql, [consumer, sourceKey(source), workerId, behind, everyMs, keptMs]);
 }
 
+/** By primary key. */
+const routeSql = `
+update inbox.source set route = $3::text where consumer = $1::text and source = $2::text and route is distinct from $3::text`;
+
+/** Records which route reads a source. Call it after a report. */
+export async function reportRouteOf(
+  store: StoreCore,
+  { consumer, source }: SourceReader,
+  route: string,
+): Promise<void> {
+  await query(store, routeSql, [consumer, sourceKey(source), route]);
+}
+
 /** The worker no longer counts for its source. */
 export async function leaveSource(
   store: StoreCore,

@@ -3,6 +3,7 @@ import { queryByIndex, type StoreCore } from "../connection.ts";
 import { afterHomePauses } from "../many-schemas/home-pauses.ts";
 import { openErrors } from "../quarantine/quarantine-row.ts";
 import { queueColumns, queueOf, type QueueFilter } from "../queue/queue-name.ts";
+import { withoutPaused } from "./paused-sources.ts";
 import { decidedAt, queueNames, runningQueues } from "./queue-names.ts";
 import { withRoutes } from "../queue/route-names.ts";
 import { ignoredDigestSql } from "../ledger/ignored.ts";
@@ -27,27 +28,28 @@ export interface Failing extends QueueFilter {
 }
 
 /** By waiting_failing and attempt_digest. A message has no attempt for a failure that does not count. */
-const stored = `
+const stored = (without: string): string => `
 select w.queue, 'attempt' as waits_for, w.source, w.tenant, w.producer, w.message_id, w.last_code as code, w.last_error as error,
        w.last_failed_at as last_at,
        greatest(coalesce((select min(a.at) from inbox.attempt a where a.digest = w.digest),
                          case when w.deferrals = 1 then w.last_failed_at else w.stored_at end),
                 ${decidedAt("w.digest")}) as since
   from (select w.* from inbox.waiting w
-         where w.queue = n.queue and w.state = 'scheduled' and w.last_code <> 'handler-deferred'
+         where w.queue = n.queue and w.state = 'scheduled' and w.last_code <> 'handler-deferred' and w.source <> all (${without})
          order by w.stored_at limit ${mostStuck + 1}) w`;
 
 /**
  * By attempt_awaited, and the primary keys of the ledger. No sender says that it has given up, so a message counts for a day after
  * its last attempt. One that holds its lane counts until its next attempt is overdue, because its process may have died.
  */
-const awaited = `
+const awaited = (without: string): string => `
 select l.queue, case when l.held_until is null then 'sender' else 'attempt' end, l.source, l.tenant, l.producer, l.message_id, l.code, l.error, l.at,
        greatest(least(l.first_at, (select min(a.at) from inbox.attempt a where a.digest = l.awaited)), ${decidedAt("l.awaited")})
   from (select distinct on (a.awaited) a.*, min(a.at) over (partition by a.awaited) as first_at
           from (select a.queue, a.awaited, a.held_until, a.at, a.source, a.tenant, a.producer, a.message_id, a.code, a.error
                   from inbox.attempt a
                  where a.queue = n.queue and a.awaited is not null and a.at > statement_timestamp() - interval '1 day'
+                   and coalesce(a.source, '') <> all (${without})
                  order by a.at desc limit ${10 * mostStuck}) a
          order by a.awaited, a.at desc) l
  where coalesce(l.held_until > statement_timestamp(), true)
@@ -58,21 +60,25 @@ select l.queue, case when l.held_until is null then 'sender' else 'attempt' end,
                     where q.digest = l.awaited and (l.held_until is null or q.status in ('open', 'discarded')) offset 0)
  order by l.first_at limit ${mostStuck + 1}`;
 
-/** What is failing in the queues `$1`. */
-export const failingSql = `
+/** What is failing in the queues `$1`. `without`: an array of sources to leave out. */
+export const failingSql = (without = "'{}'::text[]"): string => `
 select f.*, (extract(epoch from statement_timestamp() - greatest(f.since, n.resumed_at)) * 1000)::float8 as for_ms
-  from ${runningQueues} cross join lateral ((${stored}) union all (${awaited})) f`;
+  from ${runningQueues} cross join lateral ((${stored(without)}) union all (${awaited(without)})) f`;
 
 const listSql = `
 select ${queueColumns("f.queue")}, f.waits_for as "waitsFor", f.source, f.tenant, f.producer, f.message_id as "messageId", f.code, f.error,
        f.for_ms as "forMs", f.last_at as "lastFailedAt"
-  from (${failingSql}) f
+  from (${failingSql()}) f
  order by f.for_ms desc limit ${5 * mostStuck + 1}`;
 
 /** Lists what is failing, however briefly, the oldest first. */
 export async function listFailing(store: StoreCore, filter: QueueFilter = {}): Promise<readonly Failing[]> {
   const queue = queueOf(filter);
   const queues = (await queueNames(store)).filter((name) => name === (queue ?? name));
-  const rows = await queryByIndex<Failing>(store, listSql, [textArray(queues)]);
+  const rows = await withoutPaused(
+    store,
+    await queryByIndex<Failing>(store, listSql, [textArray(queues)]),
+    0,
+  );
   return withRoutes(store, await openErrors(store, await afterHomePauses(store, rows)));
 }

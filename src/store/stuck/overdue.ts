@@ -4,7 +4,7 @@ import { decidedAt, runningQueues } from "./queue-names.ts";
  * What has been ready or due for longest in each slot, and the oldest bundle. By waiting_ready, waiting_scheduled, parked_key_due and
  * effect_bundle_pkey.
  */
-const heads = `
+export const allHeads = `
 select s.slot, h.source, h.digest, h.since from generate_series(0, 63) s (slot) cross join lateral (
   (select w.source, w.digest, greatest(w.stored_at, w.last_failed_at, ${decidedAt("w.digest")}) as since from inbox.waiting w
     where w.queue = n.queue and w.slot between s.slot and s.slot and w.state = 'ready' order by w.slot, w.position limit 1)
@@ -16,6 +16,24 @@ select s.slot, h.source, h.digest, h.since from generate_series(0, 63) s (slot) 
     where k.queue = n.queue and k.slot = s.slot and k.due_at < 'infinity' order by k.due_at limit 1)) h
 union all
 (select null, '', null, b.requested_at from inbox.effect_bundle b where b.queue = n.queue order by b.position limit 1)`;
+
+const ofSource = `from inbox.waiting w
+    where w.queue = n.queue and w.source = o.name and w.slot = s.slot and w.state in ('ready', 'scheduled') and not starts_with(w.queue, '>')`;
+
+/** The same for the messages of some sources, however many of other sources come before them. By waiting_source, parked_key_due and waiting_line. */
+export const headsOf = (sources: string): string => `
+select s.slot, h.source, h.digest, h.since from generate_series(0, 63) s (slot) cross join unnest(${sources}) o (name) cross join lateral (
+  (select w.source, w.digest, greatest(w.stored_at, w.last_failed_at, ${decidedAt("w.digest")}) as since ${ofSource}
+      and w.due_at is null order by w.due_at, w.position limit 1)
+  union all
+  (select w.source, w.digest, w.due_at ${ofSource} and w.due_at is not null order by w.due_at, w.position limit 1)) h
+union all
+select k.slot, null, null, k.due_at
+  from (select k.* from inbox.parked_key k where k.queue = n.queue and k.due_at < 'infinity' order by k.slot, k.due_at) k
+ where (select w.source from inbox.waiting w
+         where w.queue = k.queue and w.message_key = k.message_key and w.tenant between k.tenant and k.tenant and w.holds_key
+           and w.state <> 'ready'
+         order by w.tenant, w.position limit 1) = any (${sources})`;
 
 /** Whether anything of the queue had an outcome after the cut. By tally_pkey and worker_open. */
 const hasSettled = `(
@@ -40,7 +58,7 @@ const isArchived = `(
  * The sources of the queues `$1` with something that has been ready for longer than `$2` milliseconds. `drains`: a worker has taken
  * from one of their slots meanwhile, or still holds one and gets on.
  */
-export const overdueSql = `
+export const overdueSql = (heads: string): string => `
 select h.queue, h.source, (extract(epoch from statement_timestamp() - min(h.since)) * 1000)::float8 as for_ms,
        bool_or(exists (select from inbox.slot s
                         where s.queue = h.queue and s.slot = coalesce(h.slot, s.slot)

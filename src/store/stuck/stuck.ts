@@ -4,10 +4,12 @@ import { afterHomePauses } from "../many-schemas/home-pauses.ts";
 import { openErrors } from "../quarantine/quarantine-row.ts";
 import { queueColumns, queueOf, type QueueFilter } from "../queue/queue-name.ts";
 import { isUnattended, queueStatus, type QueueStatus } from "../queue/queue-status.ts";
+import { nextSources, waitingSources } from "../queue/routes.ts";
 import { isTakenBy, listUnrouted, type Unrouted } from "../queue/unrouted.ts";
 import { callsOfPatience, listSchedules } from "../workers/schedule.ts";
 import { failingSql, mostStuck } from "./failing.ts";
-import { overdueSql } from "./overdue.ts";
+import { allHeads, headsOf, overdueSql } from "./overdue.ts";
+import { pausedSources } from "./paused-sources.ts";
 import { queueNames } from "./queue-names.ts";
 import { findUnread } from "./unread.ts";
 import { readRouteNames } from "../queue/route-names.ts";
@@ -51,11 +53,11 @@ interface Row extends Omit<Stuck, "cause"> {
 }
 
 /** The count of an overdue queue is that of its scheduled rows that are due, by waiting_scheduled. Its ready ones are added later. */
-const stuckSql = `
+const stuckSql = (failing: string, heads: string): string => `
 select ${queueColumns("s.queue")}, s.waits_for as "waitsFor", s.n::int as count, s.for_ms as "forMs", s.source, s.sources, s.drains, s.error
   from (select f.queue, f.waits_for, count(*) as n, max(f.for_ms) as for_ms, null as source, jsonb_agg(distinct f.source) as sources, false as drains,
                (array_agg(f.error order by f.last_at desc) filter (where f.code = 'busy'))[1] as error
-          from (${failingSql}) f where f.for_ms > $2::float8 group by f.queue, f.waits_for
+          from (${failing}) f where f.for_ms > $2::float8 group by f.queue, f.waits_for
         union all
         select o.queue, 'turn',
                (select count(*) from (select from generate_series(0, 63) s (slot)
@@ -64,8 +66,12 @@ select ${queueColumns("s.queue")}, s.waits_for as "waitsFor", s.n::int as count,
                                                               and w.due_at < statement_timestamp() limit ${mostStuck + 1}) w
                                        limit ${mostStuck + 1}) due),
                o.for_ms, o.source, jsonb_build_array(o.source), o.drains, null
-          from (${overdueSql}) o) s
+          from (${overdueSql(heads)}) o) s
  order by s.for_ms desc`;
+
+const allSql = stuckSql(failingSql(), allHeads);
+/** `$3`: the sources that are paused. `$4`: the others. */
+const besidePauseSql = stuckSql(failingSql("$3::text::text[]"), headsOf("$4::text::text[]"));
 
 /**
  * Finds what is stuck by its age, whatever the cause, the oldest first. Health, status, doctor, metrics and console all ask here.
@@ -114,8 +120,26 @@ async function findStored(
   }));
 }
 
-const olderThan = (store: StoreCore, names: readonly string[], ms: number): Promise<readonly Row[]> =>
-  queryByIndex<Row>(store, stuckSql, [textArray(names), ms]);
+/** The backlog of a paused route would hide what is stuck behind it, so its queue is searched again without it. */
+async function olderThan(store: StoreCore, names: readonly string[], ms: number): Promise<readonly Row[]> {
+  const all = await queryByIndex<Row>(store, allSql, [textArray(names), ms]);
+  const rows: Row[] = [];
+  for (const queue of new Set(all.map((row) => queueOf(row)!))) {
+    const own = all.filter((row) => queueOf(row) === queue);
+    const paused = await pausedSources(store, queue, ms);
+    if (paused.length === 0) rows.push(...own);
+    else if (own[0]!.destination === undefined) {
+      const sources = new Set([
+        ...(await waitingSources(store, queue)),
+        ...(await nextSources(store, queue)),
+      ]);
+      const others = [...sources].filter((source) => !paused.includes(source));
+      const values = [textArray([queue]), ms, textArray(paused), textArray(others)];
+      rows.push(...(await queryByIndex<Row>(store, besidePauseSql, values)));
+    }
+  }
+  return rows.sort((a, b) => b.forMs - a.forMs);
+}
 
 /** Nothing happens between two scheduled calls. So the rows that a schedule serves are judged over the time of its last calls. */
 async function afterSchedules(

@@ -2,6 +2,7 @@ import { textArray } from "../array.ts";
 import { queryByIndex, type StoreCore } from "../connection.ts";
 import { listBacklogs } from "../sources/backlog.ts";
 import { mostStuck } from "./failing.ts";
+import { withoutPaused } from "./paused-sources.ts";
 import { runningQueues } from "./queue-names.ts";
 
 const runningSql = `
@@ -35,9 +36,10 @@ export async function findUnread(
   afterMs: number,
   only: readonly string[] | undefined,
 ): Promise<readonly Unread[]> {
-  const found = (await listBacklogs(store, only))
+  const old = (await listBacklogs(store, only))
     .map((one) => ({ ...one, standing: one.standing.filter(({ forMs }) => forMs > afterMs) }))
     .filter(({ standing }) => standing.length > 0);
+  const found = await withoutPaused(store, old, afterMs);
   const names = found.map(({ consumer }) => consumer);
   const running = await listRunning(store, names);
   return found.flatMap(({ consumer, source, standing }): Unread[] => {

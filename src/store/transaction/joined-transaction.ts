@@ -102,7 +102,7 @@ export function joinedTransaction(
     isPaused: (schema) =>
       readPauseIn(
         connectionOver({ ...store, schema }, (text, values) => tx.query(text, values)),
-        name.consumer,
+        { consumer: name.consumer, routes: store.routes },
       ).catch((error: unknown) => {
         throw hasCode(error, "25P02") ? aborted(caller) : error;
       }),

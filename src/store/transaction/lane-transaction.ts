@@ -326,7 +326,7 @@ export function laneTransaction(
     readPause: (other) =>
       tryReadPauseIn(
         connectionOver({ ...store, schema: other }, (text, values) => connection.query(text, values)),
-        consumer,
+        { consumer, routes: store.routes },
         options.claimLockTimeoutMs,
       ),
     review: (texts) => reviewStatements(own, texts),

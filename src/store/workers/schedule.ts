@@ -1,6 +1,7 @@
 import { textArray } from "../array.ts";
 import { query, queryCommitted, type StoreCore } from "../connection.ts";
 import type { Taker } from "../queue/routes.ts";
+import { version } from "../version.ts";
 
 /**
  * A schedule is a row of `worker` with this in place of a source. It is closed since its last call, so no release takes it for a
@@ -32,7 +33,11 @@ export async function noteSchedule(
   queues: readonly string[],
   { everyMs, taker = { owns: [], takes: "all" } }: { readonly everyMs: number; readonly taker?: Taker },
 ): Promise<void> {
-  const values = [textArray(queues), JSON.stringify(taker.takes), JSON.stringify({ ...taker, everyMs })];
+  const values = [
+    textArray(queues),
+    JSON.stringify(taker.takes),
+    JSON.stringify({ ...taker, everyMs, release: version }),
+  ];
   await queryCommitted(store, noteSql, values);
 }
 

@@ -1,6 +1,7 @@
 import { effectOperations } from "./effect-operations.ts";
 import { historyOperations } from "./history-operations.ts";
 import { messageOperations, type Operations } from "./message-operations.ts";
+import { pauseOperations } from "./pause-operations.ts";
 import { peopleOperations } from "./people-operations.ts";
 import { routeOperations } from "./route-operations.ts";
 
@@ -10,5 +11,6 @@ export const operations: Operations = {
   ...peopleOperations,
   ...routeOperations,
   ...historyOperations,
+  ...pauseOperations,
   ...effectOperations,
 };

@@ -1,0 +1,115 @@
+import assert from "node:assert/strict";
+import test, { type TestContext } from "node:test";
+import { inboxConsole } from "../../src/console/console.ts";
+import { defineConsumer, sent } from "../../src/index.ts";
+import { runHere } from "../cli/in-process.ts";
+import { books, quietly, shop } from "../consumer/support.ts";
+import { until } from "../support/wait.ts";
+
+const ann = { by: "ann", why: "wrong amounts" };
+
+async function running(t: TestContext) {
+  const at = await shop(t);
+  const routes = { stripe: { handler: books("stripe") }, refunds: { handler: books("refunds") } };
+  const destinations = { payouts: () => sent(), mail: () => sent() };
+  await at.closing(defineConsumer({ ...at.options, routes, destinations })).start(quietly);
+  await until(async () => (await at.admin.status()).length === 3);
+  async function inbox(exitCode: number, line: string): Promise<string> {
+    const why = /^(pause|resume)/.test(line) ? ["--by", "ann", "--why", "wrong"] : [];
+    const { code, stdout, stderr } = await runHere([...line.split(" "), ...why], {
+      env: { DATABASE_URL: at.url },
+    });
+    assert.equal(code, exitCode, `${line}\n${stdout}${stderr}`);
+    return stdout + stderr;
+  }
+  return { ...at, inbox };
+}
+
+test("a name that does not exist is refused with those that do", async (t) => {
+  const { inbox, admin, pool } = await running(t);
+  assert.match(await inbox(2, "pause --route strpe"), /No route "strpe".*"refunds", "stripe"/);
+  assert.match(await inbox(2, "pause --destination payout"), /No destination "payout".*"mail", "payouts"/);
+  assert.match(await inbox(2, "resume stock --route stripe"), /No route "stripe" of "stock"/);
+  await inbox(2, "pause shop --destination payouts");
+  await inbox(2, "pause --route stripe --destination payouts");
+  // An empty variable in a script must not pause the whole consumer.
+  await inbox(2, "pause shop --route=");
+  for (const part of [
+    {},
+    { consumer: "shop" },
+    { rute: "stripe" },
+    { consumer: "shop", destination: "mail" },
+  ])
+    await assert.rejects(admin.pause(part, ann), { code: "invalid-option" });
+  await pool.query(
+    "insert into inbox.declared_route (consumer, source, route) values ('stock', 'stripe', 'stripe')",
+  );
+  assert.match(await inbox(2, "pause --route stripe"), /Several consumers.*"shop".*"stock"/);
+  assert.match(await inbox(0, "pause shop --route stripe --dry-run"), /would be paused/);
+  assert.equal((await pool.query("select from inbox.decision")).rowCount, 0);
+});
+
+test("the commands show each pause, and say what a resume leaves paused", async (t) => {
+  const { inbox, admin } = await running(t);
+  assert.equal(await inbox(0, "pause --route stripe"), "The route stripe of shop is paused.\n");
+  assert.equal(await inbox(0, "pause --destination payouts"), "The destination payouts is paused.\n");
+  assert.equal((await admin.consumers()).map(({ state }) => state).join(), "running");
+  const status = await inbox(3, "status");
+  assert.match(status, /payouts +paused until resumed[^]*stripe +shop +paused until resumed/);
+  assert.match(
+    status,
+    /ann paused the destination payouts .* ago: wrong\nann paused the route stripe of shop/,
+  );
+  assert.match(
+    await inbox(3, "doctor"),
+    /inbox resume --destination payouts[^]*inbox resume shop --route stripe/,
+  );
+  assert.match(
+    await inbox(0, "decisions"),
+    /pause-destination.*destination payouts[^]*pause-route.*route stripe/,
+  );
+  await admin.purge({ decidedBeforeMs: 0 }, ann);
+  await inbox(0, "pause shop");
+  assert.match(
+    await inbox(0, "resume shop"),
+    /Still paused: the destination "payouts"; the route "stripe" of "shop"/,
+  );
+  await inbox(0, "pause shop");
+  assert.match(await inbox(0, "resume --route stripe"), /is resumed\.\nStill paused: "shop"\./);
+  assert.equal(await inbox(0, "resume --destination payouts"), "The destination payouts is resumed.\n");
+});
+
+test("the command warns of processes and schedules that will not obey", async (t) => {
+  const { inbox, pool } = await running(t);
+  await pool.query(`
+    insert into inbox.worker (id, queue, lease_until, release)
+    values (md5('a')::uuid, 'shop', now() + interval '1 hour', '0.6.0'), (md5('b')::uuid, 'shop', now() - interval '1 hour', '0.6.0'),
+           (md5('c')::uuid, '>', now() + interval '1 hour', null), (md5('c')::uuid, '>payouts', now() + interval '1 hour', null);
+    insert into inbox.worker (id, queue, source, lease_until, closed_at, report)
+    values (md5('d')::uuid, '>payouts', '(schedule)', now(), now(), '{"everyMs": 3600000}')`);
+  assert.match(await inbox(0, "pause --route stripe"), /warning: 1 running process has an earlier release/);
+  assert.match(await inbox(0, "pause --destination payouts"), /warning: 2 running processes have/);
+  assert.doesNotMatch(await inbox(0, "pause --destination mail"), /warning/);
+});
+
+test("the console pauses and resumes a route and a destination", async (t) => {
+  const { store, admin } = await running(t);
+  const answer = inboxConsole({ store, who: () => ({ name: "ann", may: "decide" }) });
+  const get = async (path: string) => (await answer(new Request(`http://localhost${path}`))).text();
+  const post = async (path: string, kind: string) => {
+    const [headers, body] = [
+      { "sec-fetch-site": "same-origin" },
+      new URLSearchParams({ do: kind, why: "<wrong>" }),
+    ];
+    return (await answer(new Request(`http://localhost${path}`, { method: "POST", headers, body }))).status;
+  };
+  const paths = ["/pause?consumer=shop&route=stripe", "/pause?destination=payouts"];
+  assert.match(await get("/consumer?consumer=shop"), /Pause stripe[^]*Pause payouts/);
+  assert.equal(await post("/pause?destination=payout", "pause"), 400);
+  for (const path of paths) assert.equal(await post(path, "pause"), 303);
+  assert.match(await get("/"), /The destination payouts is paused[^]*Paused: stripe[^]*Paused until resumed/);
+  assert.match(await get("/consumer?consumer=shop"), /Resume stripe[^]*Resume payouts/);
+  assert.match(await get(paths[0]!), /Resume the route stripe of shop[^]*&\S+;wrong/);
+  for (const path of paths) await post(path, "resume");
+  assert.deepEqual(await admin.pausedParts(), []);
+});
