@@ -79,7 +79,7 @@ export const subjects: readonly Subject[] = [
     page: "quarantine",
     title: "Quarantine and decisions",
     about: "`createAdmin`, entries, repairs and erasing",
-    names: /^Erased/,
+    names: /^Erase/,
     folders: /^operate$|^store\/quarantine/,
   },
   {

@@ -100,6 +100,8 @@ export type { Explanation, ExplainRequest, MessageState, WaitsFor } from "./oper
 export type { Found } from "./operate/find.ts";
 export type { RetentionStatus } from "./operate/retention/retention-status.ts";
 export type { Erased } from "./store/retention/erase.ts";
+export type { ErasedMatching, EraseMatchingOptions } from "./operate/erase-matching.ts";
+export type { EraseSearch } from "./store/retention/find-to-erase.ts";
 export type { RedactionOptions } from "./operate/redact.ts";
 export type { RepairInput } from "./operate/repair-message.ts";
 export type { RepairPreview, ShownBody, ShownEntry } from "./operate/show-entry.ts";

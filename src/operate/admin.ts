@@ -29,6 +29,7 @@ import {
 import { queueOf, type QueueFilter } from "../store/queue/queue-name.ts";
 import { queueStatus, type QueueStatus } from "../store/queue/queue-status.ts";
 import { erase, type Erased, type ErasedEffect } from "../store/retention/erase.ts";
+import type { EraseSearch } from "../store/retention/find-to-erase.ts";
 import { keptBy } from "../store/retention/kept-by.ts";
 import { countOlder, setWindow, type RetentionScope } from "../store/retention/set-window.ts";
 import { retireSource } from "../store/sources/retire-source.ts";
@@ -47,6 +48,7 @@ import type { Added } from "../util/added.ts";
 import { cancelAndRecord } from "./cancel-effect.ts";
 import { checkedDecider } from "./decider.ts";
 import type { EffectName } from "./effect-results.ts";
+import { eraseMatching, type ErasedMatching, type EraseMatchingOptions } from "./erase-matching.ts";
 import { explain, type Explanation, type ExplainRequest } from "./explain.ts";
 import { find, type Found } from "./find.ts";
 import { createRedaction, type RedactionOptions } from "./redact.ts";
@@ -215,6 +217,13 @@ interface AdminAdditions {
   cancel(effect: EffectName, decider: Decider): Promise<CancelAnswer>;
   /** The consumers that have the payload of a message or an answer to it, such as an archive. `erase` reaches one consumer a call. */
   keptBy(identity: Identity): Promise<readonly string[]>;
+  /** Erases all messages with a text, a key or a tenant, and says what it has left. Rejects with `count-changed` if more than `atMost` match. */
+  eraseMatching(
+    consumer: string,
+    search: EraseSearch,
+    decider: Decider,
+    options: EraseMatchingOptions,
+  ): Promise<ErasedMatching>;
 }
 
 /** Returns the operations of the command line as functions. Throws `invalid-option` if `redact` contains something that is not a JSON pointer. */
@@ -364,6 +373,8 @@ export function adminWith(
       );
     },
     keptBy: (identity) => keptBy(store, identity),
+    eraseMatching: (consumer, search, decider, options) =>
+      eraseMatching(store, { consumer, search, options }, decider),
     async erase(consumer, identity, decider, options = {}) {
       const { discard = false, effects = [], dryRun = false, ...others } = options;
       refuseUnseenDryRun(others, "Did you mean dryRun?");

@@ -2,6 +2,10 @@ import type pg from "pg";
 
 export const ann = { by: "ann", why: "request of 3 May" };
 export const email = "jane@example.com";
+export const manySchemas = {
+  schema: ({ tenant }: { tenant: string }) => `tenant_${tenant}`,
+  schemas: "tenant_*",
+};
 
 /** The tables of all schemas but `public` that hold a text, in a column or in a payload. */
 export async function leftIn(pool: pg.Pool, text: string): Promise<readonly string[]> {

@@ -2,18 +2,18 @@ import { InvalidArgumentError, type Command } from "commander";
 import type { ErasedEffect } from "../../store/retention/erase.ts";
 import { homeOf } from "../../store/many-schemas/home.ts";
 import { keptBy, unnamedEntries } from "../../store/retention/kept-by.ts";
-import { deciderOf, decisionCommand, withStore, type DecisionOptions } from "../command.ts";
+import { deciderOf, decisionCommand, withStore } from "../command.ts";
+import { UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
-import { routeOption } from "../flags/options.ts";
+import { routeOption, wholeNumber } from "../flags/options.ts";
 import { cell, counted } from "../output/table.ts";
 import { oldErased } from "../../compat/retention.ts";
+import { eraseBySearch, type SearchOptions } from "./erase-matching.ts";
 
-interface Options extends DecisionOptions {
-  readonly consumer: string;
-  readonly producer: string;
-  readonly tenant: string;
+interface Options extends SearchOptions {
+  readonly producer?: string;
+  readonly route?: string;
   readonly effect: readonly ErasedEffect[];
-  readonly discard?: true;
 }
 
 const notes = `
@@ -24,24 +24,43 @@ consumer uses versions(). This does not reach what handlers wrote into your own
 tables, backups, the server's write-ahead log, or exported files. It names other
 consumers that still have the message, such as an archive.
 
+In place of an id, --text, --key or --tenant choose all messages that match in
+the history, among those that wait, and in quarantine. --dry-run counts them,
+and --at-most confirms the number. The text or key is not stored.
+
 Examples:
+  $ inbox erase --text jane@example.com --consumer accounting --dry-run
+  $ inbox erase --text jane@example.com --consumer accounting \\
+      --at-most 12 --why "request of 3 May, ticket 812"
   $ inbox erase order-17 --consumer accounting --producer shop --dry-run
   $ inbox erase order-17 --consumer accounting --producer shop \\
-      --effect email/receipt-17 --why "request of 3 May, ticket 812"`;
+      --effect email/receipt-17 --why "request of 3 May, ticket 812"
+
+Exit code 3, without an id: something was left, or could not be searched.`;
 
 /** `inbox erase`: erases the payload of a message, for good. */
 export const eraseCommand = (io: Io): Command =>
-  decisionCommand("erase", "erase the payload of a message, and keep its id", notes)
-    .argument("<id>", "the message's id")
+  decisionCommand("erase", "erase the payloads of messages, and keep their ids", notes)
+    .argument("[id]", "the message's id")
     .requiredOption("--consumer <name>", "the consumer that received it")
-    .requiredOption("--producer <name>", "the producer that sent it")
-    .option("--tenant <name>", "its tenant", "")
+    .option("--producer <name>", "the producer that sent it; needed with an id")
+    .option("--tenant <name>", "its tenant; without an id: the messages of this tenant")
+    .option("--text <text>", "without an id: the messages that contain this text")
+    .option("--key <key>", "without an id: the messages with this key")
+    .option("--at-most <n>", "without an id: confirms how many messages may match", wholeNumber(0, 1e12))
     .option("--effect <destination/id>", "an effect to which its handler gave an id; repeatable", effects, [])
     .option("--discard", "even if the message is not processed yet: it never will be")
     .addOption(routeOption())
-    .action((id: string, options: Options) =>
-      withStore(io, options, async ({ admin, store }) => {
-        const { consumer, producer, tenant, effect, discard, dryRun, json } = options;
+    .action((id: string | undefined, options: Options) => {
+      const { consumer, producer, tenant = "", effect, discard, dryRun, json } = options;
+      // A line that was written for an id has --producer. If its id is an empty variable, it must not erase the whole tenant.
+      if (id === undefined && (producer ?? options.route ?? effect[0]) !== undefined)
+        throw new UsageError("The id is missing. --producer, --route and --effect need the id of a message.");
+      if (id === undefined) return eraseBySearch(io, options);
+      if ((options.text ?? options.key ?? options.atMost) !== undefined)
+        throw new UsageError("--text, --key and --at-most cannot be given with an id.");
+      if (producer === undefined) throw new UsageError("An id needs its producer. Add --producer.");
+      return withStore(io, options, async ({ admin, store }) => {
         const decider = dryRun ? { by: "-", why: "dry run" } : await deciderOf(io, options);
         const choice = { effects: effect, discard, dryRun };
         const elsewhere = (await admin.keptBy({ tenant, producer, id })).filter((name) => name !== consumer);
@@ -91,8 +110,8 @@ export const eraseCommand = (io: Io): Command =>
           io.say(
             `${cell(other)} still has its payload, or an answer to it. Erase it there too, with --consumer ${cell(other)}.`,
           );
-      }),
-    );
+      });
+    });
 
 const unsearchedText = (place: string, ids: readonly string[]): string =>
   `${place} has ${counted(ids.length, "delivery", "deliveries")} without an id, which may contain the message: entry ` +

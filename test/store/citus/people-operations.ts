@@ -2,6 +2,7 @@ import { quarantine } from "../../../src/inbox/handler.ts";
 import { rejectMessage } from "../../../src/message/reject-message.ts";
 import { entrySource } from "../../../src/store/quarantine/entry-source.ts";
 import { fateOf } from "../../../src/store/quarantine/fate.ts";
+import { eraseMatching } from "../../../src/operate/erase-matching.ts";
 import { unnamedEntries } from "../../../src/store/retention/kept-by.ts";
 import { findUnread, replaceUnread } from "../../../src/store/quarantine/reread.ts";
 import { otherNames, recordFormerName } from "../../../src/store/former-names.ts";
@@ -283,14 +284,26 @@ export const peopleOperations: Operations = {
     await activityHistory(store, { steps: 72, stepMinutes: 5 });
     return (await recentActivity(store)).find(({ consumer }) => consumer === "counted")?.applied;
   },
-  "erase messages": async ({ admin, store, inboxWith }) => {
+  "erase messages": async ({ admin, store, pool, inboxWith }) => {
     const inbox = inboxWith({ consumer: "people" });
     await inbox.accept(payment("waits"));
     await inbox.process(payment("rejected", { fails: "always" }), pay);
     const erased = [await admin.erase("accounting", { ...shop, id: "rejected" }, ann)];
     for (const id of ["waits", "rejected"])
       erased.push(await admin.erase("people", { ...shop, id }, ann, { discard: true }));
-    return [erased, await admin.keptBy({ ...shop, id: "1" }), (await unnamedEntries(store, "people")).length];
+    await inbox.process(payment("found", { fails: "always" }), pay);
+    await pool.query("update waiting set last_error = 'Jane has no account' where message_id = 'found'");
+    const many = [];
+    for (const text of ["jane", "found"]) {
+      const options = { atMost: 9, discard: true };
+      many.push(await eraseMatching(store, { consumer: "people", search: { text }, options }, ann));
+    }
+    return [
+      erased,
+      many.map(({ matched }) => matched),
+      await admin.keptBy({ ...shop, id: "1" }),
+      (await unnamedEntries(store, "people")).length,
+    ];
   },
   "set windows": async ({ admin }) => {
     await admin.setWindow({ consumer: "accounting" }, 1_000, ann);

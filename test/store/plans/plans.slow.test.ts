@@ -18,7 +18,7 @@ const exempt = [
   /^(?:doctor|explain|reconcile|replay)\//,
   /^quarantine\/(?:decide|decision|entry-source|may-have-arrived|fate|find-entry|group-history|list-quarantine|open-groups|purge|quarantine-filter|repair|selection)\.ts/,
   /^queue\/(?:count-behind|list-waiting|next-waiting|queue-status|read-bodies|route-status)\.ts/,
-  /^retention\/(?:erase|kept-by|measure-ledger|set-window)\.ts/,
+  /^retention\/(?:erase|erase-found|find-to-erase|kept-by|measure-ledger|set-window)\.ts/,
   // These read all rows on purpose: after the clock went back, after a restore, and to begin a new generation.
   /^(?:follow_clock|raise_sequences|rotate)\(/,
   // These find what a release before 0.4.0 has stored or taken.

@@ -1,0 +1,99 @@
+import { carryOutErase, checkSearch, planErase, type ErasedMatching } from "../../operate/erase-matching.ts";
+import type { EraseLeft } from "../../store/retention/erase-found.ts";
+import type { EraseSearch } from "../../store/retention/find-to-erase.ts";
+import { confirmCount, deciderOf, withStore, type DecisionOptions } from "../command.ts";
+import { exitCodes, UsageError } from "../exit-codes.ts";
+import type { Io } from "../io.ts";
+import { cell, counted, countsOf } from "../output/table.ts";
+
+/** The values of `inbox erase` without an id. */
+export interface SearchOptions extends DecisionOptions, EraseSearch {
+  readonly consumer: string;
+  readonly atMost?: number;
+  readonly discard?: true;
+}
+
+/** `inbox erase` with `--text`, `--key` or `--tenant` in place of an id. Several schemas are counted together. */
+export async function eraseBySearch(io: Io, options: SearchOptions): Promise<void> {
+  const { consumer, text, key, tenant, atMost, dryRun, json } = options;
+  checkSearch({ text, key, tenant });
+  await withStore(io, options, async ({ store }) => {
+    const decider = dryRun ? { by: "-", why: "dry run" } : await deciderOf(io, options);
+    const stores = io.manySchemas?.map((schema) => ({ ...store, schema })) ?? [store];
+    const plan = await planErase(stores, consumer, { text, key, tenant });
+    const { matched: count } = plan;
+    const fit = counted(count, "message matches", "messages match");
+    if (count > (atMost ?? Infinity))
+      throw new UsageError(`${fit}, more than --at-most ${atMost}. Nothing was erased.`);
+    if (atMost === undefined && !dryRun)
+      await confirmCount(io, {
+        fit,
+        count,
+        verb: "erase",
+        option: "--at-most",
+        refused: "Nothing was erased.",
+      });
+    const result = await carryOutErase(plan, decider, options);
+    if (json) io.print(JSON.stringify(result));
+    const { lacksHistoryRights: _, ...counts } = result.erased;
+    const rows = countsOf(counts);
+    io.say(
+      `${fit}. ${dryRun ? "Would erase" : "Erased"} ${rows === "" ? "nothing" : `these rows: ${rows}`}.`,
+    );
+    for (const line of [...leftLines(result.left, plan.places.length > 1), ...otherLines(result)])
+      io.say(line);
+    if (dryRun && count > 0) io.say(`To erase, replace --dry-run with --at-most ${count}.`);
+    if (!result.isComplete) io.end(exitCodes.foundSomething);
+  });
+}
+
+const reasons: Readonly<Record<EraseLeft["reason"], string>> = {
+  unprocessed: "Messages that are not processed yet. Wait, or add --discard to never process them",
+  "effects-unsent": "Messages whose effects are not sent yet",
+  unsent: "Effects that are not sent yet. Wait, or cancel or discard them, and then erase again",
+};
+
+const leftLines = (left: readonly EraseLeft[], withSchema: boolean): readonly string[] =>
+  Object.entries(reasons).flatMap(([reason, text]) => {
+    const names = left
+      .filter((one) => one.reason === reason)
+      .map(({ schema, destination, id, entry }) => {
+        const name = id === undefined ? `entry ${entry}` : cell(destination ? `${destination}/${id}` : id);
+        return withSchema ? `${name} in ${schema}` : name;
+      });
+    const more = names.length > 20 ? ` and ${names.length - 20} more, which --json lists` : "";
+    return names.length === 0 ? [] : [`Left: ${text}: ${names.slice(0, 20).join(", ")}${more}.`];
+  });
+
+function otherLines({ unsearched, staying }: ErasedMatching): readonly string[] {
+  const { keyMissing, damaged, notText, withoutId, histories, consumers, otherSchemas } = unsearched;
+  const lines = [
+    [
+      keyMissing,
+      "Not searched: encrypted bodies and errors whose key is missing. Give it with --module or --config",
+    ],
+    [damaged, "Not searched: encrypted bodies that do not decrypt with their key"],
+    [notText, "Not searched for certain: binary or compressed payloads. Erase those by --key or by id"],
+    [
+      withoutId,
+      "Not searched: deliveries in quarantine that have no id, key or tenant. Erase those by --text alone",
+    ],
+    [
+      histories.join(", "),
+      "Not searched: the history, which this role may not read and update, in the schemas",
+    ],
+    [
+      consumers.map((name) => cell(name)).join(", "),
+      "Not searched: other consumers. Name each with --consumer",
+    ],
+    [staying.entities, "Stays: the names of entities of versions() that match"],
+    [staying.reasons, "Stays: the reasons of earlier decisions and replays that quote it"],
+    [staying.effectKeys, "Stays until a relay has run: the keys of effects that match"],
+  ] as const;
+  return [
+    ...lines.filter(([what]) => what).map(([what, text]) => `${text} (${what}).`),
+    ...(otherSchemas ? ["Not searched: the consumer's other schemas. Name them all with --schema."] : []),
+    "A message that was applied without a history has no payload or key left to search. Only its response, errors and effects were searched.",
+    "Ids, producers and tenants stay.",
+  ];
+}

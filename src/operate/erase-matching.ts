@@ -1,0 +1,205 @@
+import { InboxError, invalidOption } from "../errors.ts";
+import { checkNames } from "../options/known-options.ts";
+import { wholeNumber } from "../options/whole-number.ts";
+import { transaction, type StoreCore } from "../store/connection.ts";
+import { historySources } from "../store/history/find-history.ts";
+import { detourIn, detourName } from "../store/many-schemas/detour-name.ts";
+import { homeOf, isHomeOf } from "../store/many-schemas/home.ts";
+import { homeName } from "../store/many-schemas/schema-stores.ts";
+import type { Decider } from "../store/quarantine/decision.ts";
+import { mayEraseHistory, type Erased } from "../store/retention/erase.ts";
+import * as stored from "../store/retention/erase-found.ts";
+import { findToErase, type EraseSearch, type Matches, type Place } from "../store/retention/find-to-erase.ts";
+import { unnamedEntries } from "../store/retention/kept-by.ts";
+import { checkedDecider } from "./decider.ts";
+
+export interface EraseMatchingOptions {
+  /** Nothing is erased if more messages match. Only a dry run can do without it. */
+  readonly atMost?: number | undefined;
+  /** Erases messages that are not processed yet, too. They are discarded, and never applied. Default false. */
+  readonly discard?: boolean | undefined;
+  /** Says what would be erased and left, and erases nothing. Default false. */
+  readonly dryRun?: boolean | undefined;
+}
+
+/** What a search could not look into. */
+export interface EraseUnsearched {
+  /** How many bodies and errors are encrypted with a key that this process lacks. */
+  readonly keyMissing: number;
+  /** How many bodies do not decrypt with their key. */
+  readonly damaged: number;
+  /** How many payloads are not UTF-8. The text is not in their bytes, but they may hold it compressed. */
+  readonly notText: number;
+  /** How many deliveries in quarantine have no id, so that their key and tenant are unknown. A search for a text alone reads them. */
+  readonly withoutId: number;
+  /** The schemas whose history the database role may not read and update. */
+  readonly histories: readonly string[];
+  /** The other consumers in these schemas, such as an archive. */
+  readonly consumers: readonly string[];
+  /** Whether the consumer has many schemas, and some of them were not searched. */
+  readonly otherSchemas: boolean;
+}
+
+/** What `eraseMatching` has erased, and what it has not. */
+export interface ErasedMatching {
+  /** How many messages match, erased or not. An effect or an error that matches without its message counts as one. */
+  readonly matched: number;
+  /** How many rows were erased. */
+  readonly erased: Erased;
+  /** What matches and is still there. */
+  readonly left: readonly stored.EraseLeft[];
+  /** What may match, and is still there. */
+  readonly unsearched: EraseUnsearched;
+  /** What no erasure removes. */
+  readonly staying: stored.EraseStaying;
+  /** False if something is left, or if a body, an entry or a history could not be searched. */
+  readonly isComplete: boolean;
+}
+
+/** What a search has found, before anything is erased. */
+export interface ErasePlan extends Pick<ErasedMatching, "matched" | "unsearched"> {
+  readonly consumer: string;
+  readonly search: EraseSearch;
+  readonly places: readonly (readonly [Place, Matches])[];
+}
+
+/** Each transaction scans some tables, and holds the locks of its messages. */
+const partSize = 10_000;
+
+/** Throws `invalid-option` for a search that would match everything. */
+export function checkSearch(search: EraseSearch): void {
+  checkNames("search.", search, { text: true, key: true, tenant: true });
+  const given = Object.entries<unknown>({ ...search }).filter(([, value]) => value !== undefined);
+  const [empty] = given.find(([, value]) => typeof value !== "string" || value.trim() === "") ?? [];
+  if (empty !== undefined)
+    throw invalidOption(`The ${empty} to erase is empty, or not a string. Nothing was erased.`);
+  if (given.length === 0) throw invalidOption("Say what to erase: an id, a text, a key or a tenant.");
+}
+
+/** Searches all that a consumer keeps in these schemas, and in their detours. */
+export async function planErase(
+  stores: readonly StoreCore[],
+  consumer: string,
+  search: EraseSearch,
+): Promise<ErasePlan> {
+  checkSearch(search);
+  const schemas = stores.map(({ schema }) => schema);
+  const tenant = stores.find(({ schema }) => schema !== homeName);
+  const home = tenant && (await homeOf(tenant, consumer));
+  const detours = schemas.map((schema) => detourName(consumer, schema));
+  // Messages move from the schema `inbox` to the others, so it is searched first.
+  const atHome = stores.find(({ schema }) => schema === homeName) ?? home?.store;
+  const places: [Place, Matches][] = [];
+  const [consumers, histories] = [new Set<string>(), [] as string[]];
+  let [matched, withoutId] = [0, 0];
+  let otherSchemas = home !== undefined && [homeName, ...home.others].some((one) => !schemas.includes(one));
+  for (const store of new Set(atHome === undefined ? stores : [atHome, ...stores])) {
+    const isWhole = stores.includes(store);
+    const reachesHistory = await transaction(store, mayEraseHistory);
+    const keeping = reachesHistory ? (await historySources(store)).map((route) => route.consumer) : [];
+    const all = [...new Set([consumer, ...keeping, ...(await stored.consumersIn(store))])];
+    const isHome = await isHomeOf(store, consumer);
+    const isOwn = (name: string): boolean =>
+      name === consumer || (isHome && detourIn(name)?.consumer === consumer);
+    const names = all.filter(isWhole ? isOwn : (name) => detours.includes(name));
+    const place = { store, names, isWhole, reachesHistory };
+    const found = await findToErase(place, search);
+    places.push([place, found]);
+    matched += await countMatches(store, found);
+    if (isHome && tenant === undefined) otherSchemas = true;
+    if (!reachesHistory) histories.push(store.schema);
+    if (!isWhole) continue;
+    for (const name of all) if (!isOwn(name)) consumers.add(name);
+    if (search.key !== undefined || search.tenant !== undefined)
+      withoutId += (await unnamedEntries(store, consumer)).filter((id) => !found.messages.has(id)).length;
+  }
+  const unreadable = sum(places.map(([, found]) => found.unreadable));
+  const unsearched = { ...unreadable, withoutId, histories, consumers: [...consumers].sort(), otherSchemas };
+  return { consumer, search, places, matched, unsearched };
+}
+
+/** An effect or an error of a message that matches is a part of that message. */
+async function countMatches(store: StoreCore, { messages, effects, errors }: Matches): Promise<number> {
+  const digests = effects.size === 0 ? [] : [...messages.values()].flatMap(({ digest }) => digest ?? []);
+  const requested =
+    digests.length === 0 ? [] : await transaction(store, (tx) => stored.requestedWith(tx, digests));
+  const theirs = new Set(requested.flatMap((one) => one.effects));
+  const others = [...effects].flatMap(
+    ([name, { id }]) => stored.messageOfEffect(id) ?? (theirs.has(name) ? [] : name),
+  );
+  return new Set([...messages.keys(), ...others, ...errors.map(({ of }) => of)]).size;
+}
+
+/** Erases what a search has found. Each part commits by itself, and a second run finds what a killed one has left. */
+export async function carryOutErase(
+  { consumer, search, places, matched, unsearched }: ErasePlan,
+  { by, why }: Decider,
+  { discard = false, dryRun = false }: Omit<EraseMatchingOptions, "atMost">,
+): Promise<ErasedMatching> {
+  const { text, key, tenant } = search;
+  const decider = { by: without(search, by), why: without(search, why) };
+  const subject = { consumer, tenant, text: text && "erased", key: key && "erased" };
+  const choice = { decision: { kind: "erase", queue: consumer, subject }, discard, dryRun };
+  const erased: Erased[] = [{ bodies: 0, quarantine: 0, responses: 0, attempts: 0, effects: 0 }];
+  const left = new Map<string, stored.EraseLeft>();
+  const staying: stored.EraseStaying[] = [];
+  for (const [place, found] of places) {
+    const [messages, effects] = [[...found.messages.values()], [...found.effects.values()]];
+    const errors = [...new Set(found.errors.map(({ error }) => error))];
+    for (let at = 0; at < Math.max(messages.length, effects.length, errors.length); at += partSize) {
+      const cut = <One>(all: readonly One[]): readonly One[] => all.slice(at, at + partSize);
+      const part = { messages: cut(messages), effects: cut(effects), errors: cut(errors), ...choice };
+      const done = await stored.erasePart(place, part, decider);
+      erased.push(done.erased);
+      for (const one of done.left)
+        left.set(one.reason === "unsent" ? JSON.stringify(one) : `${left.size}`, one);
+    }
+    if (!dryRun) await stored.eraseMentions(place, search);
+    staying.push(await stored.countStaying(place, search));
+  }
+  const { keyMissing, damaged, notText, withoutId, histories } = unsearched;
+  const isComplete = left.size + keyMissing + damaged + notText + withoutId + histories.length === 0;
+  return {
+    matched,
+    erased: sum(erased),
+    left: [...left.values()],
+    unsearched,
+    staying: sum(staying),
+    isComplete,
+  };
+}
+
+/** `Admin.eraseMatching`. */
+export async function eraseMatching(
+  store: StoreCore,
+  { consumer, search, options }: { consumer: string; search: EraseSearch; options: EraseMatchingOptions },
+  decider: Decider,
+): Promise<ErasedMatching> {
+  checkNames("eraseMatching: ", options, { atMost: true, discard: true, dryRun: true });
+  const checked = checkedDecider(decider);
+  if (options.atMost === undefined && options.dryRun !== true)
+    throw invalidOption("eraseMatching needs atMost: how many messages may match. A dry run counts them.");
+  const atMost = wholeNumber("atMost", options.atMost, 1e12, 0, 1e12);
+  const plan = await planErase([store], consumer, search);
+  if (plan.matched <= atMost) return carryOutErase(plan, checked, options);
+  throw new InboxError(
+    "count-changed",
+    `${plan.matched} messages match, but atMost is ${atMost}. Nothing was erased.`,
+  );
+}
+
+/** A reason such as "jane@example.com has asked" would keep what is being erased. */
+const without = ({ text, key }: EraseSearch, said: string): string =>
+  [text, key].reduce<string>((rest, word) => {
+    const literal = word?.replace(/[\\^$.*+?()[\]{}|/]/g, "\\$&");
+    return literal
+      ? rest.replace(new RegExp(`(?<![\\p{L}\\d])${literal}(?![\\p{L}\\d])`, "giu"), "(erased)")
+      : rest;
+  }, said);
+
+function sum<Counts extends object>(all: readonly Counts[]): Counts {
+  const total: Record<string, number> = {};
+  for (const [name, count] of all.flatMap((one) => Object.entries(one) as [string, number][]))
+    total[name] = (total[name] ?? 0) + count;
+  return total as Counts;
+}

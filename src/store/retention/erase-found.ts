@@ -1,0 +1,205 @@
+import { storableKey } from "../../message/check-message.ts";
+import { hexArray, textArray } from "../array.ts";
+import { query, transaction, undone, type Connection } from "../connection.ts";
+import { insertDecision, type Decider, type NewDecision } from "../quarantine/decision.ts";
+import { comparable } from "../safe-text.ts";
+import { among, eraseLocked, hexOf, lockTargets, unsentEffects, type Erased } from "./erase.ts";
+import type { EraseSearch, Match, Place } from "./find-to-erase.ts";
+
+/** Something that matches, and was not erased. */
+export interface EraseLeft {
+  /**
+   * `unprocessed`: the message waits or is in quarantine, and `discard` was not set. `effects-unsent`: one of its effects is not sent yet.
+   * `unsent`: it is such an effect.
+   */
+  readonly reason: "unprocessed" | "effects-unsent" | "unsent";
+  /** Where it is. */
+  readonly schema: string;
+  /** The id of the message or the effect. */
+  readonly id?: string | undefined;
+  /** For a delivery without an id: its entry in quarantine. */
+  readonly entry?: string | undefined;
+  /** For an effect: its destination. */
+  readonly destination?: string | undefined;
+}
+
+/** A transaction that has applied some of the messages, and the effects that it has requested. */
+export interface Requested {
+  readonly messages: readonly string[];
+  readonly effects: readonly string[];
+  /** Whether it has applied other messages too. */
+  readonly isShared: boolean;
+}
+
+/** An effect with an id of its own only has the time of its message. By one scan of the ledger, and effect_requested. */
+const requestedSql = `
+with applied as (
+  select m.processed_at as at, json_agg(${hexOf("m.digest")}) filter (where d is not null) as messages, bool_or(d is null) as shared
+    from inbox.ledger m left join unnest($1::text::uuid[]) d on d = m.digest
+   where m.processed_at in (select o.processed_at from inbox.ledger o where o.digest ${among("$1")})
+   group by 1
+)
+select a.messages, f.effects, a.shared as "isShared"
+  from applied a
+  join (select f.requested_at as at, json_agg(${hexOf("f.digest")}) as effects from inbox.effect f
+         where f.requested_at in (select at from applied) group by 1) f on f.at = a.at`;
+
+/** The effects that were requested together with messages. */
+export const requestedWith = (connection: Connection, digests: readonly string[]): Promise<Requested[]> =>
+  connection.rows(requestedSql, [hexArray(digests)]);
+
+/** The digest of the message that an effect's id follows from, if any. */
+export const messageOfEffect = (id = ""): string | undefined => /^([0-9a-f]{32})-\d+$/.exec(id)?.[1];
+
+/** Scans. With the word `erased` alone, an entry would count as erased as a whole. */
+const eraseErrorsSql = [
+  `update inbox.attempt e set error = 'erased' where e.error ${among("$1", "text")} returning 1`,
+  `update inbox.waiting e set last_error = '(erased)' where e.last_error ${among("$1", "text")} returning 1`,
+  `update inbox.quarantine e set error = '(erased)', error_shape = '(erased)' where e.error ${among("$1", "text")} returning 1`,
+  `update inbox.replay e set error = 'erased' where e.error ${among("$1", "text")} returning 1`,
+];
+
+/** What one transaction erases. */
+export interface Part {
+  readonly messages: readonly Match[];
+  readonly effects: readonly Match[];
+  readonly errors: readonly string[];
+  readonly decision: NewDecision;
+  readonly discard: boolean;
+  readonly dryRun: boolean;
+}
+
+/** Erases a part of what was found, but for the messages that an erase by id would refuse. */
+export const erasePart = (
+  { store, reachesHistory }: Place,
+  { messages, effects, errors, decision: decided, discard, dryRun }: Part,
+  decider: Decider,
+): Promise<{ readonly erased: Erased; readonly left: readonly EraseLeft[] }> =>
+  transaction(store, async (connection) => {
+    void connection.rows("select set_config('lock_timeout', '5s', true)");
+    const digests = messages.flatMap(({ digest }) => digest ?? []);
+    const entries = messages.flatMap(({ digest, entry }) => (digest === undefined ? entry! : []));
+    const locked = await lockTargets(connection, { digests, entries, effects: [], named: [] });
+    const requested = (await requestedWith(connection, digests)).filter(({ isShared }) => !isShared);
+    const others = [
+      ...effects.flatMap(({ digest }) => digest ?? []),
+      ...requested.flatMap((one) => one.effects),
+    ];
+    const bundled = effects.filter(({ digest }) => digest === undefined);
+    const unsent = await unsentEffects(connection, { digests, entries, effects: others, named: [] });
+    const isUnsent = new Set(unsent.map(({ digest }) => digest));
+
+    const kept = new Map<string | undefined, EraseLeft["reason"]>();
+    const namesOf = (entry: (typeof locked.entries)[number]): string[] => [
+      entry.id,
+      ...entry.digests.split(" "),
+    ];
+    for (const { id } of unsent) kept.set(messageOfEffect(id), "effects-unsent");
+    for (const one of requested.filter((one) => one.effects.some((effect) => isUnsent.has(effect))))
+      for (const digest of one.messages) kept.set(digest, "effects-unsent");
+    for (const name of discard ? [] : locked.entries.filter(({ open }) => open).flatMap(namesOf))
+      kept.set(name, "unprocessed");
+    for (const { digest, waits } of discard ? [] : locked.bodies) if (waits) kept.set(digest, "unprocessed");
+
+    const going = new Set([...digests, ...entries].filter((name) => !kept.has(name)));
+    const goingEntries = locked.entries.filter((entry) => namesOf(entry).some((name) => going.has(name)));
+    const positions = new Set(goingEntries.map(({ position }) => position));
+    const bodies = locked.bodies.filter((one) =>
+      one.digest ? going.has(one.digest) : positions.has(one.position),
+    );
+    const targets = {
+      digests: digests.filter((digest) => going.has(digest)),
+      entries: entries.filter((entry) => going.has(entry)),
+      effects: others.filter((effect) => !isUnsent.has(effect)),
+      named: [],
+      reachesHistory,
+      decision: await insertDecision(connection, decider, { ...decided, matched: going.size }),
+    };
+    const erased = await eraseLocked(connection, targets, { entries: goingEntries, bodies });
+    let { attempts } = erased;
+    for (const sql of errors.length > 0 ? eraseErrorsSql : [])
+      attempts += (await connection.rows(sql, [textArray(errors)])).length;
+    const { schema } = store;
+    const left = [
+      ...messages.flatMap(({ digest, entry, id }): EraseLeft[] => {
+        const reason = kept.get(digest ?? entry);
+        return reason === undefined
+          ? []
+          : [{ reason, schema, ...(digest === undefined ? { entry } : { id }) }];
+      }),
+      ...[...unsent, ...bundled.map(({ queue, id }) => ({ destination: queue.slice(1), id }))].map(
+        ({ destination, id }): EraseLeft => ({ reason: "unsent", schema, destination, id }),
+      ),
+    ];
+    const result = { erased: { ...erased, attempts }, left };
+    return dryRun ? undone(result) : result;
+  });
+
+/** Whether a value has the text of parameter 1, or is the key of parameter 2. */
+const mentions = (value: string): string =>
+  `(strpos(lower((${value}) collate "default"), lower($1::text)) > 0 or ${value} = $2::text)`;
+
+/** A scan. An earlier decision may have chosen messages by the same text or key. */
+const eraseFiltersSql = `
+update inbox.decision d
+   set subject = d.subject || (select jsonb_object_agg(f, 'erased'::text) from unnest('{text,key}'::text[]) f where d.subject -> f is not null)
+ where ${mentions("d.subject ->> 'text'")} or ${mentions("d.subject ->> 'key'")}`;
+
+/** As `advance_key` does when a worker next looks: whoever stores a message behind a key holds its row, so lock first, and look then. */
+const lockKeysSql = `
+select k.queue, k.tenant, k.message_key from inbox.parked_key k where k.queue ${among("$3", "text")} and ${mentions("k.message_key")} for update skip locked`;
+const freeKeysSql = `
+delete from inbox.parked_key k
+ where (k.queue, k.tenant, k.message_key) in (select o.queue, o.tenant, o.message_key from json_populate_recordset(null::inbox.parked_key, $1::text::json) o)
+   and not exists (select from inbox.waiting w where w.queue = k.queue and w.message_key = k.message_key and w.tenant = k.tenant and w.holds_key)`;
+
+/** Erases the text or key from the filters of earlier decisions, and from the keys that no message holds any more. */
+export const eraseMentions = ({ store, names }: Place, { text, key }: EraseSearch): Promise<unknown> =>
+  transaction(store, async (connection) => {
+    const values = [comparable(text), storableKey(key)];
+    void connection.rows(eraseFiltersSql, values);
+    const keys = await connection.rows(lockKeysSql, [...values, textArray(names)]);
+    return connection.rows(freeKeysSql, [JSON.stringify(keys)]);
+  });
+
+/** How many rows still name the customer, because an erasure must not change them. */
+export interface EraseStaying {
+  /** Entities of `versions()`. Without one, an older version would be applied again. */
+  readonly entities: number;
+  /** Decisions and replays whose reason quotes the text or key. */
+  readonly reasons: number;
+  /** Keys of effects that a relay has yet to release. */
+  readonly effectKeys: number;
+}
+
+/** Scans. */
+const stayingSql = `
+select (select count(*) from inbox.entity e
+         where e.consumer ${among("$3", "text")} and ($4::text is null or e.tenant = $4::text)
+           and (coalesce($1::text, $2::text) is null or ${mentions("e.entity")}))::float8 as entities,
+       (select count(*) from (select d.reason from inbox.decision d union all select r.reason from inbox.replay r) d
+         where strpos(lower(d.reason), lower(coalesce($1::text, $2::text))) > 0)::float8 as reasons,
+       (select count(*) from (select k.queue, k.message_key from inbox.parked_key k
+                              union select c.queue, c.message_key from inbox.cancellation c) k
+         where starts_with(k.queue, '>') and ${mentions("k.message_key")})::float8 as "effectKeys"`;
+
+/** Counts what stays in one place. */
+export async function countStaying({ store, names }: Place, search: EraseSearch): Promise<EraseStaying> {
+  const values = [
+    comparable(search.text),
+    storableKey(search.key),
+    textArray(names),
+    comparable(search.tenant),
+  ];
+  return (await query<EraseStaying>(store, stayingSql, values))[0]!;
+}
+
+/** By scans. The detours of a consumer have names of their own. */
+const consumersSql = `
+select c.name from (select k.consumer as name from inbox.retention k union select w.queue from inbox.waiting w
+                    union select q.queue from inbox.quarantine q) c
+ where not starts_with(c.name, '>')`;
+
+/** The consumers that have used a schema. */
+export const consumersIn = async (store: Place["store"]): Promise<readonly string[]> =>
+  (await query<{ readonly name: string }>(store, consumersSql)).map(({ name }) => name);

@@ -1,0 +1,174 @@
+import { hasCode } from "../../errors.ts";
+import { storableKey } from "../../message/check-message.ts";
+import { textSearch } from "../../message/text-search.ts";
+import { textArray } from "../array.ts";
+import { transaction, type StoreCore } from "../connection.ts";
+import { scanHistory } from "../history/find-history.ts";
+import type { Unreadable } from "../history/history-row.ts";
+import { comparable } from "../safe-text.ts";
+import { storedBody, type Body, type BodyRow } from "../sealer.ts";
+import { among, hexOf } from "./erase.ts";
+
+/** Which messages to erase. Give at least one part. All that are given must match. */
+export interface EraseSearch {
+  /** A text in the payload, the headers or the key, in upper or lower case. */
+  readonly text?: string | undefined;
+  /** The whole key. */
+  readonly key?: string | undefined;
+  /** The tenant. */
+  readonly tenant?: string | undefined;
+}
+
+/** A schema, and the names under which it keeps the consumer's messages. */
+export interface Place {
+  readonly store: StoreCore;
+  readonly names: readonly string[];
+  /** False if only the detours of other schemas are searched here. */
+  readonly isWhole: boolean;
+  readonly reachesHistory: boolean;
+}
+
+/** A message, an effect, or an entry of quarantine without an id. */
+export interface Match {
+  readonly queue: string;
+  /** `undefined`: an entry without an id, or an effect in a bundle. */
+  readonly digest: string | undefined;
+  readonly entry?: string | undefined;
+  readonly id: string | undefined;
+}
+
+/** What a search has found in one place. */
+export interface Matches {
+  /** By digest, or by the number of the entry. */
+  readonly messages: Map<string, Match>;
+  /** Those that match by themselves. */
+  readonly effects: Map<string, Match>;
+  /** Errors that quote the text, as they are stored, and whose they are. One error may fail a batch, so the message may be another customer's. */
+  readonly errors: { readonly error: string; readonly of: string }[];
+  readonly unreadable: Record<"keyMissing" | "damaged" | "notText", number>;
+}
+
+const name = 'e.queue, e.tenant, e.producer, e.message_id as id, e.message_key as "key"';
+
+/**
+ * One scan of each table, in one snapshot, so that no row slips past while it moves from one table to another. It leaves out what is erased,
+ * and the effects of other consumers. An encrypted body belongs to `owner`.
+ */
+const rowsSql = `
+declare to_erase no scroll cursor for
+select r.queue, r.tenant, r.producer, r.id, r.key, ${hexOf("r.digest")} as digest, ${hexOf("r.owner")} as owner, r.entry::text as entry,
+       r.headers, encode(r.payload, 'hex') as "payloadHex", r.key_id as "keyId", r.note, r.error
+  from (select ${name}, e.digest, e.digest as owner, e.headers, e.payload, e.payload_key_id as key_id, null as note, e.last_error as error,
+               case when e.digest is null then (select max(q.id) from inbox.quarantine q where q.position = e.position) end as entry
+          from inbox.waiting e
+         where e.payload is not null or e.headers <> '{}' or coalesce(e.last_error, e.message_key, e.message_type) is not null
+        union all
+        select ${name}, coalesce(e.repaired_digest, e.digest), b.*, e.id
+          from inbox.quarantine e
+         cross join lateral (values (e.digest, e.original_headers, e.original_payload, e.original_key_id, e.raw_identity, e.error),
+                                    (e.repaired_digest, e.repaired_headers, e.repaired_payload, e.repaired_key_id, null, null)) b
+         where e.error <> 'erased' or e.original_headers is not null
+        union all
+        select e.consumer, m.tenant, m.producer, m.message_id, null, e.digest, e.digest, e.headers, e.body, e.payload_key_id, null, null, null
+          from inbox.response e left join lateral (select m.* from inbox.ledger m where m.digest = e.digest limit 1) m on true
+        union all
+        select e.queue, e.tenant, e.producer, e.message_id, null, coalesce(e.digest, e.awaited), null, null, null, null,
+               case when e.outcome <> 'failed' then e.result end, e.error, null
+          from inbox.attempt e where e.error <> 'erased' or e.result is not null and e.outcome <> 'failed'
+        union all
+        select e.of_consumer, null, null, null, null, null, null, null, null, null, null, e.error, null from inbox.replay e where e.error <> 'erased'
+        union all
+        select b.queue, e.tenant, e.producer, e.id, e.key, null, null, e.headers, decode(e.payload, 'base64'), null, null, null, null
+          from inbox.effect_bundle b
+         cross join unnest(b.tenants::text[], b.producers::text[], b.ids::text[], b.keys::text[], b.headers::text[], b.payloads::text[])
+               as e (tenant, producer, id, key, headers, payload)) r
+ where (r.queue ${among("$1", "text")}
+        or $2::boolean and starts_with(r.queue, '>')
+           and r.producer not in (select k.consumer from inbox.retention k where k.consumer not ${among("$1", "text")}))
+   and ($3::text is null or r.key = $3::text) and ($4::text is null or r.tenant = $4::text)`;
+
+interface Row extends Match, Omit<BodyRow, "headers"> {
+  readonly tenant: string | undefined;
+  readonly producer: string | undefined;
+  readonly key: string | undefined;
+  readonly owner: string | undefined;
+  readonly headers: string | undefined;
+  /** What came in place of an id, or the answer of a destination. */
+  readonly note: string | undefined;
+  readonly error: string | undefined;
+}
+
+/** Finds all that matches in one place. It locks nothing. */
+export async function findToErase(place: Place, { text, key, tenant }: EraseSearch): Promise<Matches> {
+  const { store, names } = place;
+  const unreadable = { keyMissing: 0, damaged: 0, notText: 0 };
+  const found: Matches = { messages: new Map(), effects: new Map(), errors: [], unreadable };
+  const search = text === undefined ? undefined : textSearch(text);
+
+  async function quotes(stored: string | undefined): Promise<boolean> {
+    if (search === undefined || stored === undefined) return false;
+    const payload = await store.sealer.openText(stored);
+    if (payload === stored || !payload.startsWith("(encrypted with the payload key "))
+      return search({ payload }) === "found";
+    unreadable.keyMissing++;
+    return false;
+  }
+
+  async function matches(
+    row: Pick<Row, "id" | "key">,
+    open: () => Promise<Body | Unreadable>,
+  ): Promise<boolean> {
+    if (search === undefined || row.id === text || search({ payload: row.key ?? null }) === "found")
+      return true;
+    const body = await open();
+    if (body === "key-missing" || body === "damaged") unreadable[body === "damaged" ? body : "keyMissing"]++;
+    if (typeof body === "string") return false;
+    const result = search({ ...body, headers: { ...body.headers, ":delivery": body.delivery ?? "" } });
+    if (result === "not-text") unreadable.notText++;
+    return result === "found";
+  }
+
+  async function look(row: Row): Promise<void> {
+    const { queue, digest, entry, id, error } = row;
+    const isEffect = queue.startsWith(">");
+    const isMatch = (await matches(row, () => bodyOf(store, row))) || (await quotes(row.note));
+    const isQuoted = error !== undefined && (await quotes(error));
+    const [of, match] = [digest ?? entry, { queue, digest, entry, id }];
+    if (isEffect && (isMatch || isQuoted)) found.effects.set(of ?? `${queue}/${id}`, match);
+    else if (of !== undefined && (isMatch || (isQuoted && digest === undefined)))
+      found.messages.set(of, match);
+    else if (error !== undefined && (isMatch || isQuoted)) found.errors.push({ error, of: of ?? error });
+  }
+
+  await transaction(store, async (connection) => {
+    await connection.rows(rowsSql, [textArray(names), place.isWhole, storableKey(key), comparable(tenant)]);
+    for (let rows; (rows = await connection.rows<Row>("fetch forward 100 from to_erase")).length > 0;)
+      for (const row of rows) await look(row);
+  });
+  // Last, because a message that was waiting may be there by now.
+  for (const queue of place.reachesHistory ? names : [])
+    for await (const { entries } of scanHistory(
+      store,
+      { consumer: queue, key, tenant },
+      { bodies: !!search },
+    ))
+      for (const entry of entries) {
+        const { digest, messageId: id } = entry.row;
+        if (await matches({ id, key: entry.row.key }, () => entry.open()))
+          found.messages.set(digest, { queue, digest, id });
+      }
+  return found;
+}
+
+async function bodyOf({ sealer }: StoreCore, row: Row): Promise<Body | Unreadable> {
+  const owner = { consumer: row.queue, digest: row.owner, identity: row };
+  const stored = storedBody({ ...row, headers: row.headers ?? "" });
+  try {
+    if (row.headers !== undefined) return await sealer.open(owner, stored);
+    return { payload: await sealer.openPayload(owner, stored), headers: {} };
+  } catch (error) {
+    if (hasCode(error, "payload-key-missing")) return "key-missing";
+    if (hasCode(error, "payload-damaged")) return "damaged";
+    throw error;
+  }
+}
