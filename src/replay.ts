@@ -5,6 +5,7 @@ export type {
   ReplayMessageHandler,
 } from "./operate/replay/handler-effects.ts";
 export type { RouteReplayOptions, RouteReplayPlanOptions } from "./consumer/replay-route.ts";
+export type { HistoryRange } from "./consumer/replay-history.ts";
 export type { ForSource } from "./consumer/route-definition.ts";
 export type { KafkaOffsetsAdmin } from "./operate/replay/kafka-range.ts";
 export type { SkipReason } from "./operate/replay/choose.ts";

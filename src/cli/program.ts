@@ -7,6 +7,7 @@ import { decisionsCommand } from "./commands/decisions.ts";
 import { doctorCommand } from "./commands/doctor.ts";
 import { eraseCommand } from "./commands/erase.ts";
 import { explainCommand } from "./commands/explain.ts";
+import { historyApplyCommand } from "./commands/history-apply.ts";
 import { identifyCommand } from "./commands/identify.ts";
 import { migrateCommand } from "./commands/migrate.ts";
 import { pauseCommand, resumeCommand } from "./commands/pause.ts";
@@ -53,6 +54,7 @@ const commands: readonly MakeCommand[] = [
     consoleCommand,
     explainCommand,
     waitingCommand,
+    group("history", "work with the messages that routes have applied or ignored", [historyApplyCommand]),
   ]),
   ...under("Put things right:", [
     group("quarantine", "list, retry, repair or discard what could not be processed", [
@@ -134,7 +136,7 @@ export async function runProgram(args: readonly string[], io: Io): Promise<ExitC
 
 /** Whether the command commits the work of handlers, or sends effects. */
 export const handlesMessages = (args: readonly string[], io: Io): boolean =>
-  ["run", "relay", "replay run"].includes(callOf(args, io)?.words.join(" ") ?? "");
+  ["run", "relay", "replay run", "history apply"].includes(callOf(args, io)?.words.join(" ") ?? "");
 
 const callOf = (args: readonly string[], io: Io): Call | undefined =>
   readCall(createProgram({ ...io, print: ignore, say: ignore }), args);

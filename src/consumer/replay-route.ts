@@ -13,6 +13,7 @@ import { checkNames } from "../options/known-options.ts";
 import { isSchemaStores } from "../store/many-schemas/schema-stores.ts";
 import { readSources } from "../store/queue/read-bodies.ts";
 import type { Store } from "../store/store.ts";
+import { historyFor, type FromHistory } from "./replay-history.ts";
 import { openPartsOf, type Consumer } from "./define-consumer.ts";
 import type { OpenRoute } from "./open-route.ts";
 import type { ForSource } from "./route-definition.ts";
@@ -32,10 +33,11 @@ export interface RouteReplayPlanOptions<Name extends string = string> extends Pi
   readonly schema?: string | undefined;
   /**
    * `(route) => replayFile({ ...route, from })`, or the like for `replayKafka`. It is read twice. `{ stored: "archive" }` reads the route's
-   * messages that the consumer `archive` has stored, and with `quarantined` also those in its quarantine.
+   * messages that the consumer `archive` has stored, and with `quarantined` also those in its quarantine. `{ history: true }` reads
+   * the route's history in the original consumer, and `{ history: { from, until, type } }` reads a part of it.
    */
-  readonly source: ((route: ForSource) => ReplaySource) | StoredFor;
-  /** Goes on although the replay may miss a decision. Read the cases in its refusal first. Default false. */
+  readonly source: ((route: ForSource) => ReplaySource) | StoredFor | FromHistory;
+  /** Goes on although the replay may miss a decision, or messages that the history lacks. Read the cases in its refusal first. Default false. */
   readonly allowDoubts?: boolean | undefined;
   /** Goes on although some messages have no schema, such as those of a tenant that you have removed. They are left out. Default false. */
   readonly allowMissingSchema?: boolean | undefined;
@@ -109,10 +111,18 @@ export async function openReplay(
     throw invalidOption(`${name} has many schemas. Name the schema of a tenant for the replay.`);
   const home = isSchemaStores(all) ? { store: all.home, others: await all.list() } : undefined;
   const warn = given.onWarning ?? ((text: string) => log.warn(text));
+  const parts = { route, routes: [...routes.values()], store, home, warn };
+  const isOwn = consumer.name === target.consumer;
+  const isHistory = typeof make === "object" && make !== null && "history" in make;
   const source =
     typeof make === "function"
       ? formatted(route, make)
-      : await storedFor(make, { route, routes: [...routes.values()], store, home, warn });
+      : isHistory
+        ? await historyFor(make, { ...parts, target, handler, isOwn, allowDoubts })
+        : await storedFor(make, parts);
+  // Nobody has said that another handler may run twice. A correction must also reach the versions that later ones have replaced.
+  const byIds =
+    isHistory && !isOwn && (target.kind === "compensate" || route.options.protect?.kind !== "versions");
   return {
     options: {
       store,
@@ -120,11 +130,11 @@ export async function openReplay(
       source: ofRoute(route.name, source),
       handler: handler === undefined ? route.handler : route.bind(handler as Handler),
       // With their symbols, so that stored messages carry the route's name, and effects have the same tenants as the original's.
-      inbox: withRoute(route.options, {
+      inbox: withRoute(byIds ? { ...route.options, protect: undefined } : route.options, {
         // Another handler may take types that the route's own ignores.
         ...(handler !== undefined && { handler }),
         // The original's history has these messages already.
-        ...(consumer.name !== target.consumer && { historyMs: undefined }),
+        ...(!isOwn && { historyMs: undefined }),
       }),
       allowMissingTenant,
     },
@@ -212,7 +222,7 @@ async function storedFor(
 ): Promise<ReplaySource> {
   if (typeof given?.stored !== "string")
     throw invalidOption(
-      'source must be a function such as (route) => replayFile({ ...route, from }), or { stored: "archive" }.',
+      'source must be a function such as (route) => replayFile({ ...route, from }), { history: true } or { stored: "archive" }.',
     );
   const range = { consumer: given.stored, quarantined: given.quarantined };
   const found = [...(await readSources(store, range)), ...(home ? await readSources(home.store, range) : [])];

@@ -1,3 +1,4 @@
+import { secondIdHeader, secondIdOf } from "../message/id-scope.ts";
 import { credentialHeaders } from "../message/stored-webhook.ts";
 import { historyStatement, type HistoryOutcome } from "../store/history/keep.ts";
 import type { StoredMessage } from "../store/queue/stored-message.ts";
@@ -15,7 +16,13 @@ export function historyOf(
   if (route?.historyMs === undefined || batch.length === 0) return undefined;
   // A stand-in only hands its messages to the schema that applies them.
   if (isStandIn === true && outcome === "applied") return undefined;
-  return historyStatement(store, { ...name, source: route.storesAs, outcome, messages: batch.map(kept) });
+  const messages = batch.map(outcome === "ignored" ? keptIgnored : kept);
+  return historyStatement(store, { ...name, source: route.storesAs, outcome, messages });
+}
+
+function keptIgnored(item: Item): StoredMessage {
+  const [message, secondId] = [kept(item), secondIdOf(item.message)];
+  return secondId ? { ...message, headers: { ...message.headers, [secondIdHeader]: secondId } } : message;
 }
 
 const isCredential = (name: string): boolean => credentialHeaders.includes(name.toLowerCase());

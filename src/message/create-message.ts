@@ -70,6 +70,16 @@ export function withOrigin(received: Received, origin: Origin | undefined): Rece
   return received instanceof CheckedMessage ? received.from(origin) : { ...received, origin };
 }
 
+/** What the history knows of a message. It takes the place of the format's notes, which are not stored. */
+export interface HistoryNotes {
+  /** The consumer whose history has it. */
+  readonly consumer: string;
+  /** The handler version that applied it. `undefined`: it was ignored, so any other shape under its id counts as its copy. */
+  readonly appliedBy: string | undefined;
+  /** The fingerprints that it is known by. A claim stores the first. */
+  readonly fingerprints: readonly [Fingerprint, ...Fingerprint[]];
+}
+
 /** What a format knows about a message, besides its parts. */
 export interface FormatNotes {
   /** How the format compares payloads. */
@@ -98,6 +108,8 @@ export interface FormatNotes {
   readonly deliveries?: number | "unknown" | undefined;
   /** Set if it comes from the waiting queue, with the name under which it has waited. */
   readonly taken?: { readonly source: string | undefined } | undefined;
+  /** Set if it comes from the history. */
+  readonly history?: HistoryNotes | undefined;
   /** The code with which its handler has failed, if its caller was told to deliver it again. */
   readonly failedWith?: string | undefined;
   /** Set when a receiver stores a webhook that was not applied. */

@@ -9,6 +9,9 @@ import { isRejected, type Message, type Received } from "./message.ts";
 /** What tells an event from others that have its id. The second id is the first one, a colon, and this name. */
 export type IdScope = string;
 
+/** The header in which the history keeps the second id of an ignored message. The message may need it when it is applied. */
+export const secondIdHeader = "inbox-second-id";
+
 /** Notes the scope of a message's id. */
 export function withScope(received: Received, name: IdScope): void {
   if (isRejected(received)) return;
@@ -27,3 +30,7 @@ export function secondIdOf(message: Message): string | undefined {
 
 /** Returns the scope that a fingerprint has stored. Those of release 0.6.0, and those by bytes, have none. */
 export const scopeIn = (mode: FingerprintMode): string | undefined => /\/\(scope\)\w+/.exec(mode)?.[0];
+
+/** Whether two fingerprints under one id prove that they belong to different events. */
+export const areOtherScopes = (one: FingerprintMode, other: FingerprintMode): boolean =>
+  (scopeIn(one) ?? scopeIn(other)) !== (scopeIn(other) ?? scopeIn(one));

@@ -1,5 +1,6 @@
 import { notesOf, type FormatNotes } from "./create-message.ts";
 import { computeFingerprint, type Fingerprint, type FingerprintMode } from "./fingerprint.ts";
+import { areOtherScopes } from "./id-scope.ts";
 import { minimalPointers } from "./json-pointer.ts";
 import type { Message } from "./message.ts";
 
@@ -15,6 +16,7 @@ export interface PayloadNotes extends FormatNotes {
  */
 export function fingerprintOf(message: Message, consumerMode: FingerprintMode): Fingerprint {
   const notes: PayloadNotes | undefined = notesOf(message);
+  if (notes?.history !== undefined) return notes.history.fingerprints[0];
   const mode = joinModes(joinModes(consumerMode, notes?.mode ?? "j"), notes?.scopeMode ?? "j");
   const compared = notes?.comparedPayload?.();
   return compared === undefined ? message.fingerprint(mode) : computeFingerprint(mode, compared);
@@ -31,6 +33,9 @@ function joinModes(consumer: FingerprintMode, format: FingerprintMode): Fingerpr
  * the format knows. So neither a changed option nor a corrected format turns copies into conflicts. Never throws.
  */
 export function hasPayload(message: Message, { mode, digest }: Fingerprint): boolean {
+  const history = notesOf(message)?.history;
+  if (history?.fingerprints.some((one) => one.mode === mode && one.digest === digest)) return true;
+  if (history && history.appliedBy === undefined) return !areOtherScopes(mode, history.fingerprints[0].mode);
   try {
     if (message.fingerprint(mode).digest === digest) return true;
     for (const payload of notesOf(message)?.otherPayloads?.() ?? [])

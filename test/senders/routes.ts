@@ -13,22 +13,31 @@ interface Opening {
   readonly release?: typeof current;
   /** Runs before the message is booked. */
   readonly before?: (message: index.Message) => unknown;
-  readonly options?: Partial<Pick<index.ConsumerDefinition, "pool" | "payloadKeys">>;
+  readonly options?: Partial<Pick<index.ConsumerDefinition, "name" | "pool" | "payloadKeys">>;
   readonly storeAfterMs?: number;
   readonly protect?: index.Protection;
+  /** More options of each route. */
+  readonly route?: { readonly history?: string; readonly ignore?: () => boolean };
 }
 
 /** A database, and a way to open consumers on it that have a route for each sender. Their handlers book each message's type and id. */
 export async function senderRoutes(t: TestContext) {
   const place = await shop(t);
-  function open({ release = current, before, options, storeAfterMs = 600_000, protect }: Opening = {}) {
+  function open({
+    release = current,
+    before,
+    options,
+    storeAfterMs = 600_000,
+    protect,
+    route,
+  }: Opening = {}) {
     async function handler(message: index.Message, { tx }: index.RouteContext): Promise<void> {
       await before?.(message);
       await tx.query("insert into public.booking (entry) values ($1)", [`${message.type} ${message.id}`]);
     }
     const routes = Object.entries(cases).map(([name, { secret }]) => {
       const given = { secret, storeAfterMs, ...(name === "meta" && { verifyToken: "token" }) };
-      return [name, { webhook: release[name as "stripe"](given), handler, protect }] as const;
+      return [name, { webhook: release[name as "stripe"](given), handler, protect, ...route }] as const;
     });
     const consumer = place.closing(
       release.defineConsumer({ ...place.options, ...options, routes: Object.fromEntries(routes) }),

@@ -42,8 +42,8 @@ Examples:
       --source payments.ndjson
   $ inbox replay run fix.ts --module accounting.ts --compensate rounding-2030 \\
       --applied-by 2 --source payments.ndjson --why "version 2 rounded down"
-  $ inbox replay run view.ts --of accounting --rebuild-as accounting-view \\
-      --stored archive
+  $ inbox replay run view.ts --module accounting.ts \\
+      --rebuild-as accounting-view --history
 
 Exit code 3: something waits or is in quarantine.`;
 

@@ -31,7 +31,10 @@ export interface ReplayFlags extends Omit<RunSourceOptions, "source">, StoreOpti
   readonly include?: readonly StoredPart[];
   readonly kafka?: readonly string[];
   readonly kafkaGroup?: string;
+  readonly history?: true;
   readonly from?: Date;
+  readonly until?: Date;
+  readonly type?: string;
   readonly handlerVersion?: string;
   readonly allowMissingTenant?: true;
   readonly allowDoubts?: true;
@@ -53,18 +56,28 @@ export const addReplayOptions = (command: Command): Command =>
           "what to do with effects that the handler requests (default: refuse, which ends the replay)",
         ).choices(["refuse", "drop", "send"]),
       )
+      .option("--history", "with a declared consumer: what the route has kept in the original's history")
       .option("--source <file>", "JSON lines, a document, or a directory of documents")
       .option("--stored <consumer>", "messages that are stored for this consumer, and not applied")
       .option("--stored-schema <name>", "the schema that they are in (default: --schema)")
       .option("--quarantined", "with --stored: messages in quarantine, too")
       .option("--kafka <topics...>", "topics of the brokers in KAFKA_BROKERS, up to where they end now")
       .option("--kafka-group <name>", "with --kafka: a consumer group that nothing else uses")
-      .option("--from <time>", "with --kafka: start at this time (default: at the beginning)", time)
+      .option(
+        "--from <time>",
+        "with --history or --kafka: start at this time (default: at the beginning)",
+        time,
+      )
+      .option("--until <time>", "with --history: only what was handled before this time", time)
+      .option("--type <type>", "with --history: only messages of this type")
       .option(
         "--allow-missing-tenant",
         "go on although the messages lack the tenant that the original's have",
       )
-      .option("--allow-doubts", "with a declared consumer: go on although the replay may miss a decision")
+      .option(
+        "--allow-doubts",
+        "with a declared consumer: go on although the replay may miss a decision, or the history has a gap",
+      )
       .option(
         "--allow-missing-schema",
         "with a declared consumer: leave out messages whose schema does not exist",
@@ -101,12 +114,16 @@ export interface OpenedSource {
 /** Throws a usage error for flags that exclude each other. */
 export function checkSourceFlags(flags: ReplayFlags): void {
   const { source, stored, storedSchema, quarantined, kafka: topics, kafkaGroup: groupId, from } = flags;
-  if ([source, stored, topics].filter((value) => value !== undefined).length !== 1)
-    throw new UsageError("Say where the messages come from: --source, --stored or --kafka.");
+  if ([source, stored, topics, flags.history].filter((value) => value !== undefined).length !== 1)
+    throw new UsageError(
+      "Say where the messages come from: --source, --stored or --kafka. A route with a history also has --history.",
+    );
+  if ((flags.until ?? flags.type) !== undefined && flags.history === undefined)
+    throw new UsageError("--until and --type need --history.");
   if ((storedSchema ?? quarantined ?? flags.include) !== undefined && stored === undefined)
     throw new UsageError("--stored-schema and --quarantined need --stored.");
-  if ((groupId ?? from) !== undefined && topics === undefined)
-    throw new UsageError("--kafka-group and --from need --kafka.");
+  if ((groupId ?? (flags.history ? undefined : from)) !== undefined && topics === undefined)
+    throw new UsageError("--kafka-group and --from need --kafka. --from also works with --history.");
 }
 
 /** Where the messages come from. Throws a usage error for flags that exclude each other. */

@@ -46,6 +46,7 @@ export async function setupByFlags(io: Io, { flags, loaded, opened }: ReplayCall
     throw new UsageError(
       "--allow-doubts, --allow-missing-schema and --allow-same-handler need the module of a declared consumer.",
     );
+  if (flags.history) throw new UsageError("--history needs the module of a declared consumer. Add --module.");
   // The policy names the consumer, whatever the module says.
   const { consumer: _, ...options } = loaded?.options ?? {};
   const inbox = { ...options, lanes: options.lanes ?? defaultLanes };
@@ -60,7 +61,7 @@ export async function setupByRoute(
   module: DeclaredModule,
   { flags, policy, loaded, opened }: ReplayCall,
 ): Promise<ReplaySetup> {
-  const { stored, quarantined, schema, allowDoubts, allowMissingSchema } = flags;
+  const { stored, quarantined, history, from, until, type, schema, allowDoubts, allowMissingSchema } = flags;
   const {
     name: route,
     tenant,
@@ -69,17 +70,18 @@ export async function setupByRoute(
   checkSourceFlags(flags);
   module.agree("--stored-schema", flags.storedSchema, schema);
   if (flags.include !== undefined) throw new UsageError("Give --quarantined in place of --include.");
-  if (stored !== undefined) module.agree("--tenant", flags.tenant, tenant);
+  if ((stored ?? history) !== undefined) module.agree("--tenant", flags.tenant, tenant);
   if (loaded === undefined) module.agree("--handler-version", flags.handlerVersion, handlerVersion);
   const prepare = loaded ? loaded.prepare : prepareIn(module.path, module.exports);
   const { consumer, parts } = await module.connect(io, "existing");
   // The route accepts only a source that reads with the very format that the route holds.
   const routeFormat = parts.routes.get(route)!.format!;
   const read =
-    stored === undefined
+    (stored ?? history) === undefined
       ? await openReplaySource(io, { ...module.reading(flags), routeFormat }, opened)
       : undefined;
   const close = read?.close ?? (() => Promise.resolve());
+  const kept = history ? { history: { from, until, type } } : { stored: stored!, quarantined };
   try {
     const { options, basis } = await openReplay({
       consumer,
@@ -87,7 +89,7 @@ export async function setupByRoute(
       schema,
       policy,
       // `reading` has given this source the route's format and tenant already.
-      source: read ? (given) => ({ ...given, ...read.source }) : { stored: stored!, quarantined },
+      source: read ? (given) => ({ ...given, ...read.source }) : kept,
       handler: loaded?.handler,
       allowDoubts,
       allowMissingSchema,

@@ -77,6 +77,7 @@ export class RouteWatch {
   readonly #appliedBy = new Map<string, string>();
   readonly #copies = new Map<string, Seen>();
   readonly #warned = new Set<string>();
+  readonly #openedAt = performance.now();
 
   constructor(routes: readonly WatchedRoute[], log: Log) {
     this.#routes = routes;
@@ -128,10 +129,17 @@ export class RouteWatch {
     const sample = notes.applied.take();
     const isReported = notes.isReported;
     notes.isReported = true;
+    const openMs = performance.now() - this.#openedAt;
     const reports = this.#routes
       .flatMap(({ name: route, names, historyMs }) => {
         const own = sample.filter(([, seen]) => seen.route === route).map(([digest]) => shortDigest(digest));
-        return names.map((source, at) => ({ source, route, historyMs, applied: at === 0 ? own : [] }));
+        return names.map((source, at) => ({
+          source,
+          route,
+          historyMs,
+          openMs,
+          applied: at === 0 ? own : [],
+        }));
       })
       .filter(({ applied }) => !isReported || applied.length > 0);
     if (reports.length > 0) await reportRoutes(store, consumer, reports);

@@ -1,3 +1,4 @@
+import { notesOf } from "../../message/create-message.ts";
 import { createIdentityDigest } from "../../message/identity.ts";
 import { isRejected, type Message } from "../../message/message.ts";
 import { hasPayload } from "../../message/same-payload.ts";
@@ -164,6 +165,9 @@ function choiceOf(
 ): Choice | undefined {
   const was = (what: "repaired" | "discarded"): boolean =>
     decided.some((one) => one[what].some((payload) => hasPayload(message, payload)));
+  // The history has a message as it was applied, so after any repair.
+  if (notesOf(message)?.history?.appliedBy !== undefined && !skipReason(message, record, undefined))
+    return "take";
   if (was("repaired")) return "repaired";
   if (was("discarded") || decided.some(({ isAbandoned }) => isAbandoned))
     return record === undefined ? "stored" : (skipReason(message, record, undefined) ?? "take");

@@ -1,4 +1,5 @@
 // Where a replay looks up what the original consumers have applied and decided.
+import { notesOf } from "../../message/create-message.ts";
 import { identityDigest } from "../../message/identity.ts";
 import type { Message } from "../../message/message.ts";
 import { hasPayload } from "../../message/same-payload.ts";
@@ -15,7 +16,7 @@ import { findRecordsOf, otherIdentities, type LedgerRecord } from "../../store/r
 import type { ReplayTarget } from "./policy.ts";
 
 /** A schema that may hold decisions of a consumer, and the consumer's names there. */
-interface Place {
+export interface Place {
   readonly store: StoreCore;
   readonly names: readonly string[];
 }
@@ -48,7 +49,7 @@ export async function originalsOf(
 }
 
 /** `home` has decided about unreadable deliveries, and about messages that came while their schema was missing or away. */
-const placesOf = (
+export const placesOf = (
   store: StoreCore,
   names: readonly string[],
   home: StoreCore | undefined,
@@ -87,7 +88,9 @@ export async function unknownTo(
     consumers.map((consumer) => findRecordsOf(store, { consumer }, messages)),
   );
   return messages.filter(
-    (message, i) => !records.some((ofName) => ofName[i]?.payloads.some((one) => hasPayload(message, one))),
+    (message, i) =>
+      !consumers.includes(notesOf(message)?.history?.consumer ?? "") &&
+      !records.some((ofName) => ofName[i]?.payloads.some((one) => hasPayload(message, one))),
   );
 }
 

@@ -1,4 +1,5 @@
 import { hasCode } from "../../errors.ts";
+import type { Fingerprint, FingerprintMode } from "../../message/fingerprint.ts";
 import { query, type StoreCore } from "../connection.ts";
 import { detourIn } from "../many-schemas/detour-name.ts";
 import type { RouteNames } from "../queue/route-names.ts";
@@ -51,7 +52,7 @@ interface StoredPart {
 }
 
 /** What `historyColumns` reads. */
-export type ReadRow = Omit<HistoryRow, "route"> & StoredPart;
+export type ReadRow = Omit<HistoryRow, "route"> & StoredPart & { readonly mode: FingerprintMode };
 
 /**
  * Why a body cannot be read. `key-missing`: this process lacks the payload key. `damaged`: it does not decrypt. `gone`: it was erased
@@ -62,6 +63,7 @@ export type Unreadable = "key-missing" | "damaged" | "gone";
 /** A row, and the way to its body. */
 export interface HistoryEntry {
   readonly row: HistoryRow;
+  readonly fingerprint: Fingerprint;
   /** Reads and decrypts the body. Nothing in it is redacted. */
   open(): Promise<Body | Unreadable>;
 }
@@ -76,7 +78,7 @@ export const historyColumns = (bodies: string): string => `
        h.consumer, h.source, h.tenant, h.producer, h.message_id as "messageId", h.message_key as key, h.message_type as type,
        h.message_time as time, h.handler_version as "handlerVersion", replace(h.digest::text, '-', '') as digest,
        encode(h.fingerprint, 'hex') as fingerprint, octet_length(h.payload) as "payloadBytes", h.headers is null as erased,
-       h.payload_key_id as "keyId", case when ${bodies} then h.headers end as headers,
+       h.fingerprint_mode as mode, h.payload_key_id as "keyId", case when ${bodies} then h.headers end as headers,
        case when ${bodies} and octet_length(h.payload) <= 32768 then encode(h.payload, 'hex') end as "payloadHex"`;
 
 /** By primary key. */
@@ -94,10 +96,11 @@ export const routeOf = (
 
 /** Makes an entry of what `historyColumns` has read. */
 export function historyEntry(store: StoreCore, names: RouteNames, read: ReadRow): HistoryEntry {
-  const { headers, keyId, payloadHex, ...row } = read;
+  const { headers, keyId, payloadHex, mode, ...row } = read;
   const cameAlong = headers !== undefined && (payloadHex !== undefined || row.payloadBytes === undefined);
   return {
     row: { ...row, route: routeOf(names, row) },
+    fingerprint: { mode, digest: row.fingerprint },
     async open() {
       const [stored] = cameAlong
         ? [{ headers, keyId, payloadHex }]

@@ -78,6 +78,16 @@ export async function insertDecision(
   return onlyValue(connection.rows(insertSql, values));
 }
 
+/** By primary key. */
+const amendSql = "update inbox.decision set subject = subject || $2::text::jsonb where id = $1::text::bigint";
+
+/** Adds counts to the subject of a decision. */
+export const amendDecision = (
+  store: StoreCore,
+  id: string,
+  counts: Record<string, number>,
+): Promise<unknown> => query(store, amendSql, [id, JSON.stringify(counts)]);
+
 /** One decision. Throws `entry-missing` if it does not exist. */
 export async function findDecision(store: StoreCore, id: string): Promise<Decision> {
   const [decision] = await query<Decision>(store, findSql, [id]);
@@ -104,6 +114,7 @@ export const subjectText = ({ subject }: Pick<Decision, "subject">): string =>
 export function doneCount({ kind, subject, matched, done }: Decision): number | undefined {
   // `done` only counts entries of quarantine, and a metric adds it up.
   if (kind === "cancel") return 1;
+  if (typeof subject["appliedFromHistory"] === "number") return subject["appliedFromHistory"];
   if (typeof subject["retriedNow"] === "number") return subject["retriedNow"];
   return matched === 0 ? undefined : done;
 }

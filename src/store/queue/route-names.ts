@@ -86,20 +86,33 @@ export async function routeValue(store: StoreCore, name: string | undefined): Pr
   return [comparable(name), ...others].join("\u001f");
 }
 
+/**
+ * The condition that the last process to report the route `d` keeps no history for it. Release 0.6.0 knows nothing of the history, but it
+ * cuts `applied` to 1,200 characters. So a process with a history pads it to 1,201.
+ */
+export const lacksHistory = "length(d.applied) <= 1200";
+
 /** By primary key, in one order for all. A row keeps the last 100 digests, of 12 characters each. */
 const reportSql = `
-insert into inbox.declared_route as d (consumer, source, route, applied, history_ms)
-select $1::text, r.source, r.route, r.applied, r.history_ms
+insert into inbox.declared_route as d (consumer, source, route, applied, history_ms, history_since, reported_at)
+select $1::text, r.source, r.route, case when r.history_ms is null then r.applied else rpad(r.applied, 1201) end, r.history_ms,
+       statement_timestamp() - $6::float8 * interval '1 millisecond', statement_timestamp()
   from unnest($2::text::text[], $3::text::text[], $4::text::text[], $5::text::bigint[]) as r (source, route, applied, history_ms)
  order by r.source
 on conflict (consumer, source) do update
-   set route = excluded.route, applied = left(excluded.applied || d.applied, 1200), history_ms = coalesce(excluded.history_ms, d.history_ms)`;
+   set route = excluded.route, history_ms = coalesce(excluded.history_ms, d.history_ms), reported_at = excluded.reported_at,
+       applied = rpad(left(rtrim(excluded.applied) || rtrim(d.applied), 1200),
+                      case when excluded.history_ms is null then least(length(excluded.applied || rtrim(d.applied)), 1200) else 1201 end),
+       history_since = least(d.history_since, excluded.history_since),
+       history_lacked_to = case when ${lacksHistory} then excluded.reported_at else d.history_lacked_to end`;
 
 /** A name of a route, with the short digests of some messages that it has applied. */
 export interface RouteReport extends Omit<RouteName, "consumer"> {
   readonly applied: readonly string[];
   /** How long it keeps its history, in milliseconds. */
   readonly historyMs?: number | undefined;
+  /** For how long this process has had the route, in milliseconds. */
+  readonly openMs?: number | undefined;
 }
 
 /** Records names of routes, and adds to what they have applied. */
@@ -114,12 +127,13 @@ export async function reportRoutes(
     textArray(reports.map(({ route }) => route)),
     textArray(reports.map(({ applied }) => applied.join(""))),
     nullableNumberArray(reports.map(({ historyMs }) => historyMs)),
+    reports[0]?.openMs ?? 0,
   ]);
 }
 
 /** By primary key. */
 const appliedSql = `
-select source, route, applied from inbox.declared_route where consumer = $1::text and applied <> ''`;
+select source, route, rtrim(applied) as applied from inbox.declared_route where consumer = $1::text and rtrim(applied) <> ''`;
 
 /** Reads what the routes of a consumer have reported as applied, in all processes. */
 export const readApplied = async (store: StoreCore, consumer: string): Promise<readonly RouteReport[]> =>

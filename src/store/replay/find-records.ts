@@ -1,4 +1,5 @@
 import { copyIdentityOf } from "../../message/copy-name.ts";
+import { notesOf } from "../../message/create-message.ts";
 import type { FingerprintMode } from "../../message/fingerprint.ts";
 import { formerIdentityOf } from "../../message/former-identity.ts";
 import { createIdentityDigest } from "../../message/identity.ts";
@@ -69,11 +70,30 @@ export async function findRecordsOf(
   messages: readonly Message[],
 ): Promise<readonly (LedgerRecord | undefined)[]> {
   const digestOf = createIdentityDigest(consumer);
-  const records = await findRecords(store, messages.map(digestOf), before);
+  const found = await findRecords(store, messages.map(digestOf), before);
+  const records = found.map((record, i) => byHistory(consumer, messages[i]!, record));
   const identities = await otherIdentities(store, consumer, messages);
   if (identities.every((identity, i) => identity === messages[i])) return records;
   const others = await findRecords(store, identities.map(digestOf), before);
   return records.map((own, i) => (copyIdentityOf(messages[i]!) ? (own ?? others[i]) : (others[i] ?? own)));
+}
+
+/** The history proves that a message was applied, also if its route keeps no ids. */
+function byHistory(
+  consumer: string,
+  message: Message,
+  record: LedgerRecord | undefined,
+): LedgerRecord | undefined {
+  const history = notesOf(message)?.history;
+  if (history?.consumer !== consumer || history.appliedBy === undefined) return record;
+  const { appliedBefore = false } = record ?? {};
+  return {
+    id: message.id,
+    version: history.appliedBy,
+    applied: true,
+    appliedBefore,
+    payloads: history.fingerprints,
+  };
 }
 
 /** By a scan of the ledger. */

@@ -141,6 +141,12 @@ create table inbox.declared_route (
   history_ms bigint,
   -- The time of the newest row that the cleanup has deleted from its history.
   history_deleted_to timestamp with time zone,
+  -- When the first process began that could have kept a history for it.
+  history_since timestamp with time zone,
+  -- When the report came that followed the last one without a history. A report with a history pads applied to 1,201 characters.
+  history_lacked_to timestamp with time zone,
+  -- When a process of release 0.7.0 or later last reported it.
+  reported_at timestamp with time zone,
   constraint declared_route_pkey PRIMARY KEY (consumer, source)
 ) with (fillfactor=50);
 

@@ -56,8 +56,8 @@ test("every command of docs/operations/replay.md does what the page says", async
   onTestEnd(t, () => process.chdir(back));
   const commands = [...text.matchAll(/^```sh\n([\s\S]*?)^```/gm)]
     .flatMap(([, block = ""]) => block.split("\n"))
-    // The archive needs a broker: see test/operate/recipes.
-    .filter((line) => line !== "" && !line.includes("--stored"));
+    // See test/operate/recipes for the archive, and test/history/commands for the history.
+    .filter((line) => line !== "" && !/--stored|--history/.test(line));
   assert.equal(commands.length, 6);
   const outputs: string[] = [];
   for (const line of commands) {

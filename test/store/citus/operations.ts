@@ -3,6 +3,7 @@ import { historyOperations } from "./history-operations.ts";
 import { messageOperations, type Operations } from "./message-operations.ts";
 import { pauseOperations } from "./pause-operations.ts";
 import { peopleOperations } from "./people-operations.ts";
+import { replayedHistoryOperations } from "./replayed-history-operations.ts";
 import { routeOperations } from "./route-operations.ts";
 
 /** Every operation that sends SQL. `statements.test.ts` finds statements that none of them sends. */
@@ -11,6 +12,7 @@ export const operations: Operations = {
   ...peopleOperations,
   ...routeOperations,
   ...historyOperations,
+  ...replayedHistoryOperations,
   ...pauseOperations,
   ...effectOperations,
 };

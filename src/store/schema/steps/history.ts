@@ -33,9 +33,14 @@ comment on column inbox.history.handled_at is
 comment on column inbox.history.source is 'The name under which the route stores its messages, as in declared_route.';
 comment on column inbox.history.headers is 'As in waiting. Null: the message was erased. Its row stays, so that a repeat does not bring it back.';
 
-alter table inbox.declared_route add column history_ms bigint, add column history_deleted_to timestamptz;
+alter table inbox.declared_route add column history_ms bigint, add column history_deleted_to timestamptz,
+  add column history_since timestamptz, add column history_lacked_to timestamptz, add column reported_at timestamptz;
 comment on column inbox.declared_route.history_ms is 'How long its history is kept. It stays if the option is removed, so that the rows still expire.';
 comment on column inbox.declared_route.history_deleted_to is 'The time of the newest row that the cleanup has deleted from its history.';
+comment on column inbox.declared_route.history_since is 'When the first process began that could have kept a history for it.';
+comment on column inbox.declared_route.history_lacked_to is
+  'When the report came that followed the last one without a history. A report with a history pads applied to 1,201 characters.';
+comment on column inbox.declared_route.reported_at is 'When a process of release 0.7.0 or later last reported it.';
 
 create function inbox.keep_history(
   consumer_name text, source_name text, version text, how text, digests uuid[], tenants text[], producers text[], ids text[], prints bytea[],

@@ -1,0 +1,111 @@
+import { Option, type Command } from "commander";
+import { findIgnored, type ApplyCounts, type ApplyReport } from "../../consumer/apply-ignored.ts";
+import { printedCommand } from "../../message/printed-command.ts";
+import { homeName, isSchemaStores } from "../../store/many-schemas/schema-stores.ts";
+import { confirmCount, deciderOf, decisionCommand, type DecisionOptions } from "../command.ts";
+import { exitCodes, UsageError } from "../exit-codes.ts";
+import { routeOption, time, wholeNumber } from "../flags/options.ts";
+import type { Io } from "../io.ts";
+import { counted, countsOf } from "../output/table.ts";
+
+interface Options extends DecisionOptions {
+  readonly route?: string;
+  readonly type?: string;
+  readonly since?: Date;
+  readonly from?: Date;
+  readonly until?: Date;
+  readonly atMost?: number;
+}
+
+const notes = `
+This command runs the handler of the module, oldest message first. A message is
+applied once, even if you run the command again or its sender repeats it.
+Deploy the new handler first, so that your service ignores no more of them.
+
+Examples:
+  $ inbox history apply --module shop.ts --type refund.created --dry-run
+  $ inbox history apply --module shop.ts --type refund.created --at-most 3 \\
+      --why "refunds have a handler now"
+
+Exit code 3: the route is paused, or a message failed, waits or is in
+quarantine.`;
+
+/** `inbox history apply`: gives ignored messages to their route's handler. */
+export const historyApplyCommand = (io: Io): Command =>
+  decisionCommand("apply", "give ignored messages to their route's handler", notes)
+    .addOption(routeOption())
+    .option("--type <type>", "only messages of this type")
+    .option("--since <time>", "only what was ignored at this time or later", time)
+    .addOption(new Option("--from <time>").argParser(time).conflicts("since").hideHelp())
+    .option("--until <time>", "only what was ignored before this time", time)
+    .option("--at-most <n>", "confirms how many messages may run", wholeNumber(0, 1e12))
+    .action((options: Options) => applyIgnored(io, options));
+
+async function applyIgnored(io: Io, options: Options): Promise<void> {
+  const { since: from = options.from, until, type, atMost, schema, json } = options;
+  if (io.declared === undefined)
+    throw new UsageError("Give the module of the consumer with --module. Its handler gets the messages.");
+  const { name } = io.declared.route(options.route);
+  const { consumer, parts } = await io.declared.connect(io, "existing");
+  const many = isSchemaStores(parts.store) ? parts.store : undefined;
+  // What the schema `inbox` has ignored counts for the schema of its tenant.
+  if (many && schema === homeName) {
+    if (io.manySchemas) return;
+    throw new UsageError(
+      "The consumer has many schemas. Name the schema of a tenant, or leave out --schema.",
+    );
+  }
+  const home = many && { store: many.home, others: await many.list() };
+  const place = { route: parts.routes.get(name)!, store: await consumer.store(schema), home };
+  const ignored = await findIgnored(place, { from, until, type });
+  const { wouldRun, leftOut } = ignored;
+  const fit = `${counted(wouldRun, "ignored message", "ignored messages")} would run`;
+  if (options.dryRun || wouldRun === 0) {
+    if (json) io.print(JSON.stringify({ wouldRun, ...leftOut }));
+    else io.print([fit, countsLine(leftOut)].filter(Boolean).join(". Left out: ") + ".");
+    return;
+  }
+  if (atMost === undefined)
+    await confirmCount(io, {
+      fit,
+      count: wouldRun,
+      verb: "run",
+      option: "--at-most",
+      refused: "Nothing was run.",
+    });
+  else if (wouldRun > atMost) throw new UsageError(`${fit}, more than --at-most ${atMost}. Nothing was run.`);
+  const report = await ignored.apply(await deciderOf(io, options), io.say);
+  if (json) io.print(JSON.stringify(report));
+  io.say(
+    `Decision ${report.decision}: ${[`${report.applied} applied`, countsLine(report)].filter(Boolean).join(", ")}.`,
+  );
+  const advice = adviceFor(report, schema);
+  for (const line of advice) io.say(line);
+  if (advice.length > 0) io.end(exitCodes.foundSomething);
+}
+
+const countsLine = (counts: ApplyCounts): string =>
+  countsOf({
+    "still ignored by the handler": counts.stillIgnored,
+    "applied, stored or discarded before": counts.known,
+    erased: counts.erased,
+    superseded: counts.superseded,
+    "waiting behind their key": counts.waiting,
+    late: counts.late,
+    "in quarantine": counts.quarantined,
+    failed: counts.failed,
+    "held back behind a failed one": counts.heldBack,
+  });
+
+const adviceFor = (report: ApplyReport, schema: string): readonly string[] =>
+  [
+    report.paused &&
+      "The consumer or its route is paused, so the rest stays ignored. Resume it, and run this command again.",
+    report.failed > 0 &&
+      "What has failed or was held back stays ignored. Remove the cause, and run this command again.",
+    report.waiting > 0 &&
+      "Your service gets the waiting messages. If it still has the old handler, it ignores them again, so check later with --dry-run.",
+    report.late > 0 &&
+      `A late message is older than the ids that are kept. Unless it was applied back then: ${printedCommand(schema, "quarantine retry")} --late`,
+    report.quarantined > 0 && `See: ${printedCommand(schema, "quarantine list")}`,
+  ].filter((line) => line !== false);

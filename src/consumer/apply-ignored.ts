@@ -1,0 +1,208 @@
+// An ignored message has not used up its id. So it goes to its route as the sender's repeat would, and the claim lets only one of them through.
+import { codeOf, invalidOption } from "../errors.ts";
+import type { Processed } from "../inbox/outcome.ts";
+import { copyIdentityOf } from "../message/copy-name.ts";
+import { notesOf } from "../message/create-message.ts";
+import { errorToLog } from "../message/error-text.ts";
+import { secondIdOf } from "../message/id-scope.ts";
+import { identityDigest } from "../message/identity.ts";
+import type { Message } from "../message/message.ts";
+import { hasPayload } from "../message/same-payload.ts";
+import { showValue } from "../message/show-value.ts";
+import { DigestSet } from "../operate/digest-set.ts";
+import {
+  historyEntries,
+  historyMessages,
+  type KeptMessage,
+  type RouteHistory,
+} from "../operate/replay/history-messages.ts";
+import { decidedIn, placesOf } from "../operate/replay/originals.ts";
+import { transaction } from "../store/connection.ts";
+import type { HistoryFilter } from "../store/history/find-history.ts";
+import { amendDecision, insertDecision, type Decider } from "../store/quarantine/decision.ts";
+import { databaseTime, findRecordsOf } from "../store/replay/find-records.ts";
+import {
+  checkedRange,
+  historyOfRoute,
+  isIgnoredBy,
+  type HistoryRange,
+  type RouteInSchema,
+} from "./replay-history.ts";
+
+/**
+ * What became of ignored messages. `stillIgnored`: the route does not take them. `known`: their id was applied, stored or discarded, in
+ * any shape and by any route. `waiting`: stored behind their key. `failed` and `heldBack` behind a failed one: they stay ignored.
+ */
+export type ApplyCounts = Record<
+  | "applied"
+  | "stillIgnored"
+  | "known"
+  | "erased"
+  | "superseded"
+  | "waiting"
+  | "late"
+  | "quarantined"
+  | "failed"
+  | "heldBack",
+  number
+>;
+
+const noCounts = (): ApplyCounts => ({
+  applied: 0,
+  stillIgnored: 0,
+  known: 0,
+  erased: 0,
+  superseded: 0,
+  waiting: 0,
+  late: 0,
+  quarantined: 0,
+  failed: 0,
+  heldBack: 0,
+});
+
+/** The ignored messages of a route, up to the moment at which this was made. */
+export interface IgnoredMessages {
+  /** How many the handler would get. */
+  readonly wouldRun: number;
+  /** Why the others are left out. */
+  readonly leftOut: ApplyCounts;
+  /** Records the decision, and gives the handler at most `wouldRun` messages. It ends at once if the route is paused. */
+  apply(decider: Decider, warn: (text: string) => void): Promise<ApplyReport>;
+}
+
+export interface ApplyReport extends ApplyCounts {
+  readonly decision: string;
+  readonly paused: boolean;
+}
+
+/** Counts the ignored messages of a route. Rejects with `invalid-option`, or if one of them cannot be decrypted. */
+export async function findIgnored(place: RouteInSchema, given: HistoryRange): Promise<IgnoredMessages> {
+  const { route, store } = place;
+  const { consumer } = route.options;
+  // Without ids, only the history remembers that a message has been applied.
+  if (route.definition.history === undefined)
+    throw invalidOption(`The route ${route.name} has no history in this module. Give it the option history.`);
+  const { from: since, until, type } = checkedRange({ history: given });
+  const history = await historyOfRoute(consumer, place);
+  const now = (await databaseTime(store)).getTime() + 1;
+  const filter = {
+    outcome: "ignored",
+    since,
+    until: new Date(Math.min(now, until?.getTime() ?? now)),
+  } as const;
+  const chosen = (counts: ApplyCounts): AsyncIterable<Message> =>
+    choose({ ...place, history }, { ...filter, type }, counts);
+  const leftOut = noCounts();
+  let wouldRun = 0;
+  for await (const _ of chosen(leftOut)) wouldRun++;
+  // An erased row has no type any more.
+  for await (const { row } of historyEntries(history, filter, { erased: true }))
+    if (row.erased) leftOut.erased++;
+
+  async function apply(decider: Decider, warn: (text: string) => void): Promise<ApplyReport> {
+    const { handler, storesAs: source } = route;
+    // These messages have no offset any more.
+    const inbox =
+      route.options.protect?.kind === "offsets" ? route.inboxWith({ protect: undefined }) : route.inbox;
+    const subject = {
+      consumer,
+      history: "ignored",
+      route: route.name,
+      type,
+      since,
+      until,
+      confirmed: wouldRun,
+    };
+    const decision = await transaction(store, (tx) =>
+      insertDecision(tx, decider, { kind: "apply", queue: consumer, subject }),
+    );
+    const counts = { ...noCounts(), erased: leftOut.erased };
+    const failedKeys = new Set<string>();
+    let [left, paused] = [wouldRun, false];
+    for await (const message of chosen(counts)) {
+      if (left-- === 0) break;
+      const key = message.key === undefined ? undefined : `${message.tenant}\0${message.key}`;
+      if (key !== undefined && failedKeys.has(key)) {
+        counts.heldBack++;
+        continue;
+      }
+      const processed = (await inbox.processBatch([message], handler, { source }))[0]!;
+      if ((paused = codeOf(processed.error) === "consumer-paused")) break;
+      const fate = (await isPassedOver(history, message)) ? "stillIgnored" : fateOf(processed);
+      counts[fate]++;
+      if (fate !== "failed") continue;
+      if (key !== undefined) failedKeys.add(key);
+      if (counts.failed <= 10)
+        warn(`${showValue(message.id)} was not applied: ${errorToLog(processed.error)}`);
+    }
+    await amendDecision(store, decision, { appliedFromHistory: counts.applied });
+    return { decision, ...counts, paused };
+  }
+  return { wouldRun, leftOut, apply };
+}
+
+/** Yields the messages that the handler should get, each event once, and counts the others. */
+async function* choose(
+  { route, history }: RouteInSchema & { readonly history: RouteHistory },
+  filter: HistoryFilter,
+  counts: ApplyCounts,
+): AsyncGenerator<Message> {
+  const seen = new DigestSet();
+  const isFirst = (message: Message): boolean =>
+    seen.add(
+      identityDigest(
+        "",
+        copyIdentityOf(message) ?? {
+          tenant: message.tenant,
+          producer: message.producer,
+          id: secondIdOf(message) ?? message.id,
+        },
+      ),
+    );
+  for await (const all of historyMessages(history, filter)) {
+    const group = all.filter(
+      (kept): kept is KeptMessage & { message: Message } => kept.message !== undefined,
+    );
+    const known = await findKnown(
+      history,
+      group.map(({ message }) => message),
+    );
+    for (const { message, settled } of group) {
+      if (settled.length > 0 || known.has(message)) counts.known++;
+      else if (isIgnoredBy(route, route.definition.handler, message)) counts.stillIgnored++;
+      else if (isFirst(message)) yield message;
+      else counts.known++;
+    }
+  }
+}
+
+/** The messages whose event the consumer has taken or decided about, under any of its names. A decision outlives the id. */
+async function findKnown(
+  { store, names, home }: RouteHistory,
+  messages: readonly Message[],
+): Promise<ReadonlySet<Message>> {
+  const payloads = messages.map((): Parameters<typeof hasPayload>[1][] => []);
+  for (const place of placesOf(store, names, home)) {
+    for (const consumer of place.names)
+      for (const [at, record] of (await findRecordsOf(place.store, { consumer }, messages)).entries())
+        payloads[at]!.push(...(record?.payloads ?? []));
+    for (const [at, decided] of (await decidedIn(place, messages)).entries())
+      payloads[at]!.push(
+        ...decided.flatMap(({ open, repaired, discarded }) => [...open, ...repaired, ...discarded]),
+      );
+  }
+  return new Set(messages.filter((message, at) => payloads[at]!.some((one) => hasPayload(message, one))));
+}
+
+/** Whether a `byType` inside the handler has ignored the message. A wrapper that did work has taken it nevertheless. */
+async function isPassedOver(history: RouteHistory, message: Message): Promise<boolean> {
+  const { ignored, hasHandler } = notesOf(message) ?? {};
+  return ignored === true && hasHandler !== true && (await findKnown(history, [message])).size === 0;
+}
+
+function fateOf({ outcome, waitsFor }: Processed): keyof ApplyCounts {
+  if (outcome === "applied" || outcome === "superseded" || outcome === "late") return outcome;
+  if (outcome === "rejected" || outcome === "conflict") return "quarantined";
+  if (outcome === "stored" && waitsFor !== undefined) return "waiting";
+  return outcome === "stored" || outcome === "duplicate" ? "known" : "failed";
+}
