@@ -67,6 +67,7 @@ const rarePromises: Partial<Record<PromiseName, Trial>> = {
     step: "pause",
     fits: (setup) => setup.mode === "inline" && !isKafka(setup) && setup.queue !== "auto-delete",
   },
+  "other routes go on beside a paused one": { step: "pause-parts", fits: ({ ways }) => ways.length > 1 },
   "a FIFO group keeps its order": {
     step: "backlog",
     fits: ({ broker, tenants, mode }) => broker === "sqs" && tenants.length > 0 && mode === "inline",

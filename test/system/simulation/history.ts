@@ -48,7 +48,7 @@ const weights = {
   "repair-effect": 1,
 } as const;
 
-const placed = ["send", "settle", "migrate", "deploy", "move", "move-back"] as const;
+const placed = ["send", "settle", "migrate", "deploy", "move", "move-back", "pause-parts"] as const;
 
 export type StepKind = keyof typeof weights | (typeof placed)[number];
 
@@ -144,6 +144,9 @@ export function planOf(seed: number, release: ReleaseName): Plan {
       at += random.whole(2, 5);
     }
   }
+  // It comes last, so the steps before it stay as they were.
+  if (setup.declared && setup.relay === "service" && randomFor(seed, "pause-parts").chance(0.25))
+    kinds.push("pause-parts");
   return { seed, release, setup, steps: stepsOf(kinds, seed) };
 }
 

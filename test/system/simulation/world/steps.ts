@@ -15,7 +15,7 @@ import { lockSchema } from "./lock-schema.ts";
 import { decide, decideMany, decider, openEntries } from "./operator.ts";
 import { cancel } from "./cancel.ts";
 import { longOutage, longRetryAfter, repairArrived } from "./outages.ts";
-import { pauseWithBusyPool, setPause } from "./pause.ts";
+import { pauseParts, pauseWithBusyPool, setPause } from "./pause.ts";
 import { sendPremature } from "./premature.ts";
 import { redrive, sendBacklog, sendBurst } from "./producer.ts";
 import { renameConsumer } from "./rename-consumer.ts";
@@ -68,6 +68,7 @@ export const actions: Readonly<Record<StepKind, Action>> = {
   outage: longOutage,
   "retry-after": longRetryAfter,
   "busy-pool": pauseWithBusyPool,
+  "pause-parts": pauseParts,
   advice: followAdvice,
   hurry,
   explain,
