@@ -65,6 +65,10 @@ async function main(): Promise<void> {
     const { benchScheduled } = await import("./scheduled.ts");
     return benchScheduled({ calls: args.quick ? 20 : 200 });
   }
+  if (positionals[0] === "history-list") {
+    const { benchHistoryList } = await import("./history-list.ts");
+    return benchHistoryList({ json: args.json, rows: args.quick ? 200_000 : 1_000_000 });
+  }
   if (positionals[0] === "quarantine") {
     const { benchQuarantine } = await import("./quarantine.ts");
     return benchQuarantine({ json: args.json, entries: args.quick ? 20_000 : 100_000 });

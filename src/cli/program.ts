@@ -8,6 +8,7 @@ import { doctorCommand } from "./commands/doctor.ts";
 import { eraseCommand } from "./commands/erase.ts";
 import { explainCommand } from "./commands/explain.ts";
 import { historyApplyCommand } from "./commands/history-apply.ts";
+import { historyListCommand } from "./commands/history-list.ts";
 import { identifyCommand } from "./commands/identify.ts";
 import { migrateCommand } from "./commands/migrate.ts";
 import { pauseCommand, resumeCommand } from "./commands/pause.ts";
@@ -54,7 +55,10 @@ const commands: readonly MakeCommand[] = [
     consoleCommand,
     explainCommand,
     waitingCommand,
-    group("history", "work with the messages that routes have applied or ignored", [historyApplyCommand]),
+    group("history", "work with the messages that routes have applied or ignored", [
+      historyListCommand,
+      historyApplyCommand,
+    ]),
   ]),
   ...under("Put things right:", [
     group("quarantine", "list, retry, repair or discard what could not be processed", [

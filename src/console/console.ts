@@ -24,6 +24,7 @@ import { decisions } from "./decisions.ts";
 import { entries } from "./entries.ts";
 import { decideEntry } from "./decide-entry.ts";
 import { entry } from "./entry.ts";
+import { history } from "./history.ts";
 import { message } from "./message.ts";
 import { overview } from "./overview.ts";
 import { documentOf, notice, type Page } from "./page.ts";
@@ -82,6 +83,7 @@ const pages: Readonly<Record<string, (visit: Visit) => Page | Promise<Page | str
   search,
   message,
   waiting,
+  history,
   scheduled,
   cancel: cancelPage,
   pause: pausePage,
@@ -185,13 +187,28 @@ function consoleOf(
   const { who, basePath = "", title = "", dryRun = {}, redact, redactHeaders } = options;
   const routes = declared && new EntryRoutes(declared.parts, store);
   const admin = adminWith({ store, redact, redactHeaders }, routes?.checksOf);
+  const redaction = createRedaction({ redact, redactHeaders });
   const log = declared?.log ?? createLog(options.logger);
 
   async function visitOf(request: Request, path: string, me: Operator): Promise<Visit> {
     const query = new URL(request.url).searchParams;
     const now = await databaseTime(store);
     const queues = await queueStatus(store, mostCounted + 1);
-    return { store, admin, dryRun, routes, title, basePath, schemasPath, me, path, query, now, queues };
+    return {
+      store,
+      admin,
+      redaction,
+      dryRun,
+      routes,
+      title,
+      basePath,
+      schemasPath,
+      me,
+      path,
+      query,
+      now,
+      queues,
+    };
   }
 
   async function answer(request: Request, path: string): Promise<Response> {

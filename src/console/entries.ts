@@ -75,14 +75,23 @@ async function filterForm(visit: Visit, filter: Query): Promise<Html> {
   const { consumer, destination, code, group } = filter;
   // Encrypted errors cannot be searched.
   const fields = Object.entries(typedFields).filter(([name]) => name !== "text" || !visit.store.sealer.seals);
-  const input = ([name, label]: readonly [string, string]): Html =>
-    html`<label>${label} <input name="${name}" value="${exact(filter[name] ?? "")}" maxlength="1024"></label>`;
   return html`<form class="filter" action="${link(visit, "entries")}" aria-label="Filter">
-${hiddenFields({ consumer, destination, code, group })}${destination === undefined && (await routeChoice(visit, filter))}${fields.map(input)}<button>Filter</button></form>`;
+${hiddenFields({ consumer, destination, code, group })}${destination === undefined && (await routeChoice(visit, filter))}${fields.map((field) => filterInput(filter, field))}<button>Filter</button></form>`;
 }
 
+/** A field of a filter that people type. */
+export const filterInput = (
+  filter: Query,
+  [name, label]: readonly [string, string],
+  example?: string,
+): Html =>
+  html`<label>${label} <input name="${name}" value="${exact(filter[name] ?? "")}" maxlength="1024"${example !== undefined && html` placeholder="${example}"`}></label>`;
+
 /** The routes to filter by, if there are any. */
-async function routeChoice({ store }: Visit, { consumer, route: chosen }: Query): Promise<Html | false> {
+export async function routeChoice(
+  { store }: Visit,
+  { consumer, route: chosen }: Query,
+): Promise<Html | false> {
   const known = (await readRouteNames(store)).all.filter(
     (one) => one.consumer === (consumer ?? one.consumer),
   );

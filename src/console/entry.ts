@@ -11,6 +11,7 @@ import { exact, html, type Html } from "./html.ts";
 import { messagePath } from "./message.ts";
 import { bar, empty, facts, is, notice, type Page } from "./page.ts";
 import { editable } from "./payload-form.ts";
+import { payloadView } from "./payload-view.ts";
 import { clock, counted, problem, short, time } from "./show.ts";
 import { handlerOf, link, type Visit } from "./visit.ts";
 
@@ -63,7 +64,7 @@ async function otherPayload({ admin, now, ...visit }: Visit, shown: ShownEntry):
   if (applied !== undefined)
     return empty(
       `This id was applied at ${clock(applied, now)}, with another payload.`,
-      "That payload is not kept. If this is another message, retry it with an id of its own.",
+      `${known?.history?.some(({ body }) => body !== undefined) === true ? "The message's page shows that payload." : "That payload is not kept."} If this is another message, retry it with an id of its own.`,
     );
   const other = known?.quarantined.findLast((row) => row.id !== id && row.status === "open");
   const payload = other && (await admin.entry(other.id))?.body?.payload;
@@ -86,17 +87,8 @@ function payloadPart(visit: Visit, shown: ShownEntry, sent: Sent | undefined): H
     return html`<section>${bar("Payload")}${empty("The payload is gone.", "It was processed, or deleted.")}</section>`;
   const { payload } = body;
   const text = editable(payload);
-  if (text === undefined) {
-    const why = {
-      none: "The message has no payload.",
-      text: "The payload is too long for this page, or has characters that a form would change.",
-      bytes: "The payload is not text.",
-      hidden: "The payload is hidden, because its sensitive parts cannot be found for certain.",
-    }[payload.kind];
-    return html`<section>${heading}${empty(why, payload.kind === "none" ? "" : `It has ${counted(payload.bytes, "byte")}.`)}</section>`;
-  }
-  if (status !== "open" || visit.me.may !== "decide")
-    return html`<section>${heading}<pre class="payload" tabindex="0">${text}</pre></section>`;
+  if (text === undefined || status !== "open" || visit.me.may !== "decide")
+    return html`<section>${heading}${payloadView(payload)}</section>`;
   const edited = sent?.form.get("payload")?.replaceAll("\r\n", "\n") ?? text;
   return html`<section>${bar(html`<label for="payload">Payload to retry with</label>`, commandLine(visit, ["quarantine", "show", id, "--payload"]))}
 <textarea id="payload" name="payload" form="decide" rows="12" spellcheck="false" aria-describedby="hidden">

@@ -19,7 +19,7 @@ const longMs = 60_000;
 
 /** Everything that happened to a message or an effect, in order, from its delivery to its effects. */
 export function lifeOf(visit: Visit, one: Explanation): readonly Moment[] {
-  const { ledger, requestedAt, waiting, attempts, quarantined, effects } = one;
+  const { ledger, requestedAt, waiting, attempts, quarantined, effects, history = [] } = one;
   const at = (time: Date | undefined, what: string, kind: Moment["kind"] = ""): readonly Moment[] =>
     time === undefined ? [] : [{ at: time, kind, what }];
   const moments = [
@@ -28,6 +28,10 @@ export function lifeOf(visit: Visit, one: Explanation): readonly Moment[] {
     ...attempts.map(attempted),
     ...quarantined.flatMap((row) => [failed(visit, row), ...decided(row)]),
     ...at(ledger?.processedAt, "Applied", "good"),
+    ...history.flatMap(({ outcome, handledAt, route }) => {
+      if (outcome === "ignored") return at(handledAt, `Ignored by ${route}`);
+      return ledger?.processedAt === undefined ? at(handledAt, "Applied", "good") : [];
+    }),
     ...effects.flatMap(({ destination, attempts: sent, requestedBy }) => {
       const what = requestedBy === "message" ? "Delivered" : "An effect of its transaction was delivered";
       return at(sent.findLast(({ outcome }) => outcome === "sent")?.at, `${what} to ${destination}`, "good");

@@ -1,10 +1,14 @@
 import { isOnlyIgnored, type Explanation, type MessageState } from "../operate/explain.ts";
 import type { Found } from "../operate/find.ts";
+import { historyDenied, unreadableTexts, type ShownHistory } from "../operate/show-history.ts";
+import { isDerivedEffectId } from "../outbox/effect-id.ts";
+import { groupBy } from "../util/group-by.ts";
 import { cancelButton } from "./cancel-button.ts";
 import { commandLine } from "./command-line.ts";
 import { html, type Html } from "./html.ts";
 import { lifeOf, type Moment } from "./life.ts";
-import { bar, facts, is, notice, type Page } from "./page.ts";
+import { bar, empty, facts, is, notice, type Page } from "./page.ts";
+import { payloadView } from "./payload-view.ts";
 import { duration, short, time } from "./show.ts";
 import { link, queueIn, type Visit } from "./visit.ts";
 
@@ -13,6 +17,15 @@ type Named = Pick<Found, "consumer" | "destination" | "tenant" | "producer" | "i
 /** The address of a message or an effect. */
 export const messagePath = (visit: Visit, { consumer, destination, tenant, producer, id }: Named): string =>
   link(visit, "message", { consumer, destination, tenant: tenant === "" ? undefined : tenant, producer, id });
+
+/** The id of a message or an effect for people. An id that the inbox has made is a hash, so only its number is shown: `Effect 1 to payouts`. */
+export function shownId({ destination, id = "" }: Named, most: number): string {
+  if (destination === undefined || !isDerivedEffectId(id)) return short(id, most);
+  return `${effectName(id)} to ${destination}`;
+}
+
+const effectName = (id: string): string =>
+  isDerivedEffectId(id) ? `Effect ${Number(id.slice(33)) + 1}` : short(id, 60);
 
 const states: Readonly<Record<MessageState, readonly ["" | "good" | "wait" | "bad", string]>> = {
   applied: ["good", "Applied"],
@@ -46,37 +59,74 @@ export async function message(visit: Visit): Promise<Page> {
       "Which message?",
       "The address must name a consumer or destination, a producer and an id.",
     );
-  const { consumer, destination, ledger, waiting, openEntries, effects } = one;
-  const effectRow = (effect: Explanation): Html =>
-    html`<tr><th scope="row"><a href="${messagePath(visit, effect)}">${effect.destination}</a></th><td>${is(...states[effect.state])}</td></tr>`;
+  const { consumer, destination, ledger, waiting, openEntries, effects, history = [] } = one;
+  const kept = history.at(-1);
+  const explained = commandLine(visit, ["explain"], {
+    "--": one.id,
+    consumer,
+    destination,
+    producer,
+    tenant: one.tenant || undefined,
+  });
   return {
-    title: short(one.id, 60),
+    title: shownId(one, 60),
     body: html`<div class="title">
 <p class="dim">${destination === undefined ? "Message" : "Effect"}</p>
-<h1>${short(one.id, 200)}</h1>
+<h1>${shownId(one, 200)}</h1>
 <p>${isOnlyIgnored(one) ? is("", "Ignored: no handler took it, so another copy can still be applied") : is(...states[one.state])}</p>
 ${openEntries.map((entry) => html`<p>${is("bad", "")}<a href="${link(visit, `entry/${entry}`)}">Decide on entry ${entry}</a></p>`)}
 ${waiting !== undefined && html`<p>${waitText(visit, one)}</p>`}
 ${waiting !== undefined && destination !== undefined && html`<p>${cancelButton(visit, { ...one, destination })}</p>`}
 </div>
 <div class="split">
-<section>${bar("What happened", commandLine(visit, ["explain"], { "--": one.id, consumer, destination, producer, tenant: one.tenant || undefined }))}
+<div class="stack"><section>${bar("What happened", explained)}
 <ol class="life">${lifeOf(visit, one).map((moment) => momentItem(moment, now))}</ol></section>
+${history.map((row) => payloadPart(row, history.length > 1))}
+${kept === undefined && one.state === "applied" && html`<p class="dim">${one.historyDenied === true ? historyDenied : html`Its payload is not kept. A route keeps its messages once you give it the option <code>history</code>.`}</p>`}</div>
 <aside class="stack">
-${effects.length > 0 && html`<table><caption>${bar("Effects of its transaction")}</caption><tbody>${effects.map(effectRow)}</tbody></table>`}
+${effects.length > 0 && effectTable(visit, effects)}
 ${facts([
   ["Consumer", consumer],
   ["Route", one.route],
   ["Destination", destination],
+  ["Id", shownId(one, Infinity) === one.id ? undefined : one.id],
   ["Producer", one.producer],
   ["Tenant", one.tenant],
-  ["Key", waiting?.key ?? one.quarantined.at(-1)?.key],
-  ["Origin", ledger?.origin],
+  ["Key", waiting?.key ?? one.quarantined.at(-1)?.key ?? kept?.key],
+  ["Type", kept?.type],
+  ["Time", kept?.time],
+  ["Origin", ledger?.origin ?? kept?.body?.origin],
   ["Ignored copy", one.ignoredAt?.toISOString()],
-  ["Handler", ledger?.handlerVersion],
+  ["Handler", ledger?.handlerVersion ?? kept?.handlerVersion],
 ])}
 </aside></div>`,
   };
+}
+
+/** A row for each destination, with the state of each effect. */
+function effectTable(visit: Visit, effects: readonly Explanation[]): Html {
+  const line = (effect: Explanation): Html => {
+    const { id, state, waiting, quarantined, attempts } = effect;
+    const type = waiting?.type ?? quarantined.at(-1)?.type;
+    const status = attempts.at(-1)?.status;
+    return html`<p><a href="${messagePath(visit, effect)}">${effectName(id)}</a>${type !== undefined && `, ${short(type, 60)}`}<br>${is(...states[state])}${status !== undefined && html` <span class="dim">(${status})</span>`}</p>`;
+  };
+  const rows = [...groupBy(effects, ({ destination }) => destination)].map(
+    ([destination, own]) => html`<tr><th scope="row">${destination}</th><td>${own.map(line)}</td></tr>`,
+  );
+  const areOwn = effects.every(({ requestedBy }) => requestedBy === "message");
+  return html`<table><caption>${bar(areOwn ? "Its effects" : "Effects of its transaction")}</caption><tbody>${rows}</tbody></table>`;
+}
+
+function payloadPart({ body, unreadable, outcome, route }: ShownHistory, isOneOfMany: boolean): Html {
+  const heading = bar(isOneOfMany ? `Payload that ${route} ${outcome}` : "Payload");
+  if (body === undefined)
+    return html`<section>${heading}${empty("The payload cannot be shown.", unreadableTexts[unreadable!])}</section>`;
+  const headers = Object.entries(body.headers)
+    .slice(0, 50)
+    .map(([name, value]) => [short(name, 60), short(value)] as const);
+  return html`<section>${heading}${payloadView(body.payload)}</section>
+${headers.length > 0 && html`<section>${bar("Headers")}${facts(headers)}</section>`}`;
 }
 
 function momentItem({ at, kind, what, more, gapMs }: Moment, now: Date): Html {

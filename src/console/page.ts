@@ -18,6 +18,7 @@ const tabs = {
   "": "Overview",
   problems: "Problems",
   waiting: "Waiting",
+  history: "History",
   retention: "Retention",
   decisions: "Decisions",
 };

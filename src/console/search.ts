@@ -1,30 +1,38 @@
-import type { Found } from "../operate/find.ts";
-import { findNames, mostFound } from "../store/explain/find-traces.ts";
+import { allNames } from "../operate/explain.ts";
+import { find, type Found } from "../operate/find.ts";
+import { historyDenied, historyGaps, ifAllowed } from "../operate/show-history.ts";
+import { mostFound } from "../store/explain/find-traces.ts";
 import { hasMoreIds, mostIdsRead } from "../store/explain/last-applied.ts";
+import { hasMoreHistory } from "../store/explain/history-names.ts";
 import { html } from "./html.ts";
-import { messagePath } from "./message.ts";
+import { messagePath, shownId } from "./message.ts";
 import { bar, empty, notice, type Page } from "./page.ts";
 import { counted, short } from "./show.ts";
 import { table } from "./table.ts";
 import { link, placeName, type Visit } from "./visit.ts";
 
+const outcomes = { applied: "Applied", ignored: "Ignored", none: "" };
+
 /** What an id or a text leads to. A single result is shown at once. */
 export async function search(visit: Visit): Promise<Page | string> {
-  const { admin, store, query } = visit;
+  const { admin, store, redaction, query } = visit;
   const text = query.get("q")?.trim() ?? "";
   if (text === "") return notice(400, "What are you looking for?", "Type an id, or a text in a payload.");
-  const everywhere = query.get("everywhere") !== null || !(await hasMoreIds(store, mostIdsRead));
-  const named = everywhere ? await findNames(store, text, {}) : [];
+  const isLarge = async (): Promise<boolean> =>
+    (await hasMoreIds(store, mostIdsRead)) || (await ifAllowed(hasMoreHistory(store, mostIdsRead))) === true;
+  const everywhere = query.get("everywhere") !== null || !(await isLarge());
+  const named = everywhere ? await allNames(store, text, {}) : [];
+  const { found: quickly, history } = await find(store, redaction, text);
   // Last, because these know their entries in quarantine.
-  const found: readonly Found[] = [...named, ...(await admin.find(text))];
+  const found: readonly Found[] = [...named, ...quickly];
   const entry = /^\d{1,19}$/.test(text) ? await admin.show(text) : undefined;
   const all: readonly Found[] =
     entry === undefined ? found : [...found, { ...entry, id: undefined, entry: text }];
   const places = all.map((one) => {
     const isNamed = one.id !== undefined && one.producer !== undefined;
     const to = isNamed ? messagePath(visit, one) : link(visit, `entry/${one.entry}`);
-    const name = html`<a href="${to}">${isNamed ? short(one.id, 100) : `Entry ${one.entry}`}</a>`;
-    const state = one.entry === undefined ? "" : "In quarantine";
+    const name = html`<a href="${to}">${isNamed ? shownId(one, 100) : `Entry ${one.entry}`}</a>`;
+    const state = one.entry === undefined ? outcomes[one.outcome ?? "none"] : "In quarantine";
     const queue = placeName(one);
     return { to, cells: [name, queue, short(one.tenant || "–", 60), one.producer ?? "–", state] };
   });
@@ -32,7 +40,10 @@ export async function search(visit: Visit): Promise<Page | string> {
   const rows = [...new Map(places.map((place) => [place.to, place])).values()];
   // Tenants often use the same ids, and the quick search finds only their newest stored messages.
   const mayBeShared = !everywhere && found.some(({ tenant }) => tenant);
-  if (rows.length === 1 && !mayBeShared) return rows[0]!.to;
+  const gaps = history === undefined ? [historyDenied] : historyGaps(history);
+  // One result for a text must not look like the only one if the history has not been searched in full.
+  const isCertain = history === undefined || gaps.length === 0 || all[0]?.id === text;
+  if (rows.length === 1 && !mayBeShared && isCertain) return rows[0]!.to;
   const nothing = everywhere
     ? empty(
         "No table has this id, and no recent payload has this text.",
@@ -43,6 +54,8 @@ export async function search(visit: Visit): Promise<Page | string> {
     title: text,
     body: html`<div class="title"><p class="dim">Search</p><h1>${rows.length === 0 ? "Nothing found for" : `${counted(rows.length, "result")} for`} ${short(text, 100)}</h1></div>
 ${rows.length === 0 ? nothing : table({ kind: "list", heading: bar("Messages and effects"), columns: { Message: "", For: "", Tenant: "", Producer: "", State: "" }, rows })}
+${gaps.map((gap) => html`<p>${gap}</p>`)}
+${history?.next !== undefined && html`<p><a href="${link(visit, "history", { text })}">Search more of the history for this text</a>, or <a href="${link(visit, "history", { key: text })}">for this key</a>.</p>`}
 ${rows.length >= mostFound && html`<p>There may be more. To see those of one tenant, run <code>inbox explain</code> with <code>--tenant</code>.</p>`}
 ${!everywhere && html`<p>This searched the producers of the last hours, and the last 5,000 stored messages. ${mayBeShared && "Other tenants may have this id too. "}<a href="${link(visit, "search", { q: text, everywhere: "yes" })}">Search all tables for this id</a>, which can take some seconds.</p>`}`,
   };

@@ -2,6 +2,7 @@ import type { EntryRoutes } from "../consumer/entry-route.ts";
 import type { DryRun } from "../inbox/calls/dry-run.ts";
 import type { Message } from "../message/message.ts";
 import type { Admin } from "../operate/admin.ts";
+import type { Redaction } from "../operate/redact.ts";
 import type { QuarantineRow } from "../store/quarantine/quarantine-row.ts";
 import type { QueueFilter } from "../store/queue/queue-name.ts";
 import type { QueueStatus } from "../store/queue/queue-status.ts";
@@ -22,6 +23,7 @@ export type TryHandler = (message: Message) => Promise<DryRun>;
 export interface Visit {
   readonly store: Store;
   readonly admin: Admin;
+  readonly redaction: Redaction;
   readonly dryRun: Readonly<Record<string, TryHandler>>;
   /** The routes of the declared consumer, if the console has one. */
   readonly routes?: EntryRoutes | undefined;

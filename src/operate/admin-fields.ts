@@ -1,15 +1,17 @@
 // The fields of what `Admin` takes. A misspelt part of a filter would match more than was meant.
 import { invalidOption } from "../errors.ts";
-import type { OptionNames } from "../options/known-options.ts";
+import { withKnownNames, type OptionNames } from "../options/known-options.ts";
+import { wholeNumber } from "../options/whole-number.ts";
 import type { QuarantineFilter } from "../store/quarantine/quarantine-filter.ts";
 import type { WaitingFilter } from "../store/queue/list-waiting.ts";
+import type { QueueFilter } from "../store/queue/queue-name.ts";
 import type { RepairInput } from "./repair-message.ts";
 
 export const queueFields = { consumer: true, destination: true } as const;
 
 export const pageFields = { after: true, limit: true } as const;
 
-const messageFields = { tenant: true, producer: true, key: true, type: true } as const;
+export const messageFields = { tenant: true, producer: true, key: true, type: true } as const;
 
 export const waitingFields: OptionNames<WaitingFilter> = {
   ...queueFields,
@@ -48,4 +50,14 @@ export function refuseUnseenDryRun(options: object, advice: string): void {
     Object.entries(options).find(([one, value]) => /^dry[-_]?run$/i.test(one) && value === true) ?? [];
   if (name !== undefined)
     throw invalidOption(`There is no option ${name}, so nothing was deleted. ${advice}`);
+}
+
+/** Checks the names in a filter of the quarantine. */
+export const checkedFilter = (filter: QuarantineFilter): QuarantineFilter =>
+  withKnownNames("filter.", filter, quarantineFields);
+
+/** Checks the options of a purge, and returns the age that they name. */
+export function checkedAge(options: { readonly decidedBeforeMs: number } & QueueFilter): number {
+  const { decidedBeforeMs } = withKnownNames("purge: ", options, { ...queueFields, decidedBeforeMs: true });
+  return wholeNumber("decidedBeforeMs", decidedBeforeMs, Number.NaN, 0, Number.MAX_SAFE_INTEGER);
 }

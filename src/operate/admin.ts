@@ -36,6 +36,8 @@ import { retireSource } from "../store/sources/retire-source.ts";
 import { findStuck, stuckAfterMs, type Stuck } from "../store/stuck/stuck.ts";
 import { wholeNumber } from "../options/whole-number.ts";
 import {
+  checkedAge,
+  checkedFilter,
   pageFields,
   quarantineFields,
   queueFields,
@@ -55,6 +57,8 @@ import { createRedaction, type RedactionOptions } from "./redact.ts";
 import { retentionStatus, type RetentionStatus } from "./retention/retention-status.ts";
 import { bodyOf, repairOf, triedMessage, type RepairChecks, type RepairInput } from "./repair-message.ts";
 import { showEntry, showRepair, type RepairPreview, type ShownEntry } from "./show-entry.ts";
+import { listHistory, type HistoryListOptions } from "./show-history.ts";
+import type { HistoryPage } from "../store/history/search-history.ts";
 import { consumerStates, type ConsumerState } from "../store/consumer-states.ts";
 import { setPause } from "./pause-consumer.ts";
 import { listPausedParts, type Pausable, type PausedPart } from "../store/queue/part-pauses.ts";
@@ -119,12 +123,13 @@ export interface Admin extends Added<AdminAdditions> {
   pause(consumer: string | Pausable, decider: Decider): Promise<boolean>;
   /** Ends one pause. Resolves with false if there was none. The pause of a consumer and that of its route are independent. */
   resume(consumer: string | Pausable, decider: Decider): Promise<boolean>;
-  /** What became of a message or an effect, and what it waits for. */
+  /** What became of a message or an effect, and what it waits for. With a history, it also has the redacted payload. */
   explain(request: ExplainRequest): Promise<readonly Explanation[]>;
 
   /**
    * Finds messages and effects by an id, or by a text in the payload of what waits or failed. Fast, so it does not look everywhere: an id is
-   * found if its producer was active in the last six hours, and a text in the last 5,000 that are stored.
+   * found if its producer was active in the last six hours, and a text in the last 5,000 that are stored. It also finds a key in the history, and
+   * searches the history for the text for one second.
    */
   find(text: string): Promise<readonly Found[]>;
 
@@ -209,6 +214,8 @@ export interface Admin extends Added<AdminAdditions> {
 }
 
 interface AdminAdditions {
+  /** What routes with the option `history` have applied or ignored, newest first. The page says how far it has looked. `explain` has the payloads. */
+  listHistory(options?: HistoryListOptions): Promise<HistoryPage>;
   /** The routes and destinations that someone has paused. `consumers` has the pauses of whole consumers. */
   pausedParts(): Promise<readonly PausedPart[]>;
   /** What waits for each route of the declared consumers. Counting ends at 10,000, and `atLeast` says where it did. */
@@ -289,8 +296,10 @@ export function adminWith(
       explain(
         store,
         withKnownNames("explain: ", request, { ...queueFields, id: true, tenant: true, producer: true }),
+        redaction,
       ),
-    find: (text) => find(store, redaction, text),
+    find: async (text) => (await find(store, redaction, text)).found,
+    listHistory: (options = {}) => listHistory(store, redaction, options),
 
     listWaiting: (options = {}) =>
       listWaiting(store, withKnownNames("filter.", options, { ...waitingFields, ...pageFields })),
@@ -389,11 +398,3 @@ export function adminWith(
 }
 
 const unnamed: Decider = { by: "admin.retryNow", why: "No reason was given." };
-
-const checkedFilter = (filter: QuarantineFilter): QuarantineFilter =>
-  withKnownNames("filter.", filter, quarantineFields);
-
-function checkedAge(options: PurgeOptions): number {
-  const { decidedBeforeMs } = withKnownNames("purge: ", options, { ...queueFields, decidedBeforeMs: true });
-  return wholeNumber("decidedBeforeMs", decidedBeforeMs, Number.NaN, 0, Number.MAX_SAFE_INTEGER);
-}

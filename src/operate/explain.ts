@@ -1,18 +1,25 @@
 import { invalidOption } from "../errors.ts";
 import { identityDigest } from "../message/identity.ts";
-import { isDerivedEffectId } from "../outbox/effect-id.ts";
+import { derivedEffectId, effectDigest, isDerivedEffectId } from "../outbox/effect-id.ts";
 import { effectEnds } from "../store/effects/effect-results.ts";
 import { effectsOfMessage } from "../store/explain/effects-of-message.ts";
 import {
   findNames,
   findTraces,
+  mostFound,
   type IdentityFilter,
   type TraceName,
   type Traces,
 } from "../store/explain/find-traces.ts";
+import { knownDigests, recentProducers } from "../store/explain/search.ts";
+import { historyNames } from "../store/explain/history-names.ts";
+import { historyOfMessages } from "../store/history/find-history.ts";
 import { queueOf } from "../store/queue/queue-name.ts";
+import { queueStatus } from "../store/queue/queue-status.ts";
 import type { Store } from "../store/store.ts";
 import { readRouteNames, type RouteNames } from "../store/queue/route-names.ts";
+import type { Redaction } from "./redact.ts";
+import { ifAllowed, showHistory, type ShownHistory } from "./show-history.ts";
 
 /**
  * What became of a message or an effect.
@@ -50,7 +57,7 @@ export type WaitsFor = "worker" | "slot" | "schedule" | "key" | "decision" | "ra
 /** Everything that is known of one message or effect, as of one moment. Times are the database's. */
 export interface Explanation extends Traces {
   /**
-   * The route in which the message waits, or has last failed. Missing unless the consumer is declared. The ledger does not keep the route of a
+   * The route in which the message waits, or was last handled. Missing unless the consumer is declared. Only the history keeps the route of a
    * message that was applied at its first attempt.
    */
   readonly route?: string | undefined;
@@ -67,11 +74,18 @@ export interface Explanation extends Traces {
    * yours, so it is only known that the message's transaction requested it. In a shared transaction, it may belong to another message.
    */
   readonly requestedBy?: "message" | "transaction" | undefined;
+  /** Its rows in the history with their payloads, oldest first. There are several if two routes got it, or two payloads had its id. Missing without any. */
+  readonly history?: readonly ShownHistory[] | undefined;
+  /** Set if the database role may not read the history. */
+  readonly historyDenied?: boolean | undefined;
 }
 
 /** Whether it counts as applied only because a copy was ignored. */
-export const isOnlyIgnored = ({ state, ledger, ignoredAt }: Explanation): boolean =>
-  state === "applied" && ledger === undefined && ignoredAt !== undefined;
+export const isOnlyIgnored = ({ state, ledger, ignoredAt, history = [] }: Explanation): boolean =>
+  state === "applied" &&
+  ledger === undefined &&
+  ignoredAt !== undefined &&
+  history.every(({ outcome }) => outcome === "ignored");
 
 /** Which message or effect: its id, and as much of the rest as you know. */
 export interface ExplainRequest extends IdentityFilter {
@@ -82,25 +96,86 @@ export interface ExplainRequest extends IdentityFilter {
 /**
  * What became of a message or an effect. With `producer`, and `consumer` or `destination`, it reads by keys and resolves with
  * one explanation, even for something unknown. With less it searches all tables for this id, and finds at most 50.
+ * The history has payloads, so it is only read with a `redaction`.
  */
-export async function explain(store: Store, request: ExplainRequest): Promise<readonly Explanation[]> {
+export async function explain(
+  store: Store,
+  request: ExplainRequest,
+  redaction?: Redaction,
+): Promise<readonly Explanation[]> {
   const { id, producer, tenant = "" } = request;
   const exact = queueOf(request) !== undefined && producer !== undefined;
-  const names = exact ? [{ ...request, producer, tenant }] : await findNames(store, id, request);
+  const names = exact
+    ? [{ ...request, producer, tenant }]
+    : await (redaction === undefined ? findNames : allNames)(store, id, request);
   const routes = await readRouteNames(store);
   const explanations: Explanation[] = [];
   for (const name of names) {
-    const one = await explainOne(store, name);
+    const traced = withRoute(await explainOne(store, name), routes);
+    const one = redaction === undefined ? traced : await withHistory(store, redaction, traced);
     const effects: Explanation[] = [];
-    if (one.ledger?.processedAt !== undefined) {
-      for (const effect of await effectsOfMessage(store, one)) {
-        const requestedBy = isDerivedEffectId(effect.id) ? "message" : "transaction";
-        effects.push({ ...(await explainOne(store, effect)), requestedBy });
-      }
+    for (const effect of await effectsOf(store, one)) {
+      const requestedBy = isDerivedEffectId(effect.id) ? "message" : "transaction";
+      effects.push({ ...(await explainOne(store, effect)), requestedBy });
     }
-    explanations.push({ ...withRoute(one, routes), effects });
+    explanations.push({ ...one, effects });
   }
   return explanations;
+}
+
+/** `findNames`, and the messages that only the history knows, because their route keeps no ids. */
+export async function allNames(
+  store: Store,
+  id: string,
+  filter: IdentityFilter,
+): Promise<readonly TraceName[]> {
+  const traced = await findNames(store, id, filter);
+  const kept = filter.destination === undefined ? await ifAllowed(historyNames(store, id, filter)) : [];
+  const names = [...traced, ...(kept ?? [])];
+  const byDigest = new Map(names.map((name) => [identityDigest(queueOf(name)!, name), name]));
+  return [...byDigest.values()].slice(0, mostFound);
+}
+
+async function withHistory(store: Store, redaction: Redaction, one: Explanation): Promise<Explanation> {
+  if (one.consumer === undefined) return one;
+  const entries = await ifAllowed(historyOfMessages(store, [one.digest]));
+  if (entries === undefined) return { ...one, historyDenied: true };
+  if (entries.length === 0) return one;
+  const history = await Promise.all(entries.map((entry) => showHistory(redaction, entry)));
+  const last = history.findLast(({ outcome }) => outcome === "applied") ?? history.at(-1)!;
+  const ignoredAt = one.ignoredAt ?? history.find(({ outcome }) => outcome === "ignored")?.handledAt;
+  // Without a row in the ledger, only the history tells that the last attempt succeeded.
+  const isLatest = one.attempts.every(({ at }) => at <= last.handledAt);
+  const state = ["unknown", "failed"].includes(one.state) && isLatest ? "applied" : one.state;
+  const route = state === "applied" ? last.route : (one.route ?? last.route);
+  return { ...one, state, route, history, ...(ignoredAt && { ignoredAt }) };
+}
+
+/**
+ * The effects of an applied message. If its route keeps no ids, the time of its transaction is unknown. Then only effects whose ids follow from
+ * the message's are found, by trying the destinations and producers that are in use.
+ */
+async function effectsOf(store: Store, one: Explanation): Promise<readonly TraceName[]> {
+  if (one.ledger?.processedAt !== undefined) return effectsOfMessage(store, one);
+  if (one.state !== "applied" || isOnlyIgnored(one)) return [];
+  const destinations = (await queueStatus(store, 1)).flatMap(({ destination }) => destination ?? []);
+  const producers = [...new Set([one.consumer!, ...(await recentProducers(store))])].slice(0, 10);
+  const senders = [...new Set([one.tenant, ""])].flatMap((tenant) =>
+    producers.map((producer) => ({ tenant, producer })),
+  );
+  const found: TraceName[] = [];
+  // A handler's effects are numbered without gaps.
+  for (let index = 0; index < 30; index++) {
+    const id = derivedEffectId(one.digest, index);
+    const names = destinations.flatMap((destination) =>
+      senders.map((sender) => ({ ...sender, destination, id })),
+    );
+    const byDigest = new Map(names.map((name) => [effectDigest(name.destination, name), name]));
+    const known = names.length === 0 ? [] : await knownDigests(store, [...byDigest.keys()]);
+    if (known.length === 0) break;
+    found.push(...known.map((digest) => byDigest.get(digest)!));
+  }
+  return found;
 }
 
 function withRoute(one: Explanation, routes: RouteNames): Explanation {

@@ -1,13 +1,18 @@
 import { identityDigest } from "../message/identity.ts";
+import { mostFound } from "../store/explain/find-traces.ts";
 import { knownDigests, recentProducers, searchStored } from "../store/explain/search.ts";
+import { historyOfMessages, historySources } from "../store/history/find-history.ts";
+import type { HistoryRow } from "../store/history/history-row.ts";
+import type { HistoryPage } from "../store/history/search-history.ts";
 import { queueOf, type QueueFilter } from "../store/queue/queue-name.ts";
 import { queueStatus } from "../store/queue/queue-status.ts";
 import type { Store } from "../store/store.ts";
 import type { Redaction } from "./redact.ts";
+import { ifAllowed, listHistory, type HistoryListOptions } from "./show-history.ts";
 
 /** A message or an effect that was found. */
 export interface Found extends QueueFilter {
-  /** The route of a stored message. Missing unless its consumer is declared. */
+  /** The route of a message that is stored, or in the history. Missing unless its consumer is declared. */
   readonly route?: string | undefined;
   /** The tenant, or `""` for none. */
   readonly tenant?: string | undefined;
@@ -17,19 +22,33 @@ export interface Found extends QueueFilter {
   readonly id?: string | undefined;
   /** Its entry in quarantine, if it needs a decision. */
   readonly entry?: string | undefined;
+  /** What its route did with it, if it is in the history. */
+  readonly outcome?: HistoryRow["outcome"] | undefined;
+}
+
+/** What a search has found, and how far it has looked for the text in the history. `undefined`: the role may not read the history. */
+export interface Findings {
+  readonly found: readonly Found[];
+  readonly history: HistoryPage | undefined;
 }
 
 const mostNames = 10_000;
 
 /**
  * Finds messages and effects without reading whole tables: by an id, if its producer was active in the last six hours, and by a text in the id,
- * the key or the payload of the last 5,000 that are stored. Redacted parts are not searched. To search everything for an id, use `explain`.
+ * the key or the payload of the last 5,000 that are stored. In the history it also finds a key, and looks for the text for one second.
+ * Redacted parts are not searched. To search everything for an id, use `explain`.
  */
-export async function find(store: Store, redaction: Redaction, text: string): Promise<readonly Found[]> {
-  const queues = (await queueStatus(store, 1)).map(({ consumer, destination }) => ({
+export async function find(store: Store, redaction: Redaction, text: string): Promise<Findings> {
+  const sources = await ifAllowed(historySources(store));
+  const active = (await queueStatus(store, 1)).map(({ consumer, destination }) => ({
     consumer,
     destination,
   }));
+  const idle = [...new Set(sources?.map(({ consumer }) => consumer))].filter(
+    (name) => !active.some(({ consumer }) => consumer === name),
+  );
+  const queues = [...active, ...idle.map((consumer) => ({ consumer, destination: undefined }))];
   const consumers = queues.flatMap(({ consumer }) => consumer ?? []);
   const producers = [...new Set([...(await recentProducers(store)), ...consumers])];
   const names = queues.flatMap((queue) =>
@@ -41,19 +60,43 @@ export async function find(store: Store, redaction: Redaction, text: string): Pr
   const known = await knownDigests(store, [...byDigest.keys()]);
   const found: Found[] = known.map((digest) => byDigest.get(digest)!);
   for (const { payloadHex, named, source: _, ...place } of await searchStored(store, text)) {
-    const at = found.findIndex(
-      (one) =>
-        one.id !== undefined &&
-        one.id === place.id &&
-        queueOf(one) === queueOf(place) &&
-        one.tenant === place.tenant &&
-        one.producer === place.producer,
-    );
+    const at = found.findIndex((one) => isSame(one, place));
     if (at >= 0) found[at] = place;
     else if (named || shows(redaction, payloadHex, text)) found.push(place);
   }
-  return found;
+  if (sources === undefined) return { found, history: undefined };
+  const isBlank = text.trim() === "";
+  const list = (filter: HistoryListOptions): Promise<HistoryPage> =>
+    listHistory(store, redaction, { ...filter, limit: mostFound, withinMs: 1_000 });
+  const history = await list(isBlank ? { key: text } : { text });
+  const byId = sources.length === 0 ? [] : await historyOfMessages(store, [...byDigest.keys()]);
+  for (const place of [
+    ...byId.map(({ row }) => row),
+    ...(await list({ key: text })).rows,
+    ...history.rows,
+  ].map(placeOf)) {
+    const at = found.findIndex((one) => isSame(one, place));
+    if (at >= 0) found[at] = { ...place, ...found[at] };
+    else found.push(place);
+  }
+  return { found, history };
 }
+
+const isSame = (one: Found, other: Found): boolean =>
+  one.id !== undefined &&
+  one.id === other.id &&
+  queueOf(one) === queueOf(other) &&
+  one.tenant === other.tenant &&
+  one.producer === other.producer;
+
+const placeOf = ({ consumer, route, tenant, producer, messageId: id, outcome }: HistoryRow): Found => ({
+  consumer,
+  route,
+  tenant,
+  producer,
+  id,
+  outcome,
+});
 
 /** Whether people may see the text in the payload. Otherwise a search would tell what is hidden. */
 function shows(redaction: Redaction, payloadHex: string | undefined, text: string): boolean {

@@ -39,6 +39,7 @@ export const pagesOf = (entry: string): Readonly<Record<string, string>> => ({
   message: "/message?consumer=accounting&producer=shop&id=pay-1",
   search: "/search?q=cust-2093",
   waiting: "/waiting?destination=email",
+  history: "/history",
   retention: "/retention",
   decisions: "/decisions",
 });

@@ -1,6 +1,8 @@
 import type { Command } from "commander";
 import { printable } from "../../message/show-value.ts";
 import { mostFound } from "../../store/explain/find-traces.ts";
+import { historyDenied, type ShownHistory } from "../../operate/show-history.ts";
+import { bodyJson } from "../output/body-output.ts";
 import { storeCommand, withStore, type StoreOptions } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { explanationLines } from "../output/explanation-lines.ts";
@@ -20,12 +22,20 @@ This is fast with --producer, and --consumer or --destination. Otherwise it
 searches all tables. A Kafka record without an id of its own has the id
 TOPIC-ID/PARTITION/OFFSET.
 
+If the route of a message keeps a history, this also shows the payload.
+
 Examples:
   $ inbox explain order-17 --consumer accounting --producer shop
   $ inbox explain receipt-17 --destination email --producer shop
   $ inbox explain order-17
 
 Exit codes: 1 there is no trace of it, 3 it needs a decision.`;
+
+/** The body has the same fields as in `inbox quarantine show --json`. */
+const historyJson = ({ body, ...row }: ShownHistory): Record<string, unknown> => ({
+  ...row,
+  ...(body && { origin: body.origin, headers: body.headers, ...bodyJson(body.payload) }),
+});
 
 /** `inbox explain`: what became of a message or an effect, and what it waits for. */
 export const explainCommand = (io: Io): Command =>
@@ -40,9 +50,16 @@ export const explainCommand = (io: Io): Command =>
         const known = all.filter(({ state }) => state !== "unknown");
         if (json)
           for (const one of all)
-            io.print(JSON.stringify({ ...one, ...(one.consumer && (await oldFields(store, one))) }));
+            io.print(
+              JSON.stringify({
+                ...one,
+                history: one.history?.map(historyJson),
+                ...(one.consumer && (await oldFields(store, one))),
+              }),
+            );
         else if (known.length > 0)
           io.print(known.map((one) => explanationLines(one, options.schema).join("\n")).join("\n\n"));
+        if (all.some((one) => one.historyDenied)) io.say(historyDenied);
         if (all.length >= mostFound)
           io.say("There may be more with this id. Add --tenant, --producer, --consumer or --destination.");
         if (known.length === 0) {

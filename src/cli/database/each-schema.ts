@@ -12,7 +12,7 @@ type RunProgram = (args: readonly string[], io: Io) => Promise<ExitCode>;
 const together = ["relay", "console"];
 const oneOnly = ["run", "certify", "cancel"];
 /** With more schemas, only what went wrong is worth a line. */
-const fewSchemas = 20;
+export const fewSchemas = 20;
 const mostNamed = 20;
 
 /** Whether `--schema` names several schemas: `tenant_*`, or `a,b`. */

@@ -38,7 +38,7 @@ const has = ({ command }: Call, flag: string): boolean => command.options.some((
 
 /** Whether the command takes `--route` as a filter of stored messages. The database knows their routes. */
 export const filtersByRoute = ({ words }: Call): boolean =>
-  words[0] === "quarantine" || words[0] === "waiting";
+  words[0] === "quarantine" || words[0] === "waiting" || words.join(" ") === "history list";
 
 /** Loads the declared consumer that a command line names: by `--module`, in place of a handler, or as its configuration. */
 export async function declaredIn(call: Call, env: Io["env"]): Promise<DeclaredModule | undefined> {

@@ -17,17 +17,17 @@ export function bodyJson(body: ShownPayload): Record<string, unknown> {
 
 const shownCharacters = 4_096;
 
-/** A body as a line for people. */
-export function bodyLine(body: ShownPayload): string {
+/** A body as a line for people. `flag` prints the whole of it. */
+export function bodyLine(body: ShownPayload, flag = "--payload"): string {
   switch (body.kind) {
     case "none":
       return "none (a tombstone)";
     case "text":
       return body.text.length > shownCharacters
-        ? `${body.text.slice(0, shownCharacters)}… (${body.bytes} bytes; see --payload)`
+        ? `${body.text.slice(0, shownCharacters)}… (${body.bytes} bytes; see ${flag})`
         : body.text;
     case "bytes":
-      return `${body.bytes} bytes that are no text; see --payload`;
+      return `${body.bytes} bytes that are no text; see ${flag}`;
     case "hidden":
       return `hidden: ${body.bytes} bytes in which the parts to hide cannot be found for sure`;
   }

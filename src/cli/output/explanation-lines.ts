@@ -2,7 +2,9 @@ import { showValue } from "../../message/show-value.ts";
 import { isOnlyIgnored, type Explanation, type MessageState } from "../../operate/explain.ts";
 import type { AttemptRow } from "../../store/explain/find-traces.ts";
 import type { QuarantineRow } from "../../store/quarantine/quarantine-row.ts";
-import { cell, factLines } from "./table.ts";
+import { unreadableTexts, type ShownHistory } from "../../operate/show-history.ts";
+import { bodyLine } from "./body-output.ts";
+import { cell, factLines, type Value } from "./table.ts";
 import { printedCommand } from "../../message/printed-command.ts";
 
 const states: Readonly<Record<MessageState, string>> = {
@@ -61,8 +63,22 @@ export function explanationLines(one: Explanation, schema = "inbox"): readonly s
           effectLine(effect, schema),
         ] as const,
     ),
+    ...(one.history ?? []).flatMap(historyFacts),
   ]);
 }
+
+const historyFacts = ({ body, unreadable, ...row }: ShownHistory): readonly (readonly [string, Value])[] => [
+  [
+    "history",
+    `${row.handledAt.toISOString()} ${row.outcome} by the route ${row.route}, handler version ${row.handlerVersion}`,
+  ],
+  ["  key", row.key],
+  ["  type", row.type],
+  ["  time", row.time],
+  ["  origin", body?.origin],
+  ...Object.entries(body?.headers ?? {}).map(([name, value]) => [`  header ${name}`, value] as const),
+  ["  payload", body === undefined ? unreadableTexts[unreadable!] : bodyLine(body.payload, "--json")],
+];
 
 const short = (text: string): string => cell(text, 200);
 

@@ -105,6 +105,17 @@ const routesSql = "select consumer, source from inbox.history_routes()";
 export const historySources = (store: StoreCore): Promise<{ consumer: string; source: string }[]> =>
   query(store, routesSql);
 
+/** The same for the consumer and the route of a filter. */
+export async function historySourcesOf(
+  store: StoreCore,
+  { consumer, route }: HistoryFilter,
+): Promise<{ consumer: string; source: string }[]> {
+  const sources = (await historySources(store)).filter((one) => (consumer ?? one.consumer) === one.consumer);
+  if (route === undefined) return sources;
+  const names = await readRouteNames(store);
+  return sources.filter((one) => one.source === route || routeOf(names, one) === route);
+}
+
 const cursorForm = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z)_([0-9a-f]{32})$/;
 
 /** The time and the digest in a cursor. Throws `invalid-option` for another text. */
@@ -130,12 +141,9 @@ export async function* scanHistory(
     ? ["-infinity", "infinity", "f"]
     : ["infinity", "-infinity", "0"];
   let [time, digest] = after === undefined ? [start, "0".repeat(32)] : cursorParts(after);
-  const names = await readRouteNames(store);
-  const routes = (await historySources(store))
-    .filter(({ consumer }) => (filter.consumer ?? consumer) === consumer)
-    .filter((one) => filter.route === undefined || [one.source, routeOf(names, one)].includes(filter.route))
-    .map(({ consumer, source }) => `${consumer}\u001f${source}`);
+  const routes = (await historySourcesOf(store, filter)).map((one) => `${one.consumer}\u001f${one.source}`);
   if (routes.length === 0) return;
+  const names = await readRouteNames(store);
   const given = { key: storableKey(filter.key), tenant: filter.tenant || undefined, type: filter.type };
   const lead = (["key", "tenant", "type"] as const).find((name) => given[name] !== undefined);
   const sql = statements(lead ?? "route", isForward);

@@ -1,5 +1,6 @@
 import { defineConsumer } from "../../../src/consumer/define-consumer.ts";
 import { transaction } from "../../../src/store/connection.ts";
+import { hasMoreHistory } from "../../../src/store/explain/history-names.ts";
 import { oldHistory } from "../../../src/store/history/old-history.ts";
 import { keepLog } from "../../support/log.ts";
 import type { Operations } from "./message-operations.ts";
@@ -16,6 +17,19 @@ export const remembering = ({ store, schema }: Place, name: string) =>
   });
 
 export const historyOperations: Operations = {
+  "list and search the history": async (place) => {
+    const consumer = remembering(place, "listed");
+    const payload = `${" ".repeat(40_000)}Ann`;
+    await consumer
+      .route("orders")
+      .process({ producer: "shop", id: "long", tenant: "t", type: "order", key: "k", payload });
+    await consumer.close();
+    const found = [];
+    for (const filter of [{ text: "ann" }, { key: "k" }, { type: "order" }, { tenant: "t" }])
+      found.push((await place.admin.listHistory({ ...filter, consumer: "listed" })).rows.length);
+    const [one] = await place.admin.explain({ id: "long" });
+    return [found, one?.history?.length, await hasMoreHistory(place.store, 0)];
+  },
   "keep a history, and delete what is old": async (place) => {
     const consumer = remembering(place, "remembered");
     for (const type of ["order", "ping"])

@@ -1,0 +1,79 @@
+import { Option, type Command } from "commander";
+import { historyGaps, whyNoHistory, type HistoryListOptions } from "../../operate/show-history.ts";
+import type { HistoryRow } from "../../store/history/history-row.ts";
+import { storeCommand, withStore, type StoreOptions } from "../command.ts";
+import { fewSchemas } from "../database/each-schema.ts";
+import { exitCodes } from "../exit-codes.ts";
+import { time, wholeNumber } from "../flags/options.ts";
+import { routeFilter } from "../flags/quarantine-filter.ts";
+import type { Io } from "../io.ts";
+import { printRows, withTenant } from "../output/table.ts";
+
+interface Options extends HistoryListOptions, StoreOptions {
+  readonly from?: Date;
+  readonly exhaustive?: true;
+}
+
+const notes = `
+A route keeps its messages if it has the option history, such as "30d". To see
+the payload of a message, run: inbox explain ID
+
+--text ignores case, and finds the text also where JSON or a form has escaped
+it. It does not search redacted parts. A search stops after five seconds, and
+then says how far it has looked.
+
+Examples:
+  $ inbox history list --key ch_123
+  $ inbox history list --route stripe --outcome ignored
+  $ inbox history list --from 2030-01-31T10:00Z --until 2030-01-31T12:00Z
+  $ inbox history list --text ann@example.com --exhaustive`;
+
+/** `inbox history list`: one line for each message that a route has applied or ignored. */
+export const historyListCommand = (io: Io): Command =>
+  storeCommand("list", "list what routes have applied or ignored, newest first", notes)
+    .option("--consumer <name>", "only messages of this consumer")
+    .addOption(routeFilter())
+    .addOption(new Option("--outcome <outcome>", "only with this outcome").choices(["applied", "ignored"]))
+    .option("--producer <name>", "only from this producer")
+    .option("--tenant <name>", "only of this tenant")
+    .option("--message-id <id>", "only this message")
+    .option("--type <type>", "only of this type")
+    .option("--key <key>", "only with this key")
+    .option("--since <time>", "only what was handled at this time or later: 2030-01-31T12:00Z", time)
+    .addOption(new Option("--from <time>", "the same as --since").argParser(time).conflicts("since"))
+    .option("--until <time>", "only what was handled before this time", time)
+    .option("--text <text>", "only messages that contain this text")
+    .option("--exhaustive", "do not stop after five seconds")
+    .option("--limit <n>", "the most lines to print", wholeNumber(1, 1_000), 100)
+    .option("--after <cursor>", "continue where an earlier list has ended")
+    .action((options: Options) =>
+      withStore(io, options, async ({ admin, store }) => {
+        const { consumer, route, outcome, producer, tenant, messageId, type, key } = options;
+        const { from, since = from, until, text, after, limit, json } = options;
+        const filter = { consumer, route, outcome, producer, tenant, messageId, type, key, since, until };
+        const withinMs = options.exhaustive ? Infinity : undefined;
+        const page = await admin.listHistory({ ...filter, text, after, limit, withinMs });
+        const { rows, next, stoppedAt } = page;
+        const gaps = historyGaps(page);
+        const isSure = rows.length === 0 && gaps.length === 0;
+        const none = isSure ? (await whyNoHistory(store, filter)).join(" ") : "Nothing was found.";
+        printRows(io, rows, { json, none, cells: withTenant(rows, cells) });
+        for (const gap of gaps) io.say(gap);
+        if (stoppedAt !== undefined)
+          io.say(`To search to the end, add --exhaustive. To go on: --after ${next}`);
+        else if (next !== undefined) io.say(`There may be more: --after ${next}`);
+        // Among so many schemas, only the summary is shown.
+        if (gaps.length > 0 && (io.manySchemas?.length ?? 0) > fewSchemas) io.end(exitCodes.foundSomething);
+      }),
+    );
+
+const cells = (row: HistoryRow) => ({
+  handled: row.handledAt,
+  outcome: row.outcome,
+  consumer: row.consumer,
+  route: row.route,
+  producer: row.producer,
+  type: row.type,
+  key: row.key,
+  "message id": row.messageId,
+});

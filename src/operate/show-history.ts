@@ -1,0 +1,126 @@
+import { hasCode, invalidOption } from "../errors.ts";
+import { showValue } from "../message/show-value.ts";
+import { withKnownNames, type OptionNames } from "../options/known-options.ts";
+import { wholeNumber } from "../options/whole-number.ts";
+import { historySourcesOf, type HistoryFilter } from "../store/history/find-history.ts";
+import type { HistoryEntry, HistoryRow, Unreadable } from "../store/history/history-row.ts";
+import { searchHistory, type HistoryPage, type SearchOptions } from "../store/history/search-history.ts";
+import type { Store } from "../store/store.ts";
+import { messageFields, pageFields } from "./admin-fields.ts";
+import type { Redaction } from "./redact.ts";
+import type { ShownBody } from "./show-entry.ts";
+import { comparable, showPayload } from "./shown-body.ts";
+
+/** Which messages of the history to list. Everything that is given must match. */
+export interface HistoryListOptions extends HistoryFilter {
+  /** A part of the payload or of a header's value, in upper or lower case, or a whole id or key. Redacted parts are not searched. */
+  readonly text?: string | undefined;
+  /** Continue at the `next` of an earlier page. */
+  readonly after?: string | undefined;
+  /** The most rows to return. Default 100, at most 1,000. */
+  readonly limit?: number | undefined;
+  /** How long to look, in milliseconds. Default 5,000. With `Infinity`, the list ends only when it is full or has read everything. */
+  readonly withinMs?: number | undefined;
+}
+
+/** A message in the history, with sensitive parts redacted. */
+export interface ShownHistory extends HistoryRow {
+  /** What the handler got. `undefined`: see `unreadable`. */
+  readonly body: ShownBody | undefined;
+  /** Why the body is missing. `key-missing`: this process lacks the payload key. `damaged`: it does not decrypt. `gone`: it was erased. */
+  readonly unreadable: Unreadable | undefined;
+}
+
+const fields: OptionNames<HistoryListOptions> = {
+  ...pageFields,
+  ...messageFields,
+  messageId: true,
+  consumer: true,
+  route: true,
+  outcome: true,
+  since: true,
+  until: true,
+  text: true,
+  withinMs: true,
+};
+
+/** What people may see of a body. If a search looked at more, its answers would tell what is hidden. */
+export const visibleUnder =
+  (redaction: Redaction): NonNullable<SearchOptions["visible"]> =>
+  ({ payload, headers }) => {
+    const shown = redaction.namesParts ? comparable(redaction, payload) : payload;
+    return { payload: shown ?? null, headers: redaction.headers(headers), hidden: shown === undefined };
+  };
+
+/** A page of the history, newest first. */
+export async function listHistory(
+  store: Store,
+  redaction: Redaction,
+  options: HistoryListOptions,
+): Promise<HistoryPage> {
+  const { after, limit, withinMs, ...filter } = withKnownNames("filter.", options, fields);
+  if (![undefined, "applied", "ignored"].includes(filter.outcome))
+    throw invalidOption(`outcome must be applied or ignored; got ${showValue(filter.outcome)}.`);
+  return searchHistory(store, filter, {
+    after,
+    limit: Math.min(wholeNumber("limit", limit, 100, 1, Number.MAX_SAFE_INTEGER), 1_000),
+    withinMs: withinMs === Infinity ? withinMs : wholeNumber("withinMs", withinMs, 5_000, 0, 1e9),
+    visible: visibleUnder(redaction),
+  });
+}
+
+/** A row with its body, decrypted and redacted. */
+export async function showHistory(redaction: Redaction, entry: HistoryEntry): Promise<ShownHistory> {
+  const body = await entry.open();
+  if (typeof body === "string") return { ...entry.row, body: undefined, unreadable: body };
+  const { headers, payload, origin } = body;
+  const shown = { headers: redaction.headers(headers), payload: showPayload(redaction, payload), origin };
+  return { ...entry.row, body: shown, unreadable: undefined };
+}
+
+/** Resolves with `undefined` if the role has no right on the history. A role that was made for an earlier release may lack it. */
+export const ifAllowed = <T>(reading: Promise<T>): Promise<T | undefined> =>
+  reading.catch((error: unknown) => {
+    if (hasCode(error, "42501")) return undefined;
+    throw error;
+  });
+
+export const historyDenied = "The history was not read, because this role has no right on the table history.";
+
+/** Why a payload is not shown. */
+export const unreadableTexts: Readonly<Record<Unreadable, string>> = {
+  "key-missing": "It is encrypted with a key that this process lacks. Give it payloadKeys.",
+  damaged: "It cannot be decrypted with its key.",
+  gone: "It was erased.",
+};
+
+/** Two sentences for an empty list: what is true, and how to turn the history on. */
+export async function whyNoHistory(store: Store, filter: HistoryFilter): Promise<readonly [string, string]> {
+  const how = 'A route keeps its messages once you give it the option history, such as history: "30d".';
+  if ((await historySourcesOf(store, filter)).length > 0) return ["Nothing in the history matches.", how];
+  const name = filter.route ?? filter.consumer;
+  if (name === undefined) return ["The history is empty.", how];
+  return [
+    `The ${filter.route === undefined ? "consumer" : "route"} ${showValue(name)} has kept no messages.`,
+    how,
+  ];
+}
+
+const reasons = {
+  keyMissing: "encrypted with a key that this process lacks. Give it payloadKeys",
+  damaged: "encrypted, and do not decrypt with their key",
+  redacted: "hidden as a whole, because the parts to redact cannot be found in them",
+  notText: "not UTF-8, so they may hold the text in a compressed or another form",
+} as const;
+
+/** Sentences on what a list has not looked at. */
+export function historyGaps({ stoppedAt, searched, unsearched }: HistoryPage): readonly string[] {
+  const number = (count: number): string => count.toLocaleString("en-US");
+  const counted = searched === 0 ? "" : ` ${number(searched)} messages`;
+  const stop = `The time ran out after searching${counted} back to ${stoppedAt?.toISOString()}. Older ones were not searched.`;
+  const left = Object.entries(reasons).flatMap(([reason, text]) => {
+    const count = unsearched[reason as keyof typeof reasons];
+    return count === 0 ? [] : `Payloads that could not be searched: ${number(count)}. They are ${text}.`;
+  });
+  return stoppedAt === undefined ? left : [stop, ...left];
+}
