@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { join } from "node:path";
 import test, { type TestContext } from "node:test";
 import { gzipSync } from "node:zlib";
 import { createItemReader } from "../../src/brokers/read-items.ts";
@@ -18,7 +19,7 @@ import { createRelay, refused } from "../../src/relay.ts";
 import { runHere } from "../cli/in-process.ts";
 import { message, shop } from "../consumer/support.ts";
 import { until } from "../support/wait.ts";
-import { ann, email, leftIn } from "./erase-support.ts";
+import { ann, email, leftIn, manySchemas } from "./erase-support.ts";
 
 const key = Buffer.alloc(32, 1);
 const keys: PayloadKeys = { current: () => ({ id: "k1", key }), byId: () => key };
@@ -232,4 +233,57 @@ test("the command names what it could not search, and what stays", async (t) => 
     assert.match(stderr, line);
   assert.doesNotMatch(stderr, /jane/);
   assert.deepEqual(await leftIn(pool, email), ["inbox.entity", "inbox.waiting"]);
+});
+
+test("many schemas are counted together, and the detours of each are erased with it", async (t) => {
+  const { pool, url, options, closing } = await shop(t, ["a", "b"]);
+  const consumer = closing(
+    defineConsumer({ ...options, ...manySchemas, routes: { orders: { history: "7d", handler() {} } } }),
+  );
+  for (const tenant of ["a", "b"]) {
+    await consumer.route("orders").process({ ...about("applied"), tenant });
+    await createInbox({ store: postgres(pool), consumer: `shop@tenant_${tenant}` }).accept({
+      ...about("detour"),
+      tenant,
+    });
+  }
+  const erase = (schema: string, atMost: string) =>
+    runHere(
+      [
+        "erase",
+        "--consumer",
+        "shop",
+        "--text",
+        email,
+        "--discard",
+        "--why",
+        "asked",
+        "--schema",
+        schema,
+        "--at-most",
+        atMost,
+      ],
+      { env: { DATABASE_URL: url } },
+    );
+  assert.match((await erase("inbox,tenant_*", "3")).stderr, /4 messages match, more than --at-most 3/);
+  assert.match((await erase("tenant_a", "2")).stderr, /2 messages match[^]*other schemas/);
+  assert.deepEqual(await leftIn(pool, email), ["inbox.waiting", "tenant_b.history"]);
+  assert.doesNotMatch((await erase("inbox,tenant_*", "2")).stderr, /other schemas|other consumers/);
+  assert.deepEqual(await leftIn(pool, email), []);
+});
+
+test("with a module, a missing id does not stand for its route's tenant, and a search reaches all schemas", async (t) => {
+  const { pool, url, options, closing } = await shop(t, ["a", "b"]);
+  const consumer = closing(
+    defineConsumer({ ...options, ...manySchemas, routes: { orders: { history: "7d", handler() {} } } }),
+  );
+  for (const tenant of ["a", "b"]) await consumer.route("orders").process({ ...about("applied"), tenant });
+  const module = join(import.meta.dirname, "erase-module.ts");
+  const erase = (...args: string[]) =>
+    runHere(["erase", ...args, "--module", module, "--why", "asked", "--at-most", "2"], {
+      env: { DATABASE_URL: url },
+    });
+  assert.match((await erase()).stderr, /Say what to erase/);
+  assert.match((await erase("--text", email)).stderr, /^2 messages match/);
+  assert.deepEqual(await leftIn(pool, email), []);
 });

@@ -64,7 +64,7 @@ export async function declaredIn(call: Call, env: Io["env"]): Promise<DeclaredMo
 
 /** These serve all schemas of a consumer at the same time. */
 const together = ["run", "relay", "console"];
-const needConsumer = ["run", "erase", "reconcile", "retention set", "retention retire"];
+const needConsumer = ["run", "erase", "erase matching", "reconcile", "retention set", "retention retire"];
 const ofFormat =
   /^--(identity|producer|decoder|fingerprint|except|(id|key|type|time|tenant)-(path|header)|id-rule)$/;
 const ofRun = /^--(lanes|max-batch|handler-version|id-time)$/;
@@ -72,7 +72,8 @@ const ofRun = /^--(lanes|max-batch|handler-version|id-time)$/;
 /** Returns the command line with the flags that the module states. Throws a usage error for a flag that contradicts the module. */
 export function withDeclaredFlags(call: Call, module: DeclaredModule): readonly string[] {
   const { command, words, rest, values } = call;
-  const name = words.join(" ");
+  // An erase without an id takes no tenant from the module, and searches all schemas.
+  const name = words.join(" ") === "erase" && call.operands.length === 0 ? "erase matching" : words.join(" ");
   const given = (option: string): string | undefined =>
     command.getOptionValueSource(option) === "cli" ? values[option] : undefined;
   for (const option of command.options) {
