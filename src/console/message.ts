@@ -1,7 +1,6 @@
-import { isOnlyIgnored, type Explanation, type MessageState } from "../operate/explain.ts";
+import { isDerivedEffectId, isOnlyIgnored, type Explanation, type MessageState } from "../operate/explain.ts";
 import type { Found } from "../operate/find.ts";
 import { historyDenied, unreadableTexts, type ShownHistory } from "../operate/show-history.ts";
-import { isDerivedEffectId } from "../outbox/effect-id.ts";
 import { groupBy } from "../util/group-by.ts";
 import { cancelButton } from "./cancel-button.ts";
 import { commandLine } from "./command-line.ts";

@@ -21,6 +21,8 @@ import { readRouteNames, type RouteNames } from "../store/queue/route-names.ts";
 import type { Redaction } from "./redact.ts";
 import { ifAllowed, showHistory, type ShownHistory } from "./show-history.ts";
 
+export { isDerivedEffectId };
+
 /**
  * What became of a message or an effect.
  * - `applied`: the handler's changes are committed, or no handler took it (see `ignoredAt`). `sent`: the destination confirmed the effect.
