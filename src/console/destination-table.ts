@@ -59,7 +59,7 @@ function destinationRow(visit: Visit, row: QueueStatus, isPaused: boolean): Row 
       problemsLink(row.quarantined, link(visit, "problems", { destination })),
       lastSentMs === undefined ? "–" : `${duration(lastSentMs)} ago`,
       duration(row.oldestMs),
-      html`${isPaused ? is("wait", "Paused until resumed") : destinationState(row)}${pauseLink(visit, { destination }, isPaused)}${canTry && html` <a class="action" href="${link(visit, "try", { destination })}" aria-label="Try now: ${destination}">Try now</a>`}`,
+      html`${isPaused ? is("wait", "Paused by hand") : destinationState(row)}${pauseLink(visit, { destination }, isPaused)}${canTry && html` <a class="action" href="${link(visit, "try", { destination })}" aria-label="Try now: ${destination}">Try now</a>`}`,
     ],
   };
 }

@@ -107,7 +107,7 @@ test("the console pauses and resumes a route and a destination", async (t) => {
   assert.match(await get("/consumer?consumer=shop"), /Pause stripe[^]*Pause payouts/);
   assert.equal(await post("/pause?destination=payout", "pause"), 400);
   for (const path of paths) assert.equal(await post(path, "pause"), 303);
-  assert.match(await get("/"), /The destination payouts is paused[^]*Paused: stripe[^]*Paused until resumed/);
+  assert.match(await get("/"), /The destination payouts is paused[^]*Paused: stripe[^]*Paused by hand/);
   assert.match(await get("/consumer?consumer=shop"), /Resume stripe[^]*Resume payouts/);
   assert.match(await get(paths[0]!), /Resume the route stripe of shop[^]*&\S+;wrong/);
   for (const path of paths) await post(path, "resume");
