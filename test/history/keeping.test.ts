@@ -4,8 +4,17 @@ import test from "node:test";
 import type pg from "pg";
 import { createCleanup } from "../../src/inbox/maintenance/cleanup.ts";
 import { createLog } from "../../src/observe/log.ts";
-import { byType, defineConsumer, idempotent, sql, versions, type HandlerContext } from "../../src/index.ts";
+import {
+  byType,
+  defineConsumer,
+  idempotent,
+  offsets,
+  sql,
+  versions,
+  type HandlerContext,
+} from "../../src/index.ts";
 import { books, message, shop } from "../consumer/support.ts";
+import { logSource, taken, upTo } from "../inbox/claim/log-support.ts";
 
 const rowsOf = async (pool: pg.Pool, columns = "message_id || ' ' || outcome") =>
   (
@@ -88,6 +97,22 @@ test("without ids, the history has each message once, in the order in which it w
   for (const id of ["a", "b", "a"]) await consumer.route("states").process(message(id));
   for (const id of ["v2", "v1", "v2", "v3"]) await consumer.route("prices").process(message(id));
   assert.deepEqual(await rowsOf(pool, "message_id"), ["b", "a", "v2", "v3"]);
+});
+
+test("the records of a log are kept once, as applied or ignored", async (t) => {
+  const { options, closing, pool } = await shop(t);
+  const handler = byType({ paid: books("paid") }, { others: "ignore" });
+  const routes = { orders: { history: "7d", protect: offsets(), handler } };
+  const hand = logSource();
+  const run = await closing(defineConsumer({ ...options, routes }))
+    .route("orders")
+    .run(() => ({ ...hand.source, byOffset: true }));
+  const log = await taken(hand.take("log"));
+  const type = (offset: number) => (offset === 1 ? "ping" : "paid");
+  for (const redelivered of [false, true])
+    await hand.deliver(log, upTo(3), { type, redelivered, previous: -1 });
+  await run.stop();
+  assert.deepEqual(await rowsOf(pool), ["t1/0/0 applied", "t1/0/1 ignored", "t1/0/2 applied"]);
 });
 
 test("a shared transaction keeps its order, encrypted, whatever role the handler takes", async (t) => {

@@ -30,8 +30,10 @@ export const leavesNoTrace = (text: string): boolean =>
 export function ignoring({ settings: { route, around } }: LaneContext, item: Item): boolean | InboxError {
   if (item.ignoring !== undefined) return item.ignoring;
   const answer = route?.ignore !== undefined && ask(route.ignore, item.message);
-  // `around` may write for every message, so it must run first. A record that is identified by its offset has no id to use up.
-  const isKnownEarly = around === undefined && item.position === undefined;
+  // `around` may write for every message, so it must run first. A record that is identified by its offset has no id to use up, so only a
+  // history tells that it was ignored.
+  const isKnownEarly =
+    around === undefined && (item.position === undefined || route?.historyMs !== undefined);
   return (item.ignoring =
     answer || (isKnownEarly && ignoresType(route?.handler ?? item.handler, item.message.type)));
 }

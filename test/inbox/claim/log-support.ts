@@ -47,7 +47,13 @@ export function logSource() {
         const id = `${taken.incarnation}/0/${offset}`;
         const payload = JSON.stringify({ offset });
         const key = record.key?.(offset);
-        const received = createMessage({ producer: taken.position.log, id, payload, key });
+        const received = createMessage({
+          producer: taken.position.log,
+          id,
+          payload,
+          key,
+          type: record.type?.(offset),
+        });
         const position: RecordPosition = { ...taken.position, record: { offset: BigInt(offset), previous } };
         previous = BigInt(offset);
         return { received, redelivered: record.redelivered ?? false, position };
@@ -66,6 +72,7 @@ export interface Rec {
   readonly previous?: number;
   readonly redelivered?: boolean;
   readonly key?: (offset: number) => string;
+  readonly type?: (offset: number) => string;
 }
 
 type Before = (offset: number, by: string) => unknown;
