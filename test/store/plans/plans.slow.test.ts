@@ -21,6 +21,8 @@ const exempt = [
   /^retention\/(?:erase|erase-found|find-to-erase|kept-by|measure-ledger|set-window)\.ts/,
   // These read all rows on purpose: after the clock went back, after a restore, and to begin a new generation.
   /^(?:follow_clock|raise_sequences|rotate)\(/,
+  // This lists all pauses, from an index that has nothing else. It runs for people, and when something looks stuck.
+  /^queue\/part-pauses\.ts/,
   // These find what a release before 0.4.0 has stored or taken.
   /^queue\/former-release\.ts|^hand_of\(\) line 8$/,
   /^(?:effects\/(?:effect-results|list-scheduled)|ledger-figures|sources\/retire-source)\.ts/,
