@@ -16,6 +16,7 @@ import { scansThatReadTooMuch, scansWithoutBound, type Indexes } from "./wastefu
 const exempt = [
   // These run only when someone asks.
   /^(?:doctor|explain|reconcile|replay)\//,
+  /^history\/(?:coverage|find-history)\.ts/,
   /^quarantine\/(?:decide|decision|entry-source|may-have-arrived|fate|find-entry|group-history|list-quarantine|open-groups|purge|quarantine-filter|repair|selection)\.ts/,
   /^queue\/(?:count-behind|list-waiting|next-waiting|queue-status|read-bodies|route-status)\.ts/,
   /^retention\/(?:erase|erase-found|find-to-erase|kept-by|measure-ledger|set-window)\.ts/,
