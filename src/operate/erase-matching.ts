@@ -127,7 +127,9 @@ async function countMatches(store: StoreCore, { messages, effects, errors }: Mat
   const others = [...effects].flatMap(
     ([name, { id }]) => stored.messageOfEffect(id) ?? (theirs.has(name) ? [] : name),
   );
-  return new Set([...messages.keys(), ...others, ...errors.map(({ of }) => of)]).size;
+  // A conflict and the message whose id it has count as one.
+  const names = [...messages].map(([name, { digest, owner }]) => digest ?? owner ?? name);
+  return new Set([...names, ...others, ...errors.map(({ of }) => of)]).size;
 }
 
 /** Erases what a search has found. Each part commits by itself, and a second run finds what a killed one has left. */

@@ -5,6 +5,7 @@ import { wholeNumber } from "../options/whole-number.ts";
 import { historySourcesOf, type HistoryFilter } from "../store/history/find-history.ts";
 import type { HistoryEntry, HistoryRow, Unreadable } from "../store/history/history-row.ts";
 import { searchHistory, type HistoryPage, type SearchOptions } from "../store/history/search-history.ts";
+import type { Body } from "../store/sealer.ts";
 import type { Store } from "../store/store.ts";
 import { messageFields, pageFields } from "./admin-fields.ts";
 import type { Redaction } from "./redact.ts";
@@ -44,12 +45,21 @@ const fields: OptionNames<HistoryListOptions> = {
   withinMs: true,
 };
 
+/** With its signature, a reader could send a webhook again, and some senders do not sign the id. */
+const shownHeaders = (redaction: Redaction, headers: Body["headers"]): Record<string, string> =>
+  Object.fromEntries(
+    Object.entries(redaction.headers(headers)).map(([name, value]) => [
+      name,
+      /signature|hmac/i.test(name) ? "***" : value,
+    ]),
+  );
+
 /** What people may see of a body. If a search looked at more, its answers would tell what is hidden. */
 export const visibleUnder =
   (redaction: Redaction): NonNullable<SearchOptions["visible"]> =>
   ({ payload, headers }) => {
     const shown = redaction.namesParts ? comparable(redaction, payload) : payload;
-    return { payload: shown ?? null, headers: redaction.headers(headers), hidden: shown === undefined };
+    return { payload: shown ?? null, headers: shownHeaders(redaction, headers), hidden: shown === undefined };
   };
 
 /** A page of the history, newest first. */
@@ -74,7 +84,11 @@ export async function showHistory(redaction: Redaction, entry: HistoryEntry): Pr
   const body = await entry.open();
   if (typeof body === "string") return { ...entry.row, body: undefined, unreadable: body };
   const { headers, payload, origin } = body;
-  const shown = { headers: redaction.headers(headers), payload: showPayload(redaction, payload), origin };
+  const shown = {
+    headers: shownHeaders(redaction, headers),
+    payload: showPayload(redaction, payload),
+    origin,
+  };
   return { ...entry.row, body: shown, unreadable: undefined };
 }
 

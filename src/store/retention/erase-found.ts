@@ -78,7 +78,8 @@ export const erasePart = (
   transaction(store, async (connection) => {
     void connection.rows("select set_config('lock_timeout', '5s', true)");
     const digests = messages.flatMap(({ digest }) => digest ?? []);
-    const entries = messages.flatMap(({ digest, entry }) => (digest === undefined ? entry! : []));
+    const entries = messages.flatMap(({ digest, entry }) => (digest === undefined ? (entry ?? []) : []));
+    const ignored = messages.flatMap((one) => one.ignored ?? []);
     const locked = await lockTargets(connection, { digests, entries, effects: [], named: [] });
     const requested = (await requestedWith(connection, digests)).filter(({ isShared }) => !isShared);
     const others = [
@@ -92,7 +93,7 @@ export const erasePart = (
     const kept = new Map<string | undefined, EraseLeft["reason"]>();
     const namesOf = (entry: (typeof locked.entries)[number]): string[] => [
       entry.id,
-      ...entry.digests.split(" "),
+      ...entry.digests.split(" ").slice(entry.isConflict ? 1 : 0),
     ];
     for (const { id } of unsent) kept.set(messageOfEffect(id), "effects-unsent");
     for (const one of requested.filter((one) => one.effects.some((effect) => isUnsent.has(effect))))
@@ -104,16 +105,21 @@ export const erasePart = (
     const going = new Set([...digests, ...entries].filter((name) => !kept.has(name)));
     const goingEntries = locked.entries.filter((entry) => namesOf(entry).some((name) => going.has(name)));
     const positions = new Set(goingEntries.map(({ position }) => position));
-    const bodies = locked.bodies.filter((one) =>
-      one.digest ? going.has(one.digest) : positions.has(one.position),
+    const conflicts = new Set(locked.entries.filter((one) => one.isConflict).map(({ position }) => position));
+    const bodies = locked.bodies.filter(({ digest, position, waits }) =>
+      digest && (waits || !conflicts.has(position)) ? going.has(digest) : positions.has(position),
     );
     const targets = {
       digests: digests.filter((digest) => going.has(digest)),
       entries: entries.filter((entry) => going.has(entry)),
       effects: others.filter((effect) => !isUnsent.has(effect)),
       named: [],
+      ignored,
       reachesHistory,
-      decision: await insertDecision(connection, decider, { ...decided, matched: going.size }),
+      decision: await insertDecision(connection, decider, {
+        ...decided,
+        matched: going.size + ignored.length,
+      }),
     };
     const erased = await eraseLocked(connection, targets, { entries: goingEntries, bodies });
     let { attempts } = erased;
@@ -122,10 +128,8 @@ export const erasePart = (
     const { schema } = store;
     const left = [
       ...messages.flatMap(({ digest, entry, id }): EraseLeft[] => {
-        const reason = kept.get(digest ?? entry);
-        return reason === undefined
-          ? []
-          : [{ reason, schema, ...(digest === undefined ? { entry } : { id }) }];
+        const reason = (digest ?? entry) && kept.get(digest ?? entry);
+        return !reason ? [] : [{ reason, schema, ...(id === undefined ? { entry } : { id }) }];
       }),
       ...[...unsent, ...bundled.map(({ queue, id }) => ({ destination: queue.slice(1), id }))].map(
         ({ destination, id }): EraseLeft => ({ reason: "unsent", schema, destination, id }),

@@ -56,7 +56,7 @@ export const hexOf = (digest: string): string => `replace(${digest}::text, '-', 
 /** A scan of quarantine, in the order in which everyone locks them. */
 const lockEntriesSql = `
 select q.id::text as id, q.position::text as position, q.status = 'open' as open,
-       case when q.code <> 'payload-conflict' then q.digest::text end as "failedAs",
+       case when q.code <> 'payload-conflict' then q.digest::text end as "failedAs", q.code = 'payload-conflict' as "isConflict",
        replace(array_to_string(array[q.digest, q.repaired_digest] || q.reread_as, ' '), '-', '') as digests
   from inbox.quarantine q
  where q.digest ${among("$1")} or q.repaired_digest ${among("$1")} or q.reread_as && array(select unnest($1::text::uuid[]))
@@ -67,7 +67,7 @@ select q.id::text as id, q.position::text as position, q.status = 'open' as open
 const lockBodiesSql = `
 select w.position::text as position, w.state not in ('discarded', 'quarantined') as waits, ${hexOf("w.digest")} as digest
   from inbox.waiting w
- where (w.digest ${among("$1")} or w.digest is null and w.position ${among("$3", "bigint")})
+ where (w.digest ${among("$1")} or w.position ${among("$3", "bigint")})
    and w.position in (select unnest($2::text::bigint[])
                       union all
                       select m.position from inbox.message m where m.digest ${among("$1")})
@@ -136,11 +136,13 @@ returning 1`;
 const eraseBodiesSql = eraseBodies(`e.position ${among("$1", "bigint")}`);
 const eraseEntriesSql = eraseEntries(`e.id ${among("$1", "bigint")}`);
 
-/** By primary key. The rows stay, so that a repeat does not bring the message back. */
+/** By primary key. The rows stay, so that a repeat does not bring the message back. See `Targets.ignored` for the last two parameters. */
 const eraseHistorySql = `
 update inbox.history h
    set payload = null, headers = null, payload_key_id = null, message_key = null, message_type = null, message_time = null
  where h.digest ${among("$1")} and h.headers is not null
+   and ($2::text is null or ${hexOf("h.digest")} || h.fingerprint_mode ${among("$2", "text")}
+        or h.digest ${among("$3")} and (h.outcome = 'applied' or strpos(h.fingerprint_mode, '/(scope)') = 0))
 returning 1`;
 
 /** By primary key. A duplicate request then gets the answer of a message without a response. */
@@ -228,11 +230,16 @@ async function eraseIn(
 export interface Targets {
   /** Of messages. */
   readonly digests: readonly string[];
-  /** Entries of quarantine that have no message's id. */
+  /** Entries of quarantine that have no message's id, or are conflicts. */
   readonly entries: readonly string[];
   /** The digests of effects, besides those whose ids follow from the messages. */
   readonly effects: readonly string[];
   readonly named: readonly ErasedEffect[];
+  /**
+   * Ignored events that a vendor has given one id keep that id in the history. If this is set, only those with these digests and
+   * fingerprint modes are erased.
+   */
+  readonly ignored?: readonly string[];
 }
 
 /** The rows of messages that this transaction has locked. */
@@ -271,7 +278,7 @@ export async function eraseLocked(
   targets: Targets & { readonly reachesHistory: boolean; readonly decision: string },
   { entries, bodies }: Locked,
 ): Promise<Erased> {
-  const { decision, digests } = targets;
+  const { decision, digests, ignored } = targets;
   const open = entries.filter((entry) => entry.open);
   const waiting = bodies.filter(({ waits }) => waits);
   if (open.length > 0) await connection.rows(discardEntriesSql, [decision, idsOf(open)]);
@@ -281,14 +288,17 @@ export async function eraseLocked(
     const positions = waiting.map(({ position }) => position);
     await lookAgain(connection, positions);
   }
-  const count = async (sql: string, values: readonly string[]): Promise<number> =>
+  const count = async (sql: string, values: readonly unknown[]): Promise<number> =>
     (await connection.rows(sql, values)).length;
   const named = effectValues(targets);
   let erasedEffects = 0;
   for (const sql of eraseEffectsSql) erasedEffects += await count(sql, named);
   await connection.rows(eraseFiltersSql, [...named, idsOf(entries)]);
   await connection.rows(eraseReportsSql, [...named, decision]);
-  const history = targets.reachesHistory ? await count(eraseHistorySql, [hexArray(digests)]) : 0;
+  const inHistory = hexArray([...digests, ...(ignored ?? []).map((name) => name.slice(0, 32))]);
+  const history = targets.reachesHistory
+    ? await count(eraseHistorySql, [inHistory, ignored && textArray(ignored), hexArray(digests)])
+    : 0;
   return {
     bodies: await count(eraseBodiesSql, [positionsOf(bodies)]),
     quarantine: await count(eraseEntriesSql, [idsOf(entries)]),
@@ -314,6 +324,7 @@ interface Entry {
   readonly open: boolean;
   /** The digest under which its attempts were recorded. A conflict has had no attempt. */
   readonly failedAs: string | undefined;
+  readonly isConflict: boolean;
   /** Those of the messages that it belongs to, with spaces between them. */
   readonly digests: string;
 }

@@ -1,5 +1,6 @@
 import { hasCode } from "../../errors.ts";
 import { storableKey } from "../../message/check-message.ts";
+import { scopeIn } from "../../message/id-scope.ts";
 import { textSearch } from "../../message/text-search.ts";
 import { textArray } from "../array.ts";
 import { transaction, type StoreCore } from "../connection.ts";
@@ -28,18 +29,22 @@ export interface Place {
   readonly reachesHistory: boolean;
 }
 
-/** A message, an effect, or an entry of quarantine without an id. */
+/** A message, an effect, or an entry of quarantine. A conflict matches by itself, because it may be another customer's event. */
 export interface Match {
   readonly queue: string;
-  /** `undefined`: an entry without an id, or an effect in a bundle. */
+  /** `undefined`: an entry without an id, a conflict, one of `ignored`, or an effect in a bundle. */
   readonly digest: string | undefined;
+  /** The digest of the message whose body it is. */
+  readonly owner?: string | undefined;
+  /** See `Targets.ignored`. */
+  readonly ignored?: string;
   readonly entry?: string | undefined;
   readonly id: string | undefined;
 }
 
 /** What a search has found in one place. */
 export interface Matches {
-  /** By digest, or by the number of the entry. */
+  /** By digest, by the number of the entry, or by `ignored`. */
   readonly messages: Map<string, Match>;
   /** Those that match by themselves. */
   readonly effects: Map<string, Match>;
@@ -49,6 +54,8 @@ export interface Matches {
 }
 
 const name = 'e.queue, e.tenant, e.producer, e.message_id as id, e.message_key as "key"';
+const isConflict =
+  "(e.state in ('quarantined', 'discarded') and e.last_code is not distinct from 'payload-conflict')";
 
 /**
  * One scan of each table, in one snapshot, so that no row slips past while it moves from one table to another. It leaves out what is erased,
@@ -58,12 +65,12 @@ const rowsSql = `
 declare to_erase no scroll cursor for
 select r.queue, r.tenant, r.producer, r.id, r.key, ${hexOf("r.digest")} as digest, ${hexOf("r.owner")} as owner, r.entry::text as entry,
        r.headers, encode(r.payload, 'hex') as "payloadHex", r.key_id as "keyId", r.note, r.error
-  from (select ${name}, e.digest, e.digest as owner, e.headers, e.payload, e.payload_key_id as key_id, null as note, e.last_error as error,
-               case when e.digest is null then (select max(q.id) from inbox.quarantine q where q.position = e.position) end as entry
+  from (select ${name}, case when not ${isConflict} then e.digest end as digest, e.digest as owner, e.headers, e.payload, e.payload_key_id as key_id, null as note, e.last_error as error,
+               case when e.digest is null or ${isConflict} then (select max(q.id) from inbox.quarantine q where q.position = e.position) end as entry
           from inbox.waiting e
          where e.payload is not null or e.headers <> '{}' or coalesce(e.last_error, e.message_key, e.message_type) is not null
         union all
-        select ${name}, coalesce(e.repaired_digest, e.digest), b.*, e.id
+        select ${name}, coalesce(e.repaired_digest, case when e.code <> 'payload-conflict' then e.digest end), b.*, e.id
           from inbox.quarantine e
          cross join lateral (values (e.digest, e.original_headers, e.original_payload, e.original_key_id, e.raw_identity, e.error),
                                     (e.repaired_digest, e.repaired_headers, e.repaired_payload, e.repaired_key_id, null, null)) b
@@ -129,11 +136,11 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
   }
 
   async function look(row: Row): Promise<void> {
-    const { queue, digest, entry, id, error } = row;
+    const { queue, digest, owner, entry, id, error } = row;
     const isEffect = queue.startsWith(">");
     const isMatch = (await matches(row, () => bodyOf(store, row))) || (await quotes(row.note));
     const isQuoted = error !== undefined && (await quotes(error));
-    const [of, match] = [digest ?? entry, { queue, digest, entry, id }];
+    const [of, match] = [digest ?? entry, { queue, digest, owner, entry, id }];
     if (isEffect && (isMatch || isQuoted)) found.effects.set(of ?? `${queue}/${id}`, match);
     else if (of !== undefined && (isMatch || (isQuoted && digest === undefined)))
       found.messages.set(of, match);
@@ -153,9 +160,12 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
       { bodies: !!search },
     ))
       for (const entry of entries) {
-        const { digest, messageId: id } = entry.row;
-        if (await matches({ id, key: entry.row.key }, () => entry.open()))
+        const { digest, messageId: id, outcome } = entry.row;
+        const { mode } = entry.fingerprint;
+        if (!(await matches({ id, key: entry.row.key }, () => entry.open()))) continue;
+        if (outcome === "applied" || scopeIn(mode) === undefined)
           found.messages.set(digest, { queue, digest, id });
+        else found.messages.set(digest + mode, { queue, digest: undefined, ignored: digest + mode, id });
       }
   return found;
 }

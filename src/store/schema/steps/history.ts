@@ -44,22 +44,23 @@ comment on column inbox.declared_route.reported_at is 'When a process of release
 
 create function inbox.keep_history(
   consumer_name text, source_name text, version text, how text, digests uuid[], tenants text[], producers text[], ids text[], prints bytea[],
-  modes text[], keys text[], types text[], times text[], header_texts text[], payloads bytea[], key_ids text[]
+  modes text[], keys text[], types text[], times text[], header_texts text[], payloads bytea[], key_ids text[], replaced text[]
 ) returns void language plpgsql set jit = off set enable_seqscan = off set enable_bitmapscan = off as $$
 declare
   began constant timestamptz := clock_timestamp();
   moments timestamptz[] := array(select began + (n - 1) * interval '1 microsecond' from generate_series(1, cardinality(digests)) n order by n);
-  erased uuid[];
+  erased text[];
+  first_digests constant uuid[] := array(select left(r, 32)::uuid from unnest(replaced) r);
 begin
   if how = 'ignored' then
-    -- The repeat of an erased message may differ from it, or come by another route.
-    erased := array(select h.digest from inbox.history h where h.digest = any (digests) and h.headers is null);
+    -- The repeat of an erased message may differ from it, or come by another route. The mode tells events with one id apart.
+    erased := array(select h.digest::text || h.fingerprint_mode from inbox.history h where h.digest = any (digests) and h.headers is null);
     insert into inbox.history
     select m.digest, m.at, how, consumer_name, source_name, m.tenant, m.producer, m.id, m.key, m.type, m.time, version, m.mode, m.print,
            m.key_id, m.headers, m.payload
       from unnest(digests, moments, tenants, producers, ids, prints, modes, keys, types, times, header_texts, payloads, key_ids)
            as m (digest, at, tenant, producer, id, print, mode, key, type, time, headers, payload, key_id)
-     where m.digest <> all (erased)
+     where m.digest::text || m.mode <> all (erased)
     on conflict (digest, source, fingerprint) do nothing;
   else
     -- The row is there if the message was ignored before, or if the route keeps no ids. What was erased stays erased.
@@ -76,10 +77,15 @@ begin
            payload_key_id = case when h.headers is not null then excluded.payload_key_id end,
            headers = case when h.headers is not null then excluded.headers end,
            payload = case when h.headers is not null then excluded.payload end;
+    if cardinality(replaced) > 0 then
+      delete from inbox.history h
+       where h.digest = any (first_digests) and h.source || '' = source_name and h.outcome = 'ignored'
+         and replace(h.digest::text, '-', '') || h.fingerprint_mode = any (replaced);
+    end if;
   end if;
 end $$;
-comment on function inbox.keep_history(text, text, text, text, uuid[], text[], text[], text[], bytea[], text[], text[], text[], text[], text[], bytea[], text[]) is
-  'Adds messages to the history, in their order.';
+comment on function inbox.keep_history(text, text, text, text, uuid[], text[], text[], text[], bytea[], text[], text[], text[], text[], text[], bytea[], text[], text[]) is
+  'Adds messages to the history, in their order. replaced: the digest and the mode under which each may have been ignored, if it has a second id now.';
 
 create function inbox.history_routes() returns table (consumer text, source text) language plpgsql stable
 set jit = off set enable_seqscan = off set enable_bitmapscan = off as $$
