@@ -28,7 +28,7 @@ export async function benchHistoryList(options: {
   const pool = benchPool(server.url, schema, 4, true);
   try {
     await migrate(pool, { schema });
-    await runAsAdmin(server.url, [fillSql(schema, options.rows), `vacuum analyze ${schema}.history`]);
+    await runAsAdmin(server.url, [fillSql(schema, options.rows), `vacuum analyze ${schema}.inbox_history`]);
     const store = postgres(pool, { schema });
     const admin = createAdmin({ store });
     const answers: Answer[] = [];
@@ -106,7 +106,7 @@ export async function benchHistoryList(options: {
 
 /** Events like those of a payment provider. They have escapes, so a search must decode each one. */
 const fillSql = (schema: string, rows: number): string => `
-insert into ${schema}.history
+insert into ${schema}.inbox_history
 select ${schema}.digest_of('shop', 'shop_' || n % 100, 'stripe', 'evt_' || n), now() - (${rows} - n) * (interval '30 days' / ${rows}),
        case when n % 40 = 39 then 'ignored' else 'applied' end, 'shop',
        case when n % 1000 = 0 then 'github' when n % 10 = 0 then 'refunds' else 'stripe' end, 'shop_' || n % 100, 'stripe', 'evt_' || n,

@@ -34,7 +34,7 @@ interface Figures {
   /** Processor time of all replicas for a payment, in microseconds. */
   readonly cpuUs: number;
   readonly counts: Counts | undefined;
-  /** Of the table `history` with its indexes, for each payment. */
+  /** Of the table `inbox_history` with its indexes, for each payment. */
   readonly historyBytes: number;
 }
 
@@ -208,7 +208,7 @@ const answerOf = <Answer>(child: ChildProcess): Promise<Answer> =>
 /** Throws unless the history has a row for each payment. */
 async function historyBytes(pool: pg.Pool, payments: number): Promise<number> {
   const { rows } = await pool.query<{ count: number; bytes: number }>(
-    "select count(*)::int, pg_total_relation_size('inbox.history')::float8 as bytes from inbox.history",
+    "select count(*)::int, pg_total_relation_size('inbox.inbox_history')::float8 as bytes from inbox.inbox_history",
   );
   const { count, bytes } = rows[0]!;
   if (count !== payments) throw new Error(`The history has ${count} rows for ${payments} payments.`);

@@ -99,7 +99,8 @@ export const ifAllowed = <T>(reading: Promise<T>): Promise<T | undefined> =>
     throw error;
   });
 
-export const historyDenied = "The history was not read, because this role has no right on the table history.";
+export const historyDenied =
+  "The history was not read, because this role has no right on the table inbox_history.";
 
 /** Why a payload is not shown. */
 export const unreadableTexts: Readonly<Record<Unreadable, string>> = {

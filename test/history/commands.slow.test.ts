@@ -45,7 +45,7 @@ test("the commands of docs/operations/replay.md correct two hours and fill a vie
       .route("payments")
       .process(order(`${amount}`, { payload: JSON.stringify({ account: "a", amount }) }));
   await pool.query(
-    "update inbox.history set handled_at = '2020-03-01T09:00Z'::timestamptz + message_id::int * interval '40 min'",
+    "update inbox.inbox_history set handled_at = '2020-03-01T09:00Z'::timestamptz + message_id::int * interval '40 min'",
   );
   const [module = "", fix = ""] = examplesOf(page);
   const view =

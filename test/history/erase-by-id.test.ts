@@ -43,7 +43,7 @@ test("a role without rights on the history erases the rest, and is told", async 
   const role = `eraser_${randomUUID().slice(0, 8)}`;
   await pool.query(`create role ${role}; grant usage on schema inbox to ${role};
     grant all on all tables in schema inbox to ${role}; grant all on all sequences in schema inbox to ${role};
-    revoke all on inbox.history from ${role}`);
+    revoke all on inbox.inbox_history from ${role}`);
   const limited = new pg.Pool({ connectionString: url, options: `-c role=${role}` });
   try {
     const admin = createAdmin({ store: postgres(limited) });

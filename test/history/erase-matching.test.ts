@@ -50,7 +50,7 @@ async function eraseCase(t: TestContext, handler: MessageHandler = () => {}, pay
     kept: async () =>
       (
         await given.pool.query<{ id: string }>(
-          "select message_id as id from inbox.history where headers is not null order by 1",
+          "select message_id as id from inbox.inbox_history where headers is not null order by 1",
         )
       ).rows.map(({ id }) => id),
   };
@@ -267,7 +267,7 @@ test("many schemas are counted together, and the detours of each are erased with
     );
   assert.match((await erase("inbox,tenant_*", "3")).stderr, /4 messages match, more than --at-most 3/);
   assert.match((await erase("tenant_a", "2")).stderr, /2 messages match[^]*other schemas/);
-  assert.deepEqual(await leftIn(pool, email), ["inbox.waiting", "tenant_b.history"]);
+  assert.deepEqual(await leftIn(pool, email), ["inbox.waiting", "tenant_b.inbox_history"]);
   assert.doesNotMatch((await erase("inbox,tenant_*", "2")).stderr, /other schemas|other consumers/);
   assert.deepEqual(await leftIn(pool, email), []);
 });

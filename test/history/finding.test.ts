@@ -8,7 +8,7 @@ import { shop } from "../consumer/support.ts";
 
 /** 3,000 rows of three routes. Ten rows share each time, and times differ by a microsecond. */
 const fillSql = `
-insert into inbox.history
+insert into inbox.inbox_history
 select md5(n::text)::uuid, '2030-01-01Z'::timestamptz + n / 10 * interval '1 microsecond', case when n % 500 = 0 then 'ignored' else 'applied' end,
        case when n % 7 = 0 then 'bank' else 'shop' end, case when n % 7 = 1 then 'refunds' else 'orders' end, (array['', 'north'])[1 + n % 2], 'p', 'm' || n,
        'k' || n % 3, 't' || n % 5, null, '1', 'b', '\\x00', null, case when n <> 77 then '{}' end,
@@ -34,7 +34,7 @@ test("every filter gives each row once and in order, in both directions and in p
   ];
   for (const [filter, condition] of cases) {
     const { rows } = await pool.query<{ id: string }>(
-      `select message_id as id from inbox.history where headers is not null and ${condition} order by handled_at, digest`,
+      `select message_id as id from inbox.inbox_history where headers is not null and ${condition} order by handled_at, digest`,
     );
     const expected = rows.map(({ id }) => id);
     for (const order of ["oldest-first", "newest-first"] as const) {

@@ -18,7 +18,9 @@ import { logSource, taken, upTo } from "../inbox/claim/log-support.ts";
 
 const rowsOf = async (pool: pg.Pool, columns = "message_id || ' ' || outcome") =>
   (
-    await pool.query<{ row: unknown }>(`select ${columns} as row from inbox.history order by handled_at`)
+    await pool.query<{ row: unknown }>(
+      `select ${columns} as row from inbox.inbox_history order by handled_at`,
+    )
   ).rows.map(({ row }) => row);
 const typed = (id: string, type: string) => ({ ...message(id, "k"), type });
 
@@ -143,7 +145,7 @@ test("the cleanup follows the latest window of each route, also after the option
     await consumer.close();
   };
   await run("10d", "old");
-  await pool.query("update inbox.history set handled_at = handled_at - interval '5 days'");
+  await pool.query("update inbox.inbox_history set handled_at = handled_at - interval '5 days'");
   await run("2d", "new");
   await run(undefined, "last");
   await createCleanup({ store, log: createLog(options.logger) }).once();

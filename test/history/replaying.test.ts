@@ -53,7 +53,7 @@ test("a range and a type choose messages, and a wrong range is refused", async (
   for (const id of ["1", "2", "3", "4"])
     await consumer.route("orders").process(order(id, { type: id === "3" ? "other" : "paid" }));
   await pool.query(
-    "update inbox.history set handled_at = ('2020-01-0' || message_id || 'T00:00Z')::timestamptz",
+    "update inbox.inbox_history set handled_at = ('2020-01-0' || message_id || 'T00:00Z')::timestamptz",
   );
   const [from, until] = [new Date("2020-01-02"), new Date("2020-01-04")];
   assert.deepEqual((await replayed(consumer, { source: { history: { from, until, type: "paid" } } })).ids, [
@@ -74,7 +74,7 @@ test("a stopped replay continues behind what it has settled, and leaves what the
   const { open, pool } = await releases(t);
   const consumer = open({ orders: kept });
   await consumer.route("orders").processBatch(range(200).map((id) => order(id)));
-  await pool.query("update inbox.history set handled_at = handled_at - interval '1 hour'");
+  await pool.query("update inbox.inbox_history set handled_at = handled_at - interval '1 hour'");
   const ids: string[] = [];
   const options = {
     consumer,

@@ -185,8 +185,8 @@ test("what is redacted or encrypted is neither shown nor found, and a search say
     (await inbox("explain", "a")).stdout,
     /payload +It is encrypted with a key that this process lacks/,
   );
-  await pool.query("update inbox.history set payload = 'x' where message_id = 'a'");
-  await pool.query("update inbox.history set payload = null, headers = null where message_id = 'b'");
+  await pool.query("update inbox.inbox_history set payload = 'x' where message_id = 'a'");
+  await pool.query("update inbox.inbox_history set payload = null, headers = null where message_id = 'b'");
   assert.equal((await admin.listHistory({ text: "ann" })).unsearched.damaged, 1);
   assert.equal((await admin.explain({ id: "b" }))[0]!.history![0]!.unreadable, "gone");
 });
@@ -204,7 +204,7 @@ test("a role without a right on the history still explains and searches, and is 
   const { pool, url } = await withHistory(t);
   const role = `reader_${randomBytes(6).toString("hex")}`;
   await pool.query(`create role ${role}; grant usage on schema inbox to ${role};
-    grant select on all tables in schema inbox to ${role}; revoke all on inbox.history from ${role}`);
+    grant select on all tables in schema inbox to ${role}; revoke all on inbox.inbox_history from ${role}`);
   onTestEnd(t, async () => void (await pool.query(`drop owned by ${role}; drop role ${role}`)));
   const store = postgres(await testPool(t, { url, options: `-c role=${role}` }));
   const [one] = await createAdmin({ store }).explain({ id: "a" });
@@ -215,5 +215,5 @@ test("a role without a right on the history still explains and searches, and is 
     "/search?q=ann",
     "/message?consumer=shop&tenant=north&producer=stripe&id=a",
   ])
-    assert.match((await get(path)).text, /no right on the table history/, path);
+    assert.match((await get(path)).text, /no right on the table inbox_history/, path);
 });

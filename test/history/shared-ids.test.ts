@@ -17,7 +17,7 @@ async function apps(t: TestContext) {
   };
   const route = given.closing(defineConsumer({ ...given.options, routes: { chat } })).route("chat");
   const rowsSql =
-    "select message_id || ' ' || outcome || case when headers is null then ' erased' else '' end as row from inbox.history order by handled_at";
+    "select message_id || ' ' || outcome || case when headers is null then ' erased' else '' end as row from inbox.inbox_history order by handled_at";
   return {
     ...given,
     take: () => void (ignores = false),
@@ -86,7 +86,7 @@ test("a conflict is erased only if it matches by itself, and does not erase the 
   ]);
   assert.equal((await erase("eve@example.com", true)).isComplete, true);
   assert.deepEqual(await leftIn(pool, "eve@example.com"), []);
-  assert.deepEqual(await leftIn(pool, "bob@example.com"), ["inbox.history"]);
+  assert.deepEqual(await leftIn(pool, "bob@example.com"), ["inbox.inbox_history"]);
 
   assert.equal((await erase("bob@example.com", true)).isComplete, true);
   assert.deepEqual(await leftIn(pool, "bob@example.com"), []);

@@ -104,7 +104,7 @@ export const eraseCommand = (io: Io): Command =>
         else if (elsewhere.length === 0) io.say(`Nothing of ${cell(id)} is kept but its id.`);
         else io.say(`${cell(consumer)} has only the id of ${cell(id)}.`);
         if (lacksHistoryRights)
-          io.say('The history was left out: this role may not read and update the table "history".');
+          io.say('The history was left out: this role may not read and update the table "inbox_history".');
         sayUnsearched();
         for (const other of elsewhere)
           io.say(

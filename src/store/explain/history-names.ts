@@ -5,7 +5,7 @@ import { mostFound, type IdentityFilter, type TraceName } from "./find-traces.ts
 /** A scan: an id alone is not a key, and every message would have to write another index. */
 const namesSql = `
 select distinct h.consumer, h.tenant, h.producer, h.message_id as id
-  from inbox.history h
+  from inbox.inbox_history h
  where h.message_id = $1::text and ($2::text is null or h.consumer = $2::text)
    and ($3::text is null or h.tenant = $3::text) and ($4::text is null or h.producer = $4::text)
  order by 1, 2, 3
@@ -19,7 +19,7 @@ export const historyNames = (
 ): Promise<readonly TraceName[]> => query(store, namesSql, [id, consumer, tenant, producer].map(comparable));
 
 /** A scan that ends after so many rows. */
-const largerSql = "select exists (select from inbox.history offset $1::int) as larger";
+const largerSql = "select exists (select from inbox.inbox_history offset $1::int) as larger";
 
 /** Whether the history holds more than so many rows. */
 export const hasMoreHistory = (store: StoreCore, rows: number): Promise<boolean> =>

@@ -72,7 +72,7 @@ export async function* handledIds(
 }
 
 /** By primary key. */
-const keptSql = `select replace(h.digest::text, '-', '') as digest from inbox.history h where h.digest = any ($1::text::uuid[])`;
+const keptSql = `select replace(h.digest::text, '-', '') as digest from inbox.inbox_history h where h.digest = any ($1::text::uuid[])`;
 
 /** Those of the digests that have a row in the history of any route. */
 export const keptDigests = async (
@@ -88,10 +88,10 @@ export interface KeptProducer {
   readonly hasIds: boolean;
 }
 
-/** By `history_time`, and the primary keys of the ledger. It reads all rows of the route. */
+/** By `inbox_history_time`, and the primary keys of the ledger. It reads all rows of the route. */
 const producersSql = `
 select h.producer, bool_and(h.outcome = 'ignored' or m.digest is not null) as "hasIds"
-  from inbox.history h left join inbox.ledger m on m.digest = h.digest
+  from inbox.inbox_history h left join inbox.ledger m on m.digest = h.digest
  where h.consumer = $1::text and h.source = any ($2::text::text[]) group by h.producer`;
 
 export const keptProducers = (

@@ -75,13 +75,13 @@ function statements(lead: keyof typeof leads, isForward: boolean): { end: string
   const end = `
 select ${exactTime(`${nearest}(e.handled_at)`)} as time
   from unnest($1::text::text[]) as r (name)
- cross join lateral (select h.handled_at from inbox.history h
+ cross join lateral (select h.handled_at from inbox.inbox_history h
                       where ${stretch} and h.handled_at ${behind} $4::text::timestamptz
                       order by h.handled_at ${direction} offset $5::int - 1 limit 1) e`;
   const rows = `
 select ${historyColumns("$8::boolean")}
   from (select h.* from unnest($1::text::text[]) as r (name)
-         cross join lateral (select h.* from inbox.history h
+         cross join lateral (select h.* from inbox.inbox_history h
                               where ${stretch} and h.handled_at ${behind}= $4::text::timestamptz
                                 and $6::text::timestamptz ${behind}= h.handled_at offset 0) h
          where (h.handled_at, h.digest) ${behind} ($4::text::timestamptz, $7::text::uuid)
@@ -172,7 +172,7 @@ export async function* scanHistory(
 
 /** By primary key. */
 const messageSql = `
-select ${historyColumns("true")} from inbox.history h where h.digest = any ($1::text::uuid[]) order by h.handled_at`;
+select ${historyColumns("true")} from inbox.inbox_history h where h.digest = any ($1::text::uuid[]) order by h.handled_at`;
 
 /** All rows of the messages with these digests, oldest first, also erased ones. */
 export async function historyOfMessages(

@@ -84,7 +84,7 @@ export const historyColumns = (bodies: string): string => `
 /** By primary key. */
 const bodySql = `
 select h.headers, h.payload_key_id as "keyId", encode(h.payload, 'hex') as "payloadHex"
-  from inbox.history h
+  from inbox.inbox_history h
  where h.digest = $1::text::uuid and h.source = $2::text and h.fingerprint = decode($3::text, 'hex')`;
 
 /** The route of a source. Only routes have a history, so one that no process has reported has the name of its source. */

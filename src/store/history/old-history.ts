@@ -30,11 +30,11 @@ export const oldHistory = async (store: StoreCore): Promise<readonly CleanupJob[
     },
   }));
 
-/** By the primary key of a small table, and `history_time`. */
+/** By the primary key of a small table, and `inbox_history_time`. */
 const longerSql = `
 select d.route, d.history_ms::float8 as "historyMs"
   from inbox.declared_route d
- cross join lateral (select from inbox.history h where h.consumer = d.consumer and h.source = d.source order by h.handled_at limit 1) h
+ cross join lateral (select from inbox.inbox_history h where h.consumer = d.consumer and h.source = d.source order by h.handled_at limit 1) h
  where d.consumer = $1::text and d.history_ms > $2::float8
  order by d.history_ms desc limit 1`;
 

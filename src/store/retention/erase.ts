@@ -42,7 +42,7 @@ export interface Erased {
   readonly effects: number;
   /** Rows of the history. Missing if there was none. */
   readonly history?: number;
-  /** Set if the database role may not read and update the table `history`, so that the message may still be there. */
+  /** Set if the database role may not read and update the table `inbox_history`, so that the message may still be there. */
   readonly lacksHistoryRights?: true;
 }
 
@@ -77,10 +77,10 @@ select w.position::text as position, w.state not in ('discarded', 'quarantined')
 const knownSql = `select m.digest from inbox.ledger m where m.digest in ($1::text::uuid, ${ignoredDigestSql("$1::text::uuid")})`;
 
 /** By primary key. A route that keeps no ids knows a message only here. */
-const keptSql = "select from inbox.history h where h.digest = $1::text::uuid";
+const keptSql = "select from inbox.inbox_history h where h.digest = $1::text::uuid";
 
 const historyRightsSql =
-  "select has_table_privilege('inbox.history', 'select') and has_table_privilege('inbox.history', 'update') as may";
+  "select has_table_privilege('inbox.inbox_history', 'select') and has_table_privilege('inbox.inbox_history', 'update') as may";
 
 const isDerived = "left(e.message_id, 33) in (select d || '-' from unnest($1::text::text[]) d)";
 
@@ -138,7 +138,7 @@ const eraseEntriesSql = eraseEntries(`e.id ${among("$1", "bigint")}`);
 
 /** By primary key. The rows stay, so that a repeat does not bring the message back. See `Targets.ignored` for the last two parameters. */
 const eraseHistorySql = `
-update inbox.history h
+update inbox.inbox_history h
    set payload = null, headers = null, payload_key_id = null, message_key = null, message_type = null, message_time = null
  where h.digest ${among("$1")} and h.headers is not null
    and ($2::text is null or ${hexOf("h.digest")} || h.fingerprint_mode ${among("$2", "text")}

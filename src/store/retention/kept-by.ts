@@ -21,7 +21,7 @@ order by 1`;
 
 /** By primary key, for each consumer that has a history. */
 const inHistorySql = `
-select h.consumer from inbox.history h
+select h.consumer from inbox.inbox_history h
  where h.digest = any (array(select inbox.digest_of(c, $1::text, $2::text, $3::text) from unnest($4::text::text[]) c)) and h.headers is not null`;
 
 /** The consumers that have the payload of a message, or a response to it. */

@@ -213,8 +213,28 @@ create table inbox.former_name (
   constraint former_name_pkey PRIMARY KEY (consumer, former)
 );
 
+-- Which worker deletes old messages and old effects, or looks for problems to tell someone, until when, and what the last run did.
+create table inbox.housekeeping (
+  task text collate "C" not null,
+  -- Raised with each lease. A worker with an older token deletes nothing.
+  lease_token bigint not null default 0,
+  worker_id uuid,
+  leased_until timestamp with time zone not null default '-infinity'::timestamp with time zone,
+  -- The file of the table message that ledger_stretch describes. The table gets another file when it is rewritten.
+  ledger_file oid,
+  started_at timestamp with time zone,
+  finished_at timestamp with time zone,
+  -- By the last run, or by the one in progress.
+  deleted bigint not null default 0,
+  last_error text,
+  -- For alerts: the problems that were found, since when, and whether someone was told.
+  problems jsonb not null default '{}'::jsonb,
+  constraint housekeeping_pkey PRIMARY KEY (task),
+  constraint housekeeping_task CHECK (task = ANY (ARRAY['messages'::text, 'effects'::text, 'alerts'::text]))
+);
+
 -- The messages that routes with the option history have applied or ignored. Each row commits together with what its handler did.
-create table inbox.history (
+create table inbox.inbox_history (
   -- As in message.
   digest uuid not null,
   -- When its handler had run. The key was still locked then, so this gives the order of the messages of a key.
@@ -236,33 +256,13 @@ create table inbox.history (
   -- As in waiting. Null: the message was erased. Its row stays, so that a repeat does not bring it back.
   headers text,
   payload bytea,
-  constraint history_outcome CHECK (outcome = ANY (ARRAY['applied'::text, 'ignored'::text])),
-  constraint history_pkey PRIMARY KEY (digest, source, fingerprint)
+  constraint inbox_history_outcome CHECK (outcome = ANY (ARRAY['applied'::text, 'ignored'::text])),
+  constraint inbox_history_pkey PRIMARY KEY (digest, source, fingerprint)
 ) with (autovacuum_vacuum_scale_factor=0.02);
-CREATE INDEX history_key ON inbox.history USING btree (message_key, handled_at) WHERE (message_key IS NOT NULL);
-CREATE INDEX history_tenant ON inbox.history USING btree (tenant, handled_at) WHERE (tenant <> ''::text);
-CREATE INDEX history_time ON inbox.history USING btree (consumer, source, handled_at);
-CREATE INDEX history_type ON inbox.history USING btree (message_type, handled_at) WHERE (message_type IS NOT NULL);
-
--- Which worker deletes old messages and old effects, or looks for problems to tell someone, until when, and what the last run did.
-create table inbox.housekeeping (
-  task text collate "C" not null,
-  -- Raised with each lease. A worker with an older token deletes nothing.
-  lease_token bigint not null default 0,
-  worker_id uuid,
-  leased_until timestamp with time zone not null default '-infinity'::timestamp with time zone,
-  -- The file of the table message that ledger_stretch describes. The table gets another file when it is rewritten.
-  ledger_file oid,
-  started_at timestamp with time zone,
-  finished_at timestamp with time zone,
-  -- By the last run, or by the one in progress.
-  deleted bigint not null default 0,
-  last_error text,
-  -- For alerts: the problems that were found, since when, and whether someone was told.
-  problems jsonb not null default '{}'::jsonb,
-  constraint housekeeping_pkey PRIMARY KEY (task),
-  constraint housekeeping_task CHECK (task = ANY (ARRAY['messages'::text, 'effects'::text, 'alerts'::text]))
-);
+CREATE INDEX inbox_history_key ON inbox.inbox_history USING btree (message_key, handled_at) WHERE (message_key IS NOT NULL);
+CREATE INDEX inbox_history_tenant ON inbox.inbox_history USING btree (tenant, handled_at) WHERE (tenant <> ''::text);
+CREATE INDEX inbox_history_time ON inbox.inbox_history USING btree (consumer, source, handled_at);
+CREATE INDEX inbox_history_type ON inbox.inbox_history USING btree (message_type, handled_at) WHERE (message_type IS NOT NULL);
 
 -- The oldest message of each consumer in each 16 pages of the table message. It replaces an index that every claim would have to write. An empty consumer: when the pages were last looked at.
 create table inbox.ledger_stretch (
@@ -1521,10 +1521,10 @@ declare
   newest timestamptz;
 begin
   select max(o.handled_at) into newest
-    from (select h.handled_at from "inbox".history h
+    from (select h.handled_at from "inbox".inbox_history h
            where h.consumer = consumer_name and h.source = source_name and h.handled_at < cut order by h.handled_at limit most) o;
   if newest is not null then
-    delete from "inbox".history h where h.consumer = consumer_name and h.source = source_name and h.handled_at <= newest;
+    delete from "inbox".inbox_history h where h.consumer = consumer_name and h.source = source_name and h.handled_at <= newest;
     update "inbox".declared_route d set history_deleted_to = greatest(d.history_deleted_to, newest)
      where d.consumer = consumer_name and d.source = source_name;
   end if;
@@ -1609,7 +1609,7 @@ declare
   last_source text := '';
 begin
   loop
-    select h.consumer, h.source into last_consumer, last_source from "inbox".history h
+    select h.consumer, h.source into last_consumer, last_source from "inbox".inbox_history h
      where (h.consumer, h.source) > (last_consumer, last_source) order by h.consumer, h.source limit 1;
     exit when not found;
     return query select last_consumer, last_source;
@@ -1734,8 +1734,8 @@ declare
 begin
   if how = 'ignored' then
     -- The repeat of an erased message may differ from it, or come by another route. The mode tells events with one id apart.
-    erased := array(select h.digest::text || h.fingerprint_mode from "inbox".history h where h.digest = any (digests) and h.headers is null);
-    insert into "inbox".history
+    erased := array(select h.digest::text || h.fingerprint_mode from "inbox".inbox_history h where h.digest = any (digests) and h.headers is null);
+    insert into "inbox".inbox_history
     select m.digest, m.at, how, consumer_name, source_name, m.tenant, m.producer, m.id, m.key, m.type, m.time, version, m.mode, m.print,
            m.key_id, m.headers, m.payload
       from unnest(digests, moments, tenants, producers, ids, prints, modes, keys, types, times, header_texts, payloads, key_ids)
@@ -1744,7 +1744,7 @@ begin
     on conflict (digest, source, fingerprint) do nothing;
   else
     -- The row is there if the message was ignored before, or if the route keeps no ids. What was erased stays erased.
-    insert into "inbox".history as h
+    insert into "inbox".inbox_history as h
     select m.digest, m.at, how, consumer_name, source_name, m.tenant, m.producer, m.id, m.key, m.type, m.time, version, m.mode, m.print,
            m.key_id, m.headers, m.payload
       from unnest(digests, moments, tenants, producers, ids, prints, modes, keys, types, times, header_texts, payloads, key_ids)
@@ -1758,7 +1758,7 @@ begin
            headers = case when h.headers is not null then excluded.headers end,
            payload = case when h.headers is not null then excluded.payload end;
     if cardinality(replaced) > 0 then
-      delete from "inbox".history h
+      delete from "inbox".inbox_history h
        where h.digest = any (first_digests) and h.source || '' = source_name and h.outcome = 'ignored'
          and replace(h.digest::text, '-', '') || h.fingerprint_mode = any (replaced);
     end if;
@@ -2233,7 +2233,7 @@ declare
   cut timestamptz;
 begin
   -- A role with rights on only some tables cleans up the rest.
-  if not pg_catalog.has_table_privilege('"inbox".history', 'select') then
+  if not pg_catalog.has_table_privilege('"inbox".inbox_history', 'select') then
     return;
   end if;
   for route in select * from "inbox".history_routes() loop
@@ -2243,7 +2243,7 @@ begin
       into window_ms;
     cut := clock_timestamp() - window_ms * interval '1 millisecond';
     select route.consumer, route.source, cut into consumer, source, before;
-    select count(*) into messages from "inbox".history h where h.consumer = route.consumer and h.source = route.source and h.handled_at < cut;
+    select count(*) into messages from "inbox".inbox_history h where h.consumer = route.consumer and h.source = route.source and h.handled_at < cut;
     if messages > 0 then
       return next;
     end if;

@@ -36,10 +36,10 @@ export const historyOperations: Operations = {
       await consumer.route("orders").process({ producer: "shop", id: type, type, key: "k", payload: "1" });
     await consumer.close();
     await place.pool.query(
-      "update history set handled_at = '2020-01-01' where consumer = 'remembered' and source = 'orders' and outcome = 'applied'",
+      "update inbox_history set handled_at = '2020-01-01' where consumer = 'remembered' and source = 'orders' and outcome = 'applied'",
     );
     for (const job of await oldHistory(place.store))
       await transaction(place.store, (connection) => job.delete(connection, job.ranges[0]!));
-    return place.column("select message_id from history where consumer = 'remembered'");
+    return place.column("select message_id from inbox_history where consumer = 'remembered'");
   },
 };

@@ -59,8 +59,8 @@ const fillers: Readonly<Record<string, readonly string[]>> = {
   response: [
     `insert into response (digest, consumer, status, headers, body) select ${digest}, '${busy}', 200, '{}', '' from numbers`,
   ],
-  history: [
-    `insert into history
+  inbox_history: [
+    `insert into inbox_history
      select ${digest}, now() - n * interval '1 second', 'applied', 'filler', 'filler', 'tenant ' || n % 100, 'filler', n, 'key ' || n,
             'type ' || n % 10, null, '1', 'b', '', null, '{}', '' from numbers`,
   ],

@@ -111,7 +111,11 @@ function isBounded(search: PlanNode, stopsEarly: boolean, indexes: Indexes): boo
   if (search.Filter?.includes("ANY ('{}'") === true) return true;
   if (search["Index Name"] === "decision_pause") return true;
   // The cleanup reads the oldest rows of one route, all of which it deletes.
-  if (search["Index Name"] === "history_time" && given.length === 2 && condition.includes("(handled_at <"))
+  if (
+    search["Index Name"] === "inbox_history_time" &&
+    given.length === 2 &&
+    condition.includes("(handled_at <")
+  )
     return true;
   if (given.length > 0 && readWhole.includes(search["Index Name"]!)) return true;
   return stopsEarly && (given.length > 0 || search.Filter === undefined);

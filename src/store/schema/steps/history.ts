@@ -1,6 +1,6 @@
-/** Keeps the messages that a route has applied or ignored. */
+/** Keeps the messages that a route has applied or ignored. The schema may hold a user's tables too, and one of them may be named `history`. */
 export const history: string = `
-create table inbox.history (
+create table inbox.inbox_history (
   digest           uuid not null,
   handled_at       timestamptz not null,
   outcome          text collate "C" not null,
@@ -18,20 +18,20 @@ create table inbox.history (
   payload_key_id   text collate "C",
   headers          text,
   payload          bytea,
-  constraint history_pkey primary key (digest, source, fingerprint),
-  constraint history_outcome check (outcome in ('applied', 'ignored'))
+  constraint inbox_history_pkey primary key (digest, source, fingerprint),
+  constraint inbox_history_outcome check (outcome in ('applied', 'ignored'))
 ) with (autovacuum_vacuum_scale_factor = 0.02);
-create index history_time on inbox.history (consumer, source, handled_at);
-create index history_key on inbox.history (message_key, handled_at) where message_key is not null;
-create index history_type on inbox.history (message_type, handled_at) where message_type is not null;
-create index history_tenant on inbox.history (tenant, handled_at) where tenant <> '';
-comment on table inbox.history is
+create index inbox_history_time on inbox.inbox_history (consumer, source, handled_at);
+create index inbox_history_key on inbox.inbox_history (message_key, handled_at) where message_key is not null;
+create index inbox_history_type on inbox.inbox_history (message_type, handled_at) where message_type is not null;
+create index inbox_history_tenant on inbox.inbox_history (tenant, handled_at) where tenant <> '';
+comment on table inbox.inbox_history is
   'The messages that routes with the option history have applied or ignored. Each row commits together with what its handler did.';
-comment on column inbox.history.digest is 'As in message.';
-comment on column inbox.history.handled_at is
+comment on column inbox.inbox_history.digest is 'As in message.';
+comment on column inbox.inbox_history.handled_at is
   'When its handler had run. The key was still locked then, so this gives the order of the messages of a key.';
-comment on column inbox.history.source is 'The name under which the route stores its messages, as in declared_route.';
-comment on column inbox.history.headers is 'As in waiting. Null: the message was erased. Its row stays, so that a repeat does not bring it back.';
+comment on column inbox.inbox_history.source is 'The name under which the route stores its messages, as in declared_route.';
+comment on column inbox.inbox_history.headers is 'As in waiting. Null: the message was erased. Its row stays, so that a repeat does not bring it back.';
 
 alter table inbox.declared_route add column history_ms bigint, add column history_deleted_to timestamptz,
   add column history_since timestamptz, add column history_lacked_to timestamptz, add column reported_at timestamptz;
@@ -54,8 +54,8 @@ declare
 begin
   if how = 'ignored' then
     -- The repeat of an erased message may differ from it, or come by another route. The mode tells events with one id apart.
-    erased := array(select h.digest::text || h.fingerprint_mode from inbox.history h where h.digest = any (digests) and h.headers is null);
-    insert into inbox.history
+    erased := array(select h.digest::text || h.fingerprint_mode from inbox.inbox_history h where h.digest = any (digests) and h.headers is null);
+    insert into inbox.inbox_history
     select m.digest, m.at, how, consumer_name, source_name, m.tenant, m.producer, m.id, m.key, m.type, m.time, version, m.mode, m.print,
            m.key_id, m.headers, m.payload
       from unnest(digests, moments, tenants, producers, ids, prints, modes, keys, types, times, header_texts, payloads, key_ids)
@@ -64,7 +64,7 @@ begin
     on conflict (digest, source, fingerprint) do nothing;
   else
     -- The row is there if the message was ignored before, or if the route keeps no ids. What was erased stays erased.
-    insert into inbox.history as h
+    insert into inbox.inbox_history as h
     select m.digest, m.at, how, consumer_name, source_name, m.tenant, m.producer, m.id, m.key, m.type, m.time, version, m.mode, m.print,
            m.key_id, m.headers, m.payload
       from unnest(digests, moments, tenants, producers, ids, prints, modes, keys, types, times, header_texts, payloads, key_ids)
@@ -78,7 +78,7 @@ begin
            headers = case when h.headers is not null then excluded.headers end,
            payload = case when h.headers is not null then excluded.payload end;
     if cardinality(replaced) > 0 then
-      delete from inbox.history h
+      delete from inbox.inbox_history h
        where h.digest = any (first_digests) and h.source || '' = source_name and h.outcome = 'ignored'
          and replace(h.digest::text, '-', '') || h.fingerprint_mode = any (replaced);
     end if;
@@ -94,7 +94,7 @@ declare
   last_source text := '';
 begin
   loop
-    select h.consumer, h.source into last_consumer, last_source from inbox.history h
+    select h.consumer, h.source into last_consumer, last_source from inbox.inbox_history h
      where (h.consumer, h.source) > (last_consumer, last_source) order by h.consumer, h.source limit 1;
     exit when not found;
     return query select last_consumer, last_source;
@@ -110,7 +110,7 @@ declare
   cut timestamptz;
 begin
   -- A role with rights on only some tables cleans up the rest.
-  if not pg_catalog.has_table_privilege('inbox.history', 'select') then
+  if not pg_catalog.has_table_privilege('inbox.inbox_history', 'select') then
     return;
   end if;
   for route in select * from inbox.history_routes() loop
@@ -120,7 +120,7 @@ begin
       into window_ms;
     cut := clock_timestamp() - window_ms * interval '1 millisecond';
     select route.consumer, route.source, cut into consumer, source, before;
-    select count(*) into messages from inbox.history h where h.consumer = route.consumer and h.source = route.source and h.handled_at < cut;
+    select count(*) into messages from inbox.inbox_history h where h.consumer = route.consumer and h.source = route.source and h.handled_at < cut;
     if messages > 0 then
       return next;
     end if;
@@ -134,10 +134,10 @@ declare
   newest timestamptz;
 begin
   select max(o.handled_at) into newest
-    from (select h.handled_at from inbox.history h
+    from (select h.handled_at from inbox.inbox_history h
            where h.consumer = consumer_name and h.source = source_name and h.handled_at < cut order by h.handled_at limit most) o;
   if newest is not null then
-    delete from inbox.history h where h.consumer = consumer_name and h.source = source_name and h.handled_at <= newest;
+    delete from inbox.inbox_history h where h.consumer = consumer_name and h.source = source_name and h.handled_at <= newest;
     update inbox.declared_route d set history_deleted_to = greatest(d.history_deleted_to, newest)
      where d.consumer = consumer_name and d.source = source_name;
   end if;

@@ -2,7 +2,7 @@ import { consumer, type Body } from "../protocol.ts";
 import type { Evidence } from "./safety.ts";
 import { groupBy } from "./group-by.ts";
 
-/** A row of the inbox's table `history`. */
+/** A row of the inbox's table `inbox_history`. */
 export interface Remembered {
   readonly outcome: "applied" | "ignored";
   readonly way: string;

@@ -19,7 +19,7 @@ export async function remembered({ database }: World): Promise<Remembered[]> {
   for (const schema of database.schemas) {
     const { rows } = await database.pool.query<Row>(
       `select h.consumer, replace(h.digest::text, '-', '') as digest, h.outcome, d.route, h.payload, h.payload_key_id as "keyId"
-         from ${schema}.history h left join ${schema}.declared_route d on d.consumer = h.consumer and d.source = h.source
+         from ${schema}.inbox_history h left join ${schema}.declared_route d on d.consumer = h.consumer and d.source = h.source
         where split_part(h.consumer, '@', 1) = $1 order by h.handled_at`,
       [consumer],
     );
