@@ -10,6 +10,7 @@ import type { Message } from "../message/message.ts";
 import { hasPayload } from "../message/same-payload.ts";
 import { showValue } from "../message/show-value.ts";
 import { DigestSet } from "../operate/digest-set.ts";
+import { findGaps } from "../operate/replay/history-gaps.ts";
 import {
   historyEntries,
   historyMessages,
@@ -66,6 +67,8 @@ export interface IgnoredMessages {
   readonly wouldRun: number;
   /** Why the others are left out. */
   readonly leftOut: ApplyCounts;
+  /** What the history may lack in that time, such as messages that were ignored before it began. */
+  readonly gaps: readonly string[];
   /** Records the decision, and gives the handler at most `wouldRun` messages. It ends at once if the route is paused. */
   apply(decider: Decider, warn: (text: string) => void): Promise<ApplyReport>;
 }
@@ -138,7 +141,12 @@ export async function findIgnored(place: RouteInSchema, given: HistoryRange): Pr
     await amendDecision(store, decision, { appliedFromHistory: counts.applied });
     return { decision, ...counts, paused };
   }
-  return { wouldRun, leftOut, apply };
+  const keepsIds = (route.options.protect?.kind ?? "ids") === "ids";
+  const gaps = await findGaps(
+    { ...history, keepsIds },
+    { from: since, until: filter.until, withIgnored: true },
+  );
+  return { wouldRun, leftOut, gaps, apply };
 }
 
 /** Yields the messages that the handler should get, each event once, and counts the others. */

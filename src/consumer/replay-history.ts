@@ -99,7 +99,7 @@ export async function historyFor(given: FromHistory, parts: HistoryParts): Promi
     if (allowDoubts === true) return warn(text);
     throw new InboxError(
       "replay-refused",
-      `${text} Replay that time from another source first, and then the history with a later --from. To go on without those messages, ` +
+      `${text} Replay in three runs: the history up to that time with --until, that time from another source, and the rest with --from. To go on without those messages, ` +
         "add --allow-doubts, or allowDoubts in code.",
     );
   }

@@ -10,7 +10,7 @@ import {
   serverFacts,
 } from "../store/doctor/server-facts.ts";
 import { tableFaults } from "../store/doctor/table-faults.ts";
-import { listPausedParts } from "../store/queue/part-pauses.ts";
+import { countOlderProcesses, listPausedParts, type PausedPart } from "../store/queue/part-pauses.ts";
 import { queueStatus } from "../store/queue/queue-status.ts";
 import { routeTraffic } from "../store/queue/route-traffic.ts";
 import { listCleanups } from "../store/retention/task-lease.ts";
@@ -18,6 +18,7 @@ import { listRetention } from "../store/retention/list-retention.ts";
 import { listSources } from "../store/sources/list-sources.ts";
 import type { Store } from "../store/store.ts";
 import { consumerStates } from "../store/consumer-states.ts";
+import { queueOf } from "../store/queue/queue-name.ts";
 import { findStuck } from "../store/stuck/stuck.ts";
 import { mostCounted } from "./check.ts";
 import { idFaults } from "./id-checks.ts";
@@ -54,7 +55,7 @@ export async function readFacts(given: Store, now: () => number, { oldMs, stuckA
     queues: await rowsOf((from) => queueStatus(from, mostCounted + 1)),
     stuck: await rowsOf((from) => findStuck(from, stuckAfterMs)),
     consumers: await rowsOf(consumerStates),
-    pausedParts: await rowsOf(listPausedParts),
+    pausedParts: await rowsOf(pausedParts),
     traffic: await rowsOf((from) => routeTraffic(from, stuckAfterMs)),
     sources: await rowsOf(listSources),
     windows: await rowsOf(listRetention),
@@ -63,4 +64,12 @@ export async function readFacts(given: Store, now: () => number, { oldMs, stuckA
     renames: await rowsOf(likelyRenames),
     idFaults: await rowsOf((from) => listIdFaults(from, idFaults)),
   };
+}
+
+/** `disobeying`: how many running processes have a release that does not know such a pause, as after a rollback. */
+async function pausedParts(store: Store): Promise<readonly (PausedPart & { readonly disobeying: number })[]> {
+  const parts = [];
+  for (const part of await listPausedParts(store))
+    parts.push({ ...part, disobeying: await countOlderProcesses(store, queueOf(part)!) });
+  return parts;
 }

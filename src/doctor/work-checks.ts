@@ -50,7 +50,9 @@ export const workChecks = {
       })),
       (list) => ({
         problem: `Someone has paused ${list}.`,
-        why: "A paused route applies no message, and a paused destination gets no effect. They wait until someone resumes it.",
+        why: pausedParts.some(({ disobeying }) => disobeying > 0)
+          ? "A process of a release before 0.7.0 is running, and does not obey such a pause. Stop or upgrade it, or it goes on."
+          : "A paused route applies no message, and a paused destination gets no effect. They wait until someone resumes it.",
         fix: "When the reason is gone, run:",
         commands: pausedParts
           .slice(0, 5)

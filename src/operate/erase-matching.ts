@@ -76,7 +76,7 @@ export function checkSearch(search: EraseSearch): void {
   if (given.length === 0) throw invalidOption("Say what to erase: an id, a text, a key or a tenant.");
 }
 
-/** Searches all that a consumer keeps in these schemas, and in their detours. */
+/** Searches all that a consumer and its replays keep in these schemas, and in their detours. */
 export async function planErase(
   stores: readonly StoreCore[],
   consumer: string,
@@ -99,8 +99,9 @@ export async function planErase(
     const keeping = reachesHistory ? (await historySources(store)).map((route) => route.consumer) : [];
     const all = [...new Set([consumer, ...keeping, ...(await stored.consumersIn(store))])];
     const isHome = await isHomeOf(store, consumer);
+    const replays = await stored.replaysOf(store, consumer);
     const isOwn = (name: string): boolean =>
-      name === consumer || (isHome && detourIn(name)?.consumer === consumer);
+      name === consumer || replays.includes(name) || (isHome && detourIn(name)?.consumer === consumer);
     const names = all.filter(isWhole ? isOwn : (name) => detours.includes(name));
     const place = { store, names, isWhole, reachesHistory };
     const found = await findToErase(place, search);

@@ -1,4 +1,5 @@
 import { invalidOption } from "../errors.ts";
+import { descentOf } from "../message/descent.ts";
 import { showList, showValue } from "../message/show-value.ts";
 import { withKnownNames } from "../options/known-options.ts";
 import type { StoreCore } from "../store/connection.ts";
@@ -22,6 +23,9 @@ async function partsIn(store: StoreCore): Promise<readonly Pausable[]> {
   const destinations = (await queueStatus(store, 1)).filter(({ destination }) => destination !== undefined);
   return [...(await readRouteNames(store)).all, ...destinations, ...(await listPausedParts(store))];
 }
+
+/** A correction reports the routes of its module, but nobody means it who names only a route. */
+const isCorrection = ({ consumer = "" }: Pausable): boolean => descentOf(consumer)?.isCorrection === true;
 
 /** With many schemas, relays and calls leave no trace in the schema `inbox`, whose pause holds for all. */
 async function* otherSchemas(store: StoreCore): AsyncGenerator<StoreCore> {
@@ -48,7 +52,9 @@ export async function findPart(
     throw invalidOption("Name either a route, with its consumer, or a destination.");
   const kind = route === undefined ? "destination" : "route";
   const ofKind = (parts: readonly Pausable[]): readonly Pausable[] =>
-    parts.filter((one) => one[kind] !== undefined && one.consumer === (consumer ?? one.consumer));
+    parts.filter(
+      (one) => one[kind] !== undefined && (consumer ? one.consumer === consumer : !isCorrection(one)),
+    );
   const known = [...ofKind([...declared, ...(await partsIn(store))])];
   const matching = (): readonly Pausable[] => known.filter((one) => one[kind] === given[kind]);
   if (matching().length === 0)

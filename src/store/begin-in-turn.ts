@@ -25,18 +25,22 @@ export function beginInTurn(
 }
 
 function inTurn(tx: LaneTransaction, giveBack: () => void, untilSent: boolean): LaneTransaction {
-  // A statement that the handler has returned is sent together with COMMIT, and may still wait for a lock.
+  // Returned statements, effects and the history are sent together with COMMIT, and may still wait for a lock.
   let running = 0;
   let isSent = false;
   const ended = (): void => void (--running === 0 && isSent && giveBack());
+  function counted<Answer>(answer: Promise<Answer>): Promise<Answer> {
+    running++;
+    answer.then(ended, ended);
+    return answer;
+  }
+  const { bundleEffects } = tx;
   return {
     ...tx,
-    query<Row>(statement: Parameters<LaneTransaction["query"]>[0]) {
-      const answer = tx.query<Row>(statement);
-      running++;
-      answer.then(ended, ended);
-      return answer;
-    },
+    query: <Row>(statement: Parameters<LaneTransaction["query"]>[0]) => counted(tx.query<Row>(statement)),
+    keepHistory: (statement) => counted(tx.keepHistory(statement)),
+    bundleEffects: bundleEffects && ((effects) => counted(bundleEffects(effects))),
+    sendEffects: async (effects) => ({ conflict: counted((await tx.sendEffects(effects)).conflict) }),
     commit() {
       const committed = tx.commit().finally(giveBack);
       isSent = untilSent;

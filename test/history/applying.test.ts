@@ -129,3 +129,12 @@ test("with many schemas, each schema applies its own, also what was ignored befo
   assert.deepEqual(await applied(consumer, "orders", "tenant_b"), { known: 1 });
   assert.deepEqual(await bookings(), ["new: a", "new: b"]);
 });
+
+test("it tells of messages that were ignored before the history began", async (t) => {
+  const { open } = await releases(t);
+  const ignoring = { ignore: () => true, handler() {} };
+  await open({ orders: ignoring }).route("orders").process(order("early"));
+  const consumer = open({ orders: { ...ignoring, history: "7d" } });
+  await consumer.route("orders").process(order("kept"));
+  assert.match((await ignoredOf(consumer)).gaps.join(), /lacks 1 message, such as "early"/);
+});

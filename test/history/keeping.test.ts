@@ -9,11 +9,14 @@ import {
   defineConsumer,
   idempotent,
   offsets,
+  sent,
   sql,
   versions,
   type HandlerContext,
+  type MessageHandler,
 } from "../../src/index.ts";
 import { books, message, shop } from "../consumer/support.ts";
+import { until } from "../support/wait.ts";
 import { logSource, taken, upTo } from "../inbox/claim/log-support.ts";
 
 const rowsOf = async (pool: pg.Pool, columns = "message_id || ' ' || outcome") =>
@@ -160,3 +163,29 @@ test("the cleanup follows the latest window of each route, also after the option
   await assert.rejects(setDays(19), /The route long keeps its history for 20d/);
   await setDays(20);
 });
+
+for (const table of ["inbox_history", "effect"])
+  test(`a route that waits for the table ${table} leaves a connection to the other routes`, async (t) => {
+    const { options, closing, pool } = await shop(t);
+    const handler: MessageHandler = ({ id }, { outbox }) =>
+      void outbox.send({ destination: "mail", id, payload: id });
+    const routes = { orders: { history: "7d", handler }, others: { handler: books("other") } };
+    const consumer = closing(defineConsumer({ ...options, routes, destinations: { mail: () => sent() } }));
+    await consumer.route("orders").process(message("first"));
+    const locker = await pool.connect();
+    let calls: Promise<unknown>[];
+    try {
+      await locker.query(`begin; lock table inbox.${table} in share mode`);
+      calls = ["a", "b", "c", "d", "e", "f"].map((id) => consumer.route("orders").process(message(id)));
+      const waiting =
+        "select from pg_stat_activity where datname = current_database() and wait_event = 'relation'";
+      await until(async () => (await pool.query(waiting)).rowCount! >= 3);
+      assert.equal((await consumer.route("others").process(message("other"))).outcome, "applied");
+      assert.equal((await pool.query(waiting)).rowCount, 3);
+    } finally {
+      await locker.query("rollback");
+      locker.release();
+    }
+    await Promise.all(calls);
+    assert.equal((await rowsOf(pool)).length, 7);
+  });

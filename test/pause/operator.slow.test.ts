@@ -90,6 +90,10 @@ test("the command warns of processes and schedules that will not obey", async (t
   assert.match(await inbox(0, "pause --route stripe"), /warning: 1 running process has an earlier release/);
   assert.match(await inbox(0, "pause --destination payouts"), /warning: 2 running processes have/);
   assert.doesNotMatch(await inbox(0, "pause --destination mail"), /warning/);
+  assert.match(
+    (await inbox(3, "doctor")).replace(/\s+/g, " "),
+    /before 0\.7\.0 is running, and does not obey/,
+  );
 });
 
 test("the console pauses and resumes a route and a destination", async (t) => {

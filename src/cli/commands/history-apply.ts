@@ -58,7 +58,15 @@ async function applyIgnored(io: Io, options: Options): Promise<void> {
   const home = many && { store: many.home, others: await many.list() };
   const place = { route: parts.routes.get(name)!, store: await consumer.store(schema), home };
   const ignored = await findIgnored(place, { from, until, type });
-  const { wouldRun, leftOut } = ignored;
+  const { wouldRun, leftOut, gaps } = ignored;
+  if (gaps.length > 0)
+    io.say(
+      `warning: The history is not complete. ${gaps.join(" ")} Ask the sender again for those that were ignored.`,
+    );
+  if (wouldRun === 0 && countsLine(leftOut) === "")
+    io.say(
+      `No ignored message fits. See their types: ${printedCommand(schema, "history list")} --outcome ignored`,
+    );
   const fit = `${counted(wouldRun, "ignored message", "ignored messages")} would run`;
   if (options.dryRun || wouldRun === 0) {
     if (json) io.print(JSON.stringify({ wouldRun, ...leftOut }));

@@ -75,7 +75,7 @@ async function gapsUnder(
     missing &&
       `It lacks ${missing} that ${name} has handled.` +
         (suspects.length > 0
-          ? ` Some may belong to a route without a history: ${[...new Set(suspects.map(({ route }) => route))].join(", ")}.`
+          ? ` Some may belong to another route that has run without a history: ${[...new Set(suspects.map(({ route }) => route))].join(", ")}.`
           : ""),
     provedFrom !== undefined && from < provedFrom
       ? `A process of ${name} has run without the option history, and no ids are kept that show what it applied before ${iso(provedFrom + 1)}.`

@@ -207,3 +207,10 @@ select c.name from (select k.consumer as name from inbox.retention k union selec
 /** The consumers that have used a schema. */
 export const consumersIn = async (store: Place["store"]): Promise<readonly string[]> =>
   (await query<{ readonly name: string }>(store, consumersSql)).map(({ name }) => name);
+
+/** A scan of a small table. */
+const replaysSql = "select distinct r.consumer as name from inbox.replay r where r.of_consumer = $1::text";
+
+/** The names under which the messages of a consumer were replayed. Their quarantine may hold the same payloads. */
+export const replaysOf = async (store: Place["store"], consumer: string): Promise<readonly string[]> =>
+  (await query<{ readonly name: string }>(store, replaysSql, [consumer])).map(({ name }) => name);
