@@ -167,8 +167,10 @@ test("the cleanup follows the latest window of each route, also after the option
 for (const table of ["inbox_history", "effect"])
   test(`a route that waits for the table ${table} leaves a connection to the other routes`, async (t) => {
     const { options, closing, pool } = await shop(t);
-    const handler: MessageHandler = ({ id }, { outbox }) =>
-      void outbox.send({ destination: "mail", id, payload: id });
+    const handler: MessageHandler = async ({ id }, { tx, outbox }) => {
+      await tx.query("insert into booking (entry) values ($1)", [id]);
+      if (table === "effect") outbox.send({ destination: "mail", id, payload: id });
+    };
     const routes = { orders: { history: "7d", handler }, others: { handler: books("other") } };
     const consumer = closing(defineConsumer({ ...options, routes, destinations: { mail: () => sent() } }));
     await consumer.route("orders").process(message("first"));
@@ -180,7 +182,8 @@ for (const table of ["inbox_history", "effect"])
       const waiting =
         "select from pg_stat_activity where datname = current_database() and wait_event = 'relation'";
       await until(async () => (await pool.query(waiting)).rowCount! >= 3);
-      assert.equal((await consumer.route("others").process(message("other"))).outcome, "applied");
+      for (const id of ["x", "y", "z"])
+        assert.equal((await consumer.route("others").process(message(id))).outcome, "applied");
       assert.equal((await pool.query(waiting)).rowCount, 3);
     } finally {
       await locker.query("rollback");
