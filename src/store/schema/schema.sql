@@ -1725,6 +1725,7 @@ CREATE OR REPLACE FUNCTION inbox.keep_history(consumer_name text, source_name te
  SET jit TO 'off'
  SET enable_seqscan TO 'off'
  SET enable_bitmapscan TO 'off'
+ SET plan_cache_mode TO 'force_generic_plan'
 AS $function$
 declare
   began constant timestamptz := clock_timestamp();

@@ -45,7 +45,8 @@ comment on column inbox.declared_route.reported_at is 'When a process of release
 create function inbox.keep_history(
   consumer_name text, source_name text, version text, how text, digests uuid[], tenants text[], producers text[], ids text[], prints bytea[],
   modes text[], keys text[], types text[], times text[], header_texts text[], payloads bytea[], key_ids text[], replaced text[]
-) returns void language plpgsql set jit = off set enable_seqscan = off set enable_bitmapscan = off as $$
+) returns void language plpgsql
+set jit = off set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan as $$
 declare
   began constant timestamptz := clock_timestamp();
   moments timestamptz[] := array(select began + (n - 1) * interval '1 microsecond' from generate_series(1, cardinality(digests)) n order by n);
