@@ -42,5 +42,6 @@ const topics = (): readonly string[] => [
  * 6. An `insert` inside `with` that reads another part of it must also read a table. Otherwise it needs a second worker.
  * 7. A change that finds its rows by `ctid` must not read a part of `with`.
  * 8. After a `with` that changes rows, put an `unnest` of several arrays into a subquery.
+ * 9. Do not force a generic plan on an `insert` that selects. Only a real cluster finds this one.
  */
 export const baseline = (schema: string): string => nameSchema(topics().join(""), schema);

@@ -1725,44 +1725,43 @@ CREATE OR REPLACE FUNCTION inbox.keep_history(consumer_name text, source_name te
  SET jit TO 'off'
  SET enable_seqscan TO 'off'
  SET enable_bitmapscan TO 'off'
- SET plan_cache_mode TO 'force_generic_plan'
 AS $function$
 declare
   began constant timestamptz := clock_timestamp();
-  moments timestamptz[] := array(select began + (n - 1) * interval '1 microsecond' from generate_series(1, cardinality(digests)) n order by n);
-  erased text[];
-  first_digests constant uuid[] := array(select left(r, 32)::uuid from unnest(replaced) r);
+  m "inbox".inbox_history;
+  first_digests uuid[];
 begin
-  if how = 'ignored' then
+  -- Row by row, because an insert that selects would be planned for each message. Citus has no generic plan for it.
+  for n in 1 .. cardinality(digests) loop
+    m := (digests[n], began + (n - 1) * interval '1 microsecond', how, consumer_name, source_name, tenants[n], producers[n], ids[n], keys[n],
+          types[n], times[n], version, modes[n], prints[n], key_ids[n], header_texts[n], payloads[n]);
+    if how = 'applied' then
+      -- The row is there if the message was ignored before, or if the route keeps no ids. What was erased stays erased.
+      insert into "inbox".inbox_history as h
+      values (m.digest, m.handled_at, m.outcome, m.consumer, m.source, m.tenant, m.producer, m.message_id, m.message_key, m.message_type,
+              m.message_time, m.handler_version, m.fingerprint_mode, m.fingerprint, m.payload_key_id, m.headers, m.payload)
+      on conflict (digest, source, fingerprint) do update
+         set handled_at = excluded.handled_at, outcome = excluded.outcome, handler_version = excluded.handler_version,
+             message_key = case when h.headers is not null then excluded.message_key end,
+             message_type = case when h.headers is not null then excluded.message_type end,
+             message_time = case when h.headers is not null then excluded.message_time end,
+             payload_key_id = case when h.headers is not null then excluded.payload_key_id end,
+             headers = case when h.headers is not null then excluded.headers end,
+             payload = case when h.headers is not null then excluded.payload end;
     -- The repeat of an erased message may differ from it, or come by another route. The mode tells events with one id apart.
-    erased := array(select h.digest::text || h.fingerprint_mode from "inbox".inbox_history h where h.digest = any (digests) and h.headers is null);
-    insert into "inbox".inbox_history
-    select m.digest, m.at, how, consumer_name, source_name, m.tenant, m.producer, m.id, m.key, m.type, m.time, version, m.mode, m.print,
-           m.key_id, m.headers, m.payload
-      from unnest(digests, moments, tenants, producers, ids, prints, modes, keys, types, times, header_texts, payloads, key_ids)
-           as m (digest, at, tenant, producer, id, print, mode, key, type, time, headers, payload, key_id)
-     where m.digest::text || m.mode <> all (erased)
-    on conflict (digest, source, fingerprint) do nothing;
-  else
-    -- The row is there if the message was ignored before, or if the route keeps no ids. What was erased stays erased.
-    insert into "inbox".inbox_history as h
-    select m.digest, m.at, how, consumer_name, source_name, m.tenant, m.producer, m.id, m.key, m.type, m.time, version, m.mode, m.print,
-           m.key_id, m.headers, m.payload
-      from unnest(digests, moments, tenants, producers, ids, prints, modes, keys, types, times, header_texts, payloads, key_ids)
-           as m (digest, at, tenant, producer, id, print, mode, key, type, time, headers, payload, key_id)
-    on conflict (digest, source, fingerprint) do update
-       set handled_at = excluded.handled_at, outcome = excluded.outcome, handler_version = excluded.handler_version,
-           message_key = case when h.headers is not null then excluded.message_key end,
-           message_type = case when h.headers is not null then excluded.message_type end,
-           message_time = case when h.headers is not null then excluded.message_time end,
-           payload_key_id = case when h.headers is not null then excluded.payload_key_id end,
-           headers = case when h.headers is not null then excluded.headers end,
-           payload = case when h.headers is not null then excluded.payload end;
-    if cardinality(replaced) > 0 then
-      delete from "inbox".inbox_history h
-       where h.digest = any (first_digests) and h.source || '' = source_name and h.outcome = 'ignored'
-         and replace(h.digest::text, '-', '') || h.fingerprint_mode = any (replaced);
+    elsif not exists (select from "inbox".inbox_history h
+                       where h.digest = m.digest and h.fingerprint_mode = m.fingerprint_mode and h.headers is null) then
+      insert into "inbox".inbox_history
+      values (m.digest, m.handled_at, m.outcome, m.consumer, m.source, m.tenant, m.producer, m.message_id, m.message_key, m.message_type,
+              m.message_time, m.handler_version, m.fingerprint_mode, m.fingerprint, m.payload_key_id, m.headers, m.payload)
+      on conflict (digest, source, fingerprint) do nothing;
     end if;
+  end loop;
+  if how = 'applied' and cardinality(replaced) > 0 then
+    first_digests := array(select left(r, 32)::uuid from unnest(replaced) r);
+    delete from "inbox".inbox_history h
+     where h.digest = any (first_digests) and h.source || '' = source_name and h.outcome = 'ignored'
+       and replace(h.digest::text, '-', '') || h.fingerprint_mode = any (replaced);
   end if;
 end $function$;
 

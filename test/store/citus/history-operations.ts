@@ -1,4 +1,6 @@
 import { defineConsumer } from "../../../src/consumer/define-consumer.ts";
+import { createMessage } from "../../../src/message/create-message.ts";
+import { withScope } from "../../../src/message/id-scope.ts";
 import { transaction } from "../../../src/store/connection.ts";
 import { hasMoreHistory } from "../../../src/store/explain/history-names.ts";
 import { oldHistory } from "../../../src/store/history/old-history.ts";
@@ -29,6 +31,22 @@ export const historyOperations: Operations = {
       found.push((await place.admin.listHistory({ ...filter, consumer: "listed" })).rows.length);
     const [one] = await place.admin.explain({ id: "long" });
     return [found, one?.history?.length, await hasMoreHistory(place.store, 0)];
+  },
+  "keep an event under its second id": async (place) => {
+    const consumer = remembering(place, "scoped");
+    for (const [scope, type] of [
+      ["a", "ping"],
+      ["b", "order"],
+      ["a", "order"],
+    ] as const) {
+      const event = createMessage({ producer: "shop", id: "e", type, payload: `"${scope}"` });
+      withScope(event, scope);
+      await consumer.route("orders").process(event);
+    }
+    await consumer.close();
+    return place.column(
+      "select message_id || ' ' || outcome from inbox_history where consumer = 'scoped' and source = 'orders' order by 1",
+    );
   },
   "keep a history, and delete what is old": async (place) => {
     const consumer = remembering(place, "remembered");

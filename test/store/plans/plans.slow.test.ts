@@ -35,6 +35,7 @@ const ofAllRows = [
   "find routes",
   "decide about many entries",
   "explain",
+  "list and search the history",
   "replay",
   "replay what is stored",
   "erase messages",
