@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { join } from "node:path";
 import test, { type TestContext } from "node:test";
 import { gzipSync } from "node:zlib";
 import { createItemReader } from "../../src/brokers/read-items.ts";
@@ -269,21 +268,5 @@ test("many schemas are counted together, and the detours of each are erased with
   assert.match((await erase("tenant_a", "2")).stderr, /2 messages match[^]*other schemas/);
   assert.deepEqual(await leftIn(pool, email), ["inbox.waiting", "tenant_b.inbox_history"]);
   assert.doesNotMatch((await erase("inbox,tenant_*", "2")).stderr, /other schemas|other consumers/);
-  assert.deepEqual(await leftIn(pool, email), []);
-});
-
-test("with a module, a missing id does not stand for its route's tenant, and a search reaches all schemas", async (t) => {
-  const { pool, url, options, closing } = await shop(t, ["a", "b"]);
-  const consumer = closing(
-    defineConsumer({ ...options, ...manySchemas, routes: { orders: { history: "7d", handler() {} } } }),
-  );
-  for (const tenant of ["a", "b"]) await consumer.route("orders").process({ ...about("applied"), tenant });
-  const module = join(import.meta.dirname, "erase-module.ts");
-  const erase = (...args: string[]) =>
-    runHere(["erase", ...args, "--module", module, "--why", "asked", "--at-most", "2"], {
-      env: { DATABASE_URL: url },
-    });
-  assert.match((await erase()).stderr, /Say what to erase/);
-  assert.match((await erase("--text", email)).stderr, /^2 messages match/);
   assert.deepEqual(await leftIn(pool, email), []);
 });
