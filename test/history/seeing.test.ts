@@ -130,7 +130,7 @@ test("the command lists, pages and explains the history, and the console shows i
     ["k2", "b"],
     ['"PRICE"', "p"],
   ] as const) {
-    const { text, location } = await get(`/search?${new URLSearchParams({ q })}`);
+    const { text, location } = await get(`/search?${new URLSearchParams({ q }).toString()}`);
     assert.match(location || text, new RegExp(`id=${id}($|")`));
   }
   const page = (await get((await get("/search?q=%25_")).location.replace("/ops/inbox", ""))).text;

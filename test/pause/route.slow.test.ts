@@ -185,7 +185,14 @@ test("the backlog of a paused route is not stuck, and hides nothing that is", as
   await age();
   assert.deepEqual(await stuck(), ["other"]);
   await admin.resume(wrong, ann);
-  assert.deepEqual([await stuck(), await stuck(0)], [["other"], ["wrong"]]);
+  assert.deepEqual(await stuck(), ["other"]);
+  assert.deepEqual(
+    await until(
+      () => stuck(0),
+      ({ length }) => length > 0,
+    ),
+    ["wrong"],
+  );
 });
 
 test("a consumer is not failing because of a route that is paused", async (t) => {

@@ -1516,15 +1516,17 @@ CREATE OR REPLACE FUNCTION inbox.forget_history(consumer_name text, source_name 
  SET jit TO 'off'
  SET enable_seqscan TO 'off'
  SET enable_bitmapscan TO 'off'
+ SET enable_sort TO 'off'
 AS $function$
 declare
+  oldest uuid[];
   newest timestamptz;
 begin
-  select max(o.handled_at) into newest
-    from (select h.handled_at from "inbox".inbox_history h
+  select array_agg(o.digest), max(o.handled_at) into oldest, newest
+    from (select h.digest, h.handled_at from "inbox".inbox_history h
            where h.consumer = consumer_name and h.source = source_name and h.handled_at < cut order by h.handled_at limit most) o;
   if newest is not null then
-    delete from "inbox".inbox_history h where h.consumer = consumer_name and h.source = source_name and h.handled_at <= newest;
+    delete from "inbox".inbox_history h where h.digest = any (oldest) and h.source || '' = source_name and (h.handled_at <= newest) is true;
     update "inbox".declared_route d set history_deleted_to = greatest(d.history_deleted_to, newest)
      where d.consumer = consumer_name and d.source = source_name;
   end if;
@@ -2226,6 +2228,7 @@ CREATE OR REPLACE FUNCTION inbox.old_history()
  SET jit TO 'off'
  SET enable_seqscan TO 'off'
  SET enable_bitmapscan TO 'off'
+ SET enable_sort TO 'off'
 AS $function$
 declare
   route record;
@@ -2243,7 +2246,9 @@ begin
       into window_ms;
     cut := clock_timestamp() - window_ms * interval '1 millisecond';
     select route.consumer, route.source, cut into consumer, source, before;
-    select count(*) into messages from "inbox".inbox_history h where h.consumer = route.consumer and h.source = route.source and h.handled_at < cut;
+    select count(*) into messages
+      from (select from "inbox".inbox_history h
+             where h.consumer = route.consumer and h.source = route.source and h.handled_at < cut order by h.handled_at offset 0) o;
     if messages > 0 then
       return next;
     end if;
@@ -3313,25 +3318,12 @@ begin
                order by s.taken_at nulls first
               offset 0) l
        where l.whole or l.idle or l.slot = any (cancelled_in)
-          or ((select true from "inbox".waiting w
-                where w.queue = queue_name and w.state = 'ready' and (w.slot, w.position) >= (l.slot, l.ready_from) and w.slot <= l.slot
-                order by w.slot, w.position limit 1)
-              or exists (select from "inbox".waiting w
-                          where w.queue = queue_name and w.slot = l.slot and w.state = 'scheduled'
-                            and w.due_at >= l.due_from and w.due_at <= started)) is true
-             -- The backlog of a paused route is in all slots, and the other routes must not visit each for it. By waiting_source.
-             and (sources is null or is_destination
-                  or exists (select from unnest(sources) as o (name)
-                              where (select true from "inbox".waiting w
-                                      where w.queue = queue_name and w.source = o.name and w.slot = l.slot
-                                        and w.state in ('ready', 'scheduled') and not starts_with(w.queue, '>')
-                                        and w.due_at is null and w.position >= l.ready_from
-                                      order by w.due_at, w.position limit 1)
-                                 or (select true from "inbox".waiting w
-                                      where w.queue = queue_name and w.source = o.name and w.slot = l.slot
-                                        and w.state in ('ready', 'scheduled') and not starts_with(w.queue, '>')
-                                        and w.due_at >= l.due_from and w.due_at <= started
-                                      order by w.due_at limit 1)))
+          or (select true from "inbox".waiting w
+               where w.queue = queue_name and w.state = 'ready' and (w.slot, w.position) >= (l.slot, l.ready_from) and w.slot <= l.slot
+               order by w.slot, w.position limit 1)
+          or exists (select from "inbox".waiting w
+                      where w.queue = queue_name and w.slot = l.slot and w.state = 'scheduled'
+                        and w.due_at >= l.due_from and w.due_at <= started)
           or exists (select from "inbox".parked_key k
                       where k.queue = queue_name and k.slot = l.slot and k.due_at >= l.due_from and k.due_at <= started
                         and k.due_at < 'infinity')

@@ -103,7 +103,7 @@ end $$;
 comment on function inbox.history_routes() is 'The routes that have rows in the history. It reads one row of each.';
 
 create function inbox.old_history() returns table (consumer text, source text, before timestamptz, messages bigint) language plpgsql
-set jit = off set enable_seqscan = off set enable_bitmapscan = off as $$
+set jit = off set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off as $$
 declare
   route record;
   window_ms bigint;
@@ -120,7 +120,9 @@ begin
       into window_ms;
     cut := clock_timestamp() - window_ms * interval '1 millisecond';
     select route.consumer, route.source, cut into consumer, source, before;
-    select count(*) into messages from inbox.inbox_history h where h.consumer = route.consumer and h.source = route.source and h.handled_at < cut;
+    select count(*) into messages
+      from (select from inbox.inbox_history h
+             where h.consumer = route.consumer and h.source = route.source and h.handled_at < cut order by h.handled_at offset 0) o;
     if messages > 0 then
       return next;
     end if;
@@ -129,15 +131,16 @@ end $$;
 comment on function inbox.old_history() is 'How many rows of the history of each route are older than its window.';
 
 create function inbox.forget_history(consumer_name text, source_name text, cut timestamptz, most integer) returns void language plpgsql
-set jit = off set enable_seqscan = off set enable_bitmapscan = off as $$
+set jit = off set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off as $$
 declare
+  oldest uuid[];
   newest timestamptz;
 begin
-  select max(o.handled_at) into newest
-    from (select h.handled_at from inbox.inbox_history h
+  select array_agg(o.digest), max(o.handled_at) into oldest, newest
+    from (select h.digest, h.handled_at from inbox.inbox_history h
            where h.consumer = consumer_name and h.source = source_name and h.handled_at < cut order by h.handled_at limit most) o;
   if newest is not null then
-    delete from inbox.inbox_history h where h.consumer = consumer_name and h.source = source_name and h.handled_at <= newest;
+    delete from inbox.inbox_history h where h.digest = any (oldest) and h.source || '' = source_name and (h.handled_at <= newest) is true;
     update inbox.declared_route d set history_deleted_to = greatest(d.history_deleted_to, newest)
      where d.consumer = consumer_name and d.source = source_name;
   end if;
