@@ -78,7 +78,6 @@ export async function benchHistoryList(options: {
       searchMs,
       list({ text }, createAdmin({ store, redact: ["/data/object/card"] })),
     );
-    await measure("text, to the end", Infinity, list({ text, withinMs: Infinity }));
     const pages = inboxConsole({ store, who: () => ({ name: "bench", may: "read" }) });
     await measure("search in the console", searchMs, async () => {
       const { status } = await pages(new Request("http://localhost/search?q=ch_17"));
