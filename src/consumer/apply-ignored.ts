@@ -141,11 +141,7 @@ export async function findIgnored(place: RouteInSchema, given: HistoryRange): Pr
     await amendDecision(store, decision, { appliedFromHistory: counts.applied });
     return { decision, ...counts, paused };
   }
-  const keepsIds = (route.options.protect?.kind ?? "ids") === "ids";
-  const gaps = await findGaps(
-    { ...history, keepsIds },
-    { from: since, until: filter.until, withIgnored: true },
-  );
+  const gaps = await findGaps(history, { from: since, until: filter.until, withIgnored: true });
   return { wouldRun, leftOut, gaps, apply };
 }
 

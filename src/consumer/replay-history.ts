@@ -67,7 +67,8 @@ export async function historyOfRoute(
 ): Promise<RouteHistory> {
   const [names = []] = await lineageOf(store, consumer, home?.store);
   const sender = senderIn(route.definition.webhook) && route.format;
-  return { store, home: home?.store, names, sources: route.names, keepsIds: true, sender };
+  const keepsIds = (route.options.protect?.kind ?? "ids") === "ids";
+  return { store, home: home?.store, names, sources: route.names, keepsIds, sender };
 }
 
 /** Whether a route ignores a message, as far as that is known before its handler runs. The inbox reports an `ignore` that throws. */
@@ -85,8 +86,7 @@ export async function historyFor(given: FromHistory, parts: HistoryParts): Promi
   const range = checkedRange(given);
   if (target.of === undefined)
     throw invalidOption("Name the consumer whose history is read, with --of, or with of in the policy.");
-  const keepsIds = (route.options.protect?.kind ?? "ids") === "ids";
-  const history = { ...(await historyOfRoute(target.of, parts)), keepsIds };
+  const history = await historyOfRoute(target.of, parts);
   const isCorrection = target.kind === "compensate";
   // The plan and the run end at the same time, however much the service applies meanwhile.
   const now = (await databaseTime(store)).getTime() + 1;

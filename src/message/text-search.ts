@@ -11,6 +11,9 @@ export interface SearchedBody {
 /** `not-text`: the text was not found, but the payload is not UTF-8, and may hold it compressed or in another encoding. */
 export type SearchResult = "found" | "absent" | "not-text";
 
+/** The source of a regular expression that matches this text. */
+export const literalPattern = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|/]/g, "\\$&");
+
 /** JSON in a string of JSON in a form is three levels deep. */
 const deepestEncoding = 3;
 
@@ -44,8 +47,7 @@ export function textSearch(text: string): (body: SearchedBody) => SearchResult {
   if (typeof text !== "string" || text.trim() === "")
     throw invalidOption("The text to search for is empty. Give a text, such as an e-mail address.");
   const forms = new Set([text, text.normalize("NFC"), text.normalize("NFD")]);
-  const literals = [...forms].map((form) => form.replace(/[\\^$.*+?()[\]{}|/]/g, "\\$&"));
-  const pattern = new RegExp(literals.join("|"), "iu");
+  const pattern = new RegExp([...forms].map(literalPattern).join("|"), "iu");
   const decoders = text.includes(" ") ? [fromJson, fromUrl, fromForm] : [fromJson, fromUrl];
 
   function holds(value: string, depth = 0): boolean {

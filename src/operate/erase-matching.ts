@@ -1,4 +1,5 @@
 import { InboxError, invalidOption } from "../errors.ts";
+import { literalPattern } from "../message/text-search.ts";
 import { checkNames } from "../options/known-options.ts";
 import { wholeNumber } from "../options/whole-number.ts";
 import { transaction, type StoreCore } from "../store/connection.ts";
@@ -194,7 +195,7 @@ export async function eraseMatching(
 /** A reason such as "jane@example.com has asked" would keep what is being erased. */
 const without = ({ text, key }: EraseSearch, said: string): string =>
   [text, key].reduce<string>((rest, word) => {
-    const literal = word?.replace(/[\\^$.*+?()[\]{}|/]/g, "\\$&");
+    const literal = word && literalPattern(word);
     return literal
       ? rest.replace(new RegExp(`(?<![\\p{L}\\d])${literal}(?![\\p{L}\\d])`, "giu"), "(erased)")
       : rest;

@@ -11,7 +11,6 @@ import { openSlots } from "../../store/queue/slots.ts";
 import type { Store } from "../../store/store.ts";
 import { wholeNumber } from "../../options/whole-number.ts";
 import { within } from "../../util/within.ts";
-import { leave } from "../failure/blocked-keys.ts";
 import { keepMessages } from "../failure/keep-messages.ts";
 import { ServerGate } from "../outage/server-gate.ts";
 import { createStoreWatch } from "../outage/store-watch.ts";
@@ -33,11 +32,10 @@ import { Rereader } from "./rereader.ts";
 import { createSourceAcceptor, type SourceAcceptor } from "./accept.ts";
 import { createStash } from "../failure/stash.ts";
 import type { LanePlan } from "./take-batch.ts";
+import { isOfSource, isPaused, waitOutPause, type PauseParts } from "./wait-out-pause.ts";
 import type { Wakers } from "./wakers.ts";
 import { workLane } from "../attempt/work-lane.ts";
 import { atGates, runsInGroup, workGuarded } from "../crash/work-guarded.ts";
-import { notBegun } from "../run/acknowledgements.ts";
-import { settle } from "../settle.ts";
 import { unshared, type Share } from "../share.ts";
 import type { Router } from "../routing/router.ts";
 
@@ -154,8 +152,6 @@ export interface OneWorker extends Worker {
 
 export type CreateWorker = (parts: WorkerParts) => Worker;
 
-const isOfSource = ({ pending }: Item): boolean => pending === undefined;
-
 export function createWorker({
   context,
   handler,
@@ -256,6 +252,7 @@ export function createWorker({
           wakers.wakeAll,
         );
 
+  const ofPause: PauseParts = { context: running, stopping: stopping.signal, givesBack, stash, lanes, feed };
   const watched: Watched = {
     context: running,
     router,
@@ -272,7 +269,7 @@ export function createWorker({
   }
 
   function work(batch: Batch, lane: Lane): Promise<Batch | void> {
-    return paused.length === 0 && !isPaused() && batch[0]!.pending === undefined
+    return paused.length === 0 && !isPaused(ofPause) && batch[0]!.pending === undefined
       ? workThrough(batch, lane)
       : workPausedOrStored(batch, lane);
   }
@@ -285,42 +282,11 @@ export function createWorker({
 
   async function workPausedOrStored(batch: Batch, lane: Lane): Promise<Batch> {
     let left: Batch = [];
-    if (paused.length === 0 && (!isPaused() || (await waitOutPause(batch))))
+    if (paused.length === 0 && (!isPaused(ofPause) || (await waitOutPause(ofPause, batch))))
       left = (await workThrough(batch, lane)) ?? [];
     else paused.push(...batch.filter((item) => isOfSource(item) && item.processed === undefined));
     for (const item of batch) if (!left.includes(item)) feed.done(item);
     return left;
-  }
-
-  function isPaused(): boolean {
-    return context.pause.isOn || givesBack();
-  }
-
-  /** Resolves with true when the batch may begin, and with false if it was given back or the worker stops. */
-  async function waitOutPause(batch: Batch): Promise<boolean> {
-    while (isPaused() && !stopping.signal.aborted) {
-      const isGivenBack = givesBack();
-      const ofSource = isGivenBack ? [...batch.filter(isOfSource), ...stash.takeAll()] : [];
-      // Messages that wait for the end of the pause may hold all lanes, so each lane gives back what waits for one.
-      const unstarted = isGivenBack || feed.inHand > 0 ? lanes.takeUnstarted() : [];
-      for (const item of [...ofSource, ...unstarted]) {
-        if (isOfSource(item) && isGivenBack) settle(running, item, notBegun);
-        else if (isOfSource(item) || !context.pause.isOn) lanes.submit(item);
-        else {
-          leave(running, item);
-          feed.done(item);
-        }
-      }
-      if (isOfSource(batch[0]!)) {
-        if (isGivenBack) return false;
-      } else if (context.pause.isOn) {
-        // Stored messages go back to their queue, because other routes need their slots.
-        for (const item of batch) leave(running, item);
-        return false;
-      }
-      await context.pause.askSoon(stopping.signal);
-    }
-    return !stopping.signal.aborted;
   }
 
   function retire(error: InboxError): void {
