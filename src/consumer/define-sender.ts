@@ -41,7 +41,7 @@ const definitionNames: OptionNames<SenderDefinition> = {
   maxBodyBytes: true,
 };
 
-/** Defines a sender of webhooks, for routes to use like the built-in ones. See docs/senders.md. Throws `invalid-option`. */
+/** Defines a sender of webhooks, for routes to use like the built-in ones. See docs/sources/own-senders.md. Throws `invalid-option`. */
 export function defineSender<Needs extends string = never>(
   definition: SenderDefinition<Needs>,
 ): Sender<Needs> {

@@ -7,7 +7,7 @@ import { listen } from "../webhooks/support.ts";
 import { compileErrors } from "../support/compile-examples.ts";
 import { exampleDatabase, examplesOf, runExample } from "../support/run-example.ts";
 
-const examples = [...examplesOf("docs/senders.md"), ...examplesOf("docs/sources/own-senders.md")];
+const examples = examplesOf("docs/sources/own-senders.md");
 
 interface Sent {
   readonly body?: string;
