@@ -8,6 +8,7 @@ import { detourIn, detourName } from "../store/many-schemas/detour-name.ts";
 import { homeOf, isHomeOf } from "../store/many-schemas/home.ts";
 import { homeName } from "../store/many-schemas/schema-stores.ts";
 import type { Decider } from "../store/quarantine/decision.ts";
+import { lineageOf } from "../store/replay/find-decisions.ts";
 import { mayEraseHistory, type Erased } from "../store/retention/erase.ts";
 import * as stored from "../store/retention/erase-found.ts";
 import { findToErase, type EraseSearch, type Matches, type Place } from "../store/retention/find-to-erase.ts";
@@ -77,7 +78,7 @@ export function checkSearch(search: EraseSearch): void {
   if (given.length === 0) throw invalidOption("Say what to erase: an id, a text, a key or a tenant.");
 }
 
-/** Searches all that a consumer and its replays keep in these schemas, and in their detours. */
+/** Searches all that a consumer and its corrections keep in these schemas and in their detours, also under its former names. */
 export async function planErase(
   stores: readonly StoreCore[],
   consumer: string,
@@ -87,7 +88,6 @@ export async function planErase(
   const schemas = stores.map(({ schema }) => schema);
   const tenant = stores.find(({ schema }) => schema !== homeName);
   const home = tenant && (await homeOf(tenant, consumer));
-  const detours = schemas.map((schema) => detourName(consumer, schema));
   // Messages move from the schema `inbox` to the others, so it is searched first.
   const atHome = stores.find(({ schema }) => schema === homeName) ?? home?.store;
   const places: [Place, Matches][] = [];
@@ -99,12 +99,14 @@ export async function planErase(
     const reachesHistory = await transaction(store, mayEraseHistory);
     const keeping = reachesHistory ? (await historySources(store)).map((route) => route.consumer) : [];
     const all = [...new Set([consumer, ...keeping, ...(await stored.consumersIn(store))])];
+    const [own = []] = await lineageOf(store, consumer, atHome);
+    const detours = own.flatMap((name) => schemas.map((schema) => detourName(name, schema)));
     const isHome = await isHomeOf(store, consumer);
-    const replays = await stored.replaysOf(store, consumer);
+    const corrections = isWhole ? await stored.correctionsOf(store, own) : [];
     const isOwn = (name: string): boolean =>
-      name === consumer || replays.includes(name) || (isHome && detourIn(name)?.consumer === consumer);
+      [...own, ...corrections].includes(name) || (isHome && own.includes(detourIn(name)?.consumer ?? name));
     const names = all.filter(isWhole ? isOwn : (name) => detours.includes(name));
-    const place = { store, names, isWhole, reachesHistory };
+    const place = { store, names, corrections, isWhole, reachesHistory };
     const found = await findToErase(place, search);
     places.push([place, found]);
     matched += await countMatches(store, found);
@@ -113,7 +115,8 @@ export async function planErase(
     if (!isWhole) continue;
     for (const name of all) if (!isOwn(name)) consumers.add(name);
     if (search.key !== undefined || search.tenant !== undefined)
-      withoutId += (await unnamedEntries(store, consumer)).filter((id) => !found.messages.has(id)).length;
+      for (const name of own)
+        withoutId += (await unnamedEntries(store, name)).filter((id) => !found.messages.has(id)).length;
   }
   const unreadable = sum(places.map(([, found]) => found.unreadable));
   const unsearched = { ...unreadable, withoutId, histories, consumers: [...consumers].sort(), otherSchemas };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { quarantine } from "../../src/index.ts";
+import { quarantine, sent, type MessageHandler } from "../../src/index.ts";
 import { books } from "../consumer/support.ts";
 import { ann, email, leftIn } from "./erase-support.ts";
 import { correction, order, releases, replayed } from "./using.ts";
@@ -24,4 +24,51 @@ test("after a correction, a route's name still means the original's, and an eras
   });
   assert.equal(isComplete, true);
   assert.deepEqual(await leftIn(pool, email), []);
+});
+
+test("an erase by key waits for the effects of a correction, and then erases them", async (t) => {
+  const { open, admin, pool } = await releases(t);
+  const destinations = { mail: { deliver: () => sent(email) } };
+  const consumer = open({ orders: { history: "7d", handler: books("order") } }, { destinations });
+  await consumer.route("orders").process(order("a"));
+  const handler: MessageHandler = (_, { outbox }) =>
+    void outbox.send({ destination: "mail", json: { email } });
+  await replayed(consumer, { policy: { ...correction, effects: "send" }, handler });
+  const erase = () => admin.eraseMatching("shop", { key: "k" }, ann, { atMost: 1 });
+
+  assert.deepEqual(
+    (await erase()).left.map(({ reason }) => reason),
+    ["effects-unsent", "unsent"],
+  );
+  await consumer.runDue({ timeLimitMs: 30_000 });
+  assert.deepEqual(await leftIn(pool, email), ["inbox.attempt"]);
+  assert.equal((await erase()).isComplete, true);
+  assert.deepEqual(await leftIn(pool, email), []);
+});
+
+test("an erase reaches a consumer's former name, and only names a consumer that was rebuilt from it", async (t) => {
+  const { open, admin, pool } = await releases(t);
+  const routes = { orders: { history: "7d", handler: books("order") } };
+  const before = open(routes);
+  await before.route("orders").process(order("a", { payload: JSON.stringify({ email }) }));
+  await replayed(before);
+  await open(routes, { name: "view" }).route("orders").accept(order("own"));
+  const renamed = open(routes, { name: "billing", formerConsumer: "shop", outbox: { producer: "shop" } });
+  await renamed.route("orders").process(order("b"));
+
+  for (const [name, count] of [
+    ["billing", 2],
+    ["shop", 0],
+  ] as const) {
+    const { matched, unsearched } = await admin.eraseMatching(name, { key: "k" }, ann, {
+      atMost: 9,
+      discard: true,
+    });
+    assert.equal(matched, count);
+    assert.ok(unsearched.consumers.includes("view"));
+  }
+  assert.deepEqual(await leftIn(pool, email), []);
+  assert.deepEqual((await pool.query("select message_id, state from inbox.waiting")).rows, [
+    { message_id: "own", state: "ready" },
+  ]);
 });

@@ -72,6 +72,31 @@ test("erasing one of the events that share an id leaves the others, and keeps la
   assert.deepEqual(await leftIn(pool, "bob@example.com"), []);
 });
 
+test("an erased event stays erased when its repeat is applied under a second id", async (t) => {
+  const { send, take, rows, admin, pool } = await apps(t);
+  await send("A1", "bob@example.com");
+  await send("A2", "eve@example.com");
+  await admin.eraseMatching("shop", { text: "eve@example.com" }, ann, { atMost: 1 });
+  take();
+  await send("A1", "bob@example.com");
+  await send("A2", "eve@example.com");
+  assert.deepEqual(await rows(), ["Ev1 applied", "Ev1:A2 applied erased"]);
+  assert.deepEqual(await leftIn(pool, "eve@example.com"), []);
+});
+
+test("an ignored message stays erased after the fields of its fingerprint have changed", async (t) => {
+  const { options, closing, admin, pool } = await shop(t);
+  const routes = { orders: { history: "7d", ignore: () => true, handler: books("order") } };
+  const send = (except: readonly string[]) =>
+    closing(defineConsumer({ ...options, fingerprint: { by: "json", except }, routes }))
+      .route("orders")
+      .process({ ...message("a"), payload: '{"to":"bob@example.com","attempt":1}' });
+  await send([]);
+  assert.equal((await admin.eraseMatching("shop", { text: "bob@" }, ann, { atMost: 1 })).matched, 1);
+  await send(["/attempt"]);
+  assert.deepEqual(await leftIn(pool, "bob@example.com"), []);
+});
+
 test("a conflict is erased only if it matches by itself, and does not erase the message whose id it has", async (t) => {
   const { options, closing, admin, pool } = await shop(t);
   const routes = { orders: { history: "7d", handler: books("order") } };

@@ -77,7 +77,9 @@ export const erasePart = (
 ): Promise<{ readonly erased: Erased; readonly left: readonly EraseLeft[] }> =>
   transaction(store, async (connection) => {
     void connection.rows("select set_config('lock_timeout', '5s', true)");
-    const digests = messages.flatMap(({ digest }) => digest ?? []);
+    const digests = [
+      ...new Set(messages.flatMap(({ digest, corrected = [] }) => (digest ? [digest, ...corrected] : []))),
+    ];
     const entries = messages.flatMap(({ digest, entry }) => (digest === undefined ? (entry ?? []) : []));
     const ignored = messages.flatMap((one) => one.ignored ?? []);
     const locked = await lockTargets(connection, { digests, entries, effects: [], named: [] });
@@ -98,6 +100,9 @@ export const erasePart = (
     for (const { id } of unsent) kept.set(messageOfEffect(id), "effects-unsent");
     for (const one of requested.filter((one) => one.effects.some((effect) => isUnsent.has(effect))))
       for (const digest of one.messages) kept.set(digest, "effects-unsent");
+    // Only the original leads a second run to the effects of its corrections.
+    for (const { digest, corrected } of messages)
+      if (corrected?.some((one) => kept.get(one) === "effects-unsent")) kept.set(digest, "effects-unsent");
     for (const name of discard ? [] : locked.entries.filter(({ open }) => open).flatMap(namesOf))
       kept.set(name, "unprocessed");
     for (const { digest, waits } of discard ? [] : locked.bodies) if (waits) kept.set(digest, "unprocessed");
@@ -118,7 +123,7 @@ export const erasePart = (
       reachesHistory,
       decision: await insertDecision(connection, decider, {
         ...decided,
-        matched: going.size + ignored.length,
+        matched: messages.filter((one) => one.ignored ?? going.has(one.digest ?? one.entry ?? "")).length,
       }),
     };
     const erased = await eraseLocked(connection, targets, { entries: goingEntries, bodies });
@@ -209,8 +214,12 @@ export const consumersIn = async (store: Place["store"]): Promise<readonly strin
   (await query<{ readonly name: string }>(store, consumersSql)).map(({ name }) => name);
 
 /** A scan of a small table. */
-const replaysSql = "select distinct r.consumer as name from inbox.replay r where r.of_consumer = $1::text";
+const correctionsSql = `
+select distinct r.consumer as name from inbox.replay r where r.policy = 'compensate' and r.of_consumer ${among("$1", "text")}`;
 
-/** The names under which the messages of a consumer were replayed. Their quarantine may hold the same payloads. */
-export const replaysOf = async (store: Place["store"], consumer: string): Promise<readonly string[]> =>
-  (await query<{ readonly name: string }>(store, replaysSql, [consumer])).map(({ name }) => name);
+/** The names under which corrections have handled a consumer's messages. A rebuild makes another consumer, which may have messages of its own. */
+export const correctionsOf = async (
+  store: Place["store"],
+  names: readonly string[],
+): Promise<readonly string[]> =>
+  (await query<{ readonly name: string }>(store, correctionsSql, [textArray(names)])).map(({ name }) => name);

@@ -1,6 +1,8 @@
 import { hasCode } from "../../errors.ts";
 import { storableKey } from "../../message/check-message.ts";
 import { scopeIn } from "../../message/id-scope.ts";
+import { identityDigest } from "../../message/identity.ts";
+import type { Identity } from "../../message/message.ts";
 import { textSearch } from "../../message/text-search.ts";
 import { textArray } from "../array.ts";
 import { transaction, type StoreCore } from "../connection.ts";
@@ -24,6 +26,8 @@ export interface EraseSearch {
 export interface Place {
   readonly store: StoreCore;
   readonly names: readonly string[];
+  /** The names of the consumer's corrections. */
+  readonly corrections: readonly string[];
   /** False if only the detours of other schemas are searched here. */
   readonly isWhole: boolean;
   readonly reachesHistory: boolean;
@@ -36,6 +40,8 @@ export interface Match {
   readonly digest: string | undefined;
   /** The digest of the message whose body it is. */
   readonly owner?: string | undefined;
+  /** Its digests in the consumer's corrections. These keep no key, but may have requested effects. */
+  readonly corrected?: readonly string[];
   /** See `Targets.ignored`. */
   readonly ignored?: string;
   readonly entry?: string | undefined;
@@ -112,6 +118,9 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
   const found: Matches = { messages: new Map(), effects: new Map(), errors: [], unreadable };
   const search = text === undefined ? undefined : textSearch(text);
 
+  const correctedAs = (identity: Identity): readonly string[] =>
+    place.corrections.map((name) => identityDigest(name, identity));
+
   async function quotes(stored: string | undefined): Promise<boolean> {
     if (search === undefined || stored === undefined) return false;
     const payload = await store.sealer.openText(stored);
@@ -164,7 +173,7 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
         const { mode } = entry.fingerprint;
         if (!(await matches({ id, key: entry.row.key }, () => entry.open()))) continue;
         if (outcome === "applied" || scopeIn(mode) === undefined)
-          found.messages.set(digest, { queue, digest, id });
+          found.messages.set(digest, { queue, digest, id, corrected: correctedAs({ ...entry.row, id }) });
         else found.messages.set(digest + mode, { queue, digest: undefined, ignored: digest + mode, id });
       }
   return found;

@@ -1730,8 +1730,10 @@ CREATE OR REPLACE FUNCTION inbox.keep_history(consumer_name text, source_name te
 AS $function$
 declare
   began constant timestamptz := clock_timestamp();
+  scope constant text := '/[(]scope[)][0-9a-f]+';
   m "inbox".inbox_history;
   first_digests uuid[];
+  erased_prints bytea[];
 begin
   -- Row by row, because an insert that selects would be planned for each message. Citus has no generic plan for it.
   for n in 1 .. cardinality(digests) loop
@@ -1750,9 +1752,10 @@ begin
              payload_key_id = case when h.headers is not null then excluded.payload_key_id end,
              headers = case when h.headers is not null then excluded.headers end,
              payload = case when h.headers is not null then excluded.payload end;
-    -- The repeat of an erased message may differ from it, or come by another route. The mode tells events with one id apart.
+    -- The repeat of an erased message may differ from it, or come by another route. The scope tells events with one id apart.
     elsif not exists (select from "inbox".inbox_history h
-                       where h.digest = m.digest and h.fingerprint_mode = m.fingerprint_mode and h.headers is null) then
+                       where h.digest = m.digest and h.headers is null
+                         and substring(h.fingerprint_mode, scope) is not distinct from substring(m.fingerprint_mode, scope)) then
       insert into "inbox".inbox_history
       values (m.digest, m.handled_at, m.outcome, m.consumer, m.source, m.tenant, m.producer, m.message_id, m.message_key, m.message_type,
               m.message_time, m.handler_version, m.fingerprint_mode, m.fingerprint, m.payload_key_id, m.headers, m.payload)
@@ -1761,9 +1764,18 @@ begin
   end loop;
   if how = 'applied' and cardinality(replaced) > 0 then
     first_digests := array(select left(r, 32)::uuid from unnest(replaced) r);
-    delete from "inbox".inbox_history h
-     where h.digest = any (first_digests) and h.source || '' = source_name and h.outcome = 'ignored'
-       and replace(h.digest::text, '-', '') || h.fingerprint_mode = any (replaced);
+    with gone as (
+      delete from "inbox".inbox_history h
+       where h.digest = any (first_digests) and h.source || '' = source_name and h.outcome = 'ignored'
+         and replace(h.digest::text, '-', '') || h.fingerprint_mode = any (replaced)
+      returning h.fingerprint, h.headers is null as is_erased
+    )
+    select array_agg(g.fingerprint) into erased_prints from gone g where g.is_erased;
+    if erased_prints is not null then
+      update "inbox".inbox_history h
+         set payload = null, headers = null, payload_key_id = null, message_key = null, message_type = null, message_time = null
+       where h.digest = any (digests) and h.outcome = 'applied' and h.fingerprint = any (erased_prints);
+    end if;
   end if;
 end $function$;
 
