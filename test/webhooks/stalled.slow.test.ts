@@ -25,9 +25,14 @@ async function locked(
   t: TestContext,
   routes: Record<string, RouteDefinition>,
   pool: (url: string) => unknown,
+  // Only COMMIT needs the table `account`.
+  table: "payment" | "account" = "payment",
 ) {
   const place = await shop(t);
-  await place.pool.query("create table public.payment (id text primary key)");
+  await place.pool.query(`
+    create table public.account (id int primary key);
+    insert into public.account values (1);
+    create table public.payment (id text primary key, account int default 1 references public.account initially deferred)`);
   const consumer = place.closing(
     defineConsumer({
       ...place.options,
@@ -39,13 +44,13 @@ async function locked(
   const service = await consumer.start(quietly);
   const migration = new pg.Client(place.url);
   await migration.connect();
-  await migration.query("begin; lock table public.payment");
+  await migration.query(`begin; lock table public.${table}`);
   const unlock = () => migration.end();
   onTestEnd(t, unlock);
   const count = async (from: string) => (await place.pool.query(`select from ${from}`)).rowCount!;
   const blocked = () =>
     count(
-      "pg_locks where relation = 'public.payment'::regclass and not granted and database = (select oid from pg_database where datname = current_database())",
+      `pg_locks where relation = 'public.${table}'::regclass and not granted and database = (select oid from pg_database where datname = current_database())`,
     );
   let sent = 0;
   const send = async (route = "pay") =>
@@ -99,6 +104,27 @@ for (const driver of ["pg", "postgres.js"] as const)
     assert.equal((await consumer.route("mail").process(message("m"))).outcome, "applied");
     await unlock();
     await Promise.all([...stalled.map(({ answers }) => answers), allArePaid()]);
+  });
+
+for (const [driver, lanes, running] of [
+  ["pg", undefined, 9],
+  ["pg", 2, 2],
+  ["postgres.js", undefined, 8],
+] as const)
+  test(`a route whose COMMITs wait for a lock keeps to ${running} connections of ${driver}`, async (t) => {
+    const webhook = stripe({ secret: cases.stripe.secret, storeAfterMs: 2_000 });
+    const routes = { pay: paying({ webhook, lanes }), mail: { handler: books("mail") } };
+    const { stall, send, blocked, consumer, unlock, allArePaid } = await locked(
+      t,
+      routes,
+      (url) => pools[driver](url, 10),
+      "account",
+    );
+    const { answers } = await stall(24, running);
+    assert.deepEqual([await send(), await blocked()], [202, running]);
+    assert.equal((await consumer.route("mail").process(message("m"))).outcome, "applied");
+    await unlock();
+    await Promise.all([answers, allArePaid()]);
   });
 
 test("stated lanes leave postgres.js its connection for storing", async (t) => {

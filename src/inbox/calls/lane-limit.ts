@@ -1,5 +1,5 @@
 import { ignore, InboxError } from "../../errors.ts";
-import { beginInTurn } from "../../store/begin-in-turn.ts";
+import { beginInTurn, perConnection } from "../../store/begin-in-turn.ts";
 import { openWatch } from "../../store/built-work.ts";
 import { storeUnavailable } from "../../store/drivers/pending.ts";
 import type { Store } from "../../store/store.ts";
@@ -71,17 +71,22 @@ export class LaneLimit {
   /** Returns the same store under these limits. With one lane, a handler sees what the one before it has committed. */
   around(store: Store, handlerTimeoutMs: number): Store {
     const [permits, room] = [this.#permits, (this.#room ??= this.#limits.roomIn(store))];
-    const inRoom =
-      room === undefined
-        ? store
+    const limited = (inner: Store, by: RoomOfRoute | undefined, extraMs?: number): Store =>
+      by === undefined
+        ? inner
         : beginInTurn(
-            store,
-            (options) => this.#turn(room, options, options.connectTimeoutMs + handlerTimeoutMs),
-            true,
+            inner,
+            perConnection(
+              (options) =>
+                this.#turn(
+                  by,
+                  options,
+                  extraMs === undefined ? undefined : options.connectTimeoutMs + extraMs,
+                ),
+              () => by.isWanted,
+            ),
           );
-    return permits === undefined
-      ? inRoom
-      : beginInTurn(inRoom, (options) => this.#turn(permits, options), this.#limits.lanes !== 1);
+    return limited(limited(store, room, handlerTimeoutMs), permits);
   }
 
   /**

@@ -14,6 +14,8 @@ interface Use {
 export interface RoomOfRoute {
   /** Whether `take` would not wait. */
   readonly isFree: boolean;
+  /** Whether a `take` of any route is waiting. */
+  readonly isWanted: boolean;
   /** Resolves with the function that gives the connection back. It may be called twice. */
   take(): Promise<() => void>;
 }
@@ -59,9 +61,13 @@ class PoolRoom {
     const use: Use = { isStated, count: 0, waiting: [] };
     this.#uses.push(use);
     const isFree = (): boolean => use.waiting.length === 0 && this.#allows(use);
+    const uses = this.#uses;
     return {
       get isFree() {
         return isFree();
+      },
+      get isWanted() {
+        return uses.some(({ waiting }) => waiting.length > 0);
       },
       take: async () => {
         if (isFree()) this.#note(use, 1);
