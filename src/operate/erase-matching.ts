@@ -1,4 +1,5 @@
 import { InboxError, invalidOption } from "../errors.ts";
+import { descentOf } from "../message/descent.ts";
 import { literalPattern } from "../message/text-search.ts";
 import { checkNames } from "../options/known-options.ts";
 import { wholeNumber } from "../options/whole-number.ts";
@@ -11,7 +12,13 @@ import type { Decider } from "../store/quarantine/decision.ts";
 import { lineageOf } from "../store/replay/find-decisions.ts";
 import { mayEraseHistory, type Erased } from "../store/retention/erase.ts";
 import * as stored from "../store/retention/erase-found.ts";
-import { findToErase, type EraseSearch, type Matches, type Place } from "../store/retention/find-to-erase.ts";
+import {
+  digestsOf,
+  findToErase,
+  type EraseSearch,
+  type Matches,
+  type Place,
+} from "../store/retention/find-to-erase.ts";
 import { unnamedEntries } from "../store/retention/kept-by.ts";
 import { checkedDecider } from "./decider.ts";
 
@@ -102,11 +109,13 @@ export async function planErase(
     const [own = []] = await lineageOf(store, consumer, atHome);
     const detours = own.flatMap((name) => schemas.map((schema) => detourName(name, schema)));
     const isHome = await isHomeOf(store, consumer);
-    const corrections = isWhole ? await stored.correctionsOf(store, own) : [];
+    const aliases = isWhole ? [...own, ...(await stored.correctionsOf(store, own))] : [];
+    // `shop@2` is a projection, and no detour.
     const isOwn = (name: string): boolean =>
-      [...own, ...corrections].includes(name) || (isHome && own.includes(detourIn(name)?.consumer ?? name));
+      aliases.includes(name) ||
+      (isHome && !descentOf(name) && own.includes(detourIn(name)?.consumer ?? name));
     const names = all.filter(isWhole ? isOwn : (name) => detours.includes(name));
-    const place = { store, names, corrections, isWhole, reachesHistory };
+    const place = { store, names, aliases, isWhole, reachesHistory };
     const found = await findToErase(place, search);
     places.push([place, found]);
     matched += await countMatches(store, found);
@@ -125,7 +134,8 @@ export async function planErase(
 
 /** An effect or an error of a message that matches is a part of that message. */
 async function countMatches(store: StoreCore, { messages, effects, errors }: Matches): Promise<number> {
-  const digests = effects.size === 0 ? [] : [...messages.values()].flatMap(({ digest }) => digest ?? []);
+  const digests = effects.size === 0 ? [] : digestsOf([...messages.values()]);
+  const isCounted = new Set(digests);
   const requested =
     digests.length === 0 ? [] : await transaction(store, (tx) => stored.requestedWith(tx, digests));
   const theirs = new Set(requested.flatMap((one) => one.effects));
@@ -134,7 +144,8 @@ async function countMatches(store: StoreCore, { messages, effects, errors }: Mat
   );
   // A conflict and the message whose id it has count as one.
   const names = [...messages].map(([name, { digest, owner }]) => digest ?? owner ?? name);
-  return new Set([...names, ...others, ...errors.map(({ of }) => of)]).size;
+  const more = [...others, ...errors.map(({ of }) => of)].filter((name) => !isCounted.has(name));
+  return new Set([...names, ...more]).size;
 }
 
 /** Erases what a search has found. Each part commits by itself, and a second run finds what a killed one has left. */

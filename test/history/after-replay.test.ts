@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { quarantine, sent, type MessageHandler } from "../../src/index.ts";
+import { createInbox, quarantine, sent, type MessageHandler } from "../../src/index.ts";
 import { books } from "../consumer/support.ts";
-import { ann, email, leftIn } from "./erase-support.ts";
+import { ann, email, leftIn, manySchemas } from "./erase-support.ts";
 import { correction, order, releases, replayed } from "./using.ts";
 
 test("after a correction, a route's name still means the original's, and an erase reaches the correction's quarantine", async (t) => {
@@ -18,6 +18,8 @@ test("after a correction, a route's name still means the original's, and an eras
     ["shop"],
   );
 
+  await admin.eraseMatching("shop", { text: email }, ann, { atMost: 2 });
+  assert.deepEqual(await leftIn(pool, email), ["inbox.inbox_history", "inbox.waiting"]);
   const { isComplete } = await admin.eraseMatching("shop", { text: email }, ann, {
     atMost: 2,
     discard: true,
@@ -71,4 +73,37 @@ test("an erase reaches a consumer's former name, and only names a consumer that 
   assert.deepEqual((await pool.query("select message_id, state from inbox.waiting")).rows, [
     { message_id: "own", state: "ready" },
   ]);
+});
+
+test("an erase by key finds an effect whose transaction has also stored the id under the former name", async (t) => {
+  const { open, admin, store } = await releases(t);
+  const old = createInbox({ store, consumer: "shop" });
+  const handler: MessageHandler = async (message, { tx, outbox }) => {
+    await old.processInTransaction(tx, message, () => undefined);
+    outbox.send({ destination: "mail", id: "receipt", json: { email } });
+  };
+  const renamed = {
+    name: "billing",
+    formerConsumer: "shop",
+    outbox: { producer: "shop" },
+    destinations: { mail: () => sent() },
+  };
+  await open({ orders: { history: "7d", handler } }, renamed)
+    .route("orders")
+    .process(order("a"));
+  const { left } = await admin.eraseMatching("billing", { key: "k" }, ann, { atMost: 1 });
+  assert.deepEqual(
+    left.map(({ id }) => id),
+    ["a", "receipt"],
+  );
+});
+
+test("with many schemas, an erase does not take a projection for the messages of a schema", async (t) => {
+  const { open, admin, store } = await releases(t, ["a"]);
+  const consumer = open({ orders: { handler: books("order") } }, manySchemas);
+  await consumer.route("orders").process(order("first", { tenant: "a" }));
+  for (const name of ["shop@2", "shop@tenant_b"])
+    await createInbox({ store, consumer: name }).accept(order("a"));
+  const { matched, unsearched } = await admin.eraseMatching("shop", { key: "k" }, ann, { dryRun: true });
+  assert.deepEqual([matched, unsearched.consumers], [1, ["shop@2"]]);
 });

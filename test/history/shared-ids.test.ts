@@ -6,7 +6,7 @@ import { books, message, shop } from "../consumer/support.ts";
 import { ann, leftIn } from "./erase-support.ts";
 
 /** Slack gives one id to the copies of an event for several apps. */
-async function apps(t: TestContext) {
+async function apps(t: TestContext, more = {}) {
   const given = await shop(t);
   let ignores = true;
   const chat = {
@@ -15,12 +15,12 @@ async function apps(t: TestContext) {
     ignore: () => ignores,
     handler: books("chat"),
   };
-  const route = given.closing(defineConsumer({ ...given.options, routes: { chat } })).route("chat");
+  const route = given.closing(defineConsumer({ ...given.options, ...more, routes: { chat } })).route("chat");
   const rowsSql =
     "select message_id || ' ' || outcome || case when headers is null then ' erased' else '' end as row from inbox.inbox_history order by handled_at";
   return {
     ...given,
-    take: () => void (ignores = false),
+    take: (all = true) => void (ignores = !all),
     rows: async () => (await given.pool.query<{ row: string }>(rowsSql)).rows.map(({ row }) => row),
     async send(app: string, text: string) {
       const event = { type: "message", text };
@@ -82,6 +82,16 @@ test("an erased event stays erased when its repeat is applied under a second id"
   await send("A2", "eve@example.com");
   assert.deepEqual(await rows(), ["Ev1 applied", "Ev1:A2 applied erased"]);
   assert.deepEqual(await leftIn(pool, "eve@example.com"), []);
+});
+
+test("with a fingerprint by bytes, erasing an ignored event leaves the applied one that has its id", async (t) => {
+  const { send, take, rows, admin } = await apps(t, { fingerprint: { by: "bytes" } });
+  take();
+  await send("A1", "bob@example.com");
+  take(false);
+  await send("A2", "eve@example.com");
+  await admin.eraseMatching("shop", { text: "eve@example.com" }, ann, { atMost: 1, discard: true });
+  assert.deepEqual(await rows(), ["Ev1 applied", "Ev1 ignored erased"]);
 });
 
 test("an ignored message stays erased after the fields of its fingerprint have changed", async (t) => {

@@ -4,7 +4,7 @@ import { query, transaction, undone, type Connection } from "../connection.ts";
 import { insertDecision, type Decider, type NewDecision } from "../quarantine/decision.ts";
 import { comparable } from "../safe-text.ts";
 import { among, eraseLocked, hexOf, lockTargets, unsentEffects, type Erased } from "./erase.ts";
-import type { EraseSearch, Match, Place } from "./find-to-erase.ts";
+import { digestsOf, type EraseSearch, type Match, type Place } from "./find-to-erase.ts";
 
 /** Something that matches, and was not erased. */
 export interface EraseLeft {
@@ -77,9 +77,7 @@ export const erasePart = (
 ): Promise<{ readonly erased: Erased; readonly left: readonly EraseLeft[] }> =>
   transaction(store, async (connection) => {
     void connection.rows("select set_config('lock_timeout', '5s', true)");
-    const digests = [
-      ...new Set(messages.flatMap(({ digest, corrected = [] }) => (digest ? [digest, ...corrected] : []))),
-    ];
+    const digests = digestsOf(messages);
     const entries = messages.flatMap(({ digest, entry }) => (digest === undefined ? (entry ?? []) : []));
     const ignored = messages.flatMap((one) => one.ignored ?? []);
     const locked = await lockTargets(connection, { digests, entries, effects: [], named: [] });
@@ -100,12 +98,12 @@ export const erasePart = (
     for (const { id } of unsent) kept.set(messageOfEffect(id), "effects-unsent");
     for (const one of requested.filter((one) => one.effects.some((effect) => isUnsent.has(effect))))
       for (const digest of one.messages) kept.set(digest, "effects-unsent");
-    // Only the original leads a second run to the effects of its corrections.
-    for (const { digest, corrected } of messages)
-      if (corrected?.some((one) => kept.get(one) === "effects-unsent")) kept.set(digest, "effects-unsent");
     for (const name of discard ? [] : locked.entries.filter(({ open }) => open).flatMap(namesOf))
       kept.set(name, "unprocessed");
     for (const { digest, waits } of discard ? [] : locked.bodies) if (waits) kept.set(digest, "unprocessed");
+    // Only the original leads a second run to its copies.
+    for (const { digest, copies = [] } of messages)
+      for (const copy of copies) if (kept.has(copy) && !kept.has(digest)) kept.set(digest, kept.get(copy)!);
 
     const going = new Set([...digests, ...entries].filter((name) => !kept.has(name)));
     const goingEntries = locked.entries.filter((entry) => namesOf(entry).some((name) => going.has(name)));

@@ -141,7 +141,7 @@ const eraseHistorySql = `
 update inbox.inbox_history h
    set payload = null, headers = null, payload_key_id = null, message_key = null, message_type = null, message_time = null
  where h.digest ${among("$1")} and h.headers is not null
-   and ($2::text is null or ${hexOf("h.digest")} || h.fingerprint_mode ${among("$2", "text")}
+   and ($2::text is null or h.outcome = 'ignored' and ${hexOf("h.digest")} || h.fingerprint_mode ${among("$2", "text")}
         or h.digest ${among("$3")} and (h.outcome = 'applied' or strpos(h.fingerprint_mode, '/(scope)') = 0))
 returning 1`;
 

@@ -26,8 +26,8 @@ export interface EraseSearch {
 export interface Place {
   readonly store: StoreCore;
   readonly names: readonly string[];
-  /** The names of the consumer's corrections. */
-  readonly corrections: readonly string[];
+  /** The names under which one message may have been handled: the consumer's, its former ones, and those of its corrections. */
+  readonly aliases: readonly string[];
   /** False if only the detours of other schemas are searched here. */
   readonly isWhole: boolean;
   readonly reachesHistory: boolean;
@@ -40,13 +40,20 @@ export interface Match {
   readonly digest: string | undefined;
   /** The digest of the message whose body it is. */
   readonly owner?: string | undefined;
-  /** Its digests in the consumer's corrections. These keep no key, but may have requested effects. */
-  readonly corrected?: readonly string[];
+  /** Its digests under the consumer's aliases. No key may be kept there, but they lead to its effects. */
+  readonly copies?: readonly string[];
   /** See `Targets.ignored`. */
   readonly ignored?: string;
   readonly entry?: string | undefined;
   readonly id: string | undefined;
 }
+
+/** The digests of messages, and of their copies. */
+export const digestsOf = (messages: readonly Match[]): readonly string[] => [
+  ...new Set(
+    messages.flatMap(({ digest, copies = [] }) => (digest === undefined ? [] : [digest, ...copies])),
+  ),
+];
 
 /** What a search has found in one place. */
 export interface Matches {
@@ -118,8 +125,8 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
   const found: Matches = { messages: new Map(), effects: new Map(), errors: [], unreadable };
   const search = text === undefined ? undefined : textSearch(text);
 
-  const correctedAs = (identity: Identity): readonly string[] =>
-    place.corrections.map((name) => identityDigest(name, identity));
+  const copiesOf = (identity: Identity): readonly string[] =>
+    place.aliases.map((name) => identityDigest(name, identity));
 
   async function quotes(stored: string | undefined): Promise<boolean> {
     if (search === undefined || stored === undefined) return false;
@@ -172,8 +179,9 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
         const { digest, messageId: id, outcome } = entry.row;
         const { mode } = entry.fingerprint;
         if (!(await matches({ id, key: entry.row.key }, () => entry.open()))) continue;
-        if (outcome === "applied" || scopeIn(mode) === undefined)
-          found.messages.set(digest, { queue, digest, id, corrected: correctedAs({ ...entry.row, id }) });
+        // A fingerprint by bytes stores no scope, so the id may be another event's too.
+        if (outcome === "applied" || (scopeIn(mode) === undefined && mode !== "b"))
+          found.messages.set(digest, { queue, digest, id, copies: copiesOf({ ...entry.row, id }) });
         else found.messages.set(digest + mode, { queue, digest: undefined, ignored: digest + mode, id });
       }
   return found;
