@@ -1,28 +1,49 @@
 import type { Store } from "./store.ts";
 import type { Chain } from "./transaction/chain.ts";
-import type { BeginOptions } from "./transaction/lane-transaction.ts";
+import type { BeginOptions, LaneTransaction } from "./transaction/lane-transaction.ts";
 
 /** Resolves with the function that gives the turn back. It may be called twice. */
 type TakeTurn = (options: BeginOptions) => Promise<() => void>;
 
-/** The same store, whose transactions each wait for a turn. They keep it until their end is answered, because even a COMMIT can wait for a lock. */
-export function beginInTurn(store: Store, turn: TakeTurn): Store {
+/**
+ * The same store, whose transactions each wait for a turn, and give it back at their end. `untilSent`: they give it back as soon as their
+ * COMMIT is on its way and the handler's statements have ended, so that the next transaction can follow on the same connection.
+ */
+export function beginInTurn(store: Store, turn: TakeTurn, untilSent = false): Store {
   return {
     ...store,
     async begin(name, options) {
       const giveBack = await turn(options);
       try {
-        const tx = await store.begin.call(this, name, options);
-        return {
-          ...tx,
-          commit: () => tx.commit().finally(giveBack),
-          rollback: (reason) => tx.rollback(reason).finally(giveBack),
-        };
+        return inTurn(await store.begin.call(this, name, options), giveBack, untilSent);
       } catch (error) {
         giveBack();
         throw error;
       }
     },
+  };
+}
+
+function inTurn(tx: LaneTransaction, giveBack: () => void, untilSent: boolean): LaneTransaction {
+  // A statement that the handler has returned is sent together with COMMIT, and may still wait for a lock.
+  let running = 0;
+  let isSent = false;
+  const ended = (): void => void (--running === 0 && isSent && giveBack());
+  return {
+    ...tx,
+    query<Row>(statement: Parameters<LaneTransaction["query"]>[0]) {
+      const answer = tx.query<Row>(statement);
+      running++;
+      answer.then(ended, ended);
+      return answer;
+    },
+    commit() {
+      const committed = tx.commit().finally(giveBack);
+      isSent = untilSent;
+      if (isSent && running === 0) giveBack();
+      return committed;
+    },
+    rollback: (reason) => tx.rollback(reason).finally(giveBack),
   };
 }
 

@@ -15,11 +15,6 @@ export class Permits {
     return this.#free > 0;
   }
 
-  /** Whether a `take` is waiting. */
-  get isWanted(): boolean {
-    return this.#waiting.length > 0;
-  }
-
   /** Resolves with the function that gives the permit back. It may be called twice. */
   async take(): Promise<() => void> {
     if (this.#free > 0) this.#free--;

@@ -108,10 +108,10 @@ for (const driver of ["pg", "postgres.js"] as const)
 
 for (const [driver, lanes, running] of [
   ["pg", undefined, 9],
-  ["pg", 2, 2],
+  ["pg", 2, 9],
   ["postgres.js", undefined, 8],
 ] as const)
-  test(`a route whose COMMITs wait for a lock keeps to ${running} connections of ${driver}`, async (t) => {
+  test(`a route whose COMMITs wait for a lock keeps to ${running} connections of ${driver}, with lanes: ${lanes}`, async (t) => {
     const webhook = stripe({ secret: cases.stripe.secret, storeAfterMs: 2_000 });
     const routes = { pay: paying({ webhook, lanes }), mail: { handler: books("mail") } };
     const { stall, send, blocked, consumer, unlock, allArePaid } = await locked(

@@ -71,22 +71,20 @@ export class LaneLimit {
   /** Returns the same store under these limits. With one lane, a handler sees what the one before it has committed. */
   around(store: Store, handlerTimeoutMs: number): Store {
     const [permits, room] = [this.#permits, (this.#room ??= this.#limits.roomIn(store))];
-    const limited = (inner: Store, by: RoomOfRoute | undefined, extraMs?: number): Store =>
-      by === undefined
-        ? inner
+    // Even a COMMIT can wait for a lock, so the room is kept until its answer.
+    const inRoom =
+      room === undefined
+        ? store
         : beginInTurn(
-            inner,
+            store,
             perConnection(
-              (options) =>
-                this.#turn(
-                  by,
-                  options,
-                  extraMs === undefined ? undefined : options.connectTimeoutMs + extraMs,
-                ),
-              () => by.isWanted,
+              (options) => this.#turn(room, options, options.connectTimeoutMs + handlerTimeoutMs),
+              () => room.isWanted,
             ),
           );
-    return limited(limited(store, room, handlerTimeoutMs), permits);
+    return permits === undefined
+      ? inRoom
+      : beginInTurn(inRoom, (options) => this.#turn(permits, options), this.#limits.lanes !== 1);
   }
 
   /**
@@ -94,7 +92,7 @@ export class LaneLimit {
    * to wait for a handler first.
    */
   async #turn(
-    permits: RoomOfRoute,
+    permits: Permits | RoomOfRoute,
     { keys = [], signal }: BeginOptions,
     timeoutMs?: number,
   ): Promise<() => void> {

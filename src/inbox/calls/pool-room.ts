@@ -5,7 +5,7 @@ import { webhooksOf } from "./webhooks-in-hand.ts";
 
 /** The transactions of one route. */
 interface Use {
-  readonly isStated: boolean;
+  readonly lanes: number;
   count: number;
   readonly waiting: (() => void)[];
 }
@@ -35,9 +35,7 @@ export function roomOf(
     webhooksOf(share).areExpected && beside === undefined && maxConnections > tinyPool ? 1 : 0;
   if (route?.hasNeighbours !== true && forStoring === 0) return undefined;
   const pool = store.lanePool ?? store.driver;
-  return share("pool room", () => new PoolRoom(() => pool.maxConnections, forStoring)).add(
-    lanes !== undefined,
-  );
+  return share("pool room", () => new PoolRoom(() => pool.maxConnections, forStoring)).add(lanes ?? 1);
 }
 
 /**
@@ -56,9 +54,9 @@ class PoolRoom {
     this.#forStoring = forStoring;
   }
 
-  /** Adds a route. `isStated`: it has the option `lanes`, so it leaves only the connection for storing. */
-  add(isStated: boolean): RoomOfRoute {
-    const use: Use = { isStated, count: 0, waiting: [] };
+  /** Adds a route. For its first `lanes` connections, it leaves only the connection for storing. */
+  add(lanes: number): RoomOfRoute {
+    const use: Use = { lanes, count: 0, waiting: [] };
     this.#uses.push(use);
     const isFree = (): boolean => use.waiting.length === 0 && this.#allows(use);
     const uses = this.#uses;
@@ -86,7 +84,7 @@ class PoolRoom {
   #allows(use: Use): boolean {
     const size = this.#size() ?? Infinity;
     const free = size - this.#forStoring - this.#count;
-    if (use.count === 0 || use.isStated || size <= tinyPool) return free > 0 || this.#forStoring === 0;
+    if (use.count < use.lanes || size <= tinyPool) return free > 0 || this.#forStoring === 0;
     let idle = 0;
     for (const other of this.#uses) if (other.count === 0) idle++;
     return free > Math.min(idle, Math.max(1 - this.#forStoring, Math.floor(size / 4)));
