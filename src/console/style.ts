@@ -206,6 +206,7 @@ b { font-weight: 600; }
   body > header::after { display: none; }
   nav { order: 3; width: 100%; height: 44px; overflow-x: auto; scrollbar-width: none; }
   nav a { line-height: 44px; }
+  thead .n { white-space: normal; }
 }
 
 /* Phone: a row becomes a card, its headings move into the cells. */
