@@ -11,8 +11,7 @@ import { sideBySide, type Width } from "./side-by-side.ts";
 
 /** These measure time, so they do not run beside everything else. */
 const needsQuiet = /\bconformance\b/;
-/** A process takes 0.3 s to start, so a long run starts fewer. */
-const filesPerProcess = 4;
+const compilingPerProcess = 4;
 const longRun = 40;
 const cores = availableParallelism();
 
@@ -60,10 +59,21 @@ function groupsOf(files: readonly string[]): readonly (readonly string[])[] {
   const others = files.filter((path) => !compiling.includes(path));
   const quick = others.filter((path) => !isSlow(path));
   return [
-    ...spread(compiling, filesPerProcess),
+    ...spread(compiling, compilingPerProcess),
     ...spread(others.filter(isSlow).sort(longestFirst), 1),
-    ...spread(quick, quick.length < longRun ? 1 : filesPerProcess),
+    ...(quick.length < longRun ? spread(quick, 1) : sharedGroups(quick)),
   ];
+}
+
+/**
+ * A process needs seconds to warm up the library and to install its schemas, so a long run starts few. The smaller files come last, so that
+ * all cores have work until the end.
+ */
+function sharedGroups(files: readonly string[]): readonly (readonly string[])[] {
+  const sorted = files.toSorted(longestFirst);
+  const cut = Math.ceil(sorted.length * 0.7);
+  const size = Math.max(4, Math.ceil(cut / (4 * cores)));
+  return [...spread(sorted.slice(0, cut), size), ...spread(sorted.slice(cut), Math.ceil(size / 2))];
 }
 
 /** A guess: the tests of the whole system take longest, and a large file takes longer than a small one. */

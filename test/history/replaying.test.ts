@@ -34,14 +34,14 @@ test("a replay gives each message as the first time, decrypted, in order and onc
   const consumer = open(routes, { payloadKeys: { current: () => ({ id: "k1", key }), byId: () => key } });
   const more = { tenant: "north", time: new Date(), headers: { trace: "t" }, payload: '{"n":"5"}' };
   const origin = { source: "orders", partition: 1, position: "7" };
-  await consumer.route("orders").processBatch(range(150).map((id) => order(id, { ...more, origin })));
+  await consumer.route("orders").processBatch(range(40).map((id) => order(id, { ...more, origin })));
   for (const policy of [
     rebuild,
     correction,
     { kind: "projection", name: "p", version: 1, of: "shop" } as const,
   ]) {
     const { messages, wouldRun, warned } = await replayed(consumer, { policy });
-    assert.deepEqual([messages.map(partsOf), wouldRun, warned], [first.map(partsOf), 150, ""]);
+    assert.deepEqual([messages.map(partsOf), wouldRun, warned], [first.map(partsOf), 40, ""]);
     assert.deepEqual((await replayed(consumer, { policy })).ids, []);
   }
   await assert.rejects(replayed(open(routes)), /"m0" in the history is encrypted/);

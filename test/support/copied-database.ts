@@ -4,6 +4,8 @@ import { onTestEnd, type Scope } from "./cleanup.ts";
 import { testUrl } from "./postgres.ts";
 
 const templates = new Map<string, Promise<string>>();
+/** It takes a third less time than the default. PostgreSQL 14 always copies files, and does not know the option. */
+const strategy = process.env["TEST_POSTGRES"] === "14" ? "" : "strategy file_copy";
 
 /**
  * Returns the URL of a database of the test's own, in which `scripts` have run. Copying a database takes a fraction of the time of a
@@ -13,7 +15,7 @@ export async function copiedDatabase(t: Scope, scripts: readonly string[]): Prom
   const server = await testUrl();
   const name = newName();
   if (server === process.env["TEST_DATABASE_URL"])
-    await run(server, [`create database ${name} template ${await templateOf(server, scripts)}`]);
+    await run(server, [`create database ${name} template ${await templateOf(server, scripts)} ${strategy}`]);
   else await create(server, name, scripts);
   onTestEnd(t, () => run(server, [`drop database ${name} with (force)`]));
   return urlOf(server, name);

@@ -1,7 +1,9 @@
 // Most messages only return a plain statement, and share transactions. One of them does more.
 import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
 import { test } from "node:test";
 import { sql, statement, type HandlerContext, type Message } from "../../../src/index.ts";
+import { until } from "../../support/wait.ts";
 import { listen, message, testInbox, type TestInbox } from "../support.ts";
 
 const count = 80;
@@ -90,12 +92,20 @@ for (const transactions of ["auto", "own", "shared"] as const) {
     const many = Array.from({ length: 200 }, (_, n) =>
       message(`m${n}`, { key: `k${n % 5}`, payload: String(n) }),
     );
-    await inbox.processBatch(many, (given, { afterCommit }) => {
+    const handler = (given: Message, { afterCommit }: HandlerContext) => {
       const n = given.json() as number;
-      seen[n] = cache.get(given.key);
+      if (n >= 0) seen[n] = cache.get(given.key);
       if (sets(n)) afterCommit(() => Promise.resolve().then(() => cache.set(given.key, n)));
       return record(given);
-    });
+    };
+    // Other lanes go on while the statement is reviewed, and could reach the first callback before anything is shared.
+    const early = () => Array.from({ length: 10 }, () => message(randomUUID(), { payload: "-1" }));
+    if (transactions === "auto")
+      await until(
+        () => inbox.processBatch(early(), handler),
+        () => commits.splice(0).some(({ size }) => size > 1),
+      );
+    await inbox.processBatch(many, handler);
     const expected = many.map((_, n) => (n < 105 ? undefined : (n < 155 ? 100 : 150) + (n % 5)));
     assert.deepEqual(seen, expected);
     assert.equal(
