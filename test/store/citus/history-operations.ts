@@ -42,10 +42,17 @@ export const historyOperations: Operations = {
       const event = createMessage({ producer: "shop", id: "e", type, payload: `"${scope}"` });
       withScope(event, scope);
       await consumer.route("orders").process(event);
+      if (type === "ping")
+        await place.admin.eraseMatching(
+          "scoped",
+          { text: '"a"' },
+          { by: "ann", why: "asked" },
+          { atMost: 1 },
+        );
     }
     await consumer.close();
     return place.column(
-      "select message_id || ' ' || outcome from inbox_history where consumer = 'scoped' and source = 'orders' order by 1",
+      "select message_id || ' ' || outcome || ' ' || (headers is null)::text from inbox_history where consumer = 'scoped' and source = 'orders' order by 1",
     );
   },
   "keep a history, and delete what is old": async (place) => {
