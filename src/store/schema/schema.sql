@@ -1857,6 +1857,7 @@ $function$;
 CREATE OR REPLACE FUNCTION inbox.lock_unsent(proof text, queue_name text, identity uuid, bundled_id text, OUT standing text, OUT unclear boolean, OUT is_lost boolean, OUT effect record)
  RETURNS record
  LANGUAGE plpgsql
+ SET enable_sort TO 'off'
  SET jit TO 'off'
  SET enable_seqscan TO 'off'
  SET enable_bitmapscan TO 'off'
@@ -3346,7 +3347,7 @@ begin
          for no key update skip locked;
       continue when not found;
       if is_destination and (held.leased_until is not null or held.in_hand is null) then
-        held.lost := array(select w.position from "inbox".waiting w where w.position = any (held.lost));
+        held.lost := array(select w.position from "inbox".waiting w where w.position = any (array(select unnest(held.lost))));
         held.lost := held.lost || "inbox".hand_of(queue_name, free.slot);
         held.in_hand := '{}';
       end if;

@@ -5,6 +5,7 @@ import { reportUse } from "../../../src/store/retention/report-use.ts";
 import { migrateSchema } from "../../../src/store/schema/install.ts";
 import { thisRelease } from "../../../src/store/schema/release.ts";
 import { testDatabase } from "../../support/postgres.ts";
+import { until } from "../../support/wait.ts";
 import { citusUrl as url, onCluster, openPlace } from "./place.ts";
 
 const moveSql = `
@@ -19,6 +20,14 @@ test("a move to another worker is not a restore, but loading the tables again is
   const first = await reportUse(store, "accounting", use);
   for (const mode of ["block_writes", "force_logical"]) {
     await pool.query(moveSql, [schema, mode]);
+    // Citus refuses to move the schema back until it has dropped the old copy, which open transactions of other tests can delay.
+    await until(async () => {
+      await pool.query("call citus_cleanup_orphaned_resources()");
+      return (
+        (await pool.query("select from pg_dist_cleanup where strpos(object_name, $1) > 0", [schema]))
+          .rowCount === 0
+      );
+    });
     const { stamp, lost, copiedAt } = await reportUse(store, "accounting", { ...use, last: first });
     assert.deepEqual([stamp, lost, copiedAt], [first.stamp, undefined, undefined]);
   }

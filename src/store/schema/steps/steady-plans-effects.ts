@@ -234,6 +234,7 @@ create or replace function inbox.lock_unsent(
   out effect record)
 returns record
 language plpgsql
+set enable_sort = off
 set jit = off
 set enable_seqscan = off
 set enable_bitmapscan = off

@@ -79,7 +79,7 @@ begin
          for no key update skip locked;
       continue when not found;
       if is_destination and (held.leased_until is not null or held.in_hand is null) then
-        held.lost := array(select w.position from inbox.waiting w where w.position = any (held.lost));
+        held.lost := array(select w.position from inbox.waiting w where w.position = any (array(select unnest(held.lost))));
         held.lost := held.lost || inbox.hand_of(queue_name, free.slot);
         held.in_hand := '{}';
       end if;
