@@ -109,13 +109,13 @@ export async function planErase(
     const [own = []] = await lineageOf(store, consumer, atHome);
     const detours = own.flatMap((name) => schemas.map((schema) => detourName(name, schema)));
     const isHome = await isHomeOf(store, consumer);
-    const aliases = isWhole ? [...own, ...(await stored.correctionsOf(store, own))] : [];
+    const corrections = isWhole ? await stored.correctionsOf(store, own) : [];
     // `shop@2` is a projection, and no detour.
     const isOwn = (name: string): boolean =>
-      aliases.includes(name) ||
+      [...own, ...corrections].includes(name) ||
       (isHome && !descentOf(name) && own.includes(detourIn(name)?.consumer ?? name));
     const names = all.filter(isWhole ? isOwn : (name) => detours.includes(name));
-    const place = { store, names, aliases, isWhole, reachesHistory };
+    const place = { store, names, corrections, isWhole, reachesHistory };
     const found = await findToErase(place, search);
     places.push([place, found]);
     matched += await countMatches(store, found);

@@ -107,3 +107,16 @@ test("with many schemas, an erase does not take a projection for the messages of
   const { matched, unsearched } = await admin.eraseMatching("shop", { key: "k" }, ann, { dryRun: true });
   assert.deepEqual([matched, unsearched.consumers], [1, ["shop@2"]]);
 });
+
+test("an erase leaves another customer's message that has the same id under another name of the consumer", async (t) => {
+  const { open, admin, pool } = await releases(t);
+  const routes = { orders: { history: "7d", handler: books("order") } };
+  await open(routes)
+    .route("orders")
+    .process(order("a", { payload: JSON.stringify({ email }) }));
+  const renamed = open(routes, { name: "billing", formerConsumer: "shop", outbox: { producer: "shop" } });
+  await renamed.route("orders").accept(order("a", { payload: '"bob@example.com"' }));
+  await admin.eraseMatching("billing", { text: email }, ann, { atMost: 1, discard: true });
+  assert.deepEqual(await leftIn(pool, email), []);
+  assert.deepEqual(await leftIn(pool, "bob@example.com"), ["inbox.waiting"]);
+});

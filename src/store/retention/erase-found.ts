@@ -31,10 +31,14 @@ export interface Requested {
   readonly isShared: boolean;
 }
 
+/** During a rename, one transaction stores a message's id under two names. */
+const identity = "(m.tenant, m.producer, m.message_id)";
+
 /** An effect with an id of its own only has the time of its message. By one scan of the ledger, and effect_requested. */
 const requestedSql = `
 with applied as (
-  select m.processed_at as at, json_agg(${hexOf("m.digest")}) filter (where d is not null) as messages, bool_or(d is null) as shared
+  select m.processed_at as at, json_agg(${hexOf("m.digest")}) filter (where d is not null) as messages,
+         count(distinct ${identity}) > count(distinct ${identity}) filter (where d is not null) as shared
     from inbox.ledger m left join unnest($1::text::uuid[]) d on d = m.digest
    where m.processed_at in (select o.processed_at from inbox.ledger o where o.digest ${among("$1")})
    group by 1

@@ -26,8 +26,8 @@ export interface EraseSearch {
 export interface Place {
   readonly store: StoreCore;
   readonly names: readonly string[];
-  /** The names under which one message may have been handled: the consumer's, its former ones, and those of its corrections. */
-  readonly aliases: readonly string[];
+  /** The names of the consumer's corrections. */
+  readonly corrections: readonly string[];
   /** False if only the detours of other schemas are searched here. */
   readonly isWhole: boolean;
   readonly reachesHistory: boolean;
@@ -40,7 +40,7 @@ export interface Match {
   readonly digest: string | undefined;
   /** The digest of the message whose body it is. */
   readonly owner?: string | undefined;
-  /** Its digests under the consumer's aliases. No key may be kept there, but they lead to its effects. */
+  /** Its digests in corrections, which keep no key, but may have requested effects. Under a former name, the id may be another event's. */
   readonly copies?: readonly string[];
   /** See `Targets.ignored`. */
   readonly ignored?: string;
@@ -126,7 +126,7 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
   const search = text === undefined ? undefined : textSearch(text);
 
   const copiesOf = (identity: Identity): readonly string[] =>
-    place.aliases.map((name) => identityDigest(name, identity));
+    place.corrections.map((name) => identityDigest(name, identity));
 
   async function quotes(stored: string | undefined): Promise<boolean> {
     if (search === undefined || stored === undefined) return false;
