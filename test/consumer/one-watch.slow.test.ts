@@ -70,8 +70,9 @@ test("while nothing waits, one statement looks for all routes, and only a route 
   assert.equal(count("take_from"), 0);
   await consumer.route("r5").accept(message("m"));
   await booked(1);
+  // If the message is gone before the poll has found its route, the first route looks for keys to clear away.
   assert.deepEqual(
-    sent.filter((text) => text.includes("take_from") && !text.includes("r5")),
+    sent.filter((text) => text.includes("take_from") && !/\br[05]\b/.test(text)),
     [],
   );
 });

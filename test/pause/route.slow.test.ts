@@ -121,7 +121,8 @@ test("a route that is paused in the middle of a backlog gives its slots to the o
   await consumer.route("other").accept(message("last", "w 199"));
   await acceptMany(consumer.route("other"), "o", 200);
   await until(async () => ofRoute(await bookings(), "other").length === 200);
-  assert.deepEqual(await admin.stuck({ afterMs: 0 }), []);
+  // The parked key is due until a worker has looked at it. The backlog would be overdue for good.
+  await until(async () => (await admin.stuck({ afterMs: 0 })).length === 0);
   assert.equal(ofRoute(await bookings(), "wrong").length, 1);
   assert.equal((await pool.query("select from inbox.waiting where attempts + deferrals > 0")).rowCount, 0);
 
