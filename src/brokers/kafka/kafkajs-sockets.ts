@@ -18,13 +18,14 @@ interface Connection {
 }
 
 /**
- * Makes sockets for kafkajs, which make up for four things that it lacks:
+ * Makes sockets for kafkajs, which make up for five things that it lacks:
  * - It has no callback before partitions are taken away. It gives them up by joining again, so that request is held back
  *   until `beforeJoin` resolves.
  * - After a timeout, it keeps asking the same broker. It looks for another one only if it cannot connect. So the connections to a
  *   broker that hangs are closed, and new ones are refused until it answers again.
  * - After a broken connection, it may forget to close another one, which would keep the process alive.
  * - If it disconnects while it joins, it continues connecting.
+ * - It takes the late end of a socket that it has left for the end of the next one, and then restarts again and again.
  *
  * `make` is the `socketFactory` of the user.
  */
@@ -66,7 +67,7 @@ export function createKafkajsSockets(beforeJoin?: () => Promise<void>, make: ISo
         probe(connection);
         throw new Error(`${connection.address} does not answer.`);
       }
-      const socket = make(options);
+      const socket = silentOnceLeft(make, options);
       if (beforeJoin !== undefined) holdJoins(socket, connection, beforeJoin);
       open.set(socket, connection);
       socket.once("close", () => open.delete(socket));
@@ -91,6 +92,24 @@ export function createKafkajsSockets(beforeJoin?: () => Promise<void>, make: ISo
       }
     },
   };
+}
+
+/**
+ * Makes a socket that reports nothing more after kafkajs has ended it. The exception is one that is ended while it still
+ * connects: kafkajs then counts it as connected, and needs its end to notice that it is not.
+ */
+function silentOnceLeft(make: ISocketFactory, options: ISocketFactoryArgs): net.Socket {
+  let left = (): boolean => false;
+  let isInUse = false;
+  const onConnect = (): void => {
+    isInUse = !left();
+    options.onConnect();
+  };
+  const socket = make({ ...options, onConnect });
+  left = () => socket.writableEnded;
+  return socket.once("finish", () => {
+    if (isInUse) socket.destroy();
+  });
 }
 
 /**

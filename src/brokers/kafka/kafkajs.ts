@@ -131,6 +131,7 @@ async function open(given: Given, request: ClientRequest, events: ClientEvents):
       setTimeout(run, restartMs);
     }
     events.warn(`The Kafka client restarts: ${error.message}`);
+    if (isLoading(error)) return;
     // Count restarts only while a broker answers. BrokerWatch limits the time without one.
     admin.listTopics().then((existing) => {
       if (++restarts < maxRestarts) return;
@@ -220,6 +221,12 @@ async function partitionsOfOthers(admin: Admin, topic: string, events: ClientEve
 function isPassing(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
   return passing.has(error.name) || isPassing(error.cause);
+}
+
+/** Whether the coordinator still loads its groups. After a broker's start, that can outlast many restarts. */
+function isLoading(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  return ("type" in error && error.type === "GROUP_LOAD_IN_PROGRESS") || isLoading(error.cause);
 }
 
 /** Uses the retry options of the user, but never restarts a client that is closing. */

@@ -139,3 +139,17 @@ test("after a timeout, a broker's connections end, except one that waits to join
       .then(Boolean, () => false),
   );
 });
+
+test("a socket that kafkajs has left does not report its end, unless it was left while it connected", async (t) => {
+  const { to } = await listener(t);
+  const sockets = createKafkajsSockets();
+  for (const isLeftEarly of [false, true]) {
+    const socket = sockets.factory(to).resume();
+    let ends = 0;
+    socket.on("end", () => ends++);
+    if (!isLeftEarly) await once(socket, "connect");
+    socket.end();
+    await once(socket, "close");
+    assert.equal(ends, isLeftEarly ? 1 : 0);
+  }
+});

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import net from "node:net";
 import test from "node:test";
-import { Kafka, logLevel, type ConsumerConfig, type ISocketFactory } from "kafkajs";
+import { Kafka, logLevel, PartitionAssigners, type ConsumerConfig, type ISocketFactory } from "kafkajs";
 import { InboxError } from "../../../src/errors.ts";
 import { kafka, kafkajs, type KafkajsKafka } from "../../../src/brokers/kafka/kafka.ts";
 import { connectKafka } from "./connect.ts";
@@ -98,6 +99,56 @@ test("ten restarts without a record between, though a broker answers, end the so
   await driven.until("a warning", () => driven.warnings.some((text) => /restarts: again/.test(text)));
   crash({ error: new Error("the last"), restart: true });
   assert.match(String(await driven.ended), /gave up/);
+});
+
+test("a slow broker that closes an old connection late does not break the next one", async (t) => {
+  const at = await testTopic(t);
+  if (at === undefined) return;
+  // The broker gets each request, and the end of a connection, later than the client restarts.
+  const later = (action: () => unknown) => void setTimeout(action, 150);
+  const slow = net.createServer({ allowHalfOpen: true }, (client) => {
+    const [host, port] = at.brokers[0].split(":");
+    const broker = net.connect({ host, port: Number(port) });
+    client.on("data", (data) => later(() => broker.write(data))).on("end", () => later(() => broker.end()));
+    client.on("error", () => broker.destroy());
+    broker.on("error", () => client.destroy()).pipe(client);
+  });
+  await once(slow.listen(0, "127.0.0.1").unref(), "listening");
+  t.after(() => void slow.close());
+  const socketFactory: ISocketFactory = ({ onConnect }) =>
+    net.connect((slow.address() as net.AddressInfo).port, "127.0.0.1", onConnect);
+  let crashes = 0;
+  const crashingOnce: typeof PartitionAssigners.roundRobin = (parts) => {
+    const assigner = PartitionAssigners.roundRobin(parts);
+    const assign: typeof assigner.assign = (group) =>
+      crashes++ === 0
+        ? Promise.reject(Object.assign(new Error("once"), { retriable: true }))
+        : assigner.assign(group);
+    return { ...assigner, assign };
+  };
+  const client = kafkajs(
+    Kafka,
+    { brokers: at.brokers, logLevel: logLevel.NOTHING, socketFactory, retry: { initialRetryTime: 50 } },
+    { consumer: { partitionAssigners: [crashingOnce], sessionTimeout: 2_000, heartbeatInterval: 500 } },
+  );
+  await at.publish([{ id: "after the restart" }]);
+  const driven = await drive(t, kafka({ client, topics: [at.topic], groupId: at.groupId, identity }));
+  await driven.until("the message", () => driven.delivered.length === 1);
+  assert.match(driven.warnings.join(), /restarts: once/);
+  assert.doesNotMatch(driven.warnings.join(), /Closed connection/);
+});
+
+test("restarts while the coordinator loads its groups do not count", async (t) => {
+  const at = await testTopic(t);
+  if (at === undefined) return;
+  const { Kafka: Crashing, crash } = crashing();
+  const client = kafkajs(Crashing, { brokers: at.brokers, logLevel: logLevel.NOTHING });
+  const driven = await drive(t, kafka({ client, topics: [at.topic], groupId: at.groupId, identity }));
+  const loading = Object.assign(new Error("loading"), { type: "GROUP_LOAD_IN_PROGRESS" });
+  for (let i = 0; i < 12; i++) crash({ error: loading, restart: true });
+  for (let i = 0; i < 12; i++) crash({ error: new Error("wrapped", { cause: loading }), restart: true });
+  for (let i = 0; i < 10; i++) crash({ error: new Error("something else"), restart: true });
+  assert.match(String(await driven.ended), /gave up: something else/);
 });
 
 test("a group without committed offsets begins with what comes after, where that is asked for", async (t) => {
