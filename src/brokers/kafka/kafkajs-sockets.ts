@@ -15,6 +15,10 @@ interface Connection {
   readonly options: ISocketFactoryArgs;
   /** Whether a request to join waits for its answer. */
   isJoining: boolean;
+  /** False if kafkajs left it while it connected. kafkajs then counts it as connected, until it hears its end. */
+  wasInUse: boolean;
+  /** The listeners for its end that are not those of kafkajs. */
+  ownListeners: readonly unknown[];
 }
 
 /**
@@ -25,7 +29,8 @@ interface Connection {
  *   broker that hangs are closed, and new ones are refused until it answers again.
  * - After a broken connection, it may forget to close another one, which would keep the process alive.
  * - If it disconnects while it joins, it continues connecting.
- * - It takes the late end of a socket that it has left for the end of the next one, and then restarts again and again.
+ * - It takes the late end of a socket that it has left for the end of the next one, and then restarts again and again. So
+ *   it does not hear that end once there is a newer socket.
  *
  * `make` is the `socketFactory` of the user.
  */
@@ -39,6 +44,14 @@ export function createKafkajsSockets(beforeJoin?: () => Promise<void>, make: ISo
     for (const [socket, connection] of open)
       if (connection.address === address && !(sparesJoin && connection.isJoining))
         socket.destroy(new Error(`${address} does not answer.`));
+  }
+
+  function hideLateEnds(address: string): void {
+    for (const [socket, connection] of open) {
+      if (connection.address !== address || !connection.wasInUse || !socket.writableEnded) continue;
+      for (const listener of socket.listeners("end"))
+        if (!connection.ownListeners.includes(listener)) socket.off("end", listener as () => void);
+    }
   }
 
   function probe({ address, options }: Connection): void {
@@ -62,12 +75,25 @@ export function createKafkajsSockets(beforeJoin?: () => Promise<void>, make: ISo
   return {
     factory(options: ISocketFactoryArgs): net.Socket {
       if (closed) throw new Error("The client is closed.");
-      const connection = { address: `${options.host}:${options.port}`, options, isJoining: false };
+      const address = `${options.host}:${options.port}`;
+      const connection: Connection = {
+        address,
+        options,
+        isJoining: false,
+        wasInUse: false,
+        ownListeners: [],
+      };
       if (silent.has(connection.address)) {
         probe(connection);
         throw new Error(`${connection.address} does not answer.`);
       }
-      const socket = silentOnceLeft(make, options);
+      hideLateEnds(address);
+      const onConnect = (): void => {
+        connection.wasInUse = ![...open].some(([socket, one]) => one === connection && socket.writableEnded);
+        options.onConnect();
+      };
+      const socket = make({ ...options, onConnect });
+      connection.ownListeners = socket.listeners("end");
       if (beforeJoin !== undefined) holdJoins(socket, connection, beforeJoin);
       open.set(socket, connection);
       socket.once("close", () => open.delete(socket));
@@ -92,24 +118,6 @@ export function createKafkajsSockets(beforeJoin?: () => Promise<void>, make: ISo
       }
     },
   };
-}
-
-/**
- * Makes a socket that reports nothing more after kafkajs has ended it. The exception is one that is ended while it still
- * connects: kafkajs then counts it as connected, and needs its end to notice that it is not.
- */
-function silentOnceLeft(make: ISocketFactory, options: ISocketFactoryArgs): net.Socket {
-  let left = (): boolean => false;
-  let isInUse = false;
-  const onConnect = (): void => {
-    isInUse = !left();
-    options.onConnect();
-  };
-  const socket = make({ ...options, onConnect });
-  left = () => socket.writableEnded;
-  return socket.once("finish", () => {
-    if (isInUse) socket.destroy();
-  });
 }
 
 /**

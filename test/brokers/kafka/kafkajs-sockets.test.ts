@@ -140,16 +140,31 @@ test("after a timeout, a broker's connections end, except one that waits to join
   );
 });
 
-test("a socket that kafkajs has left does not report its end, unless it was left while it connected", async (t) => {
-  const { to } = await listener(t);
-  const sockets = createKafkajsSockets();
-  for (const isLeftEarly of [false, true]) {
-    const socket = sockets.factory(to).resume();
-    let ends = 0;
-    socket.on("end", () => ends++);
-    if (!isLeftEarly) await once(socket, "connect");
-    socket.end();
+for (const [what, { isLeftEarly = false, hasNext = true, ends }] of Object.entries({
+  "does not hear the end of a socket that it has left for a newer one": { ends: 0 },
+  "hears the end of a socket that it has left, if there is no newer one": { hasNext: false, ends: 1 },
+  "hears the end of a socket that it left while it connected": { isLeftEarly: true, ends: 1 },
+}))
+  test(`kafkajs ${what}, and still gets its last answer`, async (t) => {
+    const server = net.createServer({ allowHalfOpen: true }, (peer) => {
+      peer.on("error", () => undefined).on("end", () => peer.end("late"));
+      peer.resume();
+    });
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    onTestEnd(t, () => void server.close());
+    const { port } = server.address() as net.AddressInfo;
+    const to = { host: "127.0.0.1", port, ssl: undefined as never, onConnect: () => undefined };
+    const heard = { data: "", ends: 0, endsOfUser: 0 };
+    const sockets = createKafkajsSockets(undefined, ({ host, onConnect }) =>
+      net.connect(port, host, onConnect).on("end", () => heard.endsOfUser++),
+    );
+    onTestEnd(t, () => sockets.close());
+    const socket = sockets.factory(to);
+    socket.on("data", (data) => (heard.data += String(data))).on("end", () => heard.ends++);
+    if (isLeftEarly) socket.end();
+    await once(socket, "connect");
+    if (!isLeftEarly) socket.end();
+    if (hasNext) sockets.factory(to);
     await once(socket, "close");
-    assert.equal(ends, isLeftEarly ? 1 : 0);
-  }
-});
+    assert.deepEqual(heard, { data: "late", ends, endsOfUser: 1 });
+  });

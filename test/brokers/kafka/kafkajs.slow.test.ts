@@ -107,7 +107,7 @@ test("a slow broker that closes an old connection late does not break the next o
   // The broker gets each request, and the end of a connection, later than the client restarts.
   const later = (action: () => unknown) => void setTimeout(action, 150);
   const slow = net.createServer({ allowHalfOpen: true }, (client) => {
-    const [host, port] = at.brokers[0].split(":");
+    const [host, port] = at.brokers[0]!.split(":");
     const broker = net.connect({ host, port: Number(port) });
     client.on("data", (data) => later(() => broker.write(data))).on("end", () => later(() => broker.end()));
     client.on("error", () => broker.destroy());
