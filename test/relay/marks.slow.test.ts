@@ -106,6 +106,37 @@ for (const form of ["alone", "in a bundle"]) {
   });
 }
 
+for (const way of ["at once", "slot by slot"]) {
+  test(`a relay that takes ${way} waits with its marks for the newest transaction too`, async (t) => {
+    const outbox = await place(t);
+    const look = async (): Promise<void> => {
+      const effects = await takeEffects(
+        outbox.store,
+        "there",
+        way === "at once" ? {} : { passOver: ["other"] },
+      );
+      await settleEffects(
+        outbox.store,
+        effects.map((one) => verdict(one)),
+        leasesOf(effects),
+      );
+    };
+    await outbox.commit((client) => outbox.outbox.send(client, keyed("before")));
+    await look();
+    await threeSecondsLater(outbox);
+    await outbox.commit(async (late) => {
+      await outbox.outbox.send(late, keyed("late"));
+      await outbox.outbox.send(late, effect("elsewhere", { destination: "elsewhere" }));
+      // No transaction that began after this one has ended yet, so a snapshot does not list it.
+      await look();
+      await threeSecondsLater(outbox);
+      await look();
+    });
+    await outbox.commit((client) => outbox.outbox.send(client, keyed("next")));
+    assert.deepEqual(await sendAll(outbox), ["late", "next"]);
+  });
+}
+
 test("an effect whose transaction was open while the database's clock went back is sent when it commits", async (t) => {
   const outbox = await place(t);
   await outbox.commit(async (late) => {

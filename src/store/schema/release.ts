@@ -23,6 +23,7 @@ import { noJit } from "./steps/no-jit.ts";
 import { shardMoves } from "./steps/shard-moves.ts";
 import { workerHealth } from "./steps/worker-health.ts";
 import { movingRates } from "./steps/moving-rates.ts";
+import { openTransactions } from "./steps/open-transactions.ts";
 import { partPauses } from "./steps/part-pauses.ts";
 import { passedTenants } from "./steps/passed-tenants.ts";
 import { routes } from "./steps/routes.ts";
@@ -215,6 +216,12 @@ export const thisRelease: Release = {
       oldestRelease: "0.1.0",
       alters: ["decision", "source"],
       sql: (schema) => nameSchema(partPauses, schema),
+    },
+    {
+      name: "open-transactions",
+      oldestRelease: "0.1.0",
+      alters: [],
+      sql: (schema) => nameSchema(openTransactions, schema),
     },
   ],
 };

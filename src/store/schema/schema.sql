@@ -3106,7 +3106,9 @@ declare
   minute_ago timestamptz;
   too_late timestamptz;
   oldest xid8;
-  arrived bigint;
+  -- As in take_from.
+  arrived constant bigint := case when pg_catalog.pg_current_xact_id_if_assigned() is null
+                                  then coalesce(pg_catalog.pg_sequence_last_value('"inbox".position'::regclass), 0) else 0 end;
   seen record;
   has_unpacked boolean;
   locked bigint;
@@ -3121,8 +3123,7 @@ begin
       started := clock_timestamp();
       minute_ago := started - interval '1 minute';
       too_late := started + interval '1 second';
-      -- As in take_from, both are read before any slot is searched.
-      arrived := coalesce(pg_catalog.pg_sequence_last_value('"inbox".position'::regclass), 0);
+      -- As in take_from, this is read before any slot is searched.
       oldest := pg_snapshot_xmin(pg_current_snapshot());
       -- One snapshot, and no lock yet. By waiting_ready: one probe for each free slot, until the hand is full.
       -- With "slot =", the planner could get the order from the primary key, and read the backlog for each slot.
@@ -3243,7 +3244,7 @@ begin
     end if;
 
     lease_end := clock_timestamp() + lease_ms * interval '1 millisecond';
-    newest := pg_snapshot_xmax(pg_current_snapshot());
+    newest := pg_catalog.pg_current_xact_id();
     -- The marks move as in take_from. Nothing is due in these slots, and a hand begins with the first ready effect of its slot.
     update "inbox".slot s
        set lease_token = case when v.hand is null then s.lease_token else lease end,
@@ -3255,7 +3256,7 @@ begin
            whole_at = case when v.whole or s.whole_at is null then started else s.whole_at end,
            ready_from = least(v.hand[1], greatest(s.ready_from, case when v.settled then least(s.next_ready, seen.bundle) end)),
            due_from = greatest(s.due_from, case when v.settled then s.next_due end),
-           next_ready = case when v.settled then coalesce(v.hand[1], arrived) else s.next_ready end,
+           next_ready = case when v.settled then least(v.hand[1], arrived) else s.next_ready end,
            next_due = case when v.settled then started else s.next_due end,
            next_at = case when v.settled then started else s.next_at end,
            next_xmax = case when v.settled then newest else s.next_xmax end
@@ -3286,7 +3287,9 @@ declare
   is_destination constant boolean := starts_with(queue_name, '>');
   started timestamptz;
   oldest xid8;
-  arrived bigint;
+  -- Whoever has a position up to here has a lower number than this transaction gets. If it has one already, the marks stay.
+  arrived constant bigint := case when pg_catalog.pg_current_xact_id_if_assigned() is null
+                                  then coalesce(pg_catalog.pg_sequence_last_value('"inbox".position'::regclass), 0) else 0 end;
   bundle bigint;
   settled boolean;
   cancelled_in smallint[];
@@ -3314,8 +3317,6 @@ begin
     return;
   end if;
   started := clock_timestamp();
-  -- Read before any slot is searched: a position up to here is either visible by then or not committed yet.
-  arrived := coalesce(pg_catalog.pg_sequence_last_value('"inbox".position'::regclass), 0);
   oldest := pg_snapshot_xmin(pg_current_snapshot());
   if is_destination then
     cancelled_in := array(select distinct c.slot from "inbox".cancellation c where c.queue = queue_name);
@@ -3371,10 +3372,10 @@ begin
       if settled then
         held.ready_from := greatest(held.ready_from, least(held.next_ready, bundle));
         held.due_from := greatest(held.due_from, held.next_due);
-        held.next_ready := coalesce(work.first_ready, arrived);
+        held.next_ready := least(work.first_ready, arrived);
         held.next_due := coalesce(work.first_due, started);
         held.next_at := started;
-        held.next_xmax := pg_snapshot_xmax(pg_current_snapshot());
+        held.next_xmax := pg_catalog.pg_current_xact_id();
       end if;
       held.ready_from := least(held.ready_from, work.first_ready);
       held.due_from := least(held.due_from, work.first_due);
