@@ -79,6 +79,11 @@ export class SlotLeases {
     return held !== undefined && performance.now() < held.validUntil ? held : undefined;
   }
 
+  /** Adds a key to `stuck`, even if the lease looks over: a renewal that is on its way can make it valid again. */
+  holdKey(lease: Lease, key: string): void {
+    this.#find(lease)?.stuck.add(key);
+  }
+
   /** Call it once for each message, whatever became of it. */
   done(lease: Lease): void {
     const held = this.#find(lease);

@@ -159,7 +159,7 @@ export class EffectsInHand {
   }
 
   #holdKey(taken: TakenMessage): void {
-    this.#parts.slots.of(taken.lease)?.stuck.add(orderOf(taken));
+    this.#parts.slots.holdKey(taken.lease, orderOf(taken));
   }
 
   /**

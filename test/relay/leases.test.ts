@@ -1,8 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { SlotLeases } from "../../src/queue/slot-leases.ts";
+import { EffectsInHand, type EffectsInHandParts } from "../../src/relay/effects-in-hand.ts";
+import { destinationQueue } from "../../src/store/queue/queue-name.ts";
 import { testOutbox } from "../outbox/support.ts";
 import { until } from "../support/wait.ts";
-import { effect, openDestination, settleEffects, takeEffects, verdict } from "./support.ts";
+import { effect, openDestination, relayId, settleEffects, takeEffects, verdict } from "./support.ts";
 
 for (const [stale, more] of [
   ["sent", {}],
@@ -52,4 +55,27 @@ test("when the database's clock goes back an hour, a dead relay's lanes and retr
     for (const { id } of await takeEffects(store, "there", own)) taken.add(id);
     return taken.size === 2;
   });
+});
+
+test("an effect that is left while its lease looks over still holds its key when a late renewal comes", async (t) => {
+  const { store, commit, outbox } = await testOutbox(t);
+  await openDestination(store);
+  await commit((client) => outbox.sendAll(client, [effect("a", { key: "k" }), effect("b", { key: "k" })]));
+  const nothing = () => undefined;
+  const lease = { queue: destinationQueue("there"), workerId: relayId, leaseMs: 60_000, maxSlots: 64 };
+  const slots = new SlotLeases({ store, ...lease, onFree: nothing, onError: nothing });
+  t.after(() => slots.stop());
+  const parts = { slots, onRoom: nothing, memory: { isPausedByOperator: false }, pause: { waitMs: () => 0 } };
+  const hand = new EffectsInHand(parts as unknown as EffectsInHandParts);
+  const [a, b] = (await slots.take({ maxMessages: 2, maxBytes: 1e6, done: [] })).messages;
+  assert.equal(hand.maySend(b!), true);
+
+  const over = performance.now() + lease.leaseMs;
+  const clock = t.mock.method(performance, "now", () => over);
+  assert.equal(hand.maySend(a!), false);
+  hand.leave(a!);
+  // As after the renewal: the lease is valid again.
+  clock.mock.restore();
+  assert.notEqual(slots.of(b!.lease), undefined);
+  assert.equal(hand.maySend(b!), false);
 });
