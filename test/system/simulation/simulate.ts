@@ -73,8 +73,11 @@ async function play(world: World): Promise<void> {
   while (!world.upgraded) await deploy(world);
   await setPause(world, false);
   const random = seededRandom(plan.seed);
+  const sendByEachWay = async (): Promise<void> => {
+    for (const way of plan.setup.ways) await sendSound(world, random, way);
+  };
   // A source that has stopped reading shows only if it gets more.
-  for (const way of plan.setup.ways) await sendSound(world, random, way);
+  await sendByEachWay();
   await world.eventually("everything drains, and a healthy system reports nothing", async () => {
     await settle(world);
     const decided = await decide(world, random, true);
@@ -82,8 +85,8 @@ async function play(world: World): Promise<void> {
     const names = decided.map(({ row }) => row.messageId ?? row.code).sort();
     if (names.length > 0) return { detail: `${names.join(", ")} came into quarantine again` };
     const left = await leftOver(world);
-    // Only a later success shows that failures have ended.
-    if (left?.detail.includes("failing")) await sendSound(world, random).then(() => sleep(2_000));
+    // Only a later success of the same route shows that its failures have ended.
+    if (left?.detail.includes("failing")) await sendByEachWay().then(() => sleep(2_000));
     return left;
   });
   journal.note("all is done");
