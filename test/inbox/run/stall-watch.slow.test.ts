@@ -6,6 +6,8 @@ import { gate, until } from "../../support/wait.ts";
 import { message, testInbox } from "../support.ts";
 
 const stalledAfterMs = 3_000;
+/** This limit uses real time. On a busy machine, the default would end the slow handler before the stopped clock has moved enough. */
+const handlerTimeoutMs = 600_000;
 
 /**
  * Stops the clock, and returns an `until` that moves it on by the time between two of its questions. So no time passes for a run while this
@@ -46,7 +48,7 @@ function replica(t: TestContext, inbox: Inbox, queue: { lag: number }, handler: 
 }
 
 test("one slow message stalls only its own replica, and a backlog that nobody works on stalls all", async (t) => {
-  const { inboxWith } = await testInbox(t);
+  const { inboxWith } = await testInbox(t, { handlerTimeoutMs });
   const queue = { lag: 0 };
   const mayEnd = gate();
   const replicas = [1, 2, 3].map(() => replica(t, inboxWith({}), queue, () => mayEnd.opened));
@@ -70,7 +72,7 @@ test("one slow message stalls only its own replica, and a backlog that nobody wo
 });
 
 test("a worker that has long been idle is stalled only when its message has waited", async (t) => {
-  const { inbox } = await testInbox(t);
+  const { inbox } = await testInbox(t, { handlerTimeoutMs });
   const [begun, mayEnd] = [gate(), gate()];
   const work = inbox.work(() => (begun.open(), mayEnd.opened), { stalledAfterMs });
   onTestEnd(t, async () => void (mayEnd.open(), await work.stop()));
