@@ -113,9 +113,14 @@ export class Assignments {
     }
     // A copy of a message in hand would get the outcome of the first one, which may have met the old server.
     await within(drained(old), run.settings.revokeTimeoutMs);
-    const assignments = old.map(({ topic, partition, log }) => ({ topic, partition, start: log.begin() }));
+    // The group may take partitions away during each wait. A cursor that is taken after that would lock out the new owner.
+    const kept = (): readonly OwnedPartition[] => old.filter(({ state }) => state === "moving");
+    const assignments = kept().map(({ topic, partition, log }) => ({ topic, partition, start: log.begin() }));
+    if (assignments.length === 0) return;
     try {
-      for (const partition of await this.#take(assignments, as)) this.#moveTo(partition);
+      const taken = await this.#take(assignments, as);
+      const names = new Set(kept().map(nameOf));
+      for (const partition of taken) if (names.has(nameOf(partition))) this.#moveTo(partition);
     } catch (error) {
       run.intake.end(error as Error);
     }
@@ -127,12 +132,10 @@ export class Assignments {
     return (await Promise.all(assignments.map((one) => cursors.take([one])))).flat();
   }
 
-  /** Goes on with a partition that was taken again, unless the group has taken it away meanwhile. */
+  /** Goes on with a partition that was taken again. */
   #moveTo(partition: OwnedPartition): void {
     const { run, taker } = this.#parts;
-    const before = this.find(partition);
-    if (before?.state !== "moving") return;
-    if (before.paused) run.session?.resume(before);
+    if (this.find(partition)?.paused === true) run.session?.resume(partition);
     partition.state = "moving";
     this.own(partition);
     void taker.move(partition);
