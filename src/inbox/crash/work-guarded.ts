@@ -6,6 +6,7 @@ import { busy, failUncounted } from "../failure/not-at-fault.ts";
 import { quarantineItem } from "../failure/quarantine-item.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
+import { withoutWithdrawn } from "../outage/withdrawn.ts";
 import type { Lane } from "../worker/lanes.ts";
 import { mayHaveKilled } from "./may-have-killed.ts";
 
@@ -59,8 +60,10 @@ async function workWithCare(guard: CrashGuard, context: LaneContext, taken: Take
       if (!(await context.waitForStore(error))) return failUncounted(context, batch, error);
     }
   }
+  const wanted = withoutWithdrawn(context, batch);
+  if (wanted.length === 0) return;
   // Most redelivered messages were applied before the death. They need no care.
-  let suspects = fromQueue ? batch : await gate.together(() => settleKnown(context, batch));
+  let suspects = fromQueue ? wanted : await gate.together(() => settleKnown(context, wanted));
   for (;;) {
     // A message whose key is blocked is not even quarantined before its turn.
     suspects = context.failures.ready(suspects);

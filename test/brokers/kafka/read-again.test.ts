@@ -25,6 +25,7 @@ async function scene(t: TestContext) {
   const intake = testIntake({
     deliver: () => Promise.resolve(),
     warn: () => undefined,
+    end: (error) => assert.fail(error),
     takeCursor(log) {
       epochs.set(log, (epochs.get(log) ?? 0) + 1);
       const position = { log, epoch: String(epochs.get(log)) };

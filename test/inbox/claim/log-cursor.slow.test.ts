@@ -2,12 +2,14 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import fc from "fast-check";
+import { withdraw } from "../../../src/inbox/outage/withdrawn.ts";
 import type { LogAsk } from "../../../src/inbox/source.ts";
 import { postgres, quarantine } from "../../../src/index.ts";
 import { takeLog } from "../../../src/store/logs/take-log.ts";
 import { quarantineMessage } from "../../../src/store/quarantine/quarantine-message.ts";
 import { recordAttempt } from "../../../src/store/queue/attempts.ts";
 import { putOffMessage } from "../../../src/store/queue/put-off.ts";
+import { inTime } from "../../support/wait.ts";
 import { openLogs, taken, upTo } from "./log-support.ts";
 
 test("records of a log are applied in order by its cursor alone, which leaves no row for each; what comes again is a duplicate", async (t) => {
@@ -46,6 +48,30 @@ test("a record whose predecessor is not done waits for it", async (t) => {
   await one.deliver(log, [0, 1, 2, 3, 4]);
   await late;
   assert.deepEqual(await applied(), upTo(7));
+});
+
+test("records that are read again are given back, also after two deaths", async (t) => {
+  for (const careful of [false, true]) {
+    const { member, applied, pool, schema } = await openLogs(t);
+    await pool.query(
+      `insert into ${schema}.worker (id, queue, lease_until, careful)
+       values (gen_random_uuid(), 'accounting', now() - interval '1 second', $1)`,
+      [careful],
+    );
+    const one = member("one");
+    const log = await taken(one.take("log"));
+    const intake = await one.intake;
+    const { deliver } = intake;
+    t.mock.method(
+      intake,
+      "deliver",
+      (list: Parameters<typeof deliver>[0]) => (withdraw(list), deliver(list)),
+    );
+    // A failover has lost the records before these.
+    const settled = one.deliver(log, [5, 6], { previous: 4, redelivered: true });
+    assert.deepEqual(await inTime("they are settled", settled), [{ kind: "release" }, { kind: "release" }]);
+    assert.deepEqual(await applied(), []);
+  }
 });
 
 test("a failed record goes to pending, those of its key behind it, and the log goes on; each is applied once", async (t) => {
