@@ -105,7 +105,8 @@ function replaceableProducer(start: () => Promise<Producer>): KafkaProducer {
       const last = shared;
       shared = undefined;
       isConnected = false;
-      await (await last?.producer.catch(ignore))?.disconnect();
+      // A send that still runs would connect again, and keep the process alive.
+      if (last !== undefined) await endSession(last);
     },
   };
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import net from "node:net";
 import test, { type TestContext } from "node:test";
-import { Kafka, logLevel, Partitioners } from "kafkajs";
+import { Kafka, logLevel, Partitioners, type ISocketFactoryArgs } from "kafkajs";
 import { isAgain, isRefused, isSent, type Answer } from "../../../src/relay/answer.ts";
 import { kafkaDestination, type KafkaDestinationOptions } from "../../../src/brokers/kafka/destination.ts";
 import { kafkajsProducer } from "../../../src/brokers/kafka/kafkajs-producer.ts";
@@ -216,6 +216,27 @@ test("kafkajs: after an answer that was lost nothing else is dropped in its plac
     records.toSorted(),
     ["first", "lost-answer", "lost-answer", "other-1", "other-2", "other-3"].map((id) => `${id} ${id}`),
   );
+});
+
+test("kafkajs: a close during a send leaves no connection open", async (t) => {
+  const at = await testTopic(t);
+  if (at === undefined) return;
+  const sockets: net.Socket[] = [];
+  onTestEnd(t, () => sockets.forEach((socket) => socket.destroy()));
+  const producer = kafkajsProducer(Kafka, {
+    ...{ brokers: at.brokers, logLevel: logLevel.NOTHING },
+    socketFactory({ host, port, onConnect }: ISocketFactoryArgs) {
+      sockets.push(net.connect({ host, port }, onConnect));
+      return sockets.at(-1);
+    },
+  });
+  await producer.connect();
+  const sending = producer.send([
+    { topic: at.topic, key: null, value: Buffer.from("v"), headers: {}, bytes: 1 },
+  ]);
+  await producer.close();
+  assert.deepEqual(await sending, [undefined]);
+  assert.equal(sockets.filter(({ writable }) => writable).length, 0);
 });
 
 test("options that break their rule are refused", async (t) => {
