@@ -64,6 +64,7 @@ export function announce(context: LaneContext, item: Item | undefined, announced
     succeeded(context, message, outcome);
   } else if (outcome === "duplicate" || outcome === "superseded") logSkipped(context, message, outcome);
   else if (hasFailed) logFailure(context, message, outcome, error);
+  else if (item?.position !== undefined && codeOf(error) === "log-lost") logTaken(context, item.position.log);
   // A copy of a message that waits or is in quarantine says nothing.
   else if (context.onlyStores === true && announced.waitsFor === "worker")
     succeeded(context, message, "stored");
@@ -104,6 +105,16 @@ function logSkipped(
   const which = outcome === "duplicate" ? "the duplicate" : "the superseded message";
   log.debug(
     `Consumer ${showValue(context.name.consumer)} skipped ${which} ${showValue(message?.id, 200)}.${inRoute(context)}`,
+  );
+}
+
+/** After a rebalance, this ends by itself. It goes on if the broker still counts this process as the owner. */
+function logTaken(context: LaneContext, log: string): void {
+  context.settings.log.repeated(
+    "warn",
+    `log-lost${inRoute(context)}`,
+    `Consumer ${showValue(context.name.consumer)} cannot apply the records of ${log}: another process has taken that partition. ` +
+      `If this goes on, make sure that only one group reads it, and restart this process.${inRoute(context)}`,
   );
 }
 

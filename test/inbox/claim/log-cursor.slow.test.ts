@@ -204,6 +204,18 @@ test("a lost log takes nothing with it that comes from another one, and burns no
   assert.equal(await count("attempt"), 0);
 });
 
+test("an owner whose log was taken says so", async (t) => {
+  const { member, applied } = await openLogs(t);
+  const warnings: string[] = [];
+  const warn = (text: string): void => void warnings.push(text);
+  const old = member("old", undefined, { logger: { ...console, warn } });
+  const log = await taken(old.take("log"));
+  await taken(member("new").take("log"));
+  assert.equal((await old.deliver(log, [0]))[0]?.kind, "retry");
+  assert.match(warnings.join(), /"accounting" cannot apply the records of log: another process .* restart/);
+  assert.deepEqual(await applied(), []);
+});
+
 test("an old owner that is never idle does not hold the new one up: what it has not begun is refused", async (t) => {
   const { member, applied } = await openLogs(t);
   let begun = (): void => undefined;
