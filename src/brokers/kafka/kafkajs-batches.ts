@@ -27,7 +27,8 @@ export class KafkajsBatches {
   readonly #beatMs: number;
   /** Any batch since the last crash. It is only needed for its functions to commit and to send heartbeats. */
   #last: EachBatchPayload | undefined;
-  readonly #paused = new Set<string>();
+  /** The partitions that were paused, each with its generation. A rebalance ends all pauses. */
+  readonly #paused = new Map<string, number>();
   /** The source may still have no room when the next batch arrives. */
   #room: Promise<void> = Promise.resolve();
 
@@ -50,7 +51,7 @@ export class KafkajsBatches {
     for (let at = 0; at < messages.length; at += mostAtOnce) {
       // After a rebalance, a seek or a pause, the rest of the batch is read again.
       if (generation !== membership.generation || membership.get(batch) !== member || isOver()) return;
-      if (this.#paused.has(nameOf(batch))) return;
+      if (this.#paused.get(nameOf(batch)) === generation) return;
       const part = messages.slice(at, at + mostAtOnce);
       const lastOne = part.at(-1)!.offset;
       const end = at + mostAtOnce >= messages.length;
@@ -104,7 +105,7 @@ export class KafkajsBatches {
   }
 
   pause({ topic, partition }: TopicPartition): void {
-    this.#paused.add(nameOf({ topic, partition }));
+    this.#paused.set(nameOf({ topic, partition }), this.#parts.membership.generation);
     attempt(() => this.#parts.consumer.pause([{ topic, partitions: [partition] }]));
   }
 

@@ -200,3 +200,12 @@ test("what the source rests is handed over no further, and goes on when it is wa
   await played.batch(0, [0, 1]);
   assert.deepEqual(played.read, [0, 1]);
 });
+
+test("a pause ends with its generation", async () => {
+  const played = play(0);
+  await played.join();
+  played.batches.pause({ topic, partition: 0 });
+  await played.join();
+  await played.batch(0, [0, 1]);
+  assert.deepEqual(played.read, [0, 1]);
+});
