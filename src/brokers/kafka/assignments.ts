@@ -2,7 +2,7 @@ import { within } from "../../util/within.ts";
 import type { CursorPartitions } from "./cursor-partitions.ts";
 import { nameOf, type Assignment, type TopicPartition } from "./kafka-client.ts";
 import type { KafkaRun } from "./kafka-run.ts";
-import { drained, type OwnedPartition } from "./owned-partition.ts";
+import { drained, isBehind, type OwnedPartition } from "./owned-partition.ts";
 import type { PartitionTaker } from "./partition-taker.ts";
 
 export interface AssignmentsParts {
@@ -70,11 +70,9 @@ export class Assignments {
    * them. `undefined`: all partitions.
    */
   readAgain(history: string | undefined): void {
-    const isBehind = (partition: OwnedPartition): boolean =>
-      partition.state === "open" &&
-      partition.log.begin() !== undefined &&
-      (history === undefined || partition.history !== history);
-    void this.#takeAgain(this.all().filter(isBehind), "read");
+    const isDue = (partition: OwnedPartition): boolean =>
+      partition.state === "open" && partition.log.begin() !== undefined && isBehind(partition, history);
+    void this.#takeAgain(this.all().filter(isDue), "read");
   }
 
   /** Finishes messages in hand, commits the offsets, and lets the partitions go. */

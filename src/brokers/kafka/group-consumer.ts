@@ -133,7 +133,7 @@ export class GroupConsumer {
   /** See `Source.readAgain`. */
   readAgain(history: string | undefined): readonly Delivery[] {
     this.#assignments.readAgain(history);
-    return this.#queue.moving();
+    return this.#queue.moving(history);
   }
 
   progress() {

@@ -3,7 +3,7 @@ import type { Delivery } from "../../inbox/source.ts";
 import type { Received } from "../../message/message.ts";
 import { DelayedEntries } from "../delayed-entries.ts";
 import type { KafkaRun } from "./kafka-run.ts";
-import type { OwnedPartition } from "./owned-partition.ts";
+import { isBehind, type OwnedPartition } from "./owned-partition.ts";
 import type { LogEntry } from "./partition-log.ts";
 
 /** One inbox message of a record, until it is settled. */
@@ -81,10 +81,12 @@ export class MessageQueue {
     return message;
   }
 
-  /** What the inbox has in hand of partitions that are read again. */
-  moving(): readonly Delivery[] {
+  /** What the inbox has in hand of partitions that are read again, by this process or by their next owner. */
+  moving(history: string | undefined): readonly Delivery[] {
     return [...this.#inHand].flatMap(([delivery, { partition }]) =>
-      partition.state === "moving" ? delivery : [],
+      partition.state === "moving" || (partition.state !== "open" && isBehind(partition, history))
+        ? delivery
+        : [],
     );
   }
 

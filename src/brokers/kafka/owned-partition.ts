@@ -54,6 +54,10 @@ export const createOwnedPartition = (
   ...more,
 });
 
+/** Whether the database may lack what was applied of a partition. `history`: as for `Source.readAgain`. */
+export const isBehind = (partition: OwnedPartition, history: string | undefined): boolean =>
+  history === undefined || partition.history !== history;
+
 /** Resolves when the inbox has no message of these partitions in hand. */
 export const drained = (partitions: readonly OwnedPartition[]): Promise<unknown> =>
   Promise.all(

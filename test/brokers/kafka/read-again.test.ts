@@ -4,17 +4,21 @@ import { setImmediate as turn } from "node:timers/promises";
 import { Assignments } from "../../../src/brokers/kafka/assignments.ts";
 import { CursorPartitions } from "../../../src/brokers/kafka/cursor-partitions.ts";
 import { createCursorReader } from "../../../src/brokers/kafka/cursor-reader.ts";
-import type { KafkaSession, Position } from "../../../src/brokers/kafka/kafka-client.ts";
+import type { ClientEvents, KafkaSession, Position } from "../../../src/brokers/kafka/kafka-client.ts";
 import { kafkaSettings } from "../../../src/brokers/kafka/kafka-options.ts";
 import { PartitionTaker } from "../../../src/brokers/kafka/partition-taker.ts";
+import type { Delivery } from "../../../src/inbox/source.ts";
 import { offsets } from "../../../src/index.ts";
 import { testIntake } from "../../support/intake.ts";
 import { gate } from "../../support/wait.ts";
+import { recordAt } from "./record-at.ts";
+import { identity, quickKafka } from "./support.ts";
 
 // After a failover, partitions are taken again. These tests put a rebalance into each wait of that.
 
 const [first, second] = [0, 1].map((partition) => ({ topic: "t", partition, start: 10n }));
 const both = [first!, second!];
+const nothing = (): Promise<void> => Promise.resolve();
 
 /** Two partitions with cursors, each with a message in hand. */
 async function scene(t: TestContext) {
@@ -129,3 +133,40 @@ test("a cursor from before a rebalance does not replace one that is taken after 
   await turn();
   assert.deepEqual(owned(), ["0 open"]);
 });
+
+for (const how of ["revoked", "lost"] as const) {
+  test(`messages of a partition that was ${how} during a failover do not begin on the new server`, async (t) => {
+    const session = {
+      watermarks: async () => ({ low: 0n, high: 100n }),
+      commit: nothing,
+      stop: nothing,
+      close: nothing,
+    };
+    let events!: ClientEvents;
+    const source = quickKafka({
+      ...{ topics: ["t"], groupId: "g", identity },
+      client: {
+        ...{ name: "some-client", rebalanceTimeoutMs: 60_000 },
+        open: async (_, given) => ((events = given), session as unknown as KafkaSession),
+      },
+    });
+    t.after(() => source.close());
+    const inHand: Delivery[] = [];
+    await source.start(
+      testIntake({
+        deliver: async (list) => void inHand.push(...list),
+        end: (error) => assert.fail(error),
+        warn: () => undefined,
+        knownLogs: async () => ({ history: "before", notes: new Map() }),
+      }),
+    );
+    await events.assigned([first!]);
+    await events.records([{ ...recordAt(10n), headers: { "message-id": "m" } }]);
+    assert.equal(inHand.length, 1);
+    const leaving = events[how]([first!]);
+    const withdrawn = ["before", "after"].map((history) => source.readAgain?.(history));
+    await source.settle([[inHand[0]!, { kind: "release" }]]);
+    await leaving;
+    assert.deepEqual(withdrawn, [[], inHand]);
+  });
+}
