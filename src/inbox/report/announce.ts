@@ -108,13 +108,13 @@ function logSkipped(
   );
 }
 
-/** After a rebalance, this ends by itself. It goes on if the broker still counts this process as the owner. */
+/** If the broker still counts this process as the owner, nobody reads the partition. */
 function logTaken(context: LaneContext, log: string): void {
   context.settings.log.repeated(
     "warn",
     `log-lost${inRoute(context)}`,
-    `Consumer ${showValue(context.name.consumer)} cannot apply the records of ${log}: another process has taken that partition. ` +
-      `If this goes on, make sure that only one group reads it, and restart this process.${inRoute(context)}`,
+    `Consumer ${showValue(context.name.consumer)} has given back records of ${log}, because that partition was taken over. ` +
+      `This is normal after a rebalance. If the partition stands still, make sure that only one group reads it, and restart this process.${inRoute(context)}`,
   );
 }
 

@@ -212,7 +212,7 @@ test("an owner whose log was taken says so", async (t) => {
   const log = await taken(old.take("log"));
   await taken(member("new").take("log"));
   assert.equal((await old.deliver(log, [0]))[0]?.kind, "retry");
-  assert.match(warnings.join(), /"accounting" cannot apply the records of log: another process .* restart/);
+  assert.match(warnings.join(), /"accounting" has given back records of log, .* taken over.* restart/);
   assert.deepEqual(await applied(), []);
 });
 
