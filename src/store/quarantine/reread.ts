@@ -16,9 +16,12 @@ select q.id::text as id, w.source
  where q.queue = $1::text and q.status = 'open' and q.reread_by is not null and q.id > $2::text::bigint
  order by q.id limit 500`;
 
-/** By primary key. Waits for another worker, and for whoever discards or repairs the entry. */
+/**
+ * By primary key: `|| ''` keeps the planner from reading a whole index of the open entries. Waits for another worker, and for whoever
+ * discards or repairs the entry.
+ */
 const lockSql =
-  "select from inbox.quarantine q where q.id = $1::text::bigint and q.status = 'open' for update";
+  "select from inbox.quarantine q where q.id = $1::text::bigint and q.status || '' = 'open' for update";
 
 /** By primary keys. */
 const closeSql = `
