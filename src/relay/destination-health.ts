@@ -40,6 +40,8 @@ interface Reporter {
   tryNow(): Promise<void>;
   /** The same, but effects keep the time of their next attempt. */
   skipPauses(): void;
+  /** Asks whether someone has paused the destination, if that would mend its health. */
+  lookForPause(): void;
   /** Forgets the text of the last error, which may quote an erased payload. */
   eraseError(): void;
 }
@@ -68,6 +70,7 @@ export function healthReport(
     lastAsked.set(destination, tryNow);
   };
   return (closed) => {
+    if (!closed) for (const one of reporters) one.lookForPause();
     const healths = reporters.map((one) => ({
       destination: one.name,
       ...one.health(),

@@ -166,6 +166,12 @@ export class DestinationWorker {
     this.#room.wake();
   }
 
+  /** Without due effects it reads nothing, so its health would stay bad although someone has paused it. */
+  lookForPause(): void {
+    if (!this.#idle || this.health().state === "open") return;
+    void this.#memory.renew().then(() => this.#memory.isPausedByOperator && this.wake());
+  }
+
   eraseError(): void {
     this.#record.eraseError();
   }

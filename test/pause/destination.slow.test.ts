@@ -107,3 +107,22 @@ test("a destination that is down gets no probe while someone has paused it", asy
   await until(() => paid.length === 3);
   assert.deepEqual(paid, ["1", "1", "2"]);
 });
+
+for (const tenants of [[], ["a"]])
+  test(`a relay with no effect due learns of a pause and of its end, with ${tenants.length} tenants' schemas`, async (t) => {
+    const { consumer, admin, paid, bank, refund } = await paying(t, tenants);
+    bank.answer = async () => again("HTTP 429", { fault: "destination", pauseMs: 500, afterMs: 3_600_000 });
+    const service = await consumer.start(quietly);
+    const health = async () => (await service.health()).relays[0]!["payouts"];
+    await refund("1");
+    // The relay may send a probe now, but finds none.
+    await until(health, (one) => one?.state === "paused" && one.pausedForMs === undefined);
+    const freeAt = performance.now();
+    await until(() => performance.now() - freeAt > 2_000);
+    await admin.pause(payouts, ann);
+    await until(health, (one) => one?.pausedByOperator === true);
+    assert.equal((await service.health()).status, "ok");
+    await admin.resume(payouts, ann);
+    await until(health, (one) => one?.state === "paused");
+    assert.deepEqual(paid, ["1"]);
+  });
