@@ -17,6 +17,7 @@ import { onTestEnd } from "../../support/cleanup.ts";
 import { faultProxy } from "../../support/fault-proxy.ts";
 import { testPool } from "../../support/postgres.ts";
 import { ownServer } from "../../support/server.ts";
+import { hideStrayRejection } from "../../support/stray-rejection.ts";
 import { until } from "../../support/wait.ts";
 import { listSource } from "./support.ts";
 
@@ -73,6 +74,7 @@ for (const driver of ["pg", "postgres.js"] as const) {
     const pool = await testPool(t, { url: server.url, schema: "inbox" });
     await migrate(pool);
     await pool.query("create table inbox.applied (message_id text not null)");
+    hideStrayRejection(t);
     const sql = postgresJs(server.url, { max: 8, onnotice: () => undefined });
     // After a lost connection it may wait for ever without (postgres 3.4.9).
     onTestEnd(t, () => sql.end({ timeout: 1 }));
@@ -136,6 +138,7 @@ test("a crash of the server counts only against a suspect that ran without a sus
   const server = await ownServer(t, { log_min_messages: "fatal" });
   const pool = await testPool(t, { url: server.url, schema: "inbox" });
   await migrate(pool);
+  hideStrayRejection(t);
   // This driver does not tell the other connections that they were not the cause.
   const sql = postgresJs(server.url, { max: 10, onnotice: () => undefined });
   onTestEnd(t, () => sql.end({ timeout: 1 }));
