@@ -1,10 +1,10 @@
-import { query, type StoreCore } from "../connection.ts";
+import { query, transaction, type StoreCore } from "../connection.ts";
 
 /** By `waiting_source`. Citus refuses this function in a statement that also reads a table. */
 const waitingSql = `
 select name from inbox.waiting_sources($1::text) as s (name)`;
 
-/** By the index of the open entries in quarantine. */
+/** By `quarantine_list`, if the planner may not sort. On a table that it takes for empty, it could read the entries of all consumers instead. */
 const quarantinedSql = `
 select distinct w.source as name
   from (select q.position from inbox.quarantine q where q.queue between $1::text and $1::text and q.status = 'open' order by q.queue, q.id) q
@@ -12,8 +12,10 @@ select distinct w.source as name
 
 /** The sources under which a consumer's messages are ready, scheduled or in quarantine. */
 export async function storedSources(store: StoreCore, consumer: string): Promise<readonly string[]> {
-  const names = new Set<string>();
-  for (const sql of [waitingSql, quarantinedSql])
-    for (const { name } of await query<{ readonly name: string }>(store, sql, [consumer])) names.add(name);
-  return [...names].sort();
+  const waiting = await query<{ readonly name: string }>(store, waitingSql, [consumer]);
+  const quarantined = await transaction(store, async (connection) => {
+    await connection.rows("select set_config('enable_sort', 'off', true)");
+    return connection.rows<{ readonly name: string }>(quarantinedSql, [consumer]);
+  });
+  return [...new Set([...waiting, ...quarantined].map(({ name }) => name))].sort();
 }
