@@ -9,6 +9,8 @@ import { services, type ServiceName } from "./service.ts";
 export async function shareServices(names: readonly ServiceName[]): Promise<{ close(): Promise<void> }> {
   const started = new Map<ServiceName, ReturnType<(typeof services)[ServiceName]["start"]>>();
   const server = createServer((request, response) => {
+    // A test that compiles blocks for longer than an idle connection is kept, and would then use a closed one.
+    response.setHeader("connection", "close");
     const name = request.url?.slice(1) as ServiceName;
     if (!names.includes(name)) return response.writeHead(503).end("only npm run test:all starts it");
     const broker = started.get(name) ?? services[name].start();
