@@ -1,5 +1,6 @@
 import { hexArray, textArray } from "../array.ts";
 import { onlyValue, query, queryCommitted, transaction, type StoreCore } from "../connection.ts";
+import { noSortSql } from "./stored-sources.ts";
 
 /** Names of sources, or all of them. */
 export type Sources = readonly string[] | "all";
@@ -94,7 +95,10 @@ delete from inbox.route r
 
 /** Deletes the route of a source that has ended, unless it has left messages. */
 export async function forgetRoute(store: StoreCore, consumer: string, source: string): Promise<void> {
-  await query(store, forgetSql, [consumer, source]);
+  await transaction(store, async (connection) => {
+    await connection.rows(noSortSql);
+    await connection.rows(forgetSql, [consumer, source]);
+  });
 }
 
 /** By primary key. */

@@ -4,7 +4,10 @@ import { query, transaction, type StoreCore } from "../connection.ts";
 const waitingSql = `
 select name from inbox.waiting_sources($1::text) as s (name)`;
 
-/** By `quarantine_list`, if the planner may not sort. On a table that it takes for empty, it could read the entries of all consumers instead. */
+/** For one transaction. On a quarantine that it takes for empty, the planner could read the entries of all consumers, and sort them. */
+export const noSortSql = "select set_config('enable_sort', 'off', true)";
+
+/** By `quarantine_list`, after `noSortSql`. */
 const quarantinedSql = `
 select distinct w.source as name
   from (select q.position from inbox.quarantine q where q.queue between $1::text and $1::text and q.status = 'open' order by q.queue, q.id) q
@@ -14,7 +17,7 @@ select distinct w.source as name
 export async function storedSources(store: StoreCore, consumer: string): Promise<readonly string[]> {
   const waiting = await query<{ readonly name: string }>(store, waitingSql, [consumer]);
   const quarantined = await transaction(store, async (connection) => {
-    await connection.rows("select set_config('enable_sort', 'off', true)");
+    await connection.rows(noSortSql);
     return connection.rows<{ readonly name: string }>(quarantinedSql, [consumer]);
   });
   return [...new Set([...waiting, ...quarantined].map(({ name }) => name))].sort();
