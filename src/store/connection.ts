@@ -138,6 +138,20 @@ export const queryByIndex = <Row>(
   });
 
 /**
+ * Runs one statement whose `order by` selects an index. On a table that it takes for empty, PostgreSQL could read all of another index
+ * instead, and sort the rows.
+ */
+export const queryWithoutSort = <Row>(
+  store: StoreCore,
+  sql: string,
+  values?: readonly unknown[],
+): Promise<Row[]> =>
+  transaction(store, (connection) => {
+    void connection.rows("select set_config('enable_sort', 'off', true)");
+    return connection.rows<Row>(sql, values);
+  });
+
+/**
  * Runs `work` in a transaction. Resolves with its answer once that is committed. If the answer is `undone(value)`, the
  * transaction is rolled back and the answer is the value.
  */

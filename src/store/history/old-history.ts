@@ -1,6 +1,6 @@
 import { hasCode, invalidOption } from "../../errors.ts";
 import { showDuration } from "../../util/duration.ts";
-import { query, type StoreCore } from "../connection.ts";
+import { query, queryWithoutSort, type StoreCore } from "../connection.ts";
 import type { CleanupJob } from "../retention/delete-part.ts";
 
 /** Both functions are in schema/steps/history.ts. */
@@ -44,10 +44,11 @@ export async function refuseBelowHistory(
   consumer: string,
   windowMs: number,
 ): Promise<void> {
-  const [longer] = await query<{ readonly route: string; readonly historyMs: number }>(store, longerSql, [
-    consumer,
-    windowMs,
-  ]).catch((error: unknown) => {
+  const [longer] = await queryWithoutSort<{ readonly route: string; readonly historyMs: number }>(
+    store,
+    longerSql,
+    [consumer, windowMs],
+  ).catch((error: unknown) => {
     // A role with rights on only some tables can set windows as before.
     if (hasCode(error, "42501")) return [];
     throw error;

@@ -1,6 +1,12 @@
 import { hexArray, textArray } from "../array.ts";
-import { onlyValue, query, queryCommitted, transaction, type StoreCore } from "../connection.ts";
-import { noSortSql } from "./stored-sources.ts";
+import {
+  onlyValue,
+  query,
+  queryCommitted,
+  queryWithoutSort,
+  transaction,
+  type StoreCore,
+} from "../connection.ts";
 
 /** Names of sources, or all of them. */
 export type Sources = readonly string[] | "all";
@@ -95,10 +101,7 @@ delete from inbox.route r
 
 /** Deletes the route of a source that has ended, unless it has left messages. */
 export async function forgetRoute(store: StoreCore, consumer: string, source: string): Promise<void> {
-  await transaction(store, async (connection) => {
-    await connection.rows(noSortSql);
-    await connection.rows(forgetSql, [consumer, source]);
-  });
+  await queryWithoutSort(store, forgetSql, [consumer, source]);
 }
 
 /** By primary key. */

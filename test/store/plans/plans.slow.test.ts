@@ -10,7 +10,7 @@ import { openPlace } from "../citus/place.ts";
 import { burstOperations } from "./burst-operations.ts";
 import { fill, filledTables, unknownTables } from "./fill.ts";
 import { reportingPlans, runIn, type Notice, type Run } from "./recorded-plans.ts";
-import { scansThatReadTooMuch, scansWithoutBound, type Indexes } from "./wasteful-scans.ts";
+import { indexesOf, scansThatReadTooMuch, scansWithoutBound } from "./wasteful-scans.ts";
 
 /** The statements that are not judged. All others are, also those of a new file or function. */
 const exempt = [
@@ -47,10 +47,6 @@ const ofAllRows = [
   "purge",
   "rotate the ledger",
 ];
-
-const indexesSql = `
-select c.relname as name, array(select pg_get_indexdef(i.indexrelid, n, true) from generate_series(1, i.indnkeyatts) n) as columns
-  from pg_index i join pg_class c on c.oid = i.indexrelid where c.relnamespace = current_schema()::regnamespace`;
 
 // A vacuum leaves the empty pages of a table if it cannot lock it. The planner then expects no rows however many pages there are.
 for (const [driver, truncate] of [
@@ -98,10 +94,7 @@ for (const [driver, truncate] of [
       )) as string[];
       const tables = all.filter((name) => name !== "account");
       assert.deepEqual(unknownTables(tables), [], "Add these to fill.ts, or to smallTables.");
-      const { rows } = await plain.query<{ name: string; columns: string[] }>(indexesSql);
-      const indexes: Indexes = new Map(
-        rows.map(({ name, columns }) => [name, columns.map((one) => one.replaceAll('"', ""))]),
-      );
+      const indexes = await indexesOf(plain);
 
       // Not `truncate`, which would end all plans.
       const empty = () =>

@@ -1,8 +1,19 @@
+import type pg from "pg";
 import { filledTables } from "./fill.ts";
 import type { PlanNode } from "./recorded-plans.ts";
 
 /** The columns of each index, in their order. */
 export type Indexes = ReadonlyMap<string, readonly string[]>;
+
+const indexesSql = `
+select c.relname as name, array(select pg_get_indexdef(i.indexrelid, n, true) from generate_series(1, i.indnkeyatts) n) as columns
+  from pg_index i join pg_class c on c.oid = i.indexrelid where c.relnamespace = current_schema()::regnamespace`;
+
+/** The indexes of the pool's schema. */
+export async function indexesOf(pool: pg.Pool): Promise<Indexes> {
+  const { rows } = await pool.query<{ name: string; columns: string[] }>(indexesSql);
+  return new Map(rows.map(({ name, columns }) => [name, columns.map((one) => one.replaceAll('"', ""))]));
+}
 
 /** Few rows have the same value in one of these columns. */
 const narrow = [
