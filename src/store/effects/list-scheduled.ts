@@ -1,4 +1,4 @@
-import { queryByIndex, type StoreCore } from "../connection.ts";
+import { queryWithoutSort, type StoreCore } from "../connection.ts";
 import { openErrors } from "../quarantine/quarantine-row.ts";
 import { waitingColumns, type WaitingRow } from "../queue/list-waiting.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
@@ -11,13 +11,13 @@ with last as materialized (
     from inbox.waiting w where w.position = $2::text::bigint and w.state = 'scheduled')
 select ${waitingColumns}
   from inbox.waiting w
- where w.position in (
+ where w.position = any (array(
    select f.position from last cross join generate_series(0, 63) s (slot)
     cross join lateral (select w.position, w.due_at from inbox.waiting w
                          where w.queue = $1::text and w.slot = s.slot and w.state = 'scheduled' and w.due_at >= last.due_at
                            and (w.due_at, w.position) > (last.due_at, last.position)
                          order by w.due_at, w.position limit $3::int) f
-    order by f.due_at, f.position limit $3::int)
+    order by f.due_at, f.position limit $3::int))
  order by w.due_at, w.position`;
 
 /** The effects of a destination that wait for a time, the next one first. `after`: the position of the last one of the page before. */
@@ -27,5 +27,5 @@ export async function listScheduled(
   { after = "", limit }: { readonly after?: string | undefined; readonly limit: number },
 ): Promise<readonly WaitingRow[]> {
   const values = [comparable(destinationQueue(destination)), isRowId(after) ? after : undefined, limit];
-  return openErrors(store, await queryByIndex<WaitingRow>(store, scheduledSql, values));
+  return openErrors(store, await queryWithoutSort<WaitingRow>(store, scheduledSql, values));
 }

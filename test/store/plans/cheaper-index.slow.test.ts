@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import pg from "pg";
+import { listScheduled } from "../../../src/store/effects/list-scheduled.ts";
 import { refuseBelowHistory } from "../../../src/store/history/old-history.ts";
+import { nextWaiting } from "../../../src/store/queue/next-waiting.ts";
 import { forgetRoute } from "../../../src/store/queue/routes.ts";
 import { storedSources } from "../../../src/store/queue/stored-sources.ts";
 import { ownServer, testPool } from "../../support/postgres.ts";
@@ -12,7 +14,7 @@ import { indexesOf, scansWithoutBound } from "./wasteful-scans.ts";
 
 // A session remembers the depth of an index until it next uses it. So an index that has grown can look as cheap as an empty one.
 // A tablespace with a lower page cost has the same effect on the planner, and has it in every session.
-test("a statement reads its index in order, although another index and a sort look cheaper", async (t) => {
+test("no statement reads all of an index that looks cheaper than the right one", async (t) => {
   const { url } = await ownServer(t, { autovacuum: "off", allow_in_place_tablespaces: "on" });
   const notices: Notice[] = [];
   class Client extends pg.Client {
@@ -29,15 +31,24 @@ test("a statement reads its index in order, although another index and a sort lo
   await plain.query(`vacuum (analyze, truncate false) ${filledTables.join()}`);
   await fill(plain, 2000);
   await plain.query("create tablespace cheap location '' with (random_page_cost = 3.75)");
-  for (const name of ["inbox_history_pkey", "quarantine_open"])
+  for (const name of ["inbox_history_pkey", "quarantine_open", "waiting_pkey"])
     await plain.query(`alter index ${name} set tablespace cheap`);
 
   await refuseBelowHistory(store, "accounting", 1000);
   await storedSources(store, "accounting");
   await forgetRoute(store, "accounting", "payments");
+  await nextWaiting(store, { consumer: "accounting" }, 10);
+  await nextWaiting(store, { consumer: "accounting", route: "payments" }, 10);
+  await listScheduled(store, "mail", { limit: 10 });
 
   const indexes = await indexesOf(plain);
-  const files = ["history/old-history.ts", "queue/stored-sources.ts", "queue/routes.ts"];
+  const files = [
+    "history/old-history.ts",
+    "queue/stored-sources.ts",
+    "queue/routes.ts",
+    "queue/next-waiting.ts",
+    "effects/list-scheduled.ts",
+  ];
   const runs = notices
     .flatMap((notice) => runIn(notice, schema) ?? [])
     .filter(({ where }) => files.includes(where));
