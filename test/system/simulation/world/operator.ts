@@ -15,6 +15,8 @@ export interface Entry {
   readonly row: QuarantineRow;
   readonly message: Sent | undefined;
   readonly effect: EffectBody | undefined;
+  /** Whether it holds the operator's repair, which has failed in its turn. */
+  readonly isRepair?: boolean;
 }
 
 type Choice = "retry" | "apply" | "repair" | "discard" | "give an id to";
@@ -72,7 +74,7 @@ async function examine(world: World, schema: string, row: QuarantineRow): Promis
   journal.note(`${message.role} ${message.body.id} is in quarantine: ${row.code}`, message.body.id);
   checkQuarantined(world, message, row);
   checkRoute(world, row);
-  return { schema, row, message, effect: undefined };
+  return { schema, row, message, effect: undefined, isRepair: text === repairOf(message.body).payload };
 }
 
 /** Decides about entries. Without `lastWord` it leaves some, and retries some in vain. Resolves with those that it decided. */
@@ -196,7 +198,8 @@ export const repairOf = (body: Body): { readonly payload: string } => ({
   payload: JSON.stringify({ ...body, nature: "sound", amount: repairedAmount(body) }),
 });
 
-async function carryOut(world: World, { schema, row, message, effect }: Entry, kind: Choice): Promise<void> {
+async function carryOut(world: World, entry: Entry, kind: Choice): Promise<void> {
+  const { schema, row, message, effect, isRepair } = entry;
   const admin = world.admin(schema);
   if (kind === "repair") {
     await admin.repair(row.id, repairOf(message!.body), decider);
@@ -213,7 +216,7 @@ async function carryOut(world: World, { schema, row, message, effect }: Entry, k
   await admin.decide(kind, row.id, decider);
   if (kind !== "discard") return;
   // Without ids, a copy of a repaired message gets an entry of its own. The repair stays applied.
-  if (world.setup.protect === "idempotent" && message?.decision?.kind === "repair") return;
+  if (world.setup.protect === "idempotent" && message?.decision?.kind === "repair" && !isRepair) return;
   if (effect !== undefined) world.journal.discardedEffects.add(effectName(effect));
   // Discarding a copy changes nothing about the original.
   else if (message!.role !== "original" || !["payload-conflict", "late"].includes(row.code))
