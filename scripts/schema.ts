@@ -1,5 +1,14 @@
-// Writes schema.sql. A test fails if it is out of date.
+// Writes the next step from the files of the functions, schema.sql, and the number of steps. A test fails if one is out of date.
 import { writeFileSync } from "node:fs";
-import { liveSchema, liveSchemaPath } from "./live-schema.ts";
+import { generatedFiles, readProjectFile } from "./schema/generated-files.ts";
 
-writeFileSync(new URL(`../${liveSchemaPath}`, import.meta.url), await liveSchema());
+try {
+  for (const [path, text] of await generatedFiles()) {
+    if (text === readProjectFile(path)) continue;
+    writeFileSync(new URL(`../${path}`, import.meta.url), text);
+    console.log(`Wrote ${path}`);
+  }
+} catch (error) {
+  console.error((error as Error).message);
+  process.exitCode = 1;
+}

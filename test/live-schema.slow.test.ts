@@ -1,26 +1,24 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { test } from "node:test";
-import { liveSchema, liveSchemaPath } from "../scripts/live-schema.ts";
+import { generatedFiles, readProjectFile } from "../scripts/schema/generated-files.ts";
 import { inboxDatabase } from "./support/postgres.ts";
 
-const kept = readFileSync(join(import.meta.dirname, "..", liveSchemaPath), "utf8");
+const kept = readProjectFile("src/store/schema/schema.sql");
 
-test("schema.sql is up to date: npm run schema", async () => {
-  assert.equal(kept, await liveSchema());
+test("the next step, schema.sql and the number of steps are up to date", async () => {
+  for (const [path, text] of await generatedFiles())
+    assert.ok(readProjectFile(path) === text, `${path} is out of date. Run: npm run schema`);
 });
 
-test("schema.sql names every table, view, index and function", async (t) => {
+test("schema.sql names every table, view and index", async (t) => {
   const { pool, schema } = await inboxDatabase(t);
   const { rows } = await pool.query<{ name: string }>(
-    `select relname as name from pg_class where relnamespace = $1::regnamespace and relkind <> 'S'
-     union select proname from pg_proc where pronamespace = $1::regnamespace`,
+    `select relname as name from pg_class where relnamespace = $1::regnamespace and relkind <> 'S'`,
     [schema],
   );
-  const defined = /(?:create table|create view|INDEX|constraint|FUNCTION) (?:inbox\.)?"?(\w+)/g;
+  const defined = /(?:create table|create view|INDEX|constraint) (?:inbox\.)?"?(\w+)/g;
   const names = new Set([...kept.matchAll(defined)].map(([, name]) => name));
-  assert.ok(rows.length > 100);
+  assert.ok(rows.length > 60);
   assert.deepEqual(
     rows.filter(({ name }) => !names.has(name)),
     [],

@@ -1,7 +1,6 @@
 import { hasCode, InboxError } from "../errors.ts";
 import type { Connection } from "./connection.ts";
 
-/** The function is in schema/steps/restores.ts. */
 const raiseSql = "select inbox.raise_sequences()::text";
 
 /**

@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { thisVersion } from "../../src/store/schema/check-schema.ts";
 import { thisRelease } from "../../src/store/schema/release.ts";
+import { releasedSteps } from "../../src/store/schema/released/steps.ts";
 
 /** The SHA-256 of each released step, in order. Append to it with each release. */
 const released = [
@@ -33,17 +34,20 @@ const released = [
   "815070512c733a6e12afe58355086983017dd1606a2db3737d740724ed397ca3",
   "e59e7d2da6e47917807925358a0988f54b325a51954e0a99739418018ad7eee3",
   "e0835c46c6026977558bd99535b89dec7c183eb2a5565b5606a9f8ae42c5f0e3",
+  "64fb5a25acf59ffa24f79149efd3d2555ec8da400dbd54c998bc5d7dfe928e98",
+  "b77dbd7aec85622b88701b4e4a33c0782529bd243a4e821b33c2d1efa31fdce9",
+  "45463c476df92704aed8933a4467c7b133dfb2d9788aec3d46784f8ccb5f8b9b",
+  "b0572b77a995dba95410184432ab3090239c26d7ea1dc51d8b7a4961764c6d13",
+  "038d28eb3c6bcdf721883e2c4a5d136f1dc0e43b96a8ce6f303a07655b8592db",
+  "fe1fccde4168f3461545d36508b5fa68a637451077bea36a378fc0f7447d0c1b",
 ];
 
 test("released steps of the schema never change", () => {
+  assert.equal(releasedSteps().length, released.length);
   for (const [i, hash] of released.entries()) {
     const { name, sql } = thisRelease.steps[i]!;
     const now = createHash("sha256").update(sql('"inbox"')).digest("hex");
-    assert.equal(
-      now,
-      hash,
-      `Databases have the step "${name}" already. Add a step in src/store/schema/steps instead.`,
-    );
+    assert.equal(now, hash, `Databases have the step "${name}" already. See src/store/schema/README.md.`);
   }
 });
 

@@ -98,7 +98,6 @@ select ${historyColumns("$8::boolean")}
   return { end, rows };
 }
 
-/** The function is in schema/steps/history.ts. */
 const routesSql = "select consumer, source from inbox.history_routes()";
 
 /** The consumers and sources that have rows in the history. */

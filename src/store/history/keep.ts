@@ -18,7 +18,6 @@ export interface Handled extends ConsumerName {
   readonly messages: readonly StoredMessage[];
 }
 
-/** The function is in schema/steps/history.ts. */
 const keepSql = `
 select inbox.keep_history($1::text, $2::text, $3::text, $4::text, $5::text::uuid[], $6::text::text[], $7::text::text[], $8::text::text[],
                           $9::text::bytea[], $10::text::text[], $11::text::text[], $12::text::text[], $13::text::text[], $14::text::text[],

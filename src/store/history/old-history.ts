@@ -3,7 +3,6 @@ import { showDuration } from "../../util/duration.ts";
 import { query, queryWithoutSort, type StoreCore } from "../connection.ts";
 import type { CleanupJob } from "../retention/delete-part.ts";
 
-/** Both functions are in schema/steps/history.ts. */
 const oldSql = `
 select consumer, source, floor(extract(epoch from before) * 1000)::float8 as "beforeMs", messages::float8 from inbox.old_history()`;
 const forgetSql =

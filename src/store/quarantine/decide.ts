@@ -20,7 +20,7 @@ import { countedColumns, hasId, idsValue, type Counted, type Selection } from ".
 import { printedCommand } from "../../message/printed-command.ts";
 import { routeValue } from "../queue/route-names.ts";
 
-/** Rows by their primary keys. The function is in schema/quarantine.ts. */
+/** Rows by their primary keys. The function `decide` does the work. */
 const decideSql = `
 select cardinality(inbox.decide($1::text::bigint, $2::text, $3::text::bigint[])) as reached`;
 

@@ -29,7 +29,7 @@ export interface Use {
   readonly last?: UseAnswer | undefined;
 }
 
-/** The function is in schema/steps/restores.ts. */
+/** The function `check_use` does the work. */
 const reportSql = `
 select floor(extract(epoch from lower(lost)) * 1000)::float8 as "from", ceil(extract(epoch from upper(lost)) * 1000)::float8 as "to",
        stamp, floor(extract(epoch from checked_at) * 1000)::float8 as "checkedAt",

@@ -18,7 +18,6 @@ export interface RotateOptions {
  */
 export type Rotation = "rotated" | "too young" | "window too short" | "busy";
 
-/** The function is in schema/retention.ts. */
 const rotateSql = `
 select inbox.rotate($1::float8::bigint, $2::float8::bigint, coalesce($3::text::timestamptz, 'infinity')) as rotation`;
 

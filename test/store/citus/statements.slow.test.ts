@@ -21,7 +21,7 @@ test("the inbox sends only statements that Citus takes", async (t) => {
   const refused = named.flatMap(({ tree, text }) =>
     faultsOf(tree, catalog).map((fault) => `${fault}: ${text}`),
   );
-  assert.deepEqual(refused, [], "Citus refuses these. The rules are in src/store/schema/baseline.ts.");
+  assert.deepEqual(refused, [], "Citus refuses these. The rules are in src/store/schema/README.md.");
 
   // So that the next statement is looked at, too.
   const unsent = statementsInStore().filter((part) => !named.some(({ text }) => text.includes(part)));

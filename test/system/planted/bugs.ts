@@ -1,5 +1,4 @@
 // The bugs are model-written, without a look at the simulation's checks. Keep it that way: choose a bug by its harm to users.
-// A bug in a SQL function must go into the last schema step that defines the function, or a later step undoes it.
 
 /** A small mistake in the source. */
 export interface Bug {
@@ -59,7 +58,7 @@ export const bugs: readonly Bug[] = [
   {
     name: "hold-without-lease",
     harm: "A worker that has lost its lease goes on, so it applies a message before its retry is due, or as it was before a repair.",
-    file: "src/store/schema/steps/steady-plans-messages.ts",
+    file: "src/store/schema/functions/queue/hold.sql",
     right: "join valid v on v.slot = c.slot and v.lease_token = c.token",
     wrong: "",
   },
@@ -95,7 +94,7 @@ export const bugs: readonly Bug[] = [
     // The simulation once missed this one. Its step "rotate" was written for it.
     name: "lone-copy-after-rotation",
     harm: "The claim of a single message ignores the closed generation, so after a rotation a lone copy is applied again.",
-    file: "src/store/schema/steps/quick-claims.ts",
+    file: "src/store/schema/functions/claim/claim_one.sql",
     right: " and pg_catalog.pg_sequence_last_value('inbox.generation'::regclass) is null",
     wrong: "",
   },
@@ -172,7 +171,7 @@ export const bugs: readonly Bug[] = [
   {
     name: "cancelled-though-arrived",
     harm: 'A cancellation answers "cancelled" for an effect that arrived without an answer, so the caller pays again.',
-    file: "src/store/schema/steps/cancellations.ts",
+    file: "src/store/schema/functions/effects/cancel.sql",
     right: "when seen.standing = 'in-hand' or seen.unclear then",
     wrong: "when seen.standing = 'in-hand' then",
   },

@@ -1,0 +1,40 @@
+-- For effects that were just taken: how much of their lifetime is left, how long ago their first attempt since the last decision
+-- began, and whether one may have arrived. Records an ambiguous attempt for suspects. No row: no lifetime and no attempt.
+create or replace function inbox.deadlines(positions bigint[], suspects bigint[])
+returns table (effect text, left_ms float8, tried_ms float8, unclear bool)
+language plpgsql
+set jit = off
+set enable_seqscan = off
+set enable_bitmapscan = off
+as $$
+declare
+  asked_at constant timestamptz := clock_timestamp();
+begin
+  if cardinality(positions) = 0 then
+    return;
+  end if;
+  if cardinality(suspects) > 0 then
+    -- Their relay recorded no attempt. This one has the earliest time at which it can have begun.
+    insert into inbox.attempt (at, position, digest, queue, outcome, tenant, producer, message_id, code)
+    select greatest(w.stored_at, w.due_at, decided.at), w.position, w.digest, w.queue, 'ambiguous', w.tenant, w.producer,
+           w.message_id, 'crashed'
+      from inbox.waiting w
+     cross join lateral (select max(q.decided_at) as at from inbox.quarantine q where q.digest = w.digest) decided
+     where w.position = any (suspects)
+       and not exists (select from inbox.attempt a
+                        where a.digest = w.digest and a.outcome = 'ambiguous' and a.code = 'crashed'
+                          and a.at >= coalesce(decided.at, '-infinity') offset 0);
+  end if;
+  return query
+    select w.position::text, (extract(epoch from w.expires_at - asked_at) * 1000)::float8,
+           (extract(epoch from asked_at - tried.first_at) * 1000)::float8, tried.unclear
+      from inbox.waiting w
+     cross join lateral (
+           select min(a.at - coalesce(a.took_ms, 0) * interval '1 millisecond')
+                    filter (where a.at >= all (select q.decided_at from inbox.quarantine q
+                                                where q.digest = a.digest and q.decided_at is not null)) as first_at,
+                  bool_or(inbox.is_unclear(a.outcome, a.code, a.result)) as unclear
+             from inbox.attempt a where a.digest = w.digest) tried
+     where w.position = any (positions) and (w.expires_at is not null or tried.unclear is not null);
+end
+$$;

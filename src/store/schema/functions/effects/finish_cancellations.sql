@@ -1,0 +1,29 @@
+-- In a slot that the caller has locked and nobody leases: withdraws effects that were cancelled while in hand, and lets the keys
+-- of cancelled effects go on.
+create or replace function inbox.finish_cancellations(queue_name text, slot_number smallint, lost bigint[])
+returns void
+language plpgsql
+set jit = off
+set enable_seqscan = off
+set enable_bitmapscan = off
+as $$
+declare
+  looked_at constant timestamptz := clock_timestamp();
+  one record;
+begin
+  for one in select c.* from inbox.cancellation c where c.queue = queue_name and c.slot = slot_number loop
+    if one.pending then
+      perform from inbox.waiting w where w.position = one.position and w.state <> 'discarded' for update skip locked;
+      if found then
+        perform inbox.withdraw(one.position, coalesce(one.position = any (lost), false));
+      else
+        -- It is sent by now, unless someone else has locked it.
+        continue when exists (select from inbox.waiting w where w.position = one.position and w.state <> 'discarded');
+      end if;
+    end if;
+    update inbox.parked_key k set due_at = looked_at
+     where k.queue = queue_name and k.tenant = one.tenant and k.message_key = one.message_key;
+    delete from inbox.cancellation c where c.queue = queue_name and c.slot = slot_number and c.id = one.id;
+  end loop;
+end
+$$;

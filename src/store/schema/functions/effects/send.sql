@@ -1,0 +1,67 @@
+-- Requests effects in the current transaction. Null: all of them are new. Otherwise a JSON array with digest and fingerprint of
+-- those that were requested before. proof: the transaction_timestamp() that the caller saw in its transaction. strict: another
+-- payload under the same id is an error.
+create or replace function inbox.send(
+  proof text, queues text[], digests uuid[], tenants text[], producers text[], ids text[], keys text[], types text[],
+  times text[], header_texts text[], payloads bytea[], key_ids text[], fingerprints bytea[], delays bigint[], lifetimes bigint[],
+  strict bool
+)
+returns text
+language plpgsql
+set jit = off
+set enable_seqscan = off
+set enable_bitmapscan = off
+as $$
+declare
+  requested_at timestamptz := clock_timestamp();
+  blocks bigint[];
+  added uuid[];
+  conflict uuid;
+begin
+  if proof <> transaction_timestamp()::text then
+    raise exception 'Two statements ran in two transactions.' using errcode = '25P01';
+  end if;
+  blocks := inbox.new_positions(cardinality(digests));
+  with new as (
+    insert into inbox.effect as f (digest, position, fingerprint)
+    select e.digest, inbox.position_in(blocks, e.n), e.fingerprint
+      from unnest(digests, fingerprints) with ordinality as e (digest, fingerprint, n)
+     order by e.digest
+    on conflict (digest) do nothing
+    returning f.digest
+  )
+  select array_agg(new.digest) into added from new;
+  if added is not null then
+    insert into inbox.waiting
+      (position, queue, slot, state, holds_key, due_at, expires_at, digest, tenant, producer, message_id, message_key,
+       message_type, message_time, headers, payload, payload_key_id)
+    select inbox.position_in(blocks, e.n), e.queue, inbox.slot_of(e.key, e.digest),
+           case when e.delay is null then 'ready' else 'scheduled' end, e.delay is not null and e.key is not null,
+           requested_at + e.delay * interval '1 millisecond', requested_at + e.lifetime * interval '1 millisecond',
+           e.digest, e.tenant, e.producer, e.id, e.key, e.type,
+           coalesce(e.time, inbox.iso_time(requested_at + coalesce(e.delay, 0) * interval '1 millisecond')),
+           e.headers, e.payload, e.key_id
+      from unnest(queues, digests, tenants, producers, ids, keys, types, times, header_texts, payloads, key_ids, delays,
+                  lifetimes) with ordinality
+        as e (queue, digest, tenant, producer, id, key, type, time, headers, payload, key_id, delay, lifetime, n)
+     where cardinality(added) = cardinality(digests) or e.digest = any (added);
+    if cardinality(added) = cardinality(digests) then
+      return null;
+    end if;
+  end if;
+  if strict then
+    select e.digest into conflict
+      from unnest(digests, fingerprints) as e (digest, fingerprint)
+     where e.fingerprint <> (select f.fingerprint from inbox.effect f where f.digest = e.digest) limit 1;
+    if conflict is not null then
+      raise exception 'An effect was requested before with another payload.'
+        using errcode = '23505', detail = 'effect ' || conflict;
+    end if;
+  end if;
+  return (
+    select json_agg(json_build_array(replace(e.digest::text, '-', ''), encode(f.fingerprint, 'hex')))
+      from unnest(digests) as e (digest)
+      left join lateral (select f.fingerprint from inbox.effect f where f.digest = e.digest offset 0) f on true
+     where added is null or e.digest <> all (added));
+end
+$$;

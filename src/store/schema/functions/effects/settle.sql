@@ -1,0 +1,104 @@
+-- Records the outcome of effects under the leases of their slots, and gives slots back. A null state: the effect is settled.
+-- Null: everything was written. Otherwise a JSON array of effects that this worker no longer leases.
+create or replace function inbox.settle(
+  queue_name text, done_slots smallint[], done_tokens bigint[], slots smallint[], tokens bigint[], positions bigint[],
+  states text[], holds bool[], delays bigint[], counts bool[], outcomes text[], codes text[], errors text[], statuses int[],
+  results text[], took int[], groups text[], shapes text[]
+)
+returns text
+language plpgsql
+set jit = off
+set enable_seqscan = off
+set enable_bitmapscan = off
+as $$
+declare
+  valid_slots smallint[];
+  valid_tokens bigint[];
+  settled bigint[];
+  removed_position bigint;
+  failed_at timestamptz;
+  due timestamptz[];
+  failed record;
+begin
+  -- By the token as well: one relay may report outcomes of a lease that it lost and of the one it has now.
+  select array_agg(l.slot), array_agg(l.lease_token) into valid_slots, valid_tokens
+    from (select s.slot, s.lease_token from inbox.slot s
+           where s.queue = queue_name
+             and (s.slot, s.lease_token) in (select * from unnest(slots || done_slots, tokens || done_tokens))
+           order by s.slot
+             for no key update) l;
+  if cardinality(positions) > 0 then
+    for removed_position in
+      with verdicts as materialized (
+        select distinct on (v.position) v.*
+          from unnest(slots, tokens, positions, states, outcomes, codes, errors, statuses, results, took)
+            as v (slot, token, position, state, outcome, code, error, status, result, took_ms)
+         where v.state is null and v.token = valid_tokens[array_position(valid_slots, v.slot)]
+      ), removed as (
+        delete from inbox.waiting w
+         where w.queue = queue_name and w.position = any (array(select v.position from verdicts v))
+        returning w.position, w.digest, w.tenant, w.producer, w.message_id
+      )
+      insert into inbox.attempt
+        (position, digest, queue, outcome, tenant, producer, message_id, code, error, status, result, took_ms)
+      select r.position, r.digest, queue_name, v.outcome, r.tenant, r.producer, r.message_id, v.code, v.error, v.status,
+             v.result, v.took_ms
+        -- An inner join in effect. But a full join is never a nested loop, which would compare each row with each verdict.
+        from removed r full join verdicts v on v.position = r.position
+       where num_nulls(r.position, v.position) = 0
+      returning position
+    loop
+      settled := array_append(settled, removed_position);
+    end loop;
+    if coalesce(cardinality(settled), 0) < cardinality(positions) then
+      -- The others are scheduled or quarantined, and their keys are parked. Without an outcome there was no attempt.
+      failed_at := clock_timestamp();
+      due := array(select case when d.state = 'scheduled' then failed_at + d.delay * interval '1 millisecond' end
+                     from unnest(states, delays) with ordinality as d (state, delay, n) order by d.n);
+      with kept as (
+        update inbox.waiting w
+           set state = v.state, due_at = v.due_at, holds_key = v.holds and w.message_key is not null,
+               attempts = w.attempts + (v.outcome is not null and v.counts)::int,
+               deferrals = case when v.outcome is null then w.deferrals when v.counts then 0 else w.deferrals + 1 end,
+               last_failed_at = case when v.outcome is null then w.last_failed_at else failed_at end,
+               last_code = case when v.outcome is null then w.last_code else v.code end,
+               last_error = case when v.outcome is null then w.last_error else v.error end
+          from unnest(slots, tokens, positions, states, due, holds, counts, outcomes, codes, errors) with ordinality
+            as v (slot, token, position, state, due_at, holds, counts, outcome, code, error, n)
+          join unnest(valid_slots, valid_tokens) as held (slot, token) on held.slot = v.slot and held.token = v.token
+         where v.state is not null and w.position = any (array[v.position]) and w.queue = queue_name
+           and w.state in ('ready', 'scheduled')
+        returning w.position, w.state, v.n
+      )
+      select array_agg(k.position) as positions, array_agg(k.n) as verdicts,
+             array_agg(k.position) filter (where k.state = 'quarantined') as quarantined,
+             array_agg(groups[k.n]) filter (where k.state = 'quarantined') as groups,
+             array_agg(shapes[k.n]) filter (where k.state = 'quarantined') as shapes
+        into failed from kept k;
+      insert into inbox.attempt
+        (position, digest, queue, outcome, tenant, producer, message_id, code, error, status, result, took_ms)
+      select w.position, w.digest, queue_name, v.outcome, w.tenant, w.producer, w.message_id, v.code, v.error, v.status,
+             v.result, v.took_ms
+        from unnest(positions, outcomes, codes, errors, statuses, results, took) with ordinality
+          as v (position, outcome, code, error, status, result, took_ms, n)
+       cross join lateral (select w.* from inbox.waiting w where w.position = v.position offset 0) w
+       where v.n = any (failed.verdicts) and v.outcome is not null;
+      if failed.quarantined is not null then
+        perform inbox.quarantine_effects(failed.quarantined, failed.groups, failed.shapes);
+      end if;
+      perform inbox.park_keys(failed.positions);
+      settled := settled || failed.positions;
+    end if;
+  end if;
+  if cardinality(done_slots) > 0 then
+    update inbox.slot s set leased_until = null, worker_id = null, taken_to = null
+      from unnest(done_slots, done_tokens) as d (slot, token)
+     where s.queue = queue_name and s.slot = d.slot and s.lease_token = d.token;
+  end if;
+  if coalesce(cardinality(settled), 0) = cardinality(positions) then
+    return null;
+  end if;
+  return (select json_agg(p.position::text) from unnest(positions) as p (position)
+           where settled is null or p.position <> all (settled));
+end
+$$;

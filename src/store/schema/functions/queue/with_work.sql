@@ -1,0 +1,41 @@
+-- Which of these queues have something to take now. from_marks: searches each slot from its marks, which takes longer but does
+-- not read what was settled while an old snapshot is open.
+create or replace function inbox.with_work(queue_names text[], from_marks bool)
+returns setof text
+language plpgsql
+set jit = off
+set enable_seqscan = off
+set enable_bitmapscan = off
+as $$
+declare
+  looked_at timestamptz := clock_timestamp();
+  oldest xid8 := pg_snapshot_xmin(pg_current_snapshot());
+begin
+  return query
+    select q.name
+      from unnest(queue_names) as q (name)
+     where exists (select from inbox.effect_bundle b where b.queue = q.name offset 0)
+        or exists (select from inbox.cancellation c where c.queue = q.name offset 0)
+        or (not from_marks and exists (select from inbox.waiting w where w.queue = q.name and w.state = 'ready' offset 0))
+        or ((from_marks or exists (select from inbox.waiting w where w.queue = q.name and w.state = 'scheduled' offset 0)
+                        or exists (select from inbox.parked_key k where k.queue = q.name and k.due_at < 'infinity' offset 0))
+            and exists (
+              select from inbox.slot s
+               where s.queue = q.name
+                 and (exists (select from inbox.waiting w
+                               where w.queue = q.name and w.slot = s.slot and w.state = 'scheduled'
+                                 and w.due_at >= s.due_from and w.due_at <= looked_at)
+                   or exists (select from inbox.parked_key k
+                               where k.queue = q.name and k.slot = s.slot and k.due_at >= s.due_from
+                                 and k.due_at <= looked_at and k.due_at < 'infinity')
+                   or (from_marks
+                       and ((select true from inbox.waiting w
+                              where w.queue = q.name and w.state = 'ready' and (w.slot, w.position) >= (s.slot, s.ready_from)
+                                and w.slot <= s.slot
+                              order by w.slot, w.position limit 1)
+                         or inbox.marks_can_move(q.name, s.next_at, s.next_xmax, s.taken_at, looked_at, oldest)
+                         or s.whole_at < looked_at - interval '1 minute')))))
+        -- The clock went back, so nobody knows what is due.
+        or exists (select from inbox.slot s where s.queue = q.name and s.whole_at > looked_at);
+end
+$$;
