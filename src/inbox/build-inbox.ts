@@ -8,7 +8,6 @@ import { hint } from "../store/queue/hints.ts";
 import { isSchemaStores } from "../store/many-schemas/schema-stores.ts";
 import { pastHandlers } from "../store/past-handlers.ts";
 import type { Store } from "../store/store.ts";
-import { Permits } from "../util/permits.ts";
 import { within } from "../util/within.ts";
 import { roomOf, type RoomOfRoute } from "./calls/pool-room.ts";
 import { webhooksOf } from "./calls/webhooks-in-hand.ts";
@@ -142,16 +141,8 @@ function makeInbox(
     context,
     sharesTransactions ? "shared" : laneLimit?.isStated ? "limited" : "free",
   );
-  const storing =
-    share === unshared
-      ? context
-      : {
-          ...context,
-          store: pastHandlers(
-            made.store,
-            share("beside the pool", () => new Permits(1)),
-          ),
-        };
+  const webhooks = share === unshared ? undefined : webhooksOf(share);
+  const storing = webhooks ? { ...context, store: pastHandlers(made.store, webhooks.spare) } : context;
   const acceptLanes = createAcceptLanes(storing, wakers.wakeAll);
   const calls = new OpenCalls(pause);
 
@@ -291,8 +282,8 @@ function makeInbox(
     log: settings.log,
     caughtUp: loopProgress(store, consumer),
     answers: {
-      ...createAnswers(storing),
-      ...(share !== unshared && { inHand: () => webhooksOf(share).enter() }),
+      ...createAnswers(context, storing.store),
+      ...(webhooks && { inHand: (messages) => webhooks.enter(messages) }),
     },
     ...(settings.route && { [ofRequests]: new RouteRequests(settings.route, context) }),
     async process(message, handler, callOptions) {

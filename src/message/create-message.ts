@@ -112,6 +112,8 @@ export interface FormatNotes {
   readonly history?: HistoryNotes | undefined;
   /** The code with which its handler has failed, if its caller was told to deliver it again. */
   readonly failedWith?: string | undefined;
+  /** Set for a webhook that is stored if its handler fails. A stop may end its stalled statement for that. */
+  readonly isInHand?: boolean | undefined;
   /** Set when a receiver stores a webhook that was not applied. */
   readonly unapplied?: Unapplied | undefined;
   /** The request that waits for its outcome. See `Exchange`. */

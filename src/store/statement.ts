@@ -34,6 +34,8 @@ export interface HandlerFormat extends RowFormat {
   readonly name?: string | undefined;
   /** Whether messages share its transaction. Only then may it be bound again without a Parse. */
   readonly shared?: boolean | undefined;
+  /** Whether its transaction has a webhook that must be stored if it fails. See `Driver.endStalled`. */
+  readonly hasWebhook?: boolean | undefined;
 }
 
 export interface QueryResult<Row = Record<string, unknown>> {

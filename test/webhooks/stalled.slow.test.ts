@@ -177,3 +177,35 @@ test("a stop rolls back the webhooks that wait for the table, and stores them", 
   await consumer.start(quietly);
   await allArePaid();
 });
+
+test("a stop ends no statement that is working, and none whose message it would not store", async (t) => {
+  const working = paying({
+    handler: (one) => sql`insert into public.booking (entry) select ${one.id} from pg_sleep(15)`,
+  });
+  const unkept = stripe({ secret: cases.stripe.secret, storeAfterMs: 600_000, keepFailed: false });
+  const routes = { working, ask: paying({ webhook: unkept }), own: { handler: pay }, pay: paying() };
+  const { stall, send, consumer, service, blocked, unlock } = await locked(t, routes, (url) =>
+    pools.pg(url, 10),
+  );
+  const [stored, asked] = [await stall(1, 1), await stall(1, 1, "ask")];
+  const [worked, processed] = [send("working"), consumer.route("own").process(message("m"))];
+  await until(blocked, (count) => count === 3);
+  const stopped = service.stop();
+  assert.deepEqual([await stored.answers, await worked, await blocked()], [[503], 204, 2]);
+  await unlock();
+  assert.deepEqual([await asked.answers, (await processed).outcome], [[204], "applied"]);
+  await stopped;
+});
+
+test("a stop ends a statement that has outlasted its handler, and stores the webhook", async (t) => {
+  const handler: RouteDefinition["handler"] = async (_, { tx }) =>
+    void (await tx.query("select pg_sleep(600)"));
+  const routes = { pay: paying({ handler, handlerTimeoutMs: 1_000 }), other: paying() };
+  const { send, pool, service, admin } = await locked(t, routes, (url) => pools.pg(url, 10));
+  const answer = send();
+  const sleeping =
+    "select from pg_stat_activity where wait_event = 'PgSleep' and datname = current_database()";
+  await until(async () => (await pool.query(sleeping)).rowCount === 1);
+  await service.stop();
+  assert.deepEqual([(await answer) >= 500, (await admin.listWaiting({})).length], [true, 1]);
+});

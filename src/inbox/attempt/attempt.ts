@@ -1,4 +1,5 @@
 import { hasCode, ignore } from "../../errors.ts";
+import { notesOf } from "../../message/create-message.ts";
 import { publish } from "../../observe/events.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import { KeyHeld } from "../../store/transaction/key-locks.ts";
@@ -245,6 +246,7 @@ function begin(
     workLockTimeoutMs,
     chain: lane?.chain,
     shared: way.shared,
+    hasWebhook: batch.some(({ message }) => notesOf(message)?.isInHand === true),
     keys: turn?.locks,
     signal,
   });

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { formerIdentityOf } from "../../message/former-identity.ts";
 import { createIdentityDigest } from "../../message/identity.ts";
-import type { Identity, Message } from "../../message/message.ts";
+import type { Identity, Message, Received } from "../../message/message.ts";
 import {
   findResponse,
   holdRequest,
@@ -15,6 +15,7 @@ import { hasWaiting } from "../../store/queue/has-waiting.ts";
 import { areOnlyPaths } from "../../store/queue/request-paths.ts";
 import { readRoutes } from "../../store/queue/routes.ts";
 import type { BuiltStatement } from "../../store/statement.ts";
+import type { Store } from "../../store/store.ts";
 import { listSchedules } from "../../store/workers/schedule.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { checkReceiver } from "../protection.ts";
@@ -36,8 +37,8 @@ export interface Answers {
   readonly place?: { readonly pool: object; readonly schema: string };
   /** Finds the rivals of a receiver with these options and settings. Only the lower-level calls have any. */
   readonly rivalsOf?: (options: never, settings: never) => Rivals;
-  /** Keeps the pool of a declared consumer open for a webhook, until the returned function is called. */
-  readonly inHand?: () => () => void;
+  /** Keeps the pool of a declared consumer open for a webhook, until the returned function is called. See `WebhooksInHand`. */
+  readonly inHand?: (messages?: readonly Received[]) => () => void;
   /** Throws `invalid-option` if the inbox's protection does not fit a receiver. `answersAgain`: see `checkReceiver`. */
   check(answersAgain: boolean): void;
   /** Builds the statement that stores a response. Run it, or return it, in the handler that applies the message. */
@@ -62,7 +63,8 @@ export interface Answers {
   isOtherRunning(mark: RequestMark): Promise<boolean>;
 }
 
-export function createAnswers({ store, name, identify, settings }: LaneContext): Answers {
+/** `storing` is only for the questions that decide whether a webhook is stored, because they must not wait for handlers either. */
+export function createAnswers({ store, name, identify, settings }: LaneContext, storing: Store): Answers {
   const { consumer } = name;
   const digestOf = createIdentityDigest(consumer);
   return {
@@ -77,15 +79,15 @@ export function createAnswers({ store, name, identify, settings }: LaneContext):
       );
     },
     waits: ({ tenant, key = "" }, source) =>
-      hasWaiting(store, { consumer, source: storedName(source), tenant, key }),
+      hasWaiting(storing, { consumer, source: storedName(source), tenant, key }),
     async hasWorker(source) {
-      const { reserved, running } = await readRoutes(store, consumer);
+      const { reserved, running } = await readRoutes(storing, consumer);
       const name = storedName(source);
       // A worker with `untilDrained` reserves nothing.
       return reserved.includes(name) && running.some(({ owns }) => owns.includes(name));
     },
     isScheduled: async (_message, source) =>
-      (await listSchedules(store)).some(
+      (await listSchedules(storing)).some(
         ({ queue, takes }) => queue === consumer && takes !== "all" && takes.includes(storedName(source)),
       ),
     areOnlyPaths: (source, paths) => areOnlyPaths(store, { consumer, source, paths }),

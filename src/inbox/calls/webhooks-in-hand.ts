@@ -1,20 +1,25 @@
 import { ignore } from "../../errors.ts";
+import { addNotes } from "../../message/create-message.ts";
+import type { Received } from "../../message/message.ts";
 import type { Driver } from "../../store/drivers/driver.ts";
+import { SpareConnection } from "../../store/past-handlers.ts";
 import { within } from "../../util/within.ts";
 import type { Share } from "../share.ts";
 
-const lookEveryMs = 500;
+const lookEveryMs = 1_000;
 
 /** The verified webhooks of a consumer that are neither applied nor stored yet. Its pool must stay open for them. */
 export class WebhooksInHand {
   /** Whether any route may have to store a webhook. */
   areExpected = false;
+  readonly spare: SpareConnection = new SpareConnection();
   readonly #requests = new Set<object>();
   #onEmpty: () => void = ignore;
   #empty: Promise<void> | undefined;
 
-  /** Notes a request until the returned function is called. */
-  enter(): () => void {
+  /** Notes a request until the returned function is called. `messages`: those whose handlers are about to run. */
+  enter(messages: readonly Received[] = []): () => void {
+    for (const message of messages) addNotes(message, { isInHand: true });
     const request = {};
     this.#requests.add(request);
     return () => {
@@ -26,7 +31,7 @@ export class WebhooksInHand {
 
   /**
    * Waits until each is applied or stored, and resolves with how many are left after `longestMs`. A handler that still works may finish. One
-   * whose statement has hung for seconds, as behind a locked table, is rolled back: its transaction holds the id, and the copy needs it.
+   * whose statement is stalled, as behind a locked table, is rolled back: its transaction holds the id, and the copy needs it.
    * It gives up on those that are left, so a second call waits only for webhooks that have come since.
    */
   async finish({ endStalled }: Driver, longestMs: number): Promise<number> {
@@ -37,6 +42,7 @@ export class WebhooksInHand {
     }
     const left = this.#requests.size;
     this.#requests.clear();
+    this.spare.close();
     return left;
   }
 }

@@ -39,8 +39,8 @@ export interface Driver {
    */
   beside?(): { readonly driver: Driver; close(): void };
   /**
-   * Ends the sessions in which a handler has been waiting for a statement for seconds, so that their locks are free. Never rejects. It cannot
-   * find them behind a pooler.
+   * Ends the sessions that keep a webhook from being stored: their statement has waited for a lock for seconds, or has outlasted its handler.
+   * Never rejects. It cannot find them behind a pooler.
    */
   readonly endStalled?: () => Promise<void>;
 }

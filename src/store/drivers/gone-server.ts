@@ -73,13 +73,15 @@ class SilenceWatch {
 
   /** See `Driver.endStalled`. */
   async endStalled(): Promise<void> {
-    const isStalled = (held: Held<Wait>): boolean => held.hasHandler && held.connection.pid?.() !== undefined;
-    if (!this.#overdue().some(isStalled)) return;
+    const ofWebhooks = (): readonly Held<Wait>[] =>
+      this.#overdue().filter((held) => held.hasWebhook === true && held.connection.pid?.() !== undefined);
+    if (ofWebhooks().length === 0) return;
     const activity = await askActivity(this.#driver, this.#limits.answerMs);
-    const sessions = this.#overdue().flatMap(
-      (held) => (isStalled(held) && sessionOf(held.connection, activity)) || [],
-    );
-    await endSessions(this.#driver, this.#limits.answerMs, sessions);
+    const sessions = ofWebhooks().flatMap(({ connection, isGivenUp }) => {
+      const session = sessionOf(connection, activity);
+      return session !== undefined && (session.isBlocked || isGivenUp === true) ? [session] : [];
+    });
+    if (sessions.length > 0) await endSessions(this.#driver, this.#limits.answerMs, sessions);
   }
 
   #overdue(): readonly Held<Wait>[] {

@@ -8,18 +8,26 @@ export interface Held<Wait> {
   last: Promise<unknown> | undefined;
   /** Whether a handler has sent a statement on it. */
   hasHandler: boolean;
+  /** See `HandlerFormat`. */
+  hasWebhook?: boolean | undefined;
+  /** Whether the last statement is a rollback, so that the work before it is of no use any more. */
+  isGivenUp?: boolean;
   /** Set by `noteWaits`, until the statement that was then the last has its answer. */
   wait: Wait | undefined;
 }
 
-/** Returns the same connection. `held` is in `all` until it is given back. A statement costs one assignment. */
+/** Returns the same connection. `held` is in `all` until it is given back. */
 export function hold<One extends Held<unknown>>(all: Set<One>, held: One): DriverConnection {
   const { connection } = held;
   all.add(held);
   return {
     ...connection,
     query<Row>(text: string, values?: readonly unknown[], format?: HandlerFormat) {
-      if (format !== undefined) held.hasHandler = true;
+      if (format !== undefined) {
+        held.hasHandler = true;
+        held.hasWebhook = format.hasWebhook;
+      }
+      held.isGivenUp = text === "rollback";
       return (held.last = connection.query<Row>(text, values, format));
     },
     release() {

@@ -13,6 +13,8 @@ export interface Session {
   /** Changes with each transaction. */
   readonly transaction: string;
   readonly ageMs: number;
+  /** Whether it has been waiting for one lock for three seconds. */
+  readonly isBlocked: boolean;
 }
 
 /**
@@ -26,7 +28,10 @@ export type Activity =
 const sessionsSql = `
 select pid, case when state like 'idle%' then 'idle' when wait_event_type = 'Client' then 'transfer' else 'working' end as doing,
        concat(extract(epoch from state_change)) as statement, concat(extract(epoch from xact_start)) as transaction,
-       coalesce(extract(epoch from clock_timestamp() - backend_start) * 1000, 0)::float8 as "ageMs"
+       coalesce(extract(epoch from clock_timestamp() - backend_start) * 1000, 0)::float8 as "ageMs",
+       case when wait_event_type = 'Lock'
+            then pid in (select l.pid from pg_catalog.pg_locks l where l.waitstart < clock_timestamp() - interval '3 seconds')
+            else false end as "isBlocked"
   from pg_catalog.pg_stat_activity
  where datname = current_database() and usename = session_user and pid <> pg_backend_pid()`;
 

@@ -57,6 +57,8 @@ export interface BeginOptions {
   readonly chain?: Chain | undefined;
   /** Whether several messages share the transaction. See `HandlerFormat`. */
   readonly shared?: boolean | undefined;
+  /** See `HandlerFormat`. */
+  readonly hasWebhook?: boolean | undefined;
   /** If given, the first statement also reads `sessionColumn`. That saves a round trip. */
   readonly onSession?: (session: string) => void;
 }
@@ -403,6 +405,7 @@ export function laneTransaction(
         types,
         name: nameOf(statement),
         shared: options.shared,
+        hasWebhook: options.hasWebhook,
       });
     },
     sendsAll: () => connection.sendsAll?.() === true,

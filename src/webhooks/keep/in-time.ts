@@ -34,7 +34,7 @@ export class InTime<Data> {
   /** Processes or stores the messages of a request. Resolves with the outcomes to answer with. */
   async settle(all: readonly Received[], request: AnyRequest, process: ProcessAll): Promise<Processed[]> {
     const { keepFailed, keepsCopy } = this.#settings;
-    const leave = keepFailed || keepsCopy ? this.#inbox.answers.inHand?.() : undefined;
+    const leave = keepFailed || keepsCopy ? this.#inbox.answers.inHand?.(all) : undefined;
     try {
       const overdue = new AbortController();
       const outcomes = await this.#process(all, request, overdue, process);

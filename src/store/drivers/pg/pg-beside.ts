@@ -14,8 +14,11 @@ interface PgOwnClient extends PgClientLike {
 export function pgBeside(pool: PgPoolLike): { readonly pool: PgPoolLike; close(): void } {
   const Client = pool.Client as new (config: unknown) => PgOwnClient;
   let open: PgOwnClient | undefined;
+  let opening: PgOwnClient | undefined;
 
   function close(): void {
+    // Otherwise it would stay open if the server answers later.
+    opening?.connection?.stream?.destroy?.();
     void open?.end().catch(() => undefined);
     open = undefined;
   }
@@ -26,7 +29,7 @@ export function pgBeside(pool: PgPoolLike): { readonly pool: PgPoolLike; close()
       open.ref?.();
       return open;
     }
-    const client = new Client(pool.options);
+    const client = (opening = new Client(pool.options));
     // Without a listener, a connection that is lost while it is idle would end the process.
     client.on("error", () => undefined);
     client.on("end", () => {
@@ -42,6 +45,8 @@ export function pgBeside(pool: PgPoolLike): { readonly pool: PgPoolLike; close()
     } catch (error) {
       void client.end().catch(() => undefined);
       throw error;
+    } finally {
+      if (opening === client) opening = undefined;
     }
     return (open = client);
   }

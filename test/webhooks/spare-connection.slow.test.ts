@@ -1,0 +1,79 @@
+// The application holds the whole pool, and webhooks go on arriving.
+import assert from "node:assert/strict";
+import { test, type TestContext } from "node:test";
+import pg from "pg";
+import { defineConsumer } from "../../src/index.ts";
+import { stripe } from "../../src/senders.ts";
+import { books, message, quietly, shop } from "../consumer/support.ts";
+import { cases, signed } from "../senders/support.ts";
+import { onTestEnd } from "../support/cleanup.ts";
+import { faultProxy } from "../support/fault-proxy.ts";
+import { until } from "../support/wait.ts";
+
+async function counted(t: TestContext, storeAfterMs: number) {
+  const place = await shop(t);
+  const url = new URL(place.url);
+  const proxy = await faultProxy(t, { host: url.hostname, port: Number(url.port) });
+  url.host = `${proxy.host}:${proxy.port}`;
+  const pool = new pg.Pool({ connectionString: url.href, max: 2 }).on("error", () => {});
+  onTestEnd(t, () => pool.end());
+  // The pool's hooks also run for the connections beside it.
+  const seen = { opened: 0 };
+  pool.on("connect", () => seen.opened++);
+  const webhook = stripe({ secret: cases.stripe.secret, storeAfterMs });
+  const consumer = place.closing(
+    defineConsumer({
+      ...place.options,
+      pool,
+      routes: { pay: { webhook, handler: books("pay") }, own: { handler: books("own") } },
+    }),
+  );
+  const send = async (n: number) =>
+    (await consumer.route("pay").fetch(signed(cases.stripe, { json: { id: `evt_${n}` } }))).status;
+  await send(0);
+  async function fillPool() {
+    const clients = [await pool.connect(), await pool.connect()];
+    const free = () => clients.splice(0).forEach((client) => client.release(true));
+    onTestEnd(t, free);
+    return free;
+  }
+  return { ...place, proxy, seen, consumer, send, fillPool };
+}
+
+test("a burst of repeats opens no connection beside the pool", async (t) => {
+  const { seen, send } = await counted(t, 600_000);
+  const burst = () => Promise.all(Array.from({ length: 200 }, (_, n) => send(n)));
+  await burst();
+  const before = seen.opened;
+  assert.deepEqual([new Set(await burst()), seen.opened], [new Set([204]), before]);
+});
+
+test("messages that are stored together share one spare connection, which ends with the consumer", async (t) => {
+  const { seen, consumer, proxy, fillPool } = await counted(t, 600_000);
+  const free = await fillPool();
+  const before = seen.opened;
+  const all = Array.from({ length: 30 }, (_, n) => consumer.route("own").accept(message(`m${n}`)));
+  assert.deepEqual(new Set((await Promise.all(all)).map(({ outcome }) => outcome)), new Set(["stored"]));
+  assert.equal(seen.opened, before + 1);
+  free();
+  await consumer.close();
+  await until(
+    () => proxy.connections,
+    (open) => open <= 2,
+  );
+});
+
+test("webhooks are answered if the database goes silent while the spare connection stores one", async (t) => {
+  const { consumer, proxy, send, fillPool, booked } = await counted(t, 200);
+  await consumer.start(quietly);
+  const free = await fillPool();
+  proxy.goSilentAfter("accept_from");
+  const statuses = await Promise.all([1, 2, 3, 4, 5, 6].map(send));
+  assert.deepEqual(
+    statuses.filter((status) => status < 500 && status > 299),
+    [],
+  );
+  free();
+  for (const n of [1, 2, 3, 4, 5, 6]) assert.ok((await send(n)) < 300);
+  assert.equal((await booked(7)).length, 7);
+});
