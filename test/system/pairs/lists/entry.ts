@@ -1,0 +1,34 @@
+import type { ConsumerDefinition, RouteDefinition } from "transactional-inbox";
+import type { World } from "../world/world.ts";
+
+/** What each entry of the two lists may say about other entries. */
+export interface Entry {
+  /** It means nothing without these features. */
+  readonly needs?: readonly string[];
+  /** It cannot be combined with these entries, for the given reason. */
+  readonly excludes?: Readonly<Record<string, string>>;
+  /** The product refuses it beside these entries, with such an error. Each gets a case that shows the refusal. */
+  readonly refusedWith?: Readonly<Record<string, RegExp>>;
+}
+
+/** One way to write a part of the service. */
+export interface Feature extends Entry {
+  readonly consumer?: Partial<ConsumerDefinition>;
+  readonly route?: Partial<RouteDefinition>;
+}
+
+/** Something that happens to the service. The traffic goes on between `begin` and `end`. */
+export interface Event extends Entry {
+  /** Whether the inbox cannot write to its tables meanwhile. */
+  readonly isOutage?: boolean;
+  /** Runs before either event begins. */
+  prepare?(world: World): Promise<unknown>;
+  begin?(world: World): Promise<unknown>;
+  /** Runs beside the traffic. The events end when it has resolved. */
+  meanwhile?(world: World, traffic: Promise<void>): Promise<unknown>;
+  /** Runs beside the traffic too, but may have to wait for the end of the other event. */
+  command?(world: World): Promise<unknown>;
+  end?(world: World): Promise<unknown>;
+  /** Runs when all messages are settled. */
+  finally?(world: World): Promise<unknown>;
+}

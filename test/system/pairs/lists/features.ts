@@ -1,0 +1,74 @@
+// The first list: how the service is written. A case has one feature of each group. The first of a group is its default.
+import pg from "pg";
+import postgresJs from "postgres";
+import { idempotent, versions } from "transactional-inbox";
+import { letterIn, tenant } from "../world/journal.ts";
+import type { Feature } from "./entry.ts";
+import { handlers } from "./handlers.ts";
+import { ways } from "./ways.ts";
+
+export interface Driver extends Feature {
+  pool(url: string, max: number): { end(): unknown };
+}
+
+export interface Host extends Feature {
+  readonly replicas: number;
+  /** What applies stored messages. */
+  readonly worker: "service" | "schedule" | "nothing";
+}
+
+const key = (id: string) => ({ id, key: Buffer.alloc(32, id) });
+const delayMs = 200;
+
+export const drivers = {
+  pg: { pool: (url, max) => new pg.Pool({ connectionString: url, max }).on("error", () => undefined) },
+  "postgres-js": { pool: (url, max) => postgresJs(url, { max, onnotice: () => undefined }) },
+} satisfies Record<string, Driver>;
+
+export const hosts = {
+  service: { replicas: 1, worker: "service" },
+  replicas: { replicas: 2, worker: "service" },
+  schedule: { replicas: 1, worker: "schedule" },
+  function: { replicas: 2, worker: "nothing" },
+} satisfies Record<string, Host>;
+
+export const features = {
+  way: ways,
+  protection: {
+    ids: {},
+    idempotent: { route: { protect: idempotent() } },
+    versions: {
+      route: {
+        protect: versions({ entity: (one) => letterIn(one).key, version: (one) => letterIn(one).version }),
+      },
+    },
+  },
+  handler: handlers,
+  outbox: { "no-effects": {}, effects: {} },
+  retry: {
+    "usual-retry": { consumer: { retry: { delayMs } } },
+    "max-attempts": { consumer: { retry: { delayMs, maxAttempts: 3 } } },
+    "max-elapsed": { consumer: { retry: { delayMs, maxElapsedMs: 300_000 } } },
+  },
+  transactions: {
+    own: {},
+    shared: { route: { transactions: "shared" } },
+    auto: { route: { transactions: "auto" } },
+  },
+  history: { "no-history": {}, history: { route: { history: "30d" } } },
+  encryption: {
+    clear: {},
+    "payload-keys": { consumer: { payloadKeys: { current: () => key("k1"), byId: key } } },
+  },
+  schemas: {
+    "one-schema": {},
+    "many-schemas": { consumer: { schema: (one) => `tenant_${one.tenant ?? tenant}`, schemas: "tenant_*" } },
+  },
+  driver: drivers,
+  pool: { "usual-pool": {}, "small-pool": {} },
+  host: hosts,
+} satisfies Record<string, Record<string, Feature | Driver | Host>>;
+
+export type FeatureName = {
+  [Group in keyof typeof features]: keyof (typeof features)[Group];
+}[keyof typeof features];

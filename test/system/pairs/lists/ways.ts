@@ -1,0 +1,174 @@
+// The ways in. Each carries a letter as the field `letter` of its own kind of payload.
+import { createHmac } from "node:crypto";
+import { formats, type Processed, type RouteDefinition } from "transactional-inbox";
+import { defineSender, github, sendgrid, stripe } from "transactional-inbox/senders";
+import type { Replica } from "../world/fleet.ts";
+import { tenant, type Answer, type Delivery, type Letter } from "../world/journal.ts";
+import type { Feature } from "./entry.ts";
+
+export interface Way extends Feature {
+  /** What the guides promise for a delivery that fails: a copy beside the error, that it is stored and acknowledged, or nothing. */
+  readonly keeps: "copy" | "stored" | "nothing";
+  /** Whether its sender repeats a delivery that has failed. */
+  readonly repeats: boolean;
+  /** Whether a handler's 403 rolls its changes back. Otherwise it commits them, and is the last word. */
+  readonly hasSender?: boolean;
+  /** Whether later messages of a key wait even for one that fails by itself. */
+  readonly parksKeys?: boolean;
+  deliver(replica: Replica, delivery: Delivery): Promise<Answer>;
+}
+
+export const path = "/webhooks/orders";
+const secret = "whsec_a-test-secret";
+const principal = () => ({ tenant });
+const hmac = (text: string): string => createHmac("sha256", secret).update(text).digest("hex");
+const format = formats.json({ producer: "bank", idPath: "/letter/id", keyPath: "/letter/key" });
+const verify = ({ headers }: { headers: Headers }): boolean => headers.get("token") === secret;
+const vendor = defineSender({
+  name: "vendor",
+  format: () => format,
+  verify,
+  repeats: true,
+  timeoutMs: 5_000,
+});
+
+/** Delivers by HTTP. `json` makes the body, and `headers` the headers for that body. */
+function posting(
+  json: (letter: Letter) => unknown = (letter) => ({ letter }),
+  headers: (body: string, letter: Letter) => Record<string, string> = () => ({ token: secret }),
+): Way["deliver"] {
+  return async (replica, delivery) => {
+    const body = JSON.stringify(json(delivery.letter));
+    delivery.request = new Request(`http://127.0.0.1${path}`, {
+      method: "POST",
+      body,
+      headers: { "content-type": "application/json", ...headers(body, delivery.letter) },
+    });
+    const response = await replica.fetch(delivery.request);
+    const { ok, status } = response;
+    return {
+      status: String(status),
+      isTaken: ok,
+      saysApplied: ok && status !== 202,
+      body: await response.text(),
+    };
+  };
+}
+
+const ownVerify = (keepFailed: boolean | undefined): RouteDefinition["webhook"] => ({
+  verify,
+  principal,
+  path,
+  keepFailed,
+});
+
+const messageOf = ({ letter }: Delivery) => ({
+  producer: "bank",
+  tenant,
+  id: letter.id,
+  key: letter.key,
+  json: { letter },
+});
+
+const answerOf = ({ outcome, settle }: Processed): Answer => ({
+  status: outcome,
+  isTaken: settle === "ack",
+  saysApplied: outcome === "applied",
+});
+
+export const ways = {
+  stripe: {
+    keeps: "copy",
+    repeats: true,
+    hasSender: true,
+    route: { webhook: stripe({ secret, principal, path }) },
+    deliver: posting(
+      (letter) => ({
+        id: letter.id,
+        object: "event",
+        created: letter.seconds,
+        type: "invoice.paid",
+        data: { object: { id: letter.key } },
+        letter,
+      }),
+      (body) => {
+        const seconds = Math.floor(Date.now() / 1_000);
+        return { "stripe-signature": `t=${seconds},v1=${hmac(`${seconds}.${body}`)}` };
+      },
+    ),
+  },
+  github: {
+    keeps: "stored",
+    repeats: false,
+    hasSender: true,
+    route: { webhook: github({ secret, principal, path }) },
+    deliver: posting(
+      (letter) => ({ repository: { id: letter.key }, letter }),
+      (body, { id }) => ({
+        "x-hub-signature-256": `sha256=${hmac(body)}`,
+        "x-github-delivery": id,
+        "x-github-hook-id": "1",
+        "x-github-event": "push",
+      }),
+    ),
+  },
+  sendgrid: {
+    keeps: "copy",
+    repeats: true,
+    hasSender: true,
+    route: { webhook: sendgrid({ verify, principal, path }) },
+    deliver: posting((letter) => [
+      { sg_event_id: letter.id, sg_message_id: letter.key, event: "open", letter },
+    ]),
+  },
+  "own-sender": {
+    keeps: "copy",
+    repeats: true,
+    hasSender: true,
+    route: { webhook: vendor({ secret, principal, path }) },
+    deliver: posting(),
+  },
+  verify: {
+    keeps: "nothing",
+    repeats: true,
+    route: { format, webhook: ownVerify(undefined) },
+    deliver: posting(),
+  },
+  "keep-failed": {
+    keeps: "stored",
+    repeats: false,
+    route: { format, webhook: ownVerify(true) },
+    deliver: posting(),
+  },
+  "keep-nothing": {
+    keeps: "nothing",
+    repeats: true,
+    route: { format, webhook: ownVerify(false) },
+    deliver: posting(),
+  },
+  "idempotency-key": {
+    keeps: "nothing",
+    repeats: true,
+    refusedWith: { idempotent: /ids\(\)/, versions: /ids\(\)/ },
+    route: { format: "idempotency-key", webhook: { path, principal: () => ({ tenant, producer: "ann" }) } },
+    deliver: posting(undefined, (_, { id }) => ({ "idempotency-key": `"${id}"` })),
+  },
+  source: {
+    keeps: "stored",
+    repeats: true,
+    parksKeys: true,
+    excludes: { schedule: "runDue does not read a broker", function: "a function does not read a broker" },
+    deliver: (replica, delivery) => replica.broker.deliver(messageOf(delivery)),
+  },
+  process: {
+    keeps: "nothing",
+    repeats: true,
+    deliver: async (replica, delivery) => answerOf(await replica.route.process(messageOf(delivery))),
+  },
+  accept: {
+    keeps: "stored",
+    repeats: true,
+    parksKeys: true,
+    deliver: async (replica, delivery) => answerOf(await replica.route.accept(messageOf(delivery))),
+  },
+} satisfies Record<string, Way>;

@@ -1,0 +1,153 @@
+// `npm run pairs -- --help`
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { join, relative } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Command, InvalidArgumentError, Option } from "commander";
+import type { Released } from "../../releases/restore-dump.ts";
+import { startTestServer } from "../../support/server.ts";
+import {
+  casesOf,
+  caseWith,
+  coveredBy,
+  nameOf,
+  names,
+  pairs,
+  whyApart,
+  type Case,
+  type Name,
+} from "./cases.ts";
+import { compareWithKnown, knownFailures } from "./known-failures.ts";
+import type { Played } from "./play.ts";
+import { brokenPromises, differencesOf, kindsOfDifferences, type Result } from "./report.ts";
+import { openStage, type Stage } from "./stage.ts";
+
+interface Options {
+  readonly seed: number;
+  readonly only?: readonly Case[];
+  readonly case?: readonly Case[];
+  readonly release?: Released;
+  readonly against?: Released;
+  readonly parallel: number;
+  readonly list?: boolean;
+  readonly verbose?: boolean;
+}
+
+function whole(text: string): number {
+  if (!/^[1-9]\d{0,8}$/.test(text)) throw new InvalidArgumentError("It must be a whole number above 0.");
+  return Number(text);
+}
+
+function addNames(text: string, earlier: readonly Case[] = []): readonly Case[] {
+  const given = text.split(",") as Name[];
+  if (given.every((name) => names.includes(name))) return [...earlier, given];
+  throw new InvalidArgumentError(`The features and events are: ${names.join(", ")}.`);
+}
+
+const command = new Command("npm run pairs --")
+  .description(
+    "Plays short cases that have every pair of features and events, and checks the promises in each.",
+  )
+  .option("--seed <number>", "chooses other cases for the same pairs", whole, 1)
+  .option(
+    "--only <names>",
+    "only the seed's cases with all of these, such as github,stop; can be repeated",
+    addNames,
+  )
+  .addOption(
+    new Option("--case <names>", "the case with these, and otherwise the defaults; can be repeated")
+      .argParser(addNames)
+      .conflicts(["only", "seed"]),
+  )
+  .option("--release <commit>", "plays with this release in place of the working tree")
+  .option("--against <commit>", "plays with this release too, and lists the differences")
+  .option("--parallel <count>", "how many cases run at a time", whole, 24)
+  .option("--list", "prints the cases, and plays none")
+  .option("--verbose", "prints all that happens in each case");
+const options = command.parse().opts<Options>();
+
+const isChosen = (one: Case): boolean =>
+  options.only?.some((some) => some.every((name) => one.includes(name))) ?? true;
+const cases = options.case?.map(caseWith) ?? casesOf(options.seed).filter(isChosen);
+if (cases.length === 0)
+  command.error("No case of this seed has these entries. To make such a case, use --case.");
+if (options.list) {
+  console.log(cases.map(nameOf).join("\n"));
+  process.exit();
+}
+
+const cache = join(import.meta.dirname, "../../../.cache/pairs");
+mkdirSync(cache, { recursive: true });
+const directory = mkdtempSync(join(cache, "run-"));
+const settings = { max_connections: 1_000, shared_buffers: "512MB", jit: "off", autovacuum_naptime: "1h" };
+const server = await startTestServer(settings, "trust");
+const began = performance.now();
+const results: (Result & { before?: Played })[] = [];
+const stages: Stage[] = [];
+let failed = 0;
+
+/** Prints one case, and keeps its story if it has failed. */
+function judge(one: Case, played: Played, before: Played | undefined): void {
+  const { unknown, mended } = compareWithKnown(one, played.failures, options.release ? [] : knownFailures);
+  const hasFailed = unknown.length + mended.length > 0;
+  const verdict = hasFailed ? "✖" : played.failures.length > 0 ? "known" : "ok";
+  if (options.verbose) console.log(played.story.join("\n"));
+  console.log(`${verdict} ${nameOf(one)} (${played.seconds.toFixed(0)} s)`);
+  for (const { promise, detail } of unknown.filter(
+    (failure, at) => at === unknown.findIndex(({ promise }) => promise === failure.promise),
+  ))
+    console.log(`    ${promise}: ${detail.slice(0, 400)}`);
+  for (const { promise } of mended)
+    console.log(`    "${promise}" holds, although known-failures.ts says that it fails.`);
+  if (before)
+    for (const difference of differencesOf(before, played)) console.log(`    differs: ${difference}`);
+  writeFileSync(join(cache, `${options.release ?? "tree"}-${nameOf(one)}.log`), played.story.join("\n"));
+  if (hasFailed) failed++;
+}
+
+try {
+  for (const release of options.against ? [options.release, options.against] : [options.release])
+    stages.push(await openStage(release, server.url, directory));
+  const left = [...cases];
+  const lane = async (_: unknown, at: number): Promise<void> => {
+    // Cases that start together would all need the processor at the same moments.
+    await sleep(at * 700);
+    for (let one = left.shift(); one !== undefined; one = left.shift()) {
+      const played = await stages[0]!.play(one);
+      const before = await stages[1]?.play(one);
+      results.push({ names: one, played, ...(before && { before }) });
+      judge(one, played, before);
+    }
+  };
+  await Promise.all(Array.from({ length: Math.min(options.parallel, cases.length) }, lane));
+} finally {
+  for (const stage of stages) stage.close();
+  await server.stop();
+  rmSync(directory, { recursive: true });
+}
+
+const section = (title: string, lines: readonly string[]): void =>
+  void (lines.length > 0 && console.log(`\n${title}\n${lines.join("\n")}`));
+if (!options.only && !options.case) {
+  section(
+    "Refused by design:",
+    pairs.refused.map((pair) => `  ${pair.join(" with ")}`),
+  );
+  section(
+    "Without meaning:",
+    pairs.apart.map((pair) => `  ${pair.join(" with ")}: ${whyApart(pair)}`),
+  );
+}
+section(
+  `Differences from ${options.against}:`,
+  kindsOfDifferences(results.flatMap(({ before, ...rest }) => (before ? [{ ...rest, before }] : []))),
+);
+section("Broken promises:", brokenPromises(results));
+const seconds = Math.round((performance.now() - began) / 1_000);
+console.log(
+  `\n${cases.length} cases have covered ${coveredBy(cases)} of ${pairs.possible.length} pairs in ${seconds} s. ${failed} failed.`,
+);
+if (failed > 0)
+  console.log(
+    `Their stories are in ${relative(".", cache)}. To play one again: npm run pairs -- --case NAME --verbose`,
+  );
+process.exitCode = failed > 0 ? 1 : 0;

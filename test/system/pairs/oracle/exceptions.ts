@@ -1,0 +1,38 @@
+// All that the oracle lets pass. Each exception quotes the sentence that allows it, and a test finds that sentence in the guide.
+import type { Event } from "../lists/entry.ts";
+import { events } from "../lists/events.ts";
+import type { Delivery } from "../world/journal.ts";
+import type { World } from "../world/world.ts";
+import type { PromiseName } from "./promises.ts";
+
+export interface Exception {
+  readonly promises: readonly PromiseName[];
+  readonly guide: "docs/guarantees.md" | "docs/reference/limits.md";
+  readonly sentence: string;
+  /** `deliveries`: those of the letter that the failure is about. */
+  applies(world: World, deliveries: readonly Delivery[]): boolean;
+}
+
+const metOutage = ({ journal }: World, delivery: Delivery): boolean =>
+  journal.eventsAround(delivery).some((name) => (events[name] as Event).isOutage);
+
+/** While a tenant's schema is locked, the default schema takes writes. */
+const metNoWrites = (world: World, delivery: Delivery): boolean =>
+  metOutage(world, delivery) &&
+  (world.has("read-only-database", "silent-database") || !world.has("many-schemas"));
+
+export const exceptions: readonly Exception[] = [
+  {
+    promises: ["nothing is lost"],
+    guide: "docs/guarantees.md",
+    sentence: "while PostgreSQL takes writes",
+    applies: (world, deliveries) =>
+      deliveries.every((one) => !one.answer?.isTaken && metNoWrites(world, one)),
+  },
+  {
+    promises: ["work on a key does not overlap", "a key keeps its order"],
+    guide: "docs/guarantees.md",
+    sentence: "**Order between different keys**, or between messages without a key.",
+    applies: (world) => world.has("idempotency-key"),
+  },
+];

@@ -1,0 +1,169 @@
+// Judges what was sent and answered against what was booked.
+import { unreachable, type Booking, type Delivery, type Letter } from "../world/journal.ts";
+import { isAnswered } from "../world/traffic.ts";
+import type { World } from "../world/world.ts";
+import type { Failure } from "./promises.ts";
+
+/** A failure, and the letter that it is about. */
+export type Breach = Failure & { readonly letter?: Letter | undefined };
+type Rule = (world: World, bookings: readonly Booking[]) => Iterable<Breach>;
+
+const liveOf = (bookings: readonly Booking[], { id }: Letter): readonly Booking[] =>
+  bookings.filter((one) => one.by === "live" && one.id === id);
+
+const isIgnored = ({ release }: World, { trait }: Letter): boolean =>
+  trait === "refund" && !release.takesRefunds;
+
+const isSuperseded = (world: World, bookings: readonly Booking[], { key, version }: Letter): boolean =>
+  world.has("versions") &&
+  world.journal.letters.some(
+    (one) => one.key === key && one.version > version && liveOf(bookings, one).length > 0,
+  );
+
+/** Whether a letter needs no more work. */
+export const isDone = (world: World, bookings: readonly Booking[], letter: Letter): boolean =>
+  liveOf(bookings, letter).length > 0 || isIgnored(world, letter) || isSuperseded(world, bookings, letter);
+
+/** Whether the inbox is responsible for a letter: it has acknowledged it, or verified it on a route that keeps failures. */
+const isOwed = (world: World, letter: Letter): boolean =>
+  isAnswered(world, letter) ||
+  (world.isHttp &&
+    world.way.keeps !== "nothing" &&
+    world.journal.deliveriesOf(letter).some(({ answer }) => answer !== unreachable));
+
+const statuses = (world: World, letter: Letter): string =>
+  `${letter.id} got ${world.journal
+    .deliveriesOf(letter)
+    .map(({ answer }) => answer?.status ?? "no answer")
+    .join(", ")}`;
+
+const applied: Rule = function* (world, bookings) {
+  const { journal, way } = world;
+  for (const letter of journal.letters) {
+    const { length } = liveOf(bookings, letter);
+    const detail = `${statuses(world, letter)}, and is booked ${length} times`;
+    if (isOwed(world, letter) && !isDone(world, bookings, letter))
+      yield { promise: "nothing is lost", detail, letter };
+    if (length > (world.has("idempotent") ? journal.deliveriesOf(letter).length : 1))
+      yield { promise: "nothing is applied twice", detail, letter };
+    if (length > 0 && way.keeps === "nothing" && !isAnswered(world, letter))
+      yield { promise: "a refused request is not applied", detail, letter };
+    if (length > 0 && world.has("effects") && !journal.effects.has(letter.id))
+      yield { promise: "each effect arrives", detail, letter };
+  }
+};
+
+const corrected: Rule = function* (world, bookings) {
+  for (const { name, ids } of world.operator.corrections)
+    for (const letter of world.journal.letters) {
+      const { length } = bookings.filter(({ by, id }) => by === name && id === letter.id);
+      const mayBeErased = world.has("erasure", "erasure-by-handler") && letter.key === "j";
+      const detail = `the correction "${name}" has booked ${letter.id} ${length} times`;
+      if (length > 1) yield { promise: "nothing is applied twice", detail, letter };
+      if (length === 0 && ids.includes(letter.id) && !mayBeErased)
+        yield { promise: "a correction reaches each message", detail, letter };
+    }
+};
+
+const apart: Rule = function* (_, bookings) {
+  for (const [at, { id, key, by, seen }] of bookings.entries()) {
+    const earlier = bookings.slice(0, at).filter((one) => one.key === key);
+    const detail = `${id} (${by}) saw ${seen} of the ${earlier.length} earlier bookings of its key`;
+    if (seen !== earlier.length) yield { promise: "work on a key does not overlap", detail };
+  }
+};
+
+/** A letter that was acknowledged before another was sent is booked first, unless it may be passed. */
+const inOrder: Rule = function* (world, bookings) {
+  const { journal, way } = world;
+  const failedByItself = (letter: Letter): boolean =>
+    journal.failedAlone.has(letter.id) ||
+    journal.runsOf(letter).some(({ end }) => end !== undefined && end !== "broken");
+  const mayBePassed = (letter: Letter): boolean =>
+    letter.trait === "refund" || (!way.parksKeys && failedByItself(letter));
+  const firsts = bookings.filter(
+    (one, at) =>
+      one.by === "live" && bookings.findIndex(({ id, by }) => id === one.id && by === "live") === at,
+  );
+  const letters = firsts.map(({ id }) => journal.letters.find((letter) => letter.id === id)!);
+  for (const [at, letter] of letters.entries()) {
+    const takenAt =
+      journal.deliveriesOf(letter).find(({ answer }) => answer?.isTaken)?.answeredAt ?? Infinity;
+    const hasPassed = (other: Letter): boolean =>
+      other.key === letter.key &&
+      (world.has("versions")
+        ? other.version > letter.version
+        : !mayBePassed(letter) && journal.deliveriesOf(other)[0]!.sentAt > takenAt);
+    if (!letters.slice(0, at).some(hasPassed)) continue;
+    const order = letters.filter(({ key }) => key === letter.key).map(({ id }) => id);
+    yield { promise: "a key keeps its order", detail: `${letter.id} was passed: ${order.join(" ")}`, letter };
+  }
+};
+
+const answered: Rule = function* (world, bookings) {
+  const { journal, way } = world;
+  for (const delivery of journal.deliveries) {
+    const { letter, answer, sentAt, answeredAt, phase, request } = delivery;
+    if (answer === undefined || letter.trait === "refund") continue;
+    const own = liveOf(bookings, letter);
+    const detail = `${letter.id} got ${answer.status} in the phase ${phase}`;
+    if (
+      answer.saysApplied &&
+      !own.some(({ at }) => at < answeredAt) &&
+      !isSuperseded(world, bookings, letter)
+    )
+      yield { promise: "an answer is true", detail: `${detail}, and was not booked by then`, letter };
+
+    const wasRefused = journal.runs.some(
+      (run) => request && run.request === request && run.end?.startsWith("refused"),
+    );
+    if (wasRefused && answer.isTaken && !(way.hasSender && way.keeps === "stored"))
+      yield { promise: "a refusal is not a 2xx", detail, letter };
+
+    if (
+      world.has("idempotent") &&
+      answer.isTaken &&
+      isAlone(world, delivery) &&
+      !own.some(({ at }) => at > sentAt)
+    )
+      yield {
+        promise: "each copy runs an idempotent handler",
+        detail: `${detail}, and was not booked after that`,
+        letter,
+      };
+
+    const given = `${answer.status} ${answer.body}`;
+    const first = own.find(({ at }) => at < sentAt)?.answer;
+    const mayBeErased = world.has("erasure", "erasure-by-handler") && letter.key === "j";
+    if (world.isHttp && world.has("ids") && phase === "settled" && first && given !== first && !mayBeErased)
+      yield {
+        promise: "a repeat gets the handler's answer",
+        detail: `${letter.id} got "${given}" for "${first}"`,
+        letter,
+      };
+  }
+};
+
+/** Copies that overlap may share one run of the handler. */
+const isAlone = ({ journal }: World, one: Delivery): boolean =>
+  journal
+    .deliveriesOf(one.letter)
+    .every((other) => other === one || other.answeredAt < one.sentAt || other.sentAt > one.answeredAt);
+
+const undisturbed: Rule = function* (world) {
+  const meetsTrouble = world.has("locked-table", "locked-schema", "read-only-database", "silent-database");
+  for (const { letter, end, request } of world.journal.runs)
+    if (
+      end === "cut off" &&
+      !meetsTrouble &&
+      world.journal.deliveries.some((one) => request && one.request === request)
+    )
+      yield {
+        promise: "a working handler is not cut off",
+        detail: `the session of ${letter.id} was ended`,
+        letter,
+      };
+};
+
+/** The rules for a case in which everything is settled. */
+export const rules: readonly Rule[] = [applied, corrected, apart, inOrder, answered, undisturbed];

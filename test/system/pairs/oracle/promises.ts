@@ -1,0 +1,31 @@
+/** What the oracle checks in every case. */
+export type PromiseName =
+  | "nothing is lost"
+  | "nothing is applied twice"
+  | "a refused request is not applied"
+  | "each copy runs an idempotent handler"
+  | "a correction reaches each message"
+  | "each effect arrives"
+  | "work on a key does not overlap"
+  | "a key keeps its order"
+  | "each delivery is answered"
+  | "an answer is true"
+  | "a refusal is not a 2xx"
+  | "a repeat runs the handler"
+  | "a repeat gets the handler's answer"
+  | "a working handler is not cut off"
+  | "the service keeps running"
+  | "nothing is in the clear"
+  | "an erasure leaves nothing"
+  | "a command works"
+  | "the doctor names a problem"
+  | "what is turned away is seen"
+  | "the doctor's advice ends the problem"
+  | "the cost grows with the messages"
+  | "the product refuses what it must"
+  | "the case comes to its end";
+
+export interface Failure {
+  readonly promise: PromiseName;
+  readonly detail: string;
+}

@@ -1,0 +1,135 @@
+// The course of every case.
+import { setTimeout as sleep } from "node:timers/promises";
+import { refusalOf } from "./cases.ts";
+import type { Event } from "./lists/entry.ts";
+import { events, type EventName } from "./lists/events.ts";
+import type { Failure } from "./oracle/promises.ts";
+import { sendAfter, sendBefore, sendDuplicates, sendDuring, sendRepeats } from "./world/traffic.ts";
+import { World, worlds, type Job } from "./world/world.ts";
+
+export interface Played {
+  readonly failures: readonly Failure[];
+  readonly facts: Readonly<Record<string, readonly string[]>>;
+  readonly story: readonly string[];
+  readonly seconds: number;
+}
+
+const caseLimitMs = 480_000;
+/** Longer than a copy waits for its sender. */
+const laterMinutes = 12;
+
+export async function play(job: Job): Promise<Played> {
+  const world = new World(job);
+  const { journal, oracle, database, fleet, operator } = world;
+  const refusal = refusalOf(job.names);
+  worlds.set(job.id, world);
+  await database.create(`${job.template}_${world.schemas.length}`);
+  const late = sleep(caseLimitMs, undefined, { ref: false }).then(() =>
+    Promise.reject(new Error("The time is up.")),
+  );
+  try {
+    await Promise.race([refusal ? fleet.deploy({}) : course(world), late]);
+    if (refusal) oracle.fail("the product refuses what it must", "the service has started");
+  } catch (error) {
+    if (!refusal?.test(String(error)))
+      oracle.fail("the case comes to its end", `${(error as Error).stack}, after ${journal.story.at(-1)}`);
+  }
+  const played = structuredClone({
+    failures: oracle.failures,
+    facts: journal.facts,
+    story: journal.story,
+    seconds: journal.seconds,
+  });
+  await Promise.race([Promise.allSettled([fleet.stop(), operator.close()]), sleep(10_000)]);
+  await database.drop();
+  worlds.delete(job.id);
+  return played;
+}
+
+async function course(world: World): Promise<void> {
+  const { journal, oracle, fleet, operator } = world;
+  const chosen = world.job.names
+    .filter((name): name is EventName => name in events)
+    .map((name) => ({ name, ...(events[name] as Event) }));
+  await fleet.deploy({});
+  await sendBefore(world);
+  for (const event of chosen) await event.prepare?.(world);
+  await awaitWorker(world, (row) => row.dueAt === undefined || row.dueAt.getTime() < Date.now() + 5_000);
+
+  for (const event of chosen) {
+    journal.spans.push({ event: event.name, from: journal.note(`${event.name} begins`), to: Infinity });
+    await event.begin?.(world);
+  }
+  journal.enter("during");
+  const traffic = sendDuring(world);
+  for (const event of chosen) if (event.command) operator.inBackground(event.command(world));
+  await Promise.all([traffic, ...chosen.map(async (event) => event.meanwhile?.(world, traffic))]);
+  for (const event of chosen.toReversed()) {
+    await event.end?.(world);
+    journal.spans.find((span) => span.event === event.name)!.to = journal.note(`${event.name} has ended`);
+  }
+
+  journal.enter("after");
+  await sendAfter(world);
+  await Promise.all([oracle.awaitAnswers(), operator.awaitBackground()]);
+  await oracle.checkMarkers();
+  await oracle.checkTurnedAway();
+
+  await operator.letPass(laterMinutes);
+  await awaitWorker(
+    world,
+    (row) =>
+      row.messageId !== "stubborn" ||
+      row.dueAt === undefined ||
+      row.dueAt.getTime() < world.database.clock.now(),
+  );
+  await operator.letPass(2);
+  await oracle.checkStuckIsNamed();
+
+  world.isMended = true;
+  journal.enter("repeats");
+  await sendRepeats(world);
+  await oracle.checkRepeats();
+  await followDoctor(world);
+  await oracle.checkMarkers();
+
+  journal.enter("settled");
+  await sendDuplicates(world);
+  await awaitWorker(world, () => true);
+  await oracle.checkHistory();
+  oracle.checkCost();
+  oracle.erased.clear();
+  for (const event of chosen) await event.finally?.(world);
+  await oracle.checkMarkers();
+}
+
+type Row = Awaited<ReturnType<World["operator"]["waiting"]>>[number];
+
+/** Gives the worker time for the rows that it can take. What it leaves is for the doctor, so no judgement depends on this wait. */
+async function awaitWorker(world: World, counts: (row: Row) => boolean): Promise<void> {
+  if (world.fleet.worker === "nothing") return;
+  const isOpen = (row: Row): boolean => row.state !== "behind" && !row.consumer?.includes("#") && counts(row);
+  for (let round = 0; round < 50 && (await world.operator.waiting()).some(isOpen); round++) await sleep(400);
+}
+
+/** Does what the doctor says, until it is silent and nothing waits. */
+async function followDoctor(world: World): Promise<void> {
+  const { operator, oracle, database } = world;
+  let round = 0;
+  await oracle.eventually("the doctor's advice ends the problem", 2_500, async () => {
+    const unfinished = await operator.finishCommands();
+    const waiting = await operator.waiting();
+    const findings = await operator.findings();
+    for (const finding of findings) await operator.follow(finding);
+    // What waits must become due, and what stands still must become old enough for the doctor.
+    const isLater = waiting.some(({ dueAt }) => (dueAt?.getTime() ?? 0) > database.clock.now() + 5_000);
+    if (++round % 8 === 0 || (isLater && round % 2 === 1)) await operator.letPass(laterMinutes);
+    return [
+      ...unfinished,
+      ...findings.map(({ code, fix }) => `${code}: ${fix}`),
+      ...waiting
+        .map(({ consumer, destination, messageId }) => `${messageId} waits for ${consumer ?? destination}`)
+        .sort(),
+    ];
+  });
+}

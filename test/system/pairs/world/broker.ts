@@ -1,0 +1,30 @@
+import { receiveMessage, type Delivery, type Intake, type Source } from "transactional-inbox";
+import { unreachable, type Answer } from "./journal.ts";
+
+/** A source whose deliveries a case makes one by one. The conformance tests have the real brokers. */
+export class Broker {
+  readonly #open = new Map<Delivery, (answer: Answer) => void>();
+  #intake: Intake | undefined;
+
+  readonly source: Source = {
+    name: "orders",
+    start: async (intake) => void (this.#intake = intake),
+    settle: async (settlements) => {
+      for (const [delivery, { kind }] of settlements)
+        this.#open.get(delivery)!({ status: kind, isTaken: kind === "ack", saysApplied: false });
+    },
+    stop: async () => void (this.#intake = undefined),
+    close: async () => undefined,
+  };
+
+  /** Resolves with the settlement. */
+  deliver({ json, ...message }: { producer: string; id: string; json: unknown }): Promise<Answer> {
+    return new Promise((resolve) => {
+      if (this.#intake === undefined) return resolve(unreachable);
+      const received = receiveMessage({ ...message, payload: JSON.stringify(json) });
+      const delivery = { received, redelivered: false };
+      this.#open.set(delivery, resolve);
+      void this.#intake.deliver([delivery]);
+    });
+  }
+}

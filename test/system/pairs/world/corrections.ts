@@ -1,0 +1,74 @@
+// A correction books each letter of the history once more, under its own name.
+import { once } from "node:events";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { HandlerTx, Message } from "transactional-inbox";
+import { readThenWrite } from "../lists/handlers.ts";
+import { moduleFor, spawnCommand, worldFor } from "./commands.ts";
+import { letterIn } from "./journal.ts";
+import type { Release } from "./service.ts";
+import type { Job, World } from "./world.ts";
+
+/** A correction that the operator has begun. */
+export interface Correction {
+  readonly name: string;
+  /** The ids that were booked at its start. */
+  readonly ids: readonly string[];
+  /** Its command, for today's release. */
+  words(): readonly string[];
+  hasBegun?: boolean;
+}
+
+/** The handler of a correction. It takes its time while the events go on, and fails for one letter until the cause is mended. */
+export function correctionFor(job: Job, release: Release, name: string) {
+  const world = worldFor(job, release);
+  return (message: Message, { tx }: { tx: HandlerTx }): Promise<void> => {
+    const letter = letterIn(message);
+    const at = world.journal.note(`${name} runs for ${letter.id}`);
+    if (name === "fix" && letter.id === "b1" && !world.isMended)
+      throw new Error(`The account of ${letter.marker} is closed.`);
+    return readThenWrite({ letter, at, by: name }, tx, async () => {
+      const correction = world.operator.corrections.find((one) => one.name === name);
+      if (correction === undefined || correction.hasBegun || letter.key !== "a") return;
+      correction.hasBegun = true;
+      await sleep(2_000);
+    });
+  };
+}
+
+async function begin(world: World, name: string): Promise<Correction> {
+  const ids = (await world.database.bookings()).filter(({ by }) => by === "live").map(({ id }) => id);
+  const words = () => [
+    ...["replay", "run", moduleFor(world, "correctionFor", name), "--history", "--compensate", name],
+    ...["--at-most", "999", "--why", "one cent was missing"],
+  ];
+  world.operator.corrections.push({ name, ids, words });
+  return world.operator.corrections.at(-1)!;
+}
+
+/** Starts a correction, and resolves while its handler is between reading and writing. */
+export async function correct(world: World): Promise<void> {
+  const correction = await begin(world, "fix");
+  let hasEnded = false;
+  world.operator.inBackground(
+    world.operator.run(...correction.words()).then(({ code }) => {
+      hasEnded = true;
+      if (code !== 0 && code !== 3) world.operator.later(correction.words);
+    }),
+  );
+  while (!correction.hasBegun && !hasEnded) await sleep(20);
+}
+
+/** Kills a correction after its first booking. Its operator does not notice. */
+export async function killCorrection(world: World): Promise<void> {
+  const { name, words } = await begin(world, "killed");
+  const child = spawnCommand(world, [...words(), "--rate", "1"]);
+  const closed = once(child, "close");
+  const hasBooked = async () => (await world.database.bookings()).some(({ by }) => by === name);
+  try {
+    while (child.exitCode === null && !(await hasBooked())) await sleep(100);
+  } finally {
+    child.kill("SIGKILL");
+  }
+  await closed;
+  world.journal.note(`the correction ended with ${child.signalCode ?? child.exitCode}`);
+}

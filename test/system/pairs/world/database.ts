@@ -1,0 +1,118 @@
+import pg from "pg";
+import { migrate } from "transactional-inbox";
+import { dayMs } from "../../simulation/protocol.ts";
+import { Clock } from "../../simulation/world/clock.ts";
+import { tenant, type Booking } from "./journal.ts";
+import { Line } from "./line.ts";
+
+export const schemasOf = (areMany: boolean): readonly string[] =>
+  areMany ? ["inbox", `tenant_${tenant}`] : ["inbox"];
+
+const urlOf = (server: string, name: string): string =>
+  Object.assign(new URL(server), { pathname: name }).href;
+
+const poolOf = (url: string): pg.Pool =>
+  new pg.Pool({ connectionString: url, max: 3, options: "-c default_transaction_read_only=off" }).on(
+    "error",
+    () => undefined,
+  );
+
+async function onServer(server: string, statement: string): Promise<void> {
+  const pool = poolOf(server);
+  await pool.query(statement).finally(() => pool.end());
+}
+
+/** Makes the two databases that cases copy: `NAME_1` with one schema, and `NAME_2` with a tenant's too. */
+export async function createTemplates(server: string, name: string): Promise<void> {
+  for (const schemas of [schemasOf(false), schemasOf(true)]) {
+    await onServer(server, `create database ${name}_${schemas.length}`);
+    const pool = poolOf(urlOf(server, `${name}_${schemas.length}`));
+    const clock = new Clock(pool);
+    await clock.install();
+    await clock.jump(Math.round((Date.now() - clock.now()) / dayMs) * dayMs);
+    for (const schema of schemas) await migrate(pool, { schema });
+    await pool.query(
+      "create table booking (n serial, id text, key text, by text, at int, answer text, seen int)",
+    );
+    await pool.end();
+  }
+}
+
+/** The database of one case. The product reaches it through `line`, and the oracle directly. */
+export class Database {
+  readonly url: string;
+  readonly line: Line;
+  readonly clock: Clock;
+  readonly #server: string;
+  readonly #name: string;
+  readonly #pool: pg.Pool;
+  readonly #locks: pg.PoolClient[] = [];
+
+  constructor(server: string, name: string) {
+    this.#server = server;
+    this.#name = name;
+    this.url = urlOf(server, name);
+    this.#pool = poolOf(this.url);
+    this.line = new Line(this.url);
+    this.clock = new Clock(this.#pool);
+  }
+
+  async create(template: string): Promise<void> {
+    await onServer(this.#server, `create database ${this.#name} template ${template}`);
+    await this.line.open();
+  }
+
+  async drop(): Promise<void> {
+    this.line.close();
+    for (const client of this.#locks) client.release(true);
+    await this.#pool.end();
+    await onServer(this.#server, `drop database ${this.#name} with (force)`);
+  }
+
+  /** In the order in which they were written. */
+  async bookings(): Promise<readonly Booking[]> {
+    return (await this.#pool.query<Booking>("select * from booking order by n")).rows;
+  }
+
+  async tablesOf(...schemas: readonly string[]): Promise<readonly string[]> {
+    const list =
+      "select format('%I.%I', schemaname, tablename) as name from pg_tables where schemaname = any ($1)";
+    return (await this.#pool.query<{ name: string }>(list, [schemas])).rows.map(({ name }) => name);
+  }
+
+  /** The tables that have the text in some row, as text or as bytes. */
+  async tablesWith(text: string, schemas: readonly string[]): Promise<readonly string[]> {
+    const found: string[] = [];
+    // One statement for all tables could deadlock with a rotation.
+    for (const table of await this.tablesOf(...schemas)) {
+      const search = `select from ${table} r where r::text like any ($1) limit 1`;
+      const { rowCount } = await this.#pool.query(search, [
+        [`%${text}%`, `%${Buffer.from(text).toString("hex")}%`],
+      ]);
+      if (rowCount === 1) found.push(table);
+    }
+    return found;
+  }
+
+  /** Takes all locks at once or none, so that no statement of the product ends in a deadlock with it. */
+  async lock(tables: readonly string[]): Promise<void> {
+    const client = await this.#pool.connect();
+    this.#locks.push(client);
+    const tryToLock = `begin; set local lock_timeout = 20; lock table ${tables.join()}`;
+    while (!(await client.query(tryToLock).catch(() => false)))
+      await client.query("rollback; select pg_sleep(0.05)");
+  }
+
+  async unlock(): Promise<void> {
+    const client = this.#locks.pop()!;
+    await client.query("commit").finally(() => client.release());
+  }
+
+  async setReadOnly(isReadOnly: boolean): Promise<void> {
+    await onServer(
+      this.#server,
+      `alter database ${this.#name} set default_transaction_read_only = ${isReadOnly}`,
+    );
+    this.line.cut();
+  }
+}

@@ -1,0 +1,81 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Route } from "transactional-inbox";
+import type { Host } from "../lists/features.ts";
+import { Broker } from "./broker.ts";
+import { consumerOf, type Release } from "./service.ts";
+import type { World } from "./world.ts";
+
+/** One instance of the service, with its own pool. */
+export interface Replica {
+  readonly route: Route;
+  readonly broker: Broker;
+  fetch(request: Request): Promise<Response>;
+  stop(): Promise<unknown>;
+}
+
+const everyMs = 1_500;
+
+/** The replicas of a case, behind a load balancer. */
+export class Fleet {
+  /** What applies stored messages now. */
+  worker: Host["worker"];
+  readonly #world: World;
+  #replicas: Replica[] = [];
+  #stopped: Promise<unknown> = Promise.resolve();
+  #turn = 0;
+
+  constructor(world: World) {
+    this.#world = world;
+    this.worker = world.host.worker;
+  }
+
+  /** The replica whose turn it is, if one is running. */
+  next(): Replica | undefined {
+    return this.#replicas[this.#turn++ % this.#replicas.length];
+  }
+
+  /** Stops all replicas, and starts those of a new release. */
+  async deploy(changes: Partial<Release>): Promise<void> {
+    const world = this.#world;
+    await this.stop();
+    world.release = { ...world.release, ...changes };
+    while (this.#replicas.length < world.host.replicas) this.#replicas.push(await this.#start());
+    world.journal.note(`deployed ${JSON.stringify(world.release)}`);
+  }
+
+  async stop(): Promise<void> {
+    const stopping = this.#replicas.splice(0).map((replica) => replica.stop());
+    if (stopping.length > 0) this.#world.journal.note("the replicas are told to stop");
+    await (this.#stopped = Promise.all([this.#stopped, ...stopping]));
+  }
+
+  async #start(): Promise<Replica> {
+    const world = this.#world;
+    const broker = new Broker();
+    const declared = consumerOf(world, world.has("source") ? broker.source : undefined);
+    const consumer = declared.with({ url: world.database.line.url });
+    const route = consumer.route(world.release.route);
+    if (this.worker === "service") {
+      const { fetch, stop, finished } = await consumer.start({ port: false, signals: false });
+      finished.catch((error: unknown) => world.oracle.fail("the service keeps running", String(error)));
+      return { route, broker, fetch, stop };
+    }
+    let isStopped = this.worker === "nothing";
+    const call = () =>
+      consumer
+        .runDue({ timeLimitMs: 120_000, everyMs })
+        .catch((error: unknown) => world.journal.note(`runDue rejects: ${String(error)}`));
+    async function schedule(): Promise<void> {
+      for (await sleep(everyMs); !isStopped; await sleep(everyMs)) await call();
+    }
+    if (!isStopped) await call();
+    const calls = schedule();
+    // A platform ends an instance only when its requests and calls are over.
+    const stop = async () => {
+      isStopped = true;
+      await Promise.all([calls, ...world.inFlight]);
+      await consumer.close();
+    };
+    return { route, broker, fetch: route.fetch, stop };
+  }
+}

@@ -1,0 +1,125 @@
+// What was sent, answered and run in one case. A counter orders all of it, so that no judgement depends on a clock.
+import type { Message } from "transactional-inbox";
+import type { EventName } from "../lists/events.ts";
+
+export const tenant = "1";
+
+/** A message, as its sender wrote it. */
+export interface Letter {
+  readonly id: string;
+  readonly key: string;
+  /** Grows with each letter. */
+  readonly version: number;
+  readonly seconds: number;
+  /** Stands for personal data. Each error about the letter quotes it. */
+  readonly marker: string;
+  /** `flaky` fails once, and `stubborn` until the phase `repeats`. A route ignores a `refund` at first. */
+  readonly trait: "plain" | "flaky" | "stubborn" | "large" | "refund" | "erases";
+}
+
+export interface Answer {
+  /** The HTTP status, the outcome or the settlement. */
+  readonly status: string;
+  /** Whether the sender is told not to send it again. */
+  readonly isTaken: boolean;
+  readonly saysApplied: boolean;
+  readonly body?: string;
+}
+
+export const unreachable: Answer = { status: "unreachable", isTaken: false, saysApplied: false };
+
+export type Phase = "before" | "during" | "after" | "repeats" | "settled";
+
+export interface Delivery {
+  readonly letter: Letter;
+  readonly phase: Phase;
+  readonly sentAt: number;
+  /** `Infinity` until the answer comes. */
+  answeredAt: number;
+  answer?: Answer;
+  request?: Request;
+}
+
+/** One call of a handler. */
+export interface Run {
+  readonly letter: Letter;
+  readonly at: number;
+  /** `live`, or the name of a correction. */
+  readonly by: string;
+  readonly isFirst: boolean;
+  readonly request: Request | undefined;
+  /** Missing if the handler did its work, or met an error of the database. */
+  end?: "failed" | "broken" | "refused" | "refused for good" | "delayed" | "cut off";
+}
+
+/** A row that a handler has committed. */
+export interface Booking extends Pick<Run, "at" | "by">, Pick<Letter, "id" | "key"> {
+  /** The status and the body of the handler's `Response`, or empty. */
+  readonly answer: string;
+  /** How many bookings of its key the handler saw. */
+  readonly seen: number;
+}
+
+export const markerOf = (customer = ""): string => `private-${customer}`;
+
+export function letterIn(message: Message): Letter {
+  return (message.json() as { letter: Letter }).letter;
+}
+
+export class Journal {
+  readonly letters: Letter[] = [];
+  readonly deliveries: Delivery[] = [];
+  readonly runs: Run[] = [];
+  /** The ids of the letters whose effect has arrived. */
+  readonly effects = new Set<string>();
+  /** The ids of the letters that failed in a broken release before the inbox could know that it was broken. */
+  readonly failedAlone = new Set<string>();
+  readonly spans: { readonly event: EventName; readonly from: number; to: number }[] = [];
+  /** What the service has logged. */
+  readonly log: string[] = [];
+  /** All of it in words, for `--verbose`. */
+  readonly story: string[] = [];
+  /** What a user can see, by subject, for `--against`. */
+  readonly facts: Record<string, string[]> = {};
+  phase: Phase = "before";
+  readonly #began = performance.now();
+  #count = 0;
+
+  get seconds(): number {
+    return (performance.now() - this.#began) / 1_000;
+  }
+
+  /** Adds a line to the story, and returns its place in the order. */
+  note(text: string): number {
+    this.story.push(`${this.seconds.toFixed(2).padStart(7)} ${text}`);
+    return ++this.#count;
+  }
+
+  fact(subject: string, value: string | number): void {
+    this.facts[subject] = [...new Set([...(this.facts[subject] ?? []), String(value)])].sort();
+  }
+
+  enter(phase: Phase): void {
+    this.phase = phase;
+    this.note(`--- ${phase}`);
+  }
+
+  write(id: string, key: string, trait: Letter["trait"] = "plain", customer = "john"): Letter {
+    const [version, seconds] = [this.letters.length + 1, Math.floor(Date.now() / 1_000)];
+    this.letters.push({ id, key, version, seconds, marker: markerOf(customer), trait });
+    return this.letters.at(-1)!;
+  }
+
+  deliveriesOf({ id }: Letter): readonly Delivery[] {
+    return this.deliveries.filter(({ letter }) => letter.id === id);
+  }
+
+  runsOf({ id }: Letter): readonly Run[] {
+    return this.runs.filter(({ letter }) => letter.id === id);
+  }
+
+  /** The events that went on at some time between a delivery and its answer. */
+  eventsAround({ sentAt, answeredAt }: Delivery): readonly EventName[] {
+    return this.spans.filter(({ from, to }) => from < answeredAt && sentAt < to).map(({ event }) => event);
+  }
+}

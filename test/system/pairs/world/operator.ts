@@ -1,0 +1,172 @@
+// Whoever is on call. They know only what the commands and the doctor tell them.
+import { setTimeout as sleep } from "node:timers/promises";
+import { createAdmin, doctor, type Consumer, type Finding } from "transactional-inbox";
+import { runCommand, type Ended } from "./commands.ts";
+import type { Correction } from "./corrections.ts";
+import { consumerName, consumerOf } from "./service.ts";
+import type { World } from "./world.ts";
+
+type Admin = ReturnType<typeof createAdmin>;
+type Found = Finding & { readonly schema: string };
+
+/** These are about the test's server, which does not wait for the disk, and whose clock jumps. */
+const ofTheStage = ["commits-lost", "clock", "old-transaction"];
+
+/** Splits a printed command into the words after `inbox`. */
+const wordsOf = (command: string): string[] =>
+  [...command.matchAll(/"([^"]*)"|'([^']*)'|\S+/g)]
+    .map(([word, double, single]) => double ?? single ?? word)
+    .slice(1);
+
+export class Operator {
+  readonly corrections: Correction[] = [];
+  readonly #world: World;
+  readonly #background: Promise<unknown>[] = [];
+  /** Commands that have said that they did not finish. */
+  readonly #unfinished: (() => readonly string[])[] = [];
+  readonly #followed = new Set<string>();
+  #consumer: Consumer | undefined;
+
+  constructor(world: World) {
+    this.#world = world;
+  }
+
+  async close(): Promise<void> {
+    await this.#consumer?.close();
+  }
+
+  #store(schema: string) {
+    const world = this.#world;
+    this.#consumer ??= consumerOf(world).with({ url: world.database.url });
+    return world.has("many-schemas") ? this.#consumer.store(schema) : this.#consumer.store();
+  }
+
+  async admin(schema: string): Promise<Admin> {
+    return createAdmin({ store: await this.#store(schema) });
+  }
+
+  async inEachSchema<Row>(list: (admin: Admin) => Promise<readonly Row[]>): Promise<readonly Row[]> {
+    const rows: Row[] = [];
+    for (const schema of this.#world.schemas) rows.push(...(await list(await this.admin(schema))));
+    return rows;
+  }
+
+  waiting() {
+    return this.inEachSchema((admin) => admin.listWaiting({ limit: 999 }));
+  }
+
+  quarantined() {
+    return this.inEachSchema((admin) => admin.listQuarantine({ limit: 999 }));
+  }
+
+  async run(...words: readonly string[]): Promise<Ended> {
+    const ended = await runCommand(this.#world, words);
+    const command = words.slice(0, 2).filter((word) => /^[a-z]+$/.test(word));
+    this.#world.journal.fact(`exit codes of inbox ${command.join(" ")}`, ended.code);
+    return ended;
+  }
+
+  /** Runs a command that has no reason to fail. */
+  async must(...words: readonly string[]): Promise<void> {
+    const { code, output } = await this.run(...words);
+    if (code !== 0)
+      this.#world.oracle.fail("a command works", `inbox ${words.join(" ")} exits with ${code}: ${output}`);
+  }
+
+  /** Runs a command, and again later if it does not end with 0. */
+  async untilDone(...words: readonly string[]): Promise<void> {
+    if ((await this.run(...words)).code !== 0) this.later(() => words);
+  }
+
+  later(words: () => readonly string[]): void {
+    this.#unfinished.push(words);
+  }
+
+  inBackground(work: Promise<unknown>): void {
+    work.catch(() => undefined);
+    this.#background.push(work);
+  }
+
+  awaitBackground(): Promise<unknown> {
+    return Promise.all(this.#background);
+  }
+
+  /** Runs the unfinished commands again. Resolves with those that are still unfinished. */
+  async finishCommands(): Promise<readonly string[]> {
+    for (const words of this.#unfinished.splice(0))
+      if ((await this.run(...words())).code !== 0) this.later(words);
+    return this.#unfinished.map((words) => `inbox ${words().slice(0, 2).join(" ")} does not end with 0`);
+  }
+
+  async findings(): Promise<readonly Found[]> {
+    const found: Found[] = [];
+    for (const schema of this.#world.schemas)
+      for (const finding of await doctor(await this.#store(schema)))
+        if (!ofTheStage.includes(finding.code)) found.push({ ...finding, schema });
+    this.#world.journal.note(
+      `the doctor finds: ${found.map(({ code, problem }) => `${code}: ${problem}`).join(" ") || "nothing"}`,
+    );
+    return found;
+  }
+
+  /** Asks the doctor until it has one of these findings. */
+  async expectFinding(about: string, codes: readonly string[]): Promise<void> {
+    await this.#world.oracle.eventually("the doctor names a problem", 2_000, async () => {
+      const found = (await this.findings()).map(({ code }) => code);
+      return found.some((code) => codes.includes(code))
+        ? []
+        : [`about ${about}, it finds ${found.join() || "nothing"}`];
+    });
+  }
+
+  /** Notes which letters of a broken release the inbox does not keep for a broken handler. */
+  async noteWhatFailedAlone(): Promise<void> {
+    const { journal } = this.#world;
+    const spared = (await this.waiting())
+      .filter(({ code }) => code === "consumer-failing")
+      .map(({ messageId }) => messageId);
+    for (const { letter, end } of journal.runs)
+      if (end === "broken" && !spared.includes(letter.id)) journal.failedAlone.add(letter.id);
+  }
+
+  /** Does what a finding says. */
+  async follow({ code, problem, why, fix, commands, schema }: Found): Promise<void> {
+    const { fleet } = this.#world;
+    const inSchema = this.#world.has("many-schemas") ? ["--schema", schema] : [];
+    // The console runs until it is stopped, and words in capitals are left to the operator.
+    for (const command of commands.filter(
+      (one) => one.startsWith("inbox ") && !/^inbox console|\b[A-Z]{4,}\b/.test(one),
+    )) {
+      if (this.#followed.has(schema + command)) continue;
+      this.#followed.add(schema + command);
+      const { code: exit, output } = await runCommand(this.#world, [
+        ...wordsOf(command),
+        ...(command.includes("--schema") ? [] : inSchema),
+      ]);
+      if (exit !== 0 && exit !== 3)
+        this.#world.oracle.fail("a command works", `${command} exits with ${exit}: ${output}`);
+    }
+    if (code === "quarantine-open") await this.#retryQuarantine(schema, inSchema);
+    if (code.endsWith("-stopped") && fleet.worker === "nothing") {
+      fleet.worker = "service";
+      await fleet.deploy({});
+    }
+    // The guide says to replay again after a decision in a replay's quarantine.
+    const asksForReplay = code === "quarantine-open" || /replay|correction/i.test(why + fix);
+    for (const { name, words } of this.corrections)
+      if (asksForReplay && problem.includes(`${consumerName}#${name}`)) await this.run(...words());
+  }
+
+  async #retryQuarantine(schema: string, inSchema: readonly string[]): Promise<void> {
+    const ids = (await (await this.admin(schema)).listQuarantine({ limit: 999 })).map(({ id }) => id);
+    if (ids.length > 0)
+      await runCommand(this.#world, ["quarantine", "retry", ...ids, "--why", "mended", ...inSchema]);
+  }
+
+  /** Sets the database's clock forward, in place of a wait. */
+  async letPass(minutes: number): Promise<void> {
+    await this.#world.database.clock.jump(minutes * 60_000);
+    this.#world.journal.note(`${minutes} minutes pass`);
+    await sleep(500);
+  }
+}

@@ -1,0 +1,99 @@
+// The consumer of a case, as its team would declare it.
+import {
+  defineConsumer,
+  refused,
+  sent,
+  type Consumer,
+  type ConsumerDefinition,
+  type Message,
+  type RouteContext,
+  type Source,
+} from "transactional-inbox";
+import { eraseFromHandler } from "./erasures.ts";
+import { letterIn, type Letter, type Run } from "./journal.ts";
+import type { World } from "./world.ts";
+
+export const consumerName = "shop";
+export const destination = "mail";
+export const firstRoute = "orders";
+
+/** What a deployment can change. */
+export interface Release {
+  readonly route: string;
+  readonly isBroken: boolean;
+  readonly takesRefunds: boolean;
+}
+
+type Context = RouteContext<undefined, { mail: unknown }>;
+
+const define = defineConsumer as (definition: ConsumerDefinition) => Consumer;
+
+/** Declares the current release. A command's consumer has no `source`. */
+export function consumerOf(world: World, source?: Source): Consumer {
+  const { release, features, journal } = world;
+  const write = (...parts: unknown[]): void => {
+    const line = parts.map((part) => (typeof part === "string" ? part : JSON.stringify(part))).join(" ");
+    journal.log.push(line);
+    journal.note(`log: ${line.slice(0, 300)}`);
+  };
+  const route = {
+    ...Object.assign({}, ...features.map((feature) => feature.route)),
+    ...(source && { source: () => source }),
+    formerNames: release.route === firstRoute ? [] : [firstRoute],
+    ignore: (message: Message) => letterIn(message).trait === "refund" && !release.takesRefunds,
+    handler: (message: Message, context: Context) => handle(world, release, letterIn(message), context),
+  } as ConsumerDefinition["routes"][string];
+  return define({
+    ...(Object.assign({}, ...features.map((feature) => feature.consumer)) as object),
+    name: consumerName,
+    pool: (url: string) => world.driver.pool(url, world.has("small-pool") ? 3 : 10),
+    logger: {
+      debug: (...parts) => void journal.log.push(JSON.stringify(parts)),
+      info: write,
+      warn: write,
+      error: write,
+    },
+    routes: { [release.route]: route },
+    destinations: world.has("effects")
+      ? { [destination]: { deliver: (effect) => receive(world, effect.json() as Letter) } }
+      : {},
+  });
+}
+
+async function handle(world: World, release: Release, letter: Letter, context: Context): Promise<unknown> {
+  const { journal } = world;
+  const { tx, outbox, request } = context;
+  const isFirst = journal.runsOf(letter).length === 0;
+  const run: Run = {
+    letter,
+    at: journal.note(`handler runs for ${letter.id}`),
+    by: "live",
+    isFirst,
+    request,
+  };
+  journal.runs.push(run);
+  if (release.isBroken) run.end = "broken";
+  else if (letter.trait === "flaky" ? isFirst : letter.trait === "stubborn" && !world.isMended)
+    run.end = "failed";
+  if (run.end) throw new Error(`The tax service does not know ${letter.marker}.`);
+
+  if (letter.trait === "erases") await eraseFromHandler(world, letter);
+  try {
+    const result = await world.handler.handle(run, tx, world);
+    if (world.has("effects")) outbox.send({ destination, json: letter });
+    return result;
+  } catch (error) {
+    if ((error as { code?: unknown }).code === "57P01") run.end = "cut off";
+    throw error;
+  }
+}
+
+/** A mail server that is down refuses some mails for good, and quotes the address. */
+function receive({ journal, isDestinationDown }: World, { id, marker, version }: Letter) {
+  journal.note(`the destination ${isDestinationDown ? "fails for" : "gets"} ${id}`);
+  const error = new Error(`550 <${marker}>: Recipient address rejected`);
+  if (isDestinationDown && version % 2 === 0) return refused(error);
+  if (isDestinationDown) throw error;
+  journal.effects.add(id);
+  return sent();
+}

@@ -1,0 +1,124 @@
+// What the senders do. It is the same in every case.
+import { setTimeout as sleep } from "node:timers/promises";
+import { unreachable, type Answer, type Letter } from "./journal.ts";
+import type { World } from "./world.ts";
+
+/** How long a sender waits for an answer before it sends the next letter of the key. */
+const nextLetterMs = 1_200;
+const burstSize = 100;
+
+/** Delivers a letter once. Resolves with the answer, or after a short time without it. */
+export const send = (world: World, letter: Letter): Promise<unknown> =>
+  Promise.race([deliver(world, letter), sleep(nextLetterMs)]);
+
+async function deliver(world: World, letter: Letter): Promise<void> {
+  const { journal, way, fleet, inFlight } = world;
+  const { phase } = journal;
+  const delivery = { letter, phase, sentAt: journal.note(`${letter.id} is sent`), answeredAt: Infinity };
+  journal.deliveries.push(delivery);
+  const replica = fleet.next();
+  const threw = (error: unknown): Answer => ({ ...unreachable, status: "an error", body: String(error) });
+  const answering = replica ? way.deliver(replica, delivery).catch(threw) : Promise.resolve(unreachable);
+  inFlight.add(answering);
+  const answer = await answering;
+  inFlight.delete(answering);
+  Object.assign(delivery, {
+    answer,
+    answeredAt: journal.note(`${letter.id} gets ${answer.status} ${answer.body?.slice(0, 200) ?? ""}`),
+  });
+  journal.fact(`answers in the phase ${phase}`, answer.status);
+}
+
+/** Sends the letters of each key one after the other, and the keys side by side. */
+async function sendAll(world: World, letters: readonly Letter[], how = send): Promise<void> {
+  const ofKey = async (key: string): Promise<void> => {
+    for (const letter of letters) if (letter.key === key) await how(world, letter);
+  };
+  await Promise.all([...new Set(letters.map(({ key }) => key))].map(ofKey));
+}
+
+/** The sender has got an answer after which it does not send the letter again. */
+export const isAnswered = ({ journal, way }: World, letter: Letter): boolean =>
+  journal
+    .deliveriesOf(letter)
+    .some(({ answer }) => answer?.isTaken || (answer?.status === "403" && !way.hasSender));
+
+/** Repeats what has no answer yet. A sender that does not repeat is only made to if it has reached nobody. */
+export async function repeat(world: World, letters: readonly Letter[]): Promise<void> {
+  const isDue = (letter: Letter): boolean =>
+    !isAnswered(world, letter) &&
+    (world.way.repeats || world.journal.deliveriesOf(letter).every(({ answer }) => answer === unreachable));
+  for (let round = 0; round < 4 && letters.some(isDue); round++) {
+    if (round > 0) await sleep(600 * round);
+    await sendAll(world, letters.filter(isDue), deliver);
+  }
+}
+
+/** An ordinary day, with a failure and its repeat. */
+export async function sendBefore(world: World): Promise<void> {
+  const { journal } = world;
+  const letters = [
+    journal.write("a1", "a"),
+    journal.write("refund", "a", "refund"),
+    journal.write("b1", "b", "flaky"),
+    journal.write("a2", "a"),
+    journal.write("j1", "j", "flaky", "jane"),
+    journal.write("j2", "j", "plain", "jane"),
+  ];
+  await sendAll(world, letters, deliver);
+  await repeat(world, letters);
+}
+
+/** Many changes of one object, some of other objects, and an earlier letter again. */
+export async function sendDuring(world: World): Promise<void> {
+  const { journal } = world;
+  await sendAll(world, [
+    ...[3, 4, 5, 6, 7, 8, 9, 10].map((n) => journal.write(`a${n}`, "a")),
+    journal.letters.find(({ id }) => id === "b1")!,
+    journal.write("b2", "b"),
+    journal.write("c1", "c"),
+    journal.write("d1", "d"),
+    journal.write("large", "l", "large"),
+  ]);
+}
+
+/** The next changes come at once. One other letter keeps failing. */
+export async function sendAfter(world: World): Promise<void> {
+  const { journal } = world;
+  const letters = [
+    journal.write("a11", "a"),
+    journal.write("b3", "b"),
+    journal.write("stubborn", "s", "stubborn"),
+  ];
+  await sendAll(world, letters);
+}
+
+/** The senders come back. They have given up on every fourth letter, unless the broker or the caller's own code holds it. */
+export async function sendRepeats(world: World): Promise<void> {
+  const givesUp = ({ version, trait }: Letter): boolean =>
+    world.isHttp && trait === "plain" && version % 4 === 0;
+  await repeat(
+    world,
+    world.journal.letters.filter((letter) => !givesUp(letter)),
+  );
+}
+
+/** Each letter that was answered comes once more. */
+export async function sendDuplicates(world: World): Promise<void> {
+  const isRepeated = (letter: Letter): boolean =>
+    isAnswered(world, letter) && !/^(refund|erase|many)/.test(letter.id);
+  await sendAll(world, world.journal.letters.filter(isRepeated), deliver);
+}
+
+/** Sends the letters that `burst` repeats, each with its own key. */
+export async function prepareBurst(world: World): Promise<void> {
+  const letters = Array.from({ length: burstSize }, (_, n) => world.journal.write(`many${n}`, `many${n}`));
+  await sendAll(world, letters, deliver);
+}
+
+/** Many letters come again at once. */
+export const burst = (world: World): Promise<void> =>
+  sendAll(
+    world,
+    world.journal.letters.filter(({ id }) => id.startsWith("many")),
+  );

@@ -1,0 +1,70 @@
+import type { Case, Name } from "../cases.ts";
+import type { Feature } from "../lists/entry.ts";
+import { features, type Driver, type Host } from "../lists/features.ts";
+import type { Handler } from "../lists/handlers.ts";
+import type { Way } from "../lists/ways.ts";
+import { Oracle } from "../oracle/oracle.ts";
+import { Database, schemasOf } from "./database.ts";
+import { Fleet } from "./fleet.ts";
+import { Journal } from "./journal.ts";
+import { Operator } from "./operator.ts";
+import { firstRoute, type Release } from "./service.ts";
+
+/** One case with one build of the product. */
+export interface Job {
+  /** Also the name of its database. */
+  readonly id: string;
+  readonly names: Case;
+  readonly server: string;
+  readonly template: string;
+  /** The built player. The modules of the commands are written beside it. */
+  readonly bundle: string;
+}
+
+/** The cases that this process is playing, for the modules that their commands load. */
+export const worlds = new Map<string, World>();
+
+/** All that belongs to one case. */
+export class World {
+  readonly job: Job;
+  readonly features: readonly Feature[];
+  readonly way: Way;
+  readonly handler: Handler;
+  readonly driver: Driver;
+  readonly host: Host;
+  /** The last one has the messages. */
+  readonly schemas: readonly string[];
+  readonly journal = new Journal();
+  readonly database: Database;
+  readonly fleet: Fleet;
+  readonly operator = new Operator(this);
+  readonly oracle = new Oracle(this);
+  /** The deliveries that have no answer yet. */
+  readonly inFlight = new Set<Promise<unknown>>();
+  release: Release = { route: firstRoute, isBroken: false, takesRefunds: false };
+  isDestinationDown = false;
+  /** Whether the cause is gone for which some letters keep failing. */
+  isMended = false;
+
+  constructor(job: Job) {
+    const chosen = <T>(group: Record<string, T>): T => group[job.names.find((name) => name in group)!]!;
+    this.job = job;
+    this.features = Object.values(features).map((group) => chosen<Feature>(group));
+    this.way = chosen<Way>(features.way);
+    this.handler = chosen<Handler>(features.handler);
+    this.driver = chosen<Driver>(features.driver);
+    this.host = chosen<Host>(features.host);
+    this.schemas = schemasOf(this.has("many-schemas"));
+    this.database = new Database(job.server, job.id);
+    this.fleet = new Fleet(this);
+  }
+
+  get isHttp(): boolean {
+    return this.way.route?.webhook !== undefined;
+  }
+
+  /** Whether the case has one of these features or events. */
+  has(...names: readonly Name[]): boolean {
+    return names.some((name) => this.job.names.includes(name));
+  }
+}
