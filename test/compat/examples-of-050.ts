@@ -1,4 +1,4 @@
-// What the pages of 0.5.0 and 0.6.0 take for granted around their code blocks. A page's first block is a whole module, and later ones refer to it.
+// What the pages of 0.5.0 and later take for granted around their code blocks. A page's first block is a whole module, and later ones refer to it.
 import type { Setting } from "./released-examples.ts";
 
 const zod = 'import { z } from "zod";';
@@ -62,7 +62,19 @@ export const settingsOf060: Readonly<Record<string, Setting>> = {
   "http 1": { before: `${withConsumer.before}\ndeclare const server: import("node:http").Server;` },
 };
 
+/** The same for 0.7.0. */
+export const settingsOf070: Readonly<Record<string, Setting>> = {
+  ...settingsOf060,
+  "handlers 2": {},
+  "outbox 1": { before: "declare const client: pg.PoolClient, order: string, json: object;" },
+  "outbox 2": {
+    before: `import type { HandlerContext } from "transactional-inbox";
+declare const outbox: HandlerContext["outbox"], invoice: string, json: object;`,
+  },
+  "vendors 0": { before: "declare const message: Message;" },
+};
+
 /** Each has lines for two places of a program. */
-export const notPrograms: readonly string[] = ["02e4e385", "2f2d290d"].flatMap((commit) =>
+export const notPrograms: readonly string[] = ["02e4e385", "2f2d290d", "e3030e72"].flatMap((commit) =>
   [1, 2, 3, 4, 5, 6].map((i) => `${commit} drivers ${i}`),
 );

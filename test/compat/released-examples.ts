@@ -4,7 +4,7 @@ import { basename, join } from "node:path";
 import ts from "typescript";
 import { releasedPackage } from "../releases/build-release.ts";
 import type { Released } from "../releases/restore-dump.ts";
-import { notPrograms, settingsOf050, settingsOf060 } from "./examples-of-050.ts";
+import { notPrograms, settingsOf050, settingsOf060, settingsOf070 } from "./examples-of-050.ts";
 
 /** A block as a program. It exports its variables as `declared`. */
 export interface Example extends Setting {
@@ -312,7 +312,7 @@ const notAProgram = "1416288 drivers 5";
 /** The TypeScript and JavaScript blocks of all releases. From 0.2.0 on, only those that a release added or changed. */
 export function releasedExamples(): readonly Example[] {
   const examples = [...examplesOf("1416288"), ...examplesOf("4b8679f")];
-  for (const commit of ["a35947f0", "80943bf5", "bdd1d3b9", "02e4e385", "2f2d290d"] as const) {
+  for (const commit of ["a35947f0", "80943bf5", "bdd1d3b9", "02e4e385", "2f2d290d", "e3030e72"] as const) {
     const known = new Set(examples.map(({ text }) => text));
     examples.push(...examplesOf(commit).filter(({ text }) => !known.has(text)));
   }
@@ -323,6 +323,7 @@ export function releasedExamples(): readonly Example[] {
 const settingsOfModules: Partial<Record<Released, Readonly<Record<string, Setting>>>> = {
   "02e4e385": settingsOf050,
   "2f2d290d": settingsOf060,
+  e3030e72: settingsOf070,
 };
 
 function examplesOf(commit: Released): readonly Example[] {

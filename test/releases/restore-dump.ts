@@ -8,7 +8,7 @@ export type Released =
   "1416288" | "4b8679f" | "a35947f0" | "80943bf5" | "bdd1d3b9" | "02e4e385" | "2f2d290d" | "e3030e72";
 
 /** The days on which the dumps were made or an effect is due, and a time at which all of their leases had ended. */
-const timesOfDump = /(?:2026-12-(?:2[5689]|30)|2027-03-(?:2[689]|30)) [\d:.]+\+00/g;
+const timesOfDump = /(?:2026-12-(?:2[5689]|3[01])|2027-03-(?:2[689]|3[01])) [\d:.]+\+00/g;
 const afterDump: Readonly<Record<Released, string>> = {
   "1416288": "2026-12-25T03:00:00Z",
   "4b8679f": "2026-12-25T03:00:00Z",
@@ -17,7 +17,7 @@ const afterDump: Readonly<Record<Released, string>> = {
   bdd1d3b9: "2026-12-28T04:40:00Z",
   "02e4e385": "2026-12-29T13:50:00Z",
   "2f2d290d": "2026-12-30T06:05:00Z",
-  e3030e72: "2026-12-31T18:00:00Z",
+  e3030e72: "2026-12-31T17:37:00Z",
 };
 
 /** Restores what a release stored into a test's schema. Times move with the clock, so that retention never finds the ids old. */

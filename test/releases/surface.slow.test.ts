@@ -42,7 +42,16 @@ const flagsOf = (command: Command, path: string): [string, string[]][] => [
 
 let api: Names | undefined;
 
-for (const release of ["2f2d290d", "02e4e385", "bdd1d3b9", "80943bf5", "a35947f0", "4b8679f", "1416288"]) {
+for (const release of [
+  "e3030e72",
+  "2f2d290d",
+  "02e4e385",
+  "bdd1d3b9",
+  "80943bf5",
+  "a35947f0",
+  "4b8679f",
+  "1416288",
+]) {
   test(`the exports, types and options of ${release} are still there`, () => {
     assert.deepEqual(
       missing(

@@ -25,6 +25,7 @@ const stepsOf = {
   bdd1d3b9: 19,
   "02e4e385": 23,
   "2f2d290d": 26,
+  e3030e72: 32,
 } as const;
 
 for (const commit of Object.keys(stepsOf) as (keyof typeof stepsOf)[])

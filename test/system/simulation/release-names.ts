@@ -6,6 +6,7 @@ export const releaseNames = [
   "bdd1d3b9",
   "02e4e385",
   "2f2d290d",
+  "e3030e72",
   "src",
 ] as const;
 

@@ -104,7 +104,8 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
     "80943bf5": 1,
     bdd1d3b9: 2,
     "02e4e385": 1,
-    "2f2d290d": 2,
+    "2f2d290d": 1,
+    e3030e72: 1,
   });
   const from = older === "none" || isSince(older, release) ? undefined : older;
   // 4b8679f has neither `byType`, `around`, `afterCommit` nor many schemas.
@@ -182,7 +183,7 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
     sharedKeys: chance("sharedKeys", 0.6) && (from === undefined || since040),
     forgets: chance("forgets", 0.6) && times === "zoned" && protect === "ids",
     declared,
-    history: chance("history", 0.8) && release === "src",
+    history: chance("history", 0.8) && isSince(release, "e3030e72"),
     startService: chance("startService", 0.3),
     relay,
     scheduled,

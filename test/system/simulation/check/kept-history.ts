@@ -1,4 +1,5 @@
 import { consumer, type Body } from "../protocol.ts";
+import { isSince } from "../release-names.ts";
 import type { Evidence } from "./safety.ts";
 import { groupBy } from "./group-by.ts";
 
@@ -19,10 +20,12 @@ export const historyPromise = "a route's history equals what it has applied";
 
 const nameOf = ({ body }: Remembered): string => body.event ?? body.id;
 
-/** Compares the history of the routes with the bookings. Processes of older releases keep no history. */
+/** Compares the history of the routes with the bookings. Processes before 0.7.0 keep no history. */
 export function checkHistory(evidence: Evidence, { before, after }: Remembering): void {
   const { setup, journal, bookings } = evidence;
-  const booked = bookings.filter(({ by, process }) => by === consumer && !journal.oldProcesses.has(process));
+  const keeps = (process: number): boolean =>
+    !journal.oldProcesses.has(process) || isSince(setup.from ?? "4b8679f", "e3030e72");
+  const booked = bookings.filter(({ by, process }) => by === consumer && keeps(process));
   const applied = after.filter(({ outcome }) => outcome === "applied");
   for (const { id, amount, way } of booked) {
     const rows = applied.filter((row) => nameOf(row) === id && row.body.amount === amount && row.way === way);

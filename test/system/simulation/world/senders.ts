@@ -86,7 +86,7 @@ async function tryOfFew(world: World, member: Member, message: Sent, from: numbe
   const answer = await request(member, message);
   const { status } = answer;
   journal.note(`the sender of ${message.body.id} gets: ${status}`, message.body.id);
-  const keepsAll = isSince(plan.release, "src") && !journal.oldProcesses.has(process);
+  const keepsAll = isSince(journal.oldProcesses.has(process) ? plan.setup.from! : plan.release, "e3030e72");
   const isRefused = keepsAll && status !== "timeout" && status !== 0 && !isSuccess(answer);
   event.to = isRefused ? -Infinity : now();
   if (isRefused) message.refusals = [...(message.refusals ?? []), { process, status, from, to: now() }];

@@ -236,7 +236,7 @@ export class World {
         // Beside a careless neighbour, 4b8679f applies copies again, as docs/operations/upgrading.md says.
         neighbour: this.setup.neighbour && release.name !== "4b8679f",
         declared: this.setup.declared && isSince050,
-        history: this.setup.history && !isOld,
+        history: this.setup.history && isSince(release.name, "e3030e72"),
         // A new relay of 0.4.0 knows nothing of what the last one has learned.
         newInstances: this.setup.newInstances && isSince050,
       },
