@@ -1,6 +1,5 @@
 import { delayAfter, type Delays } from "../util/back-off.ts";
 import { checkNames, type OptionNames } from "../options/known-options.ts";
-import type { AttemptCount } from "../store/queue/attempts.ts";
 import { wholeNumber } from "../options/whole-number.ts";
 import { tuned } from "../util/tuning.ts";
 
@@ -108,15 +107,6 @@ export function retryPolicies(options: RetryOptions, limits: RetryLimits): Retry
       maxElapsedMs: Infinity,
     },
   };
-}
-
-/**
- * Decides whether a failed message is tried again. Returns the wait in milliseconds, or `undefined` if the
- * message has used up its attempts.
- */
-export function nextDelay(policy: RetryPolicy, { attempts, elapsedMs }: AttemptCount): number | undefined {
-  if (attempts >= policy.maxAttempts || elapsedMs >= policy.maxElapsedMs) return undefined;
-  return delayAfter(policy, attempts, Math.random);
 }
 
 /** The wait after a first failure that does not count, in milliseconds. */

@@ -28,6 +28,3 @@ function judged({ breakers, name, settings }: LaneContext, item: Item, failure: 
   settings.log.repeated("warn", "spared", text);
   return { ...failure, code: "consumer-failing", counts: false };
 }
-
-/** How long such a message waits in the queue, unless a worker calls it earlier: two to four minutes. */
-export const sparedDelayMs = (): number => Math.round(120_000 * (1 + Math.random()));

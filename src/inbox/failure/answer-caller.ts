@@ -1,8 +1,8 @@
 import { addNotes } from "../../message/create-message.ts";
-import { firstDelay, nextDelay } from "../../queue/retry.ts";
+import { waitAfter } from "../../queue/wait-after.ts";
 import { settle } from "../settle.ts";
 import { countFailure, noteUncounted } from "./count-failure.ts";
-import type { FailurePolicy } from "./failure-policy.ts";
+import { causeOf, type FailurePolicy } from "./failure-policy.ts";
 import { noteBusy } from "./note-busy.ts";
 import { quarantineItem } from "./quarantine-item.ts";
 import { spareIfAllFailAnywhere } from "../breaker/spare.ts";
@@ -22,20 +22,23 @@ export const answerCaller: FailurePolicy = {
     const { retry } = context.settings;
     const { error } = failure;
     addNotes(item.message, { failedWith: failure.code });
-    if (!failure.counts) {
-      await noteUncounted(context, item, failure);
-      const retryAfterMs = failure.afterMs ?? firstDelay(retry);
-      settle(context, item, { outcome: "failed", settle: "retry", retryAfterMs, error });
-      return false;
-    }
-    const count = await countFailure(context, item, failure);
-    const { attempts } = count;
+    const count = failure.counts ? await countFailure(context, item, failure) : undefined;
+    if (count === undefined) await noteUncounted(context, item, failure);
+    const { attempts = 0, elapsedMs = 0 } = count ?? {};
     // A sender has all its attempts, although a worker has tried the copy in between.
-    const deliveries = attempts - (item.copy?.workerAttempts ?? 0);
-    const retryAfterMs = nextDelay(retry.counted, { ...count, attempts: deliveries });
-    if (retryAfterMs === undefined)
+    const deliveries = { attempts: attempts - (item.copy?.workerAttempts ?? 0), elapsedMs };
+    const wait = waitAfter(retry, {
+      work: "call",
+      cause: causeOf(failure),
+      askedMs: failure.afterMs,
+      ...deliveries,
+    });
+    if (wait === "quarantine")
       await quarantineItem(context, item, { code: "attempts-exhausted", error, attempts });
-    else settle(context, item, { outcome: "failed", settle: "retry", retryAfterMs, error, attempts });
+    else {
+      const answer = { outcome: "failed", settle: "retry", retryAfterMs: wait.delayMs, error } as const;
+      settle(context, item, count === undefined ? answer : { ...answer, attempts });
+    }
     return false;
   },
 };

@@ -1,4 +1,5 @@
 import type { ErrorCode } from "../../errors.ts";
+import type { Cause } from "../../queue/wait-after.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Processed } from "../outcome.ts";
@@ -13,6 +14,12 @@ export interface Failure {
   readonly permanent: boolean;
   /** The wait that the handler asked for with `retryIn`, in milliseconds. */
   readonly afterMs: number | undefined;
+}
+
+/** Says why an attempt has failed, for `waitAfter`. */
+export function causeOf({ code, counts }: { readonly code: string; readonly counts: boolean }): Cause {
+  if (counts) return "own";
+  return code === "handler-deferred" ? "asked" : code === "consumer-failing" ? "broken" : "outside";
 }
 
 /** An answer that makes the caller, or the broker, deliver the message again. */

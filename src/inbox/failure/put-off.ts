@@ -1,22 +1,14 @@
 import { errorToStore } from "../../message/error-text.ts";
 import { originText } from "../../message/origin.ts";
-import { nextDelay } from "../../queue/retry.ts";
+import { waitAfter } from "../../queue/wait-after.ts";
 import { putOffMessage, type PutOffAnswer } from "../../store/queue/put-off.ts";
 import type { StoredMessage } from "../../store/queue/stored-message.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { settle } from "../settle.ts";
 import { leave, leaveFollowers } from "./blocked-keys.ts";
-import type { Failure } from "./failure-policy.ts";
-import {
-  copyDelayMs,
-  headersOf,
-  isStoredWebhook,
-  orderAfter,
-  patientDelay,
-  uncountedDelay,
-} from "./webhook-rules.ts";
-import { sparedDelayMs } from "../breaker/spare.ts";
+import { causeOf, type Failure } from "./failure-policy.ts";
+import { headersOf, isStoredWebhook, orderAfter } from "./webhook-rules.ts";
 
 /** An item with its body, as the store keeps it. */
 export const storedMessage = ({ message, ...item }: Item): StoredMessage => ({
@@ -46,8 +38,9 @@ export async function putOff(context: LaneContext, item: Item, failure: Failure)
   const { pending } = item;
   const isWebhook = isStoredWebhook(item);
   const park = orderAfter(context.settings, item) === "park-key" && item.message.key !== undefined;
-  const deferrals =
-    counts || code === "handler-deferred" || code === "consumer-failing" ? 0 : (pending?.deferrals ?? 0) + 1;
+  const cause = causeOf(failure);
+  const deferrals = cause === "outside" ? (pending?.deferrals ?? 0) + 1 : 0;
+  const policies = limits.isPatient ? retry : { ...retry, webhookPatienceMs: 0, copyPatienceMs: 0 };
   const answer = await putOffMessage(context.store, context.name, {
     message: storedMessage(item),
     position: item.position,
@@ -57,19 +50,12 @@ export async function putOff(context: LaneContext, item: Item, failure: Failure)
     error: errorToStore(error),
     counts,
     park,
-    delayAfter(attempts, elapsedMs) {
-      if (afterMs !== undefined) return afterMs;
-      if (code === "consumer-failing") return sparedDelayMs();
-      if (counts) return nextDelay(retry.counted, { attempts, elapsedMs });
-      return isWebhook
-        ? uncountedDelay(retry, deferrals)
-        : nextDelay(retry.uncounted, { attempts: deferrals, elapsedMs: 0 });
+    delayAfter(attempts, elapsedMs, { isCopy, isRetried }) {
+      const work = isCopy ? "copy" : isWebhook ? "webhook" : "message";
+      const counted = { attempts, elapsedMs, isRetried, deferrals };
+      const wait = waitAfter(policies, { work, cause, askedMs: afterMs, ...counted });
+      return wait === "quarantine" ? undefined : wait;
     },
-    copyDelayMs,
-    patientDelay:
-      isWebhook && counts && limits.isPatient
-        ? (count, isCopy) => patientDelay(retry, count, isCopy)
-        : undefined,
   });
   if (answer.kind === "late") return answer;
   if (park || answer.kind === "gone") leaveFollowers(context, item);

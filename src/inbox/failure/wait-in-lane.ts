@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { ignore } from "../../errors.ts";
-import { nextDelay } from "../../queue/retry.ts";
+import { waitAfter } from "../../queue/wait-after.ts";
 import { announce } from "../report/announce.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { leave } from "./blocked-keys.ts";
 import { countFailure, noteHeld } from "./count-failure.ts";
-import type { Failure } from "./failure-policy.ts";
+import { causeOf, type Failure } from "./failure-policy.ts";
 import type { Keeper } from "./keep-messages.ts";
 import { quarantineItem } from "./quarantine-item.ts";
 
@@ -42,23 +42,15 @@ export async function waitInLane(
 
 /** The wait in milliseconds. `undefined`: the message has used up its attempts and is in quarantine. */
 async function delayFor(context: LaneContext, item: Item, failure: Failure): Promise<number | undefined> {
-  const { counted, uncounted } = context.settings.retry;
-  const { error, afterMs } = failure;
-  if (afterMs !== undefined) {
-    item.deferrals = 0;
-    return afterMs;
-  }
-  let delayMs: number | undefined;
-  let attempts = item.pending?.attempts ?? 0;
-  if (failure.counts) {
-    item.deferrals = 0;
-    const count = await countFailure(context, item, failure);
-    ({ attempts } = count);
-    delayMs = nextDelay(counted, count);
-  } else delayMs = nextDelay(uncounted, { attempts: ++item.deferrals, elapsedMs: 0 });
-  if (delayMs === undefined)
-    await quarantineItem(context, item, { code: "attempts-exhausted", error, attempts });
-  return delayMs;
+  const { error, counts, afterMs: askedMs } = failure;
+  const deferrals = (item.deferrals = counts || askedMs !== undefined ? 0 : item.deferrals + 1);
+  const before = { attempts: item.pending?.attempts ?? 0, elapsedMs: 0 };
+  const count = counts ? await countFailure(context, item, failure) : before;
+  const failed = { work: "in lane", cause: causeOf(failure), askedMs, deferrals } as const;
+  const wait = waitAfter(context.settings.retry, { ...failed, ...count });
+  if (wait !== "quarantine") return wait.delayMs;
+  await quarantineItem(context, item, { code: "attempts-exhausted", error, attempts: count.attempts });
+  return undefined;
 }
 
 async function pause(ms: number, stopping: AbortSignal, endsEarly: () => boolean): Promise<void> {

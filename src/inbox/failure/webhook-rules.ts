@@ -2,19 +2,11 @@
 import { notesOf } from "../../message/create-message.ts";
 import type { Message } from "../../message/message.ts";
 import { headersToStore, noRequest, requestHeader, storedRequestOf } from "../../message/stored-webhook.ts";
-import { nextDelay, type RetryPolicies } from "../../queue/retry.ts";
-import type { AttemptCount } from "../../store/queue/attempts.ts";
-import { delayAfter } from "../../util/back-off.ts";
 import type { Item } from "../item.ts";
 import type { InboxSettings, Order } from "../options.ts";
 
 /** The sources of webhooks, by the bound handler of their route or their receiver's worker. Earlier releases stored some webhooks without their request. */
 export const webhookSources = new WeakMap<object, readonly string[]>();
-
-const hourMs = 3_600_000;
-
-/** How long the copy of a webhook waits for its sender's repeat. The worker's attempts are as far apart. */
-export const copyDelayMs = 600_000;
 
 /** Whether a message is a webhook that a receiver has stored. */
 export function isStoredWebhook({ message, handler, source }: Item): boolean {
@@ -54,20 +46,3 @@ export function orderAfter({ order, retry }: InboxSettings, item: Item): Order {
   const hasAttemptsLeft = (item.pending?.attempts ?? 0) + 1 < retry.counted.maxAttempts;
   return sentInOrder === true || (keepsOrder === true && hasAttemptsLeft) ? order : "skip";
 }
-
-/**
- * `nextDelay` for a stored webhook that has used up its attempts. The waits grow with its age, up to an hour. After an operator's retry it
- * returns to quarantine as soon as any other message.
- */
-export function patientDelay(
-  { counted, webhookPatienceMs, copyPatienceMs }: RetryPolicies,
-  { attempts, elapsedMs, isRetried }: AttemptCount,
-  isCopy = false,
-): number | undefined {
-  if (isRetried === true || elapsedMs >= (isCopy ? copyPatienceMs : webhookPatienceMs)) return undefined;
-  return Math.max(delayAfter(counted, attempts, Math.random), Math.min(Math.round(elapsedMs / 20), hourMs));
-}
-
-/** `nextDelay` for failures that use no attempt. The usual limit lasts for over a day, so three times as many last for three days. */
-export const uncountedDelay = ({ uncounted }: RetryPolicies, deferrals: number): number | undefined =>
-  nextDelay({ ...uncounted, maxAttempts: 3 * uncounted.maxAttempts }, { attempts: deferrals, elapsedMs: 0 });

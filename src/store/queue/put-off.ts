@@ -4,7 +4,7 @@ import { lockRecord, passRecord } from "../logs/follow.ts";
 import type { RecordPosition } from "../logs/log-position.ts";
 import { errorLimit, safeText } from "../safe-text.ts";
 import type { ConsumerName } from "../store.ts";
-import { countAttempts, insertAttempt, type AttemptCount } from "./attempts.ts";
+import { countAttempts, insertAttempt } from "./attempts.ts";
 import { hold } from "./hold.ts";
 import { insertWaiting } from "./insert-waiting.ts";
 import { parkKeys } from "./parked.ts";
@@ -28,13 +28,13 @@ export interface PutOff {
   readonly park: boolean;
   /**
    * Returns the wait until the next attempt in milliseconds, or `undefined` if no attempt is left. `attempts`: those that count.
-   * `elapsedMs`: the time since the first of them, or 0 if this one does not count.
+   * `elapsedMs`: the time since the first of them, or 0 if this one does not count. A `code` in the result replaces that of the failure.
    */
-  readonly delayAfter: (attempts: number, elapsedMs: number) => number | undefined;
-  /** For a stored webhook: the wait if `delayAfter` gives none. It then waits with the code `webhook-failing`. */
-  readonly patientDelay?: ((count: AttemptCount, isCopy: boolean) => number | undefined) | undefined;
-  /** The shortest wait after an attempt that counts, if the message is the copy of a webhook. */
-  readonly copyDelayMs?: number | undefined;
+  readonly delayAfter: (
+    attempts: number,
+    elapsedMs: number,
+    row: { readonly isCopy: boolean; readonly isRetried: boolean },
+  ) => number | { readonly delayMs: number; readonly code?: string } | undefined;
 }
 
 /**
@@ -95,13 +95,11 @@ export async function putOffMessage(
     }
     const count = counts
       ? await insertAttempt(connection, name, { ...message, code: request.code, error })
-      : { attempts: (await countAttempts(connection, digest)).attempts, elapsedMs: 0 };
-    const { attempts } = count;
-    const usualMs = delayAfter(attempts, count.elapsedMs);
-    const askedMs = usualMs ?? request.patientDelay?.(count, isCopy);
-    const code = usualMs === undefined ? "webhook-failing" : request.code;
-    if (askedMs === undefined) return { kind: "exhausted", attempts };
-    const delayMs = Math.max(askedMs, isCopy ? (request.copyDelayMs ?? 0) : 0);
+      : { ...(await countAttempts(connection, digest)), elapsedMs: 0 };
+    const { attempts, elapsedMs, isRetried = false } = count;
+    const wait = delayAfter(attempts, elapsedMs, { isCopy, isRetried });
+    if (wait === undefined) return { kind: "exhausted", attempts };
+    const { delayMs, code = request.code } = typeof wait === "number" ? { delayMs: wait } : wait;
 
     let position: string;
     if (body === undefined) {

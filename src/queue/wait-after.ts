@@ -1,0 +1,83 @@
+import type { AttemptCount } from "../store/queue/attempts.ts";
+import { delayAfter } from "../util/back-off.ts";
+import type { RetryPolicies, RetryPolicy } from "./retry.ts";
+
+/**
+ * What has failed. `call`: a message that its caller or its sender must deliver again. `in lane`: a message that waits in memory, with
+ * `order: "block"`. `webhook`: a stored webhook, in a worker. `copy`: the same, while its sender may still repeat it.
+ * `message`: any other message that the inbox retries.
+ */
+export type FailedWork = "call" | "in lane" | "message" | "webhook" | "copy";
+
+/**
+ * Why it has failed. `own`: by itself, which uses an attempt. `asked`: the handler returned `retryIn`. `broken`: nearly every message
+ * fails. `outside`: something else, such as a service that is down.
+ */
+export type Cause = "own" | "asked" | "broken" | "outside";
+
+/** A failed attempt, and those before it. */
+export interface FailedWith extends AttemptCount {
+  readonly work: FailedWork;
+  readonly cause: Cause;
+  /** The wait that the handler has asked for, in milliseconds. */
+  readonly askedMs?: number | undefined;
+  /** The failures in a row that used no attempt, this one included. */
+  readonly deferrals?: number;
+}
+
+/** The wait until the next attempt. */
+export interface Wait {
+  readonly delayMs: number;
+  /** Set if the message waits with this code, in place of that of its failure. */
+  readonly code?: "webhook-failing";
+}
+
+const hourMs = 3_600_000;
+/** How long the copy of a webhook waits for its sender's repeat. The worker's attempts are as far apart. */
+const copyDelayMs = 600_000;
+
+/** Decides how long a failed message waits, or that it goes to quarantine. `random` returns a number from 0 to 1. */
+export function waitAfter(
+  retry: RetryPolicies,
+  failed: FailedWith,
+  random = Math.random,
+): Wait | "quarantine" {
+  const { work, cause, askedMs = 0, deferrals = 1 } = failed;
+  if (cause === "broken" && work !== "call" && work !== "in lane") return { delayMs: brokenWaitMs(random) };
+  if (cause === "asked") return { delayMs: askedMs };
+  const isWebhook = work === "webhook" || work === "copy";
+  if (cause !== "own") {
+    if (work === "call") return { delayMs: delayAfter(retry.uncounted, 1, random) };
+    // The usual limit lasts for over a day, so three times as many last for three days.
+    const policy = { ...retry.uncounted, maxAttempts: (isWebhook ? 3 : 1) * retry.uncounted.maxAttempts };
+    return within(policy, { attempts: deferrals, elapsedMs: 0 }, random) ?? "quarantine";
+  }
+  const wait =
+    within(retry.counted, failed, random) ?? (isWebhook ? patient(retry, failed, random) : undefined);
+  if (wait === undefined) return "quarantine";
+  return work === "copy" ? { ...wait, delayMs: Math.max(wait.delayMs, copyDelayMs) } : wait;
+}
+
+/** The first wait of a webhook whose delivery has failed. Only a worker or a repeat can send it to quarantine. */
+export const copyWaitMs = (cause: Cause, askedMs = 0, random = Math.random): number =>
+  cause === "broken" ? brokenWaitMs(random) : Math.max(copyDelayMs, cause === "asked" ? askedMs : 0);
+
+/** Two to four minutes, unless a worker calls the message earlier. */
+const brokenWaitMs = (random: () => number): number => Math.round(120_000 * (1 + random()));
+
+const within = (policy: RetryPolicy, count: AttemptCount, random: () => number): Wait | undefined =>
+  count.attempts >= policy.maxAttempts || count.elapsedMs >= policy.maxElapsedMs
+    ? undefined
+    : { delayMs: delayAfter(policy, count.attempts, random) };
+
+/**
+ * The inbox owes a stored webhook what its sender would have done: days of retries. The waits grow with its age, up to an hour. After an
+ * operator's retry, it returns to quarantine as soon as any other message.
+ */
+function patient(retry: RetryPolicies, failed: FailedWith, random: () => number): Wait | undefined {
+  const { work, attempts, elapsedMs, isRetried } = failed;
+  const patienceMs = work === "copy" ? retry.copyPatienceMs : retry.webhookPatienceMs;
+  if (isRetried === true || elapsedMs >= patienceMs) return undefined;
+  const byAgeMs = Math.min(Math.round(elapsedMs / 20), hourMs);
+  return { delayMs: Math.max(delayAfter(retry.counted, attempts, random), byAgeMs), code: "webhook-failing" };
+}
