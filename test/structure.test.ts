@@ -35,7 +35,14 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
   inbox: ["orm", "options", "queue", "outbox", "doctor", "store", "message", "observe"],
   relay: ["options", "queue", "outbox", "doctor", "store", "message", "observe"],
   // A receiver binds its handler in the same way as a route.
-  webhooks: ["consumer/bind-handler", "brokers/read-items", "inbox", "message", "observe"],
+  webhooks: [
+    "consumer/bind-handler",
+    "brokers/read-items",
+    "queue/wait-after",
+    "inbox",
+    "message",
+    "observe",
+  ],
   brokers: ["webhooks", "relay", "inbox", "message", "observe"],
   telemetry: ["relay", "inbox", "store", "message", "observe"],
   operate: ["options", "brokers", "inbox", "outbox", "store", "message", "observe"],

@@ -127,6 +127,8 @@ export interface ReceiverSettings {
   readonly keepFailed: boolean;
   /** Whether a webhook that is answered with a failure leaves a copy, in case its sender does not repeat it. */
   readonly keepsCopy: boolean;
+  /** See `Rules.keepsEveryWebhook`. */
+  readonly keepsAll: boolean;
   /** The types that leave no copy. See `questionTypes`. */
   readonly questions: readonly string[];
   /** `undefined`: a message that waits is never stored. */
@@ -231,6 +233,7 @@ export function receiverSettings<Data>(
     isWebhook,
     source,
     keepFailed,
+    keepsAll: rulesOf(options).keepsEveryWebhook,
     questions: keepFailed ? [] : senders.flatMap(questionsOf),
     keepsCopy:
       rulesOf(options).keepsEveryWebhook &&

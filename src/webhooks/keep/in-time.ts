@@ -3,6 +3,7 @@ import type { Processed } from "../../inbox/outcome.ts";
 import type { ReceiverCallOptions } from "../../inbox/routing/call-options.ts";
 import { isRejected, type Message, type Received } from "../../message/message.ts";
 import { BusyKeys } from "./busy-keys.ts";
+import { keepRule } from "./keep-rule.ts";
 import type { HttpReceiverOptions, ReceiverSettings } from "../http-options.ts";
 import type { AnyRequest } from "../read/served-request.ts";
 import type { WaitingRequests } from "./waiting-requests.ts";
@@ -95,7 +96,8 @@ export class InTime<Data> {
   }
 
   #mayStore(): boolean {
-    return this.#waiting.rivals?.mayExist !== true && this.#waiting.mayStore();
+    const isServed = this.#waiting.rivals?.mayExist !== true && this.#waiting.mayStore();
+    return keepRule(this.#settings, { trouble: "late", isServed }).as === "stored";
   }
 
   /** Stores the messages that have not begun. Resolves with the outcomes of those that are settled now. */

@@ -16,7 +16,8 @@ import type { HttpReceiverOptions, ReceiverSettings } from "../http-options.ts";
 import { webRequestOf, type AnyRequest } from "../read/served-request.ts";
 import { requestOf } from "./stored-request.ts";
 import { storeWhenFree } from "./store-when-free.ts";
-import { isLasting, waitingFor } from "./waiting-for.ts";
+import { keepRule, type Kept } from "./keep-rule.ts";
+import { troubleOf, waitingFor } from "./waiting-for.ts";
 
 /** A message of a request, and how it has ended. */
 type Outcome = readonly [Received, Processed];
@@ -28,8 +29,6 @@ const catchUpMs = 3_000;
 export class WaitingRequests<Data> {
   readonly #options: HttpReceiverOptions<Data>;
   readonly #settings: ReceiverSettings;
-  /** See `Rules.keepsEveryWebhook`. */
-  readonly #keepsAll: boolean;
   /** Unset for a declared receiver, whose name is its own. */
   readonly rivals: Rivals | undefined;
   /** The receiver's handler, for messages whose request is waiting. */
@@ -46,7 +45,6 @@ export class WaitingRequests<Data> {
   constructor(options: HttpReceiverOptions<Data>, settings: ReceiverSettings) {
     this.#options = options;
     this.#settings = settings;
-    this.#keepsAll = rulesOf(options).keepsEveryWebhook;
     const { rivalsOf } = options.inbox.answers;
     this.rivals = rulesOf(options).infersHandlers
       ? rivalsOf?.(options as never, settings as never)
@@ -107,18 +105,14 @@ export class WaitingRequests<Data> {
   /** Stores the messages of a request that were not settled, if the receiver keeps them. Returns the outcomes to answer with. */
   async after(all: readonly Outcome[], request: AnyRequest): Promise<Processed[]> {
     this.rivals?.warn();
-    const { keepFailed, keepsCopy, questions } = this.#settings;
-    if (keepFailed) {
+    if (this.#settings.keepFailed) {
       const stored = all.flatMap(([one, { outcome }]) =>
         outcome === "stored" && !isRejected(one) ? [one] : [],
       );
       if (stored.length > 0 && !this.#isWorking()) await this.#catchUp(stored, request);
     }
-    const failed = all.filter(
-      ([one, { settle }]) =>
-        settle !== "ack" && (isRejected(one) ? this.#keepsAll : !questions.includes(one.type ?? "")),
-    );
-    const kept = (keepFailed || keepsCopy) && failed.length > 0 ? await this.#keep(failed) : undefined;
+    const failed = all.filter(([, { settle }]) => settle !== "ack");
+    const kept = failed.length > 0 ? await this.#keep(failed) : undefined;
     return all.map(([one, processed]) => kept?.get(one) ?? processed);
   }
 
@@ -130,38 +124,36 @@ export class WaitingRequests<Data> {
   /** Stores messages that failed. Resolves with the outcomes of those that their sender need not see as failed. */
   async #keep(failed: readonly Outcome[]): Promise<ReadonlyMap<Received, Processed>> {
     const { inbox } = this.#options;
-    const { source, keepsCopy } = this.#settings;
-    const taken = await this.#takenOver(failed);
-    if (keepsCopy)
-      for (const [one, processed] of failed)
-        addNotes(one, { unapplied: waitingFor(one, processed, !taken.has(one)) });
-    const messages = failed.map(([one]) => one);
+    const { source, keepFailed, keepsCopy, keepsAll, questions } = this.#settings;
+    const ruleFor = ([one, processed]: Outcome, isServed: boolean): Kept =>
+      keepRule(this.#settings, {
+        trouble: troubleOf(one, processed),
+        isQuestion: !isRejected(one) && questions.includes(one.type ?? ""),
+        isServed,
+        isWorking: keepFailed && this.#isWorking(),
+      });
+    const open = failed.find((one) => ruleFor(one, true).answer !== ruleFor(one, false).answer);
+    if (open !== undefined) await this.lookForWorker(open[0] as Message);
+    const toStore = failed
+      .map((one) => [...one, ruleFor(one, this.mayStore())] as const)
+      .filter(([, , rule]) => rule.as !== "nothing");
     const settled = new Map<Received, Processed>();
+    if (toStore.length === 0) return settled;
+    if (keepsCopy)
+      for (const [one, processed, rule] of toStore)
+        addNotes(one, { unapplied: waitingFor(one, processed, rule) });
     const held: Promise<void>[] = [];
+    const messages = toStore.map(([one]) => one);
     for (const [i, kept] of (await inbox.accept(messages, { source })).entries()) {
-      const one = messages[i]!;
-      if (kept.outcome === "busy" && this.#keepsAll) held.push(this.#keepWhenFree(one));
+      const [one, , rule] = toStore[i]!;
+      if (kept.outcome === "busy" && keepsAll) held.push(this.#keepWhenFree(one));
       else if (kept.settle !== "ack") this.#reportLost(one, kept.error);
-      else if (taken.has(one) || (!keepsCopy && this.#isWorking())) settled.set(one, kept);
-      // Nothing is known to retry it, so the sender still sees a failure.
-      else if (!keepsCopy) this.#askForWorker();
+      else if (rule.answer === "accepted") settled.set(one, kept);
+      else if (rule.as !== "copy") this.#askForWorker();
     }
     // A process without a worker may be frozen after its answer, and this sender does not come again.
     if (held.length > 0 && !keepsCopy && !this.#isWorking()) await within(Promise.all(held), catchUpMs);
     return settled;
-  }
-
-  /** Finds the messages whose sender should stop although they have failed. A repeat of what cannot be read would get a second entry. */
-  async #takenOver(failed: readonly Outcome[]): Promise<ReadonlySet<Received>> {
-    if (!this.#keepsAll) return new Set();
-    const lasting = failed.flatMap(([one, processed]) =>
-      !isRejected(one) && isLasting(one, processed) ? [one] : [],
-    );
-    if (lasting[0] !== undefined) await this.lookForWorker(lasting[0]);
-    return new Set<Received>([
-      ...failed.map(([one]) => one).filter(isRejected),
-      ...(this.mayStore() ? lasting : []),
-    ]);
   }
 
   /** Never rejects. */

@@ -101,9 +101,9 @@ export const bugs: readonly Bug[] = [
   {
     name: "webhook-left-to-sender",
     harm: "A webhook that fails leaves no copy, so it is lost if its sender gives up.",
-    file: "src/webhooks/keep/waiting-requests.ts",
-    right: "(keepFailed || keepsCopy) && failed.length > 0",
-    wrong: "keepFailed && failed.length > 0",
+    file: "src/webhooks/keep/keep-rule.ts",
+    right: 'return { as: "copy", holdsKey',
+    wrong: 'return { as: "nothing", holdsKey',
   },
   {
     name: "failing-not-listed",
