@@ -95,7 +95,7 @@ function judge(one: Case, played: Played, before: Played | undefined): void {
   for (const { promise, detail } of unknown.filter(
     (failure, at) => at === unknown.findIndex(({ promise }) => promise === failure.promise),
   ))
-    console.log(`    ${promise}: ${detail.slice(0, 400)}`);
+    console.log(`    ${promise}: ${detail.slice(0, 300).replaceAll("\n", " ")}`);
   for (const { promise } of mended)
     console.log(`    "${promise}" holds, although known-failures.ts says that it fails.`);
   if (before)

@@ -1,16 +1,33 @@
 // What is built with each version of the product. The processes that play cases load it, and so do the modules of their commands.
+import { AsyncLocalStorage } from "node:async_hooks";
 import { play } from "./play.ts";
-import type { Job } from "./world/world.ts";
+import { worlds, type Job } from "./world/world.ts";
 
 export { consumerFor, runAsCommand } from "./world/commands.ts";
 export { correctionFor } from "./world/corrections.ts";
 export { createTemplates } from "./world/database.ts";
 
+function crash(error: unknown): never {
+  console.error(error);
+  process.exit(1);
+}
+
 /** Plays the cases that the parent process sends, side by side. */
 export function serve(): void {
   // Each command that handles messages listens for signals.
   process.setMaxListeners(0);
-  process.on("message", (job: Job) => void play(job).then((played) => process.send!({ id: job.id, played })));
+  const current = new AsyncLocalStorage<string>();
+  process.on("message", (job: Job) => {
+    void current.run(job.id, play, job).then((played) => process.send!({ id: job.id, played }), crash);
+  });
+  // Such an error would end a real service. After its case, it only says that the database is gone.
+  process.on("unhandledRejection", (error) => {
+    const id = current.getStore();
+    if (id === undefined) throw error;
+    // No caller of postgres.js can catch the end of a connection that is still fetching its types.
+    if ((error as { query?: string }).query?.includes("typarray")) return;
+    worlds.get(id)?.oracle.fail("the service keeps running", String((error as Error).stack));
+  });
   process.on("disconnect", () => process.exit());
   process.send!("ready");
 }

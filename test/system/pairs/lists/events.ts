@@ -60,6 +60,8 @@ export const events = {
     meanwhile: (world) => send(world, world.journal.write("erase", "e", "erases", "jane")),
   },
   cleanup: {
+    prepare: ({ operator }) =>
+      operator.must("retention", "set", "30d", "--consumer", consumerName, "--why", "to rotate"),
     async command({ operator }) {
       await operator.untilDone("retention", "clean", "--rotate");
       await operator.untilDone("retention", "clean");
@@ -68,7 +70,11 @@ export const events = {
   "killed-correction": { needs: ["history"], begin: killCorrection },
   correction: { needs: ["history"], begin: correct },
   stop: {
-    command: (world) => sleep(1_000).then(() => world.fleet.stop()),
+    async meanwhile({ journal, fleet, operator }) {
+      const hasBegun = () => journal.runs.some(({ letter }) => letter.trait === "large");
+      for (let round = 0; round < 100 && !hasBegun(); round++) await sleep(10);
+      operator.inBackground(fleet.stop());
+    },
     end: (world) => world.fleet.deploy({}),
   },
   "locked-table": lock(async () => ["public.booking"]),
@@ -81,7 +87,7 @@ export const events = {
   "silent-database": {
     isOutage: true,
     begin: async (world) => world.database.line.setSilent(true),
-    meanwhile: (world, traffic) => traffic.then(() => world.oracle.awaitAnswers()),
+    meanwhile: (world, traffic) => traffic.then(() => world.oracle.awaitRefusals()),
     end: async (world) => world.database.line.setSilent(false),
   },
 } satisfies Record<string, Event>;

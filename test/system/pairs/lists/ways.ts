@@ -149,7 +149,7 @@ export const ways = {
   "idempotency-key": {
     keeps: "nothing",
     repeats: true,
-    refusedWith: { idempotent: /ids\(\)/, versions: /ids\(\)/ },
+    refusedWith: { idempotent: /ids\(\)/, versions: /ids\(\)/, "history-apply": /ignore is not for/ },
     route: { format: "idempotency-key", webhook: { path, principal: () => ({ tenant, producer: "ann" }) } },
     deliver: posting(undefined, (_, { id }) => ({ "idempotency-key": `"${id}"` })),
   },

@@ -38,7 +38,7 @@ const statuses = (world: World, letter: Letter): string =>
     .join(", ")}`;
 
 const applied: Rule = function* (world, bookings) {
-  const { journal, way } = world;
+  const { journal } = world;
   for (const letter of journal.letters) {
     const { length } = liveOf(bookings, letter);
     const detail = `${statuses(world, letter)}, and is booked ${length} times`;
@@ -46,11 +46,26 @@ const applied: Rule = function* (world, bookings) {
       yield { promise: "nothing is lost", detail, letter };
     if (length > (world.has("idempotent") ? journal.deliveriesOf(letter).length : 1))
       yield { promise: "nothing is applied twice", detail, letter };
-    if (length > 0 && way.keeps === "nothing" && !isAnswered(world, letter))
-      yield { promise: "a refused request is not applied", detail, letter };
+
     if (length > 0 && world.has("effects") && !journal.effects.has(letter.id))
       yield { promise: "each effect arrives", detail, letter };
   }
+};
+
+/** Where the inbox keeps nothing, only a delivery that is acknowledged may apply a letter. */
+const leftAlone: Rule = function* (world, bookings) {
+  if (world.way.keeps !== "nothing") return;
+  for (const letter of world.journal.letters)
+    for (const { at } of liveOf(bookings, letter)) {
+      const explains = ({ sentAt, answeredAt, answer }: Delivery): boolean =>
+        sentAt < at && (at < answeredAt || answer!.isTaken);
+      if (!world.journal.deliveriesOf(letter).some(explains))
+        yield {
+          promise: "a refused request is not applied",
+          detail: `${statuses(world, letter)}, and was booked later`,
+          letter,
+        };
+    }
 };
 
 const corrected: Rule = function* (world, bookings) {
@@ -91,6 +106,7 @@ const inOrder: Rule = function* (world, bookings) {
       journal.deliveriesOf(letter).find(({ answer }) => answer?.isTaken)?.answeredAt ?? Infinity;
     const hasPassed = (other: Letter): boolean =>
       other.key === letter.key &&
+      other.trait !== "refund" &&
       (world.has("versions")
         ? other.version > letter.version
         : !mayBePassed(letter) && journal.deliveriesOf(other)[0]!.sentAt > takenAt);
@@ -166,4 +182,4 @@ const undisturbed: Rule = function* (world) {
 };
 
 /** The rules for a case in which everything is settled. */
-export const rules: readonly Rule[] = [applied, corrected, apart, inOrder, answered, undisturbed];
+export const rules: readonly Rule[] = [applied, leftAlone, corrected, apart, inOrder, answered, undisturbed];

@@ -7,7 +7,8 @@ import { isDone, rules, type Breach } from "./history.ts";
 import type { Failure, PromiseName } from "./promises.ts";
 
 /** How long something that must happen may stand still. The longest of the product's own waits is half as long. */
-export const patienceMs = 60_000;
+const patienceMs = 60_000;
+const answerSeconds = 40;
 
 export class Oracle {
   readonly failures: Failure[] = [];
@@ -48,16 +49,26 @@ export class Oracle {
     }
   }
 
-  /** Waits for the answers to all requests and calls. A broker needs none while the database is away. */
+  /** Waits for the answers to all deliveries. */
   async awaitAnswers(): Promise<void> {
-    const { inFlight, journal } = this.#world;
-    if (this.#world.has("source") && journal.phase === "during") return void (await sleep(10_000));
-    for (let waitedMs = 0; inFlight.size > 0 && waitedMs < 45_000; waitedMs += 100) await sleep(100);
-    if (inFlight.size > 0)
-      this.fail(
-        "each delivery is answered",
-        `${inFlight.size} have waited for 45 seconds in the phase ${journal.phase}`,
-      );
+    const { inFlight } = this.#world;
+    await this.eventually("each delivery is answered", 100, async () =>
+      inFlight.size > 0 ? [`${inFlight.size} have no answer`] : [],
+    );
+  }
+
+  /** While the database is silent, a request or a call must fail in about `handlerTimeoutMs`. A broker can wait. */
+  async awaitRefusals(): Promise<void> {
+    const { journal } = this.#world;
+    if (this.#world.has("source")) return sleep(10_000);
+    for (const delivery of journal.deliveries) {
+      while (!delivery.answer && journal.seconds < delivery.seconds + answerSeconds) await sleep(100);
+      if (!delivery.answer)
+        return this.fail(
+          "requests do not pile up",
+          `${delivery.letter.id} has waited for ${answerSeconds} seconds`,
+        );
+    }
   }
 
   /** Searches the tables and the log for what must not be there. */
@@ -144,9 +155,16 @@ export class Oracle {
   checkCost(): void {
     const { journal, database } = this.#world;
     const { connections, roundTrips } = database.line;
-    journal.note(
-      `cost: ${connections} connections, ${roundTrips} round trips, ${journal.deliveries.length} deliveries, ${journal.seconds.toFixed(0)} s`,
-    );
+    const {
+      deliveries: { length },
+      seconds,
+    } = journal;
+    const cost = `${connections} connections and ${roundTrips} round trips for ${length} deliveries in ${seconds.toFixed(0)} s`;
+    journal.note(`cost: ${cost}`);
+    // In an outage, each try may need a new connection.
+    const perDelivery = this.#world.has("locked-schema", "read-only-database", "silent-database") ? 3 : 0;
+    if (connections > 100 + perDelivery * length + seconds || roundTrips > 50 * length + 100 * seconds)
+      this.fail("the cost grows with the messages", cost);
   }
 
   async checkHistory(): Promise<void> {

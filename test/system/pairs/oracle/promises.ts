@@ -9,6 +9,7 @@ export type PromiseName =
   | "work on a key does not overlap"
   | "a key keeps its order"
   | "each delivery is answered"
+  | "requests do not pile up"
   | "an answer is true"
   | "a refusal is not a 2xx"
   | "a repeat runs the handler"

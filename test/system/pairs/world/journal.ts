@@ -34,6 +34,8 @@ export interface Delivery {
   readonly letter: Letter;
   readonly phase: Phase;
   readonly sentAt: number;
+  /** When it was sent, by `Journal.seconds`. */
+  readonly seconds: number;
   /** `Infinity` until the answer comes. */
   answeredAt: number;
   answer?: Answer;

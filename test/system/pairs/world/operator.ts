@@ -4,6 +4,7 @@ import { createAdmin, doctor, type Consumer, type Finding } from "transactional-
 import { runCommand, type Ended } from "./commands.ts";
 import type { Correction } from "./corrections.ts";
 import { consumerName, consumerOf } from "./service.ts";
+import { repeat } from "./traffic.ts";
 import type { World } from "./world.ts";
 
 type Admin = ReturnType<typeof createAdmin>;
@@ -147,6 +148,7 @@ export class Operator {
         this.#world.oracle.fail("a command works", `${command} exits with ${exit}: ${output}`);
     }
     if (code === "quarantine-open") await this.#retryQuarantine(schema, inSchema);
+    if (code === "sender-must-retry") await repeat(this.#world, this.#world.journal.letters);
     if (code.endsWith("-stopped") && fleet.worker === "nothing") {
       fleet.worker = "service";
       await fleet.deploy({});

@@ -40,7 +40,9 @@ export function consumerOf(world: World, source?: Source): Consumer {
     ...Object.assign({}, ...features.map((feature) => feature.route)),
     ...(source && { source: () => source }),
     formerNames: release.route === firstRoute ? [] : [firstRoute],
-    ignore: (message: Message) => letterIn(message).trait === "refund" && !release.takesRefunds,
+    ...(world.has("history-apply") && {
+      ignore: (message: Message) => letterIn(message).trait === "refund" && !release.takesRefunds,
+    }),
     handler: (message: Message, context: Context) => handle(world, release, letterIn(message), context),
   } as ConsumerDefinition["routes"][string];
   return define({
@@ -83,7 +85,7 @@ async function handle(world: World, release: Release, letter: Letter, context: C
     if (world.has("effects")) outbox.send({ destination, json: letter });
     return result;
   } catch (error) {
-    if ((error as { code?: unknown }).code === "57P01") run.end = "cut off";
+    if (/connection/i.test(String(error))) run.end = "cut off";
     throw error;
   }
 }

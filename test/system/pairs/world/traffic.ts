@@ -5,7 +5,7 @@ import type { World } from "./world.ts";
 
 /** How long a sender waits for an answer before it sends the next letter of the key. */
 const nextLetterMs = 1_200;
-const burstSize = 100;
+const [burstLetters, burstCopies] = [40, 6];
 
 /** Delivers a letter once. Resolves with the answer, or after a short time without it. */
 export const send = (world: World, letter: Letter): Promise<unknown> =>
@@ -13,8 +13,14 @@ export const send = (world: World, letter: Letter): Promise<unknown> =>
 
 async function deliver(world: World, letter: Letter): Promise<void> {
   const { journal, way, fleet, inFlight } = world;
-  const { phase } = journal;
-  const delivery = { letter, phase, sentAt: journal.note(`${letter.id} is sent`), answeredAt: Infinity };
+  const { phase, seconds } = journal;
+  const delivery = {
+    letter,
+    phase,
+    seconds,
+    sentAt: journal.note(`${letter.id} is sent`),
+    answeredAt: Infinity,
+  };
   journal.deliveries.push(delivery);
   const replica = fleet.next();
   const threw = (error: unknown): Answer => ({ ...unreachable, status: "an error", body: String(error) });
@@ -59,7 +65,7 @@ export async function sendBefore(world: World): Promise<void> {
   const { journal } = world;
   const letters = [
     journal.write("a1", "a"),
-    journal.write("refund", "a", "refund"),
+    ...(world.has("history-apply") ? [journal.write("refund", "a", "refund")] : []),
     journal.write("b1", "b", "flaky"),
     journal.write("a2", "a"),
     journal.write("j1", "j", "flaky", "jane"),
@@ -112,13 +118,13 @@ export async function sendDuplicates(world: World): Promise<void> {
 
 /** Sends the letters that `burst` repeats, each with its own key. */
 export async function prepareBurst(world: World): Promise<void> {
-  const letters = Array.from({ length: burstSize }, (_, n) => world.journal.write(`many${n}`, `many${n}`));
+  const letters = Array.from({ length: burstLetters }, (_, n) => world.journal.write(`many${n}`, `many${n}`));
   await sendAll(world, letters, deliver);
 }
 
-/** Many letters come again at once. */
-export const burst = (world: World): Promise<void> =>
-  sendAll(
-    world,
-    world.journal.letters.filter(({ id }) => id.startsWith("many")),
-  );
+/** Many letters come again at once, each several times. */
+export async function burst(world: World): Promise<void> {
+  const letters = world.journal.letters.filter(({ id }) => id.startsWith("many"));
+  const copies = Array.from({ length: burstCopies }, () => letters).flat();
+  await Promise.all(copies.map((letter) => send(world, letter)));
+}
