@@ -1,5 +1,5 @@
 import { checkConsumer } from "../operate/pause-consumer.ts";
-import { findPart, olderProcessesText, otherPauses } from "../operate/pause-part.ts";
+import { findPart, olderProcessesText, otherPauses, turnAwayText } from "../operate/pause-part.ts";
 import { isSamePart, partName, partWords, type Pausable } from "../store/queue/part-pauses.ts";
 import { listPaused } from "../store/queue/pauses.ts";
 import { commandLine, longCommand } from "./command-line.ts";
@@ -8,11 +8,12 @@ import { html } from "./html.ts";
 import { notice, type Page } from "./page.ts";
 import { link, type Visit } from "./visit.ts";
 
+const whereTheyWait =
+  "New messages wait at the broker. A route with a sender or with keepFailed stores its webhooks. Any other route answers 503 and stores nothing, so its sender must repeat them.";
+
 const whatHappens = {
-  consumer:
-    "Within two seconds, no process starts a handler any more. New messages wait at the broker, and callers are told to deliver them again. The pause lasts until someone resumes the consumer.",
-  route:
-    "Within two seconds, no process starts the handler of this route any more. Its messages wait, and the other routes go on. The pause lasts until someone resumes the route.",
+  consumer: `Within two seconds, no process starts a handler any more. ${whereTheyWait} The pause lasts until someone resumes the consumer.`,
+  route: `Within two seconds, no process starts the handler of this route any more, and the other routes go on. ${whereTheyWait} The pause lasts until someone resumes the route.`,
   destination:
     "Within two seconds, no relay sends to this destination any more. Handlers go on, and their effects wait in order. The pause lasts until someone resumes the destination.",
 };
@@ -38,7 +39,10 @@ export async function pausePage(visit: Visit): Promise<Page> {
   const [kind, verb] = pause === undefined ? ["pause", "Pause"] : ["resume", "Resume"];
   const title = `${verb} ${partName(part, String)}`;
   const what = whatHappens[isWhole ? "consumer" : part.route === undefined ? "destination" : "route"];
-  const warning = isWhole ? undefined : await olderProcessesText(store, part);
+  const warnings = [
+    isWhole ? undefined : await olderProcessesText(store, part),
+    await turnAwayText(store, part),
+  ];
   const others = pause === undefined ? [] : await otherPauses(store, part);
   const form = html`<form class="panel alone" method="post" action="${link(visit, "pause", { ...part })}">
 <label>Reason, recorded with your name (${me.name}) <input name="why" required maxlength="4096" autocomplete="off"></label>
@@ -48,7 +52,7 @@ ${longCommand(commandLine(visit, [kind, ...partWords(part)], { why: "…" }))}</
     title,
     tab: "",
     body: html`<div class="title"><h1>${title}</h1><p>${pause === undefined ? what : pauseText(pause)}</p>
-${warning !== undefined && html`<p role="alert"><b>${warning}</b></p>`}
+${warnings.map((warning) => warning !== undefined && html`<p role="alert"><b>${warning}</b></p>`)}
 ${others.length > 0 && html`<p>Also paused: ${others.join("; ")}. Each pause needs its own resume.</p>`}</div>
 ${me.may === "decide" ? form : html`<p class="dim">You can read here, but not decide.</p>`}`,
   };

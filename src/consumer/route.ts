@@ -1,4 +1,5 @@
 import { problemResponse } from "../webhooks/answer/problem.ts";
+import { mayBeProbe } from "../webhooks/count-requests.ts";
 import type { DryRun, DryRunOptions } from "../inbox/calls/dry-run.ts";
 import type { JoinedResult } from "../inbox/calls/joined-result.ts";
 import type { Given } from "../inbox/inbox.ts";
@@ -57,7 +58,8 @@ export function createRoute(name: string, open: () => Promise<OpenRoute>, log: (
     } catch (error) {
       const text = errorToLog(error);
       log().repeated("error", text + name, `A request could not be answered: ${text} [route ${name}]`);
-      if (route !== undefined) await requestsOf(route.inbox)!.refused("receiver-error");
+      if (route !== undefined && !mayBeProbe(request))
+        await requestsOf(route.inbox)!.refused("receiver-error");
       const title = "The request cannot be answered now.";
       return problemResponse({ status: 503, code: "try-again", title, retryAfterMs: 1_000 });
     }

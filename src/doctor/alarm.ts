@@ -40,7 +40,11 @@ export interface AlarmPace {
 const usualPace: AlarmPace = { everyMs: 60_000, patienceMs: 300_000 };
 
 /** A deployment or a short outage causes these. */
-const mayPass: ReadonlySet<string> = new Set(["consumer-failing", ...Object.keys(stuckChecks)]);
+const mayPass: ReadonlySet<string> = new Set([
+  "consumer-failing",
+  "requests-turned-away",
+  ...Object.keys(stuckChecks),
+]);
 /** A problem that comes back earlier is the same one. */
 const forgetMs = 600_000;
 const mostAtOnce = 10;

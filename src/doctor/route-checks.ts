@@ -27,4 +27,23 @@ export const routeChecks = {
       commands: ["inbox status"],
     }));
   },
+
+  "requests-turned-away": ({ traffic }: { readonly traffic: readonly RouteTraffic[] }) => {
+    const parts = traffic.flatMap((row): readonly Part[] =>
+      row.turnedAway === undefined
+        ? []
+        : [
+            {
+              name: routeName(row),
+              details: `${row.refused[row.turnedAway]} in 24 hours, ${row.turnedAway}`,
+            },
+          ],
+    );
+    return ifAny(parts, (list) => ({
+      problem: `Valid requests were turned away by ${list}, which has taken nothing since.`,
+      why: "They were answered with an error and not stored, so their sender must repeat them. It may have given up.",
+      fix: "When the pause or the outage is over, let the sender deliver them again. To have webhooks stored during a pause, set keepFailed: true. This shows the counts:",
+      commands: ["inbox status"],
+    }));
+  },
 } satisfies Record<string, Check>;

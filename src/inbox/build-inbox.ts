@@ -1,6 +1,6 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { checkNames, oneOf, type OptionNames } from "../options/known-options.ts";
-import { notesOf } from "../message/create-message.ts";
+import { addNotes, notesOf } from "../message/create-message.ts";
 import { isRejected, type Message, type Received } from "../message/message.ts";
 import { onceNames } from "../queue/scheduled-call.ts";
 import { openWatch } from "../store/built-work.ts";
@@ -272,6 +272,7 @@ function makeInbox(
   ): Promise<Processed[]> {
     const outcomes = await Promise.all(all.map((one) => accept(one, callOptions)));
     const isWebhook = all.some((one) => !isRejected(one) && notesOf(one)?.webhook !== undefined);
+    if (isWebhook) all.forEach((one, i) => addNotes(one, { storing: outcomes[i] }));
     const called = upkeep.called(breakers);
     await (isWebhook && called !== undefined ? within(called, upkeepMs) : called);
     return outcomes;

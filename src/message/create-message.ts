@@ -114,6 +114,8 @@ export interface FormatNotes {
   readonly failedWith?: string | undefined;
   /** Set for a webhook that is stored if its handler fails. A stop may end its stalled statement for that. */
   readonly isInHand?: boolean | undefined;
+  /** How the last try to store a webhook has ended. */
+  readonly storing?: { readonly settle: string; readonly error?: unknown } | undefined;
   /** Set when a receiver stores a webhook that was not applied. */
   readonly unapplied?: Unapplied | undefined;
   /** The request that waits for its outcome. See `Exchange`. */

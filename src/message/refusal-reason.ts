@@ -16,10 +16,19 @@ export const likelyCauses = {
   "receiver-error":
     "the secret is not set, verify or principal throws, or a body parser runs first. The log has the error",
   other: "the route's own receiver answers with a 4xx status",
+  paused: "the route was paused, and it stores no webhooks",
+  "database-unavailable": "the database did not answer, took no writes, or had no free connection",
 } as const;
 
 /** Why a route has refused a request. Later releases may add reasons. */
 export type RefusalReason = keyof typeof likelyCauses;
+
+/** Why a route has answered a valid request with an error, and has stored nothing. */
+export type TurnAwayReason = Extract<RefusalReason, "paused" | "database-unavailable">;
+
+/** What operators must know about a pause. */
+export const turnAwayAdvice =
+  "A webhook route without a sender answers 503 during a pause, and stores nothing. Its sender must repeat those requests after the resume. To have webhooks stored instead, set keepFailed: true.";
 
 /** Whether a scanner that knows nothing about the sender is refused for this reason. */
 export const isStray = (reason: RefusalReason): boolean =>

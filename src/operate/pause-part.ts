@@ -1,5 +1,6 @@
 import { invalidOption } from "../errors.ts";
 import { descentOf } from "../message/descent.ts";
+import { turnAwayAdvice } from "../message/refusal-reason.ts";
 import { showList, showValue } from "../message/show-value.ts";
 import { withKnownNames } from "../options/known-options.ts";
 import type { StoreCore } from "../store/connection.ts";
@@ -16,7 +17,7 @@ import {
 import { listPaused } from "../store/queue/pauses.ts";
 import { queueOf } from "../store/queue/queue-name.ts";
 import { queueStatus } from "../store/queue/queue-status.ts";
-import { readRouteNames } from "../store/queue/route-names.ts";
+import { readRouteNames, routesThatTurnAway } from "../store/queue/route-names.ts";
 
 /** The routes and destinations that have left a trace in a schema. */
 async function partsIn(store: StoreCore): Promise<readonly Pausable[]> {
@@ -98,6 +99,19 @@ export async function olderProcessesText(store: StoreCore, part: Pausable): Prom
     count === 1 ? ["1 running process has", "it"] : [`${count} running processes have`, "them"];
   const work = part.route === undefined ? "sending to the destination" : "handling the route's messages";
   return `${who} an earlier release than 0.7.0, and will not obey this pause. Stop or upgrade ${them}, or ${them === "it" ? "it goes" : "they go"} on ${work}.`;
+}
+
+/** A warning if the pause of a consumer or a route makes routes turn requests away. */
+export async function turnAwayText(
+  store: StoreCore,
+  { consumer, route }: Pausable,
+): Promise<string | undefined> {
+  // The pause is recorded already, and a role may lack the right to read the routes.
+  const all = consumer === undefined ? [] : await routesThatTurnAway(store, consumer).catch(() => []);
+  const routes = all.filter((name) => name === (route ?? name));
+  return routes.length === 0
+    ? undefined
+    : `Requests to ${showList(routes)} are turned away. ${turnAwayAdvice}`;
 }
 
 /** The pauses that still hold for a consumer or a part when its own pause is over. */

@@ -1,10 +1,14 @@
-import type { RefusalReason } from "../message/refusal-reason.ts";
+import type { RefusalReason, TurnAwayReason } from "../message/refusal-reason.ts";
 import { numberArray, textArray } from "./array.ts";
 import { onlyValue, query, type Connection, type StoreCore } from "./connection.ts";
 import { addToTallySql, tallyValues, type OutcomeCount } from "./tally.ts";
 
-/** `taken`: a new delivery was applied, stored, quarantined or known already. `passed`: a request has passed the route's checks. */
-export type RouteOutcome = "taken" | "applied" | "failed" | "passed" | `refused ${RefusalReason}`;
+/**
+ * `taken`: a new delivery was applied, stored, quarantined or known already. `passed`: a request has passed the route's checks. `unstored`: it
+ * was turned away after that. Release 0.7.0 would take `refused` for a sign that no request passes.
+ */
+export type RouteOutcome =
+  "taken" | "applied" | "failed" | "passed" | `refused ${RefusalReason}` | `unstored ${TurnAwayReason}`;
 
 /** How often a route had an outcome. */
 export interface RouteCount {

@@ -1,4 +1,10 @@
-import type { RouteRequests } from "../inbox/report/route-requests.ts";
+import { codeOf } from "../errors.ts";
+import { isStoreAway } from "../inbox/failure/classify-error.ts";
+import type { Inbox } from "../inbox/inbox.ts";
+import type { Processed } from "../inbox/outcome.ts";
+import { requestsOf, type RouteRequests } from "../inbox/report/route-requests.ts";
+import { notesOf } from "../message/create-message.ts";
+import { isRejected, type Received } from "../message/message.ts";
 import { schemes } from "../message/senders/older-names.ts";
 import { senderIn } from "../message/senders/sender.ts";
 import type { RefusalReason } from "../message/refusal-reason.ts";
@@ -24,25 +30,51 @@ const reasons: Readonly<Record<string, RefusalReason>> = {
   "idempotency-key-invalid": "idempotency-key",
 };
 
-/** Tells the operator why a request did not pass. The response tells a stranger less about its signature. */
+/** Tells the operator why a request did not pass. The response tells a stranger less about its signature. Returns `undefined` for a probe. */
 export function refusalReason<Data>(
   error: unknown,
-  headers: Headers,
+  request: Pick<Request, "method" | "headers">,
   options: HttpReceiverOptions<Data>,
-): RefusalReason {
+): RefusalReason | undefined {
   if (!(error instanceof Refusal)) return "receiver-error";
   if (error instanceof StaleRefusal) return "timestamp-stale";
   const reason = reasons[error.problem.code] ?? "unreadable";
-  return reason === "signature-invalid" && lacksSignature(headers, options) ? "signature-missing" : reason;
+  const signed = isSigned(request.headers, options);
+  // A redirect may turn a webhook into a GET, but leaves its signature.
+  if (reason === "method-not-allowed" && mayBeProbe(request) && signed !== true) return undefined;
+  return reason === "signature-invalid" && signed === false ? "signature-missing" : reason;
 }
 
-/** False for a function of the user's, because we do not know which headers it reads. */
-function lacksSignature<Data>(headers: Headers, options: HttpReceiverOptions<Data>): boolean {
+/** Whether a request has a method that load balancers and monitors use. */
+export const mayBeProbe = ({ method }: Pick<Request, "method">): boolean =>
+  ["GET", "HEAD", "OPTIONS"].includes(method);
+
+/** `undefined` if we do not know which headers have the signature, as with a function of the user's. */
+function isSigned<Data>(headers: Headers, options: HttpReceiverOptions<Data>): boolean | undefined {
   const { verify } = options;
-  if (typeof verify === "function") return false;
+  if (typeof verify === "function") return undefined;
   const sender = verify ? schemes[verify.scheme] : senderIn(options)?.sender;
   const names = sender?.signatureHeaders ?? [];
-  return names.length > 0 && !names.some((name) => headers.has(name));
+  return names.length === 0 ? undefined : names.some((name) => headers.has(name));
+}
+
+/** Counts a request if a pause or an outage has left one of its messages to the sender. Other failures are recorded as attempts. Never rejects. */
+export function countTurnedAway<Data>(
+  inbox: Inbox<Data>,
+  messages: readonly Received[],
+  outcomes: readonly Processed[],
+): Promise<void> | undefined {
+  const requests = requestsOf(inbox);
+  const errors = messages.flatMap((one, i) => {
+    const { settle, error } = outcomes[i]!;
+    const storing = isRejected(one) ? undefined : notesOf(one)?.storing;
+    return settle === "ack" || storing?.settle === "ack" ? [] : [error, storing?.error];
+  });
+  if (errors.length === 0) return requests?.took();
+  if (errors.some(isStoreAway)) return requests?.turnedAway("database-unavailable");
+  return errors.some((error) => codeOf(error) === "consumer-paused")
+    ? requests?.turnedAway("paused")
+    : undefined;
 }
 
 const byStatus: Readonly<Record<number, RefusalReason>> = {
@@ -58,9 +90,9 @@ export function countingRequests(receiver: HttpReceiver, requests: RouteRequests
   async function answer(request: Request): Promise<Response> {
     const response = await receiver(request);
     const { status } = response;
-    if (answered.has(response)) return response;
+    if (answered.has(response) || mayBeProbe(request)) return response;
     if (status >= 400 && status < 500) await requests.refused(byStatus[status] ?? "other");
-    else if (status < 300 && request.method !== "GET" && request.method !== "HEAD") requests.passed();
+    else if (status < 300) requests.passed();
     return response;
   }
   return Object.assign(answer, receiver);

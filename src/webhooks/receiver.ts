@@ -1,3 +1,4 @@
+import { isStoreAway } from "../inbox/failure/classify-error.ts";
 import type { Inbox } from "../inbox/inbox.ts";
 import { requestsOf } from "../inbox/report/route-requests.ts";
 import type { Work, WorkOptions } from "../inbox/run/work.ts";
@@ -14,7 +15,7 @@ import {
   type ReceiverSettings,
   type VerifiedRequest,
 } from "./http-options.ts";
-import { refusalReason } from "./count-requests.ts";
+import { countTurnedAway, refusalReason } from "./count-requests.ts";
 import { keyedMessage } from "./read/idempotency-key.ts";
 import { InTime } from "./keep/in-time.ts";
 import { KeyedRequests } from "./answer/keyed-requests.ts";
@@ -70,6 +71,7 @@ export function createHttpReceiver<Data>(
   const inTime = new InTime(options, settings, waiting);
   const lastDeliveries = new LastDeliveries(options, settings, waiting);
   const requests = requestsOf(options.inbox);
+  requests?.noteTurnsAway(!settings.keepFailed && !settings.keepsCopy);
 
   /** Calls `onPassed` once nothing in the request is a reason to refuse it. */
   async function receive(request: AnyRequest, onPassed: () => void): Promise<Response> {
@@ -99,8 +101,13 @@ export function createHttpReceiver<Data>(
       handler: waiting.handler,
       settings,
       now,
-      settle: (messages, process) =>
-        lastDeliveries.around(messages, () => inTime.settle(messages, request, process)),
+      async settle(messages, process) {
+        const outcomes = await lastDeliveries.around(messages, () =>
+          inTime.settle(messages, request, process),
+        );
+        await countTurnedAway(options.inbox, messages, outcomes);
+        return outcomes;
+      },
     };
     if (items !== undefined) {
       const messages = await decodeAll(await items.readAsync(delivery));
@@ -122,9 +129,11 @@ export function createHttpReceiver<Data>(
       hasPassed = true;
       requests?.passed();
     }).catch(async (error: unknown) => {
-      if (error instanceof Refusal || !hasPassed)
-        await requests?.refused(refusalReason(error, request.headers, options));
-      return errorResponse(error, options.inbox, format !== undefined);
+      const reason = refusalReason(error, request, options);
+      if (hasPassed && isStoreAway(error)) await requests?.turnedAway("database-unavailable");
+      else if (reason !== undefined && (error instanceof Refusal || !hasPassed))
+        await requests?.refused(reason);
+      return errorResponse(error, options.inbox, format !== undefined && reason !== undefined);
     });
     if (hasPassed) await requests?.settled();
     requests?.answered?.add(response);

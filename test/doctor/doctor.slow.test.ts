@@ -111,6 +111,13 @@ const faults: Record<FindingCode, (given: Given) => Promise<Planted | "skipped" 
     const routes = [{ source: "github", outcome: "refused signature-invalid", ...refusals }] as const;
     await addToTallies(store, consumer, { counts: [], routes });
   },
+  "requests-turned-away": async ({ store }) => {
+    await reportRoutes(store, consumer, [{ source: "bank", route: "bank", applied: [] }]);
+    const routes = [
+      { source: "bank", outcome: "unstored paused", messages: 3, agoMs: 0, latestMs: [] },
+    ] as const;
+    await addToTallies(store, consumer, { counts: [], routes });
+  },
   "consumer-failing": count("failed"),
   "consumer-paused": async ({ store }) =>
     void (await recordPause(store, { kind: "pause", consumer }, { by: "ann", why: "wrong rates" })),

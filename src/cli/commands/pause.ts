@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import { checkedDecider } from "../../operate/decider.ts";
 import { checkConsumer } from "../../operate/pause-consumer.ts";
-import { findPart, olderProcessesText, otherPauses } from "../../operate/pause-part.ts";
+import { findPart, olderProcessesText, otherPauses, turnAwayText } from "../../operate/pause-part.ts";
 import { isPartPaused, partName, recordPartPause, type Pausable } from "../../store/queue/part-pauses.ts";
 import { isPaused } from "../../store/queue/pauses.ts";
 import { deciderOf, decisionCommand, withStore, type DecisionOptions, type Opened } from "../command.ts";
@@ -13,8 +13,11 @@ type Options = DecisionOptions & Omit<Pausable, "consumer">;
 
 const notes = `
 It reaches all processes within two seconds. Handlers that have begun finish.
-New messages wait at the broker, and callers are told to deliver them again. A
-pause lasts until "inbox resume", also across restarts.
+A pause lasts until "inbox resume", also across restarts.
+
+New messages wait at the broker. A route with a sender or with keepFailed stores
+its webhooks, and applies them after the resume. Any other route answers 503 and
+stores nothing, so its sender must repeat them. So must a caller of process.
 
 With --route, the consumer's other routes go on. With --destination, handlers
 go on, and their effects for that destination wait in order. Each pause needs
@@ -76,11 +79,12 @@ async function decide(
   const name = partName(part, cell).replace(/^the /, isWhole ? "the " : "The ");
   io.say(`${name} ${changed ? `${options.dryRun ? "would be" : "is"} ${done}` : same}.`);
   const warning = kind === "pause" && !isWhole ? await olderProcessesText(store, part) : undefined;
-  if (warning !== undefined) io.say(`warning: ${warning}`);
+  const turnedAway = kind === "pause" ? await turnAwayText(store, part) : undefined;
+  for (const text of [warning, turnedAway]) if (text !== undefined) io.say(`warning: ${text}`);
   const stillPaused = kind === "resume" ? await otherPauses(store, part) : [];
   if (stillPaused.length > 0)
     io.say(`Still paused: ${stillPaused.join("; ")}. Each pause needs its own resume.`);
-  const more = { warning, stillPaused: stillPaused.length > 0 ? stillPaused : undefined };
+  const more = { warning, turnedAway, stillPaused: stillPaused.length > 0 ? stillPaused : undefined };
   if (options.json) io.print(JSON.stringify({ ...part, paused: kind === "pause", changed, ...more }));
 }
 

@@ -55,7 +55,7 @@ export const statusCommand = (io: Io): Command =>
           others.stuck.length > 0 ||
           others.pausedParts.length > 0 ||
           others.consumers.some(isHeldUp) ||
-          others.routes.some(({ refusing }) => refusing !== undefined) ||
+          others.routes.some(({ refusing, turnedAway }) => (refusing ?? turnedAway) !== undefined) ||
           retentionNeedsAttention(others.retention)
         )
           io.end(exitCodes.foundSomething);

@@ -73,7 +73,7 @@ export function notesOf({
   return [
     ...states.flatMap(heldUpLines),
     ...pausedParts.map(pausedLine),
-    ...[routeChecks["route-refusing"]({ traffic: routes })].flatMap((found) => found?.problem ?? []),
+    ...Object.values(routeChecks).flatMap((check) => check({ traffic: routes })?.problem ?? []),
     ...(queues.length === 0 && states.every(({ state }) => state === "stopped")
       ? ["Nothing waits, and no process is running."]
       : []),

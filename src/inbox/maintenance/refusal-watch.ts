@@ -26,6 +26,7 @@ export class RefusalWatch {
   #looking: Promise<void> | undefined;
   #timer: NodeJS.Timeout | undefined;
   #mayBeRefusing = false;
+  #isClosed = false;
 
   constructor(parts: RefusalParts) {
     this.#parts = parts;
@@ -58,6 +59,7 @@ export class RefusalWatch {
 
   /** Never rejects. */
   async close(): Promise<void> {
+    this.#isClosed = true;
     if (this.#timer !== undefined) await within(this.#write(), countsWaitMs);
   }
 
@@ -65,10 +67,13 @@ export class RefusalWatch {
     this.#timer ??= setTimeout(() => void this.#write(), this.#parts.tally.everyMs).unref();
   }
 
-  #write(): Promise<void> {
+  async #write(): Promise<void> {
+    const { tally } = this.#parts;
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    return this.#parts.tally.write();
+    await tally.write();
+    // The database is away, and no request may come when it is back.
+    if (tally.hasRouteCounts && !this.#isClosed) this.#writeLater();
   }
 
   async #read(): Promise<void> {

@@ -57,6 +57,11 @@ export class OutcomeTally {
     return this.#parts.everyMs;
   }
 
+  /** Whether counts of routes are not written yet. */
+  get hasRouteCounts(): boolean {
+    return !this.#routes.isEmpty;
+  }
+
   /** `source`: the name under which the route stores its messages. */
   addToRoute(source: string, outcome: RouteOutcome): void {
     this.#routes.add(source, outcome);
@@ -121,10 +126,9 @@ export class OutcomeTally {
       const code = codeOf(error);
       this.#isAway = code === "connection-lost" || code === "store-unavailable";
       // If the connection was lost, they may be written. Rather none than twice.
-      if (code !== "connection-lost") {
+      if (code !== "connection-lost")
         for (const { producer, outcome, messages } of counts) this.#count(producer, outcome, messages);
-        ofRoutes.putBack();
-      }
+      ofRoutes.putBack(code === "connection-lost");
       // The run or the caller tells of an outage.
       if (this.#failing || this.#isAway) return;
       this.#failing = true;

@@ -20,8 +20,15 @@ export class RouteCounts {
     counted.latest = [counted.at, ...counted.latest].slice(0, mostLatest);
   }
 
-  /** Returns the counts, and begins again. Call `putBack` if they could not be written. */
-  take(): { readonly routes: readonly RouteCount[]; putBack(): void } {
+  get isEmpty(): boolean {
+    return this.#sources.size === 0;
+  }
+
+  /**
+   * Returns the counts, and begins again. Call `putBack` if they could not be written. If they may be written after all, it puts
+   * back only what was turned away, because an outage must not hide its own counts.
+   */
+  take(): { readonly routes: readonly RouteCount[]; putBack(mayBeWritten: boolean): void } {
     const now = performance.now();
     const taken = [...this.#sources].flatMap(([source, outcomes]) =>
       [...outcomes].map(([outcome, counted]) => ({ source, outcome, ...counted })),
@@ -33,8 +40,9 @@ export class RouteCounts {
         agoMs: now - at,
         latestMs: latest.map((time) => now - time),
       })),
-      putBack: () => {
+      putBack: (mayBeWritten) => {
         for (const { source, outcome, messages, at, latest } of taken) {
+          if (mayBeWritten && !outcome.startsWith("unstored ")) continue;
           const counted = this.#counted(source, outcome);
           counted.messages += messages;
           counted.at = Math.max(counted.at, at);

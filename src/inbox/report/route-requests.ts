@@ -1,7 +1,10 @@
+import { ignore } from "../../errors.ts";
 import { publish } from "../../observe/events.ts";
-import type { RefusalReason } from "../../message/refusal-reason.ts";
+import { turnAwayAdvice, type RefusalReason, type TurnAwayReason } from "../../message/refusal-reason.ts";
+import { within } from "../../util/within.ts";
 import type { Inbox } from "../inbox.ts";
 import type { LaneContext } from "../lane-context.ts";
+import { countsWaitMs } from "../maintenance/refusal-watch.ts";
 import type { DeclaredRoute } from "../routing/declared-route.ts";
 
 /** The property of a route's inbox with its `RouteRequests`. A receiver may come from another copy of this package. */
@@ -19,11 +22,17 @@ export class RouteRequests {
   answered: WeakSet<Response> | undefined;
   readonly #source: string;
   readonly #context: LaneContext;
+  #hasTurnedAway = false;
 
   constructor({ name, storesAs }: DeclaredRoute, context: LaneContext) {
     this.route = name;
     this.#source = storesAs;
     this.#context = context;
+  }
+
+  /** Tells commands whether the route's receiver stores nothing during a pause. */
+  noteTurnsAway(turnsAway: boolean): void {
+    this.#context.settings.route!.watch.noteTurnsAway(this.route, turnsAway);
   }
 
   /** A request has passed all checks. Call it before its messages are processed, so that their counts are written together. */
@@ -41,9 +50,30 @@ export class RouteRequests {
 
   /** A request was refused. Never rejects. */
   refused(reason: RefusalReason): Promise<void> | undefined {
-    const { tally, upkeep, name } = this.#context;
+    this.#context.tally.addToRoute(this.#source, `refused ${reason}`);
+    return this.#tell(reason);
+  }
+
+  /** A request that had passed was answered with an error, and not stored. Never rejects. */
+  turnedAway(reason: TurnAwayReason): Promise<void> | undefined {
+    const { tally, settings } = this.#context;
+    this.#hasTurnedAway = true;
+    tally.addToRoute(this.#source, `unstored ${reason}`);
+    const text = `The route ${this.route} turns requests away. ${turnAwayAdvice}`;
+    if (reason === "paused") settings.log.repeated("warn", text, text);
+    return this.#tell(reason);
+  }
+
+  /** A request was applied or stored. If that ends the doctor's finding, it is written at once. Never rejects. */
+  took(): Promise<void> | undefined {
+    if (!this.#hasTurnedAway) return undefined;
+    this.#hasTurnedAway = false;
+    return within(this.#context.tally.write(), countsWaitMs).then(ignore);
+  }
+
+  #tell(reason: RefusalReason): Promise<void> | undefined {
+    const { upkeep, name } = this.#context;
     publish("refused", { consumer: name.consumer, route: this.route, reason });
-    tally.addToRoute(this.#source, `refused ${reason}`);
     return upkeep.refused();
   }
 

@@ -77,6 +77,7 @@ export class RouteWatch {
   readonly #appliedBy = new Map<string, string>();
   readonly #copies = new Map<string, Seen>();
   readonly #warned = new Set<string>();
+  readonly #turnsAway = new Map<string, boolean>();
   readonly #openedAt = performance.now();
 
   constructor(routes: readonly WatchedRoute[], log: Log) {
@@ -95,6 +96,13 @@ export class RouteWatch {
         looksLeft: 0,
       });
     return this.#notes.get(name)!;
+  }
+
+  /** A route has made its receiver. See `RouteReport`. */
+  noteTurnsAway(route: string, turnsAway: boolean): void {
+    if (this.#turnsAway.get(route) === turnsAway) return;
+    this.#turnsAway.set(route, turnsAway);
+    for (const notes of this.#notes.values()) notes.isReported = false;
   }
 
   /** A route has applied a message. */
@@ -138,6 +146,7 @@ export class RouteWatch {
           route,
           historyMs,
           openMs,
+          turnsAway: this.#turnsAway.get(route),
           applied: at === 0 ? own : [],
         }));
       })

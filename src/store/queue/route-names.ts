@@ -94,15 +94,17 @@ export const lacksHistory = "length(d.applied) <= 1200";
 
 /** By primary key, in one order for all. A row keeps the last 100 digests, of 12 characters each. */
 const reportSql = `
-insert into inbox.declared_route as d (consumer, source, route, applied, history_ms, history_since, reported_at)
+insert into inbox.declared_route as d (consumer, source, route, applied, history_ms, history_since, reported_at, turns_away)
 select $1::text, r.source, r.route, case when r.history_ms is null then r.applied else rpad(r.applied, 1201) end, r.history_ms,
-       statement_timestamp() - $6::float8 * interval '1 millisecond', statement_timestamp()
-  from unnest($2::text::text[], $3::text::text[], $4::text::text[], $5::text::bigint[]) as r (source, route, applied, history_ms)
+       statement_timestamp() - $6::float8 * interval '1 millisecond', statement_timestamp(), r.turns_away::boolean
+  from unnest($2::text::text[], $3::text::text[], $4::text::text[], $5::text::bigint[], $7::text::int[])
+       as r (source, route, applied, history_ms, turns_away)
  order by r.source
 on conflict (consumer, source) do update
    set route = excluded.route, history_ms = coalesce(excluded.history_ms, d.history_ms), reported_at = excluded.reported_at,
        applied = rpad(left(rtrim(excluded.applied) || rtrim(d.applied), 1200),
                       case when excluded.history_ms is null then least(length(excluded.applied || rtrim(d.applied)), 1200) else 1201 end),
+       turns_away = coalesce(excluded.turns_away, d.turns_away),
        history_since = least(d.history_since, excluded.history_since),
        history_lacked_to = case when ${lacksHistory} then excluded.reported_at else d.history_lacked_to end`;
 
@@ -113,6 +115,8 @@ export interface RouteReport extends Omit<RouteName, "consumer"> {
   readonly historyMs?: number | undefined;
   /** For how long this process has had the route, in milliseconds. */
   readonly openMs?: number | undefined;
+  /** Whether its receiver stores no webhook during a pause. `undefined`: this process has made no receiver for it. */
+  readonly turnsAway?: boolean | undefined;
 }
 
 /** Records names of routes, and adds to what they have applied. */
@@ -128,8 +132,19 @@ export async function reportRoutes(
     textArray(reports.map(({ applied }) => applied.join(""))),
     nullableNumberArray(reports.map(({ historyMs }) => historyMs)),
     reports[0]?.openMs ?? 0,
+    nullableNumberArray(
+      reports.map(({ turnsAway }) => (turnsAway === undefined ? undefined : Number(turnsAway))),
+    ),
   ]);
 }
+
+/** By primary key. */
+const turningAwaySql = `
+select distinct route from inbox.declared_route where consumer = $1::text and turns_away order by route`;
+
+/** Reads which routes of a consumer store no webhook during a pause. */
+export const routesThatTurnAway = async (store: StoreCore, consumer: string): Promise<readonly string[]> =>
+  (await query<Pick<RouteName, "route">>(store, turningAwaySql, [consumer])).map(({ route }) => route);
 
 /** By primary key. */
 const appliedSql = `

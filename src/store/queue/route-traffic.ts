@@ -20,6 +20,8 @@ export interface RouteTraffic {
   readonly refused: Readonly<Partial<Record<RefusalReason, number>>>;
   /** Set while it refuses all its requests: the most frequent reason. */
   readonly refusing: RefusalReason | undefined;
+  /** Set if it has turned valid requests away in the last 24 hours, because of a pause or an outage, and has taken nothing since: the most frequent reason. */
+  readonly turnedAway?: RefusalReason | undefined;
 }
 
 interface Row {
@@ -78,6 +80,10 @@ export async function trafficOf(
     const { consumer, route } = own[0]!;
     const counts = own.flatMap(({ source }) => bySource.get(`${consumer}\0${source}`) ?? []);
     const lastTakenMs = agoOf(counts, "taken");
+    const unstored = counts.filter(
+      ({ outcome, agoMs }) => outcome.startsWith("unstored ") && agoMs < lastTakenMs,
+    );
+    const turnedAway = byReason(unstored, "messages")[0]?.[0];
     return {
       consumer,
       route,
@@ -88,6 +94,7 @@ export async function trafficOf(
       lastTakenMs: lastTakenMs === Infinity ? undefined : lastTakenMs,
       refused: Object.fromEntries(byReason(counts, "messages")),
       refusing: refusingOf(counts, afterMs),
+      ...(turnedAway && { turnedAway }),
     };
   });
 }
@@ -114,7 +121,7 @@ function refusingOf(counts: readonly Row[], afterMs: number): RefusalReason | un
   const passedMs = agoOf(counts, "passed");
   if (passedMs < afterMs) return undefined;
   // The last request may have passed under another name of the route.
-  const since = counts.filter(({ agoMs }) => agoMs < passedMs);
+  const since = counts.filter(({ outcome, agoMs }) => outcome.startsWith("refused ") && agoMs < passedMs);
   const likely = byReason(since, "inWeek").filter(([reason]) => !isStray(reason));
   const today = byReason(since, "inDay");
   const total = (reasons: Reasons): number => reasons.reduce((sum, [, count]) => sum + count, 0);
@@ -128,8 +135,8 @@ type Counted = "messages" | "inWeek" | "inDay";
 
 /** The reasons that have a count, the most frequent first. */
 function byReason(counts: readonly Row[], counted: Counted): Reasons {
-  const refusals = counts.filter((row) => row.outcome.startsWith("refused ") && row[counted] > 0);
-  return [...groupBy(refusals, ({ outcome }) => outcome.slice("refused ".length))]
+  const refusals = counts.filter((row) => /^(refused|unstored) /.test(row.outcome) && row[counted] > 0);
+  return [...groupBy(refusals, ({ outcome }) => outcome.split(" ")[1])]
     .map(([reason, rows]) => [reason as RefusalReason, sumOf(rows, counted)] as const)
     .sort((a, b) => b[1] - a[1]);
 }

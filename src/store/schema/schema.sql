@@ -147,6 +147,8 @@ create table inbox.declared_route (
   history_lacked_to timestamp with time zone,
   -- When a process of release 0.7.0 or later last reported it.
   reported_at timestamp with time zone,
+  -- Whether its receiver stores no webhook during a pause. Null: it has no receiver, or only releases before 0.8.0 have run it.
+  turns_away boolean,
   constraint declared_route_pkey PRIMARY KEY (consumer, source)
 ) with (fillfactor=50);
 

@@ -6,6 +6,7 @@ import type { Message } from "../../message/message.ts";
 import { withoutByteOrderMark } from "../../message/utf8.ts";
 import { as4ContentType, conflictSignal, receiptSignal, type SignalParts } from "./as4-signal.ts";
 import { copyUserMessage } from "./as4-user-message.ts";
+import { countTurnedAway } from "../count-requests.ts";
 import type { VerifiedRequest } from "../http-options.ts";
 import { processKeeping } from "./keep-answer.ts";
 import { outcomeResponse } from "./outcome-response.ts";
@@ -53,6 +54,7 @@ export async function answerAs4<Data>(message: Message, verified: VerifiedReques
     ignoresResponse: true,
     fallback: () => answerWith(receipt),
   });
+  await countTurnedAway(inbox, [message], [processed]);
   if (processed.settle === "retry") return outcomeResponse(processed);
   if (processed.outcome === "conflict") return responseOf(await answerWith(conflictSignal(partsOf())));
   const stored = answer ?? (await inbox.answers.find(message));

@@ -1,5 +1,6 @@
 import type { Answer, RequestMark } from "../../inbox/calls/answers.ts";
 import type { Message } from "../../message/message.ts";
+import { countTurnedAway } from "../count-requests.ts";
 import type { VerifiedRequest } from "../http-options.ts";
 import { processKeeping } from "./keep-answer.ts";
 import { outcomeResponse } from "./outcome-response.ts";
@@ -34,6 +35,7 @@ async function answerFirst<Data>(
 ): Promise<Response> {
   const fallback = async (): Promise<Answer> => emptyAnswer(requestLine);
   const { processed, answer } = await processKeeping(message, verified, { requestLine, mark, fallback });
+  await countTurnedAway(verified.options.inbox, [message], [processed]);
   if (answer !== undefined) return responseOf(answer);
   const { answers } = verified.options.inbox;
   switch (processed.outcome) {

@@ -1,4 +1,10 @@
-import type { Step } from "../step.ts";
+import { step, type Step } from "../step.ts";
+
+const turningAway = `
+alter table inbox.declared_route add column turns_away boolean;
+comment on column inbox.declared_route.turns_away is
+  'Whether its receiver stores no webhook during a pause. Null: it has no receiver, or only releases before 0.8.0 have run it.';
+`;
 
 /** The changes of tables, indexes and views since the last release, in their order. Make each with `step`. */
-export const tableSteps = (): readonly Step[] => [];
+export const tableSteps = (): readonly Step[] => [step("turning-away", ["declared_route"], turningAway)];

@@ -302,6 +302,9 @@ export const isStillRead = (words: readonly string[], said: string): boolean =>
 /** The doctor finds that the simulation's server does not wait for the disk. */
 export const isOurDisk = (code: string): boolean => code === "commits-lost";
 
+/** The doctor says that a sender must repeat requests. It cannot see the repeat if a kill has lost its count, or if an earlier release has taken it. */
+export const isRepeatUnseen = (code: string): boolean => code === "requests-turned-away";
+
 /** The doctor finds the clock that the simulation has set back. */
 export const isOurClock = (code: string, { isInstalled }: { readonly isInstalled: boolean }): boolean =>
   code === "clock" && isInstalled;

@@ -5,7 +5,7 @@ import { isCall } from "../setup.ts";
 import { isOut } from "../world/destinations.ts";
 import type { Missing } from "../world/world.ts";
 import { heldLines, lineOf } from "./effects.ts";
-import { isOurDisk } from "./excuses.ts";
+import { isOurDisk, isRepeatUnseen } from "./excuses.ts";
 import { openMessages, type View } from "./view.ts";
 
 /** What the product says about itself. */
@@ -53,7 +53,7 @@ export function unreported(view: View, { findings, stuck }: Reports): Missing {
 
 /** Finds anything that the product reports although all is done. */
 export function falseAlarm({ findings, stuck }: Reports): Missing {
-  const finding = findings.find(({ code }) => !isOurDisk(code));
+  const finding = findings.find(({ code }) => !isOurDisk(code) && !isRepeatUnseen(code));
   if (finding !== undefined)
     return { detail: `the doctor finds ${finding.code}: ${finding.problem.replaceAll(/\d+/g, "N")}` };
   const [one] = stuck;
