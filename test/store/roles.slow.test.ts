@@ -5,11 +5,20 @@ import { test } from "node:test";
 import { drizzle } from "drizzle-orm/postgres-js";
 import type pg from "pg";
 import postgresJs from "postgres";
-import { createAdmin, createInbox, PermanentError, postgres } from "../../src/index.ts";
+import {
+  createAdmin,
+  createInbox,
+  migrate,
+  PermanentError,
+  postgres,
+  printMigrations,
+} from "../../src/index.ts";
 import { rotateLedger } from "../../src/store/retention/rotate-ledger.ts";
 import { setWindow } from "../../src/store/retention/set-window.ts";
 import { grantRights } from "../../src/store/schema/rights.ts";
 import { runHere } from "../cli/in-process.ts";
+import { tenantDatabase } from "../inbox/many-schemas/support.ts";
+import { restoreDump } from "../releases/restore-dump.ts";
 import { consumer, entryId, put, testStore } from "../operate/quarantine/support.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";
@@ -57,6 +66,29 @@ async function roleCase(t: Scope) {
 test("docs/deploying.md lists what --role grants", () => {
   assert.equal(grantsOf("app"), grantRights("inbox", "app").replaceAll('"', ""));
 });
+
+for (const way of ["migrate", "the script"])
+  test(`${way} gives new functions to the roles that had the old ones, if public may not execute any`, async (t) => {
+    const { url, pool } = await tenantDatabase(t, []);
+    const [schema, role] = ["old", `${new URL(url).pathname.slice(1)}_app`];
+    await pool.query(`create schema old; create role ${role}`);
+    onTestEnd(t, () => pool.query(`drop owned by ${role}; drop role ${role}`));
+    await restoreDump("2f2d290d", { url, schema } as never);
+    await pool.query(`alter default privileges revoke execute on functions from public;
+      revoke execute on all functions in schema old from public; ${grantRights(schema, role)}`);
+    const mayExecute = async (who: string) =>
+      (
+        await pool.query<{ may: boolean }>(
+          "select has_function_privilege($1, oid, 'execute') as may from pg_proc where pronamespace = 'old'::regnamespace",
+          [who],
+        )
+      ).rows.map(({ may }) => may);
+    const before = await mayExecute(role);
+    await (way === "migrate" ? migrate(pool, { schema }) : pool.query(await printMigrations({ schema })));
+    const after = await mayExecute(role);
+    assert.ok(after.length > before.length);
+    assert.deepEqual([after.includes(false), (await mayExecute("public")).includes(true)], [false, false]);
+  });
 
 test("a role that may use the tables consumes, decides, cleans up and sets windows, and changes no table", async (t) => {
   const { schema, env, own, limited } = await roleCase(t);

@@ -40,12 +40,19 @@ const lastingTables = [
   "migration",
 ];
 
-/** Notes, until the commit, which tables exist and who may use all of them. For `carryRights`. */
+/** Functions that every release has. A role that may call one of them needs the new ones too, because old functions call them. */
+const lastingFunctions = ["claim", "accept", "send", "take", "decide"];
+
+/** Notes, until the commit, which tables and functions exist and who may use them. For `carryRights`. */
 export const noteRights = (schema: string): string => `
 do $rights$
 begin
 perform set_config('transactional_inbox.rights', json_build_object(
   'known', (select json_agg(oid) from pg_class where relnamespace = '${schema}'::regnamespace),
+  'functions', (select coalesce(json_agg(oid), '[]') from pg_proc where pronamespace = '${schema}'::regnamespace),
+  'callers', (select coalesce(json_agg(distinct a.grantee), '[]')
+                from pg_proc p, aclexplode(coalesce(p.proacl, acldefault('f', p.proowner))) a
+               where p.pronamespace = '${schema}'::regnamespace and p.proname = any ('{${lastingFunctions.join()}}')),
   'grants', (select coalesce(json_agg(g), '[]')
                from (select a.grantee, a.privilege_type as privilege
                        from pg_class c, aclexplode(coalesce(c.relacl, acldefault('r', c.relowner))) a
@@ -55,7 +62,7 @@ perform set_config('transactional_inbox.rights', json_build_object(
 end
 $rights$;`;
 
-/** Gives these roles the same rights on the tables and sequences that the migration has made, so that their processes go on. */
+/** Gives these roles the same rights on the tables, sequences and functions that the migration has made, so that their processes go on. */
 export const carryRights = (schema: string): string => `
 do $rights$
 declare
@@ -79,6 +86,14 @@ begin
            aclexplode(w.relacl) a
      where c.relnamespace = '${schema}'::regnamespace and not noted -> 'known' @> to_jsonb(c.oid)
        and a.grantee <> c.relowner and a.privilege_type in ('SELECT', 'INSERT', 'UPDATE', 'DELETE')
+    union all
+    -- The inbox's functions run with the rights of their caller, so this opens no table to anyone.
+    select format('grant execute on function %s to %s', p.oid::regprocedure,
+                  case when g.grantee::oid = 0 then 'public' else g.grantee::oid::regrole::text end)
+      from pg_proc p, jsonb_array_elements_text(noted -> 'callers') as g (grantee)
+     where p.pronamespace = '${schema}'::regnamespace and not noted -> 'functions' @> to_jsonb(p.oid)
+       and p.prokind = 'f' and not p.prosecdef and pg_get_userbyid(p.proowner) = current_user
+       and not exists (select from aclexplode(coalesce(p.proacl, acldefault('f', p.proowner))) a where a.grantee = g.grantee::oid)
   loop
     execute command;
   end loop;
