@@ -1,4 +1,4 @@
-import { olderProcessesText } from "../../../src/operate/pause-part.ts";
+import { olderProcessesText, turnAwayText } from "../../../src/operate/pause-part.ts";
 import { isDestinationPaused, recordPartPause } from "../../../src/store/queue/part-pauses.ts";
 import { readPauses } from "../../../src/store/queue/pauses.ts";
 import { reportRoutes } from "../../../src/store/queue/route-names.ts";
@@ -18,6 +18,7 @@ export const pauseOperations: Operations = {
       await inbox.accept({ producer: "shop", id: source, key: "k", payload: "1" }, { source });
     const part = { consumer, route: "a" };
     await admin.pause(part, ann);
+    await turnAwayText(store, part);
     const stuck = (await admin.stuck({ afterMs: 0 })).filter((one) => one.consumer === consumer);
     const seen = [await readPauses({ ...store, routes }, consumer), await olderProcessesText(store, part)];
     await admin.resume(part, ann);
