@@ -39,9 +39,9 @@ select ${waitingColumns}
  where w.position = any (array(
    ${firstOfSources("null")}
    union all ${firstOfSources("not null")}
-   union all (select b.position from (select b.position, b.source from inbox.waiting b
+   union all (select b.position from (select b.queue, b.position, b.source from inbox.waiting b
                                        where b.queue between $1::text and $1::text and b.state = 'behind' order by b.queue, b.position limit 10000) b
-               where b.source = any ($3::text::text[]) order by b.position limit $2::int)))
+               where b.source = any ($3::text::text[]) order by b.queue, b.position limit $2::int)))
  order by w.state = 'behind', w.due_at nulls first, w.position`;
 
 /** Lists the next rows of a queue, or of one of its routes, up to `limit` for each state. Effects in bundles are not among them. */
