@@ -74,6 +74,14 @@ export const isHomeOf = async (store: StoreCore, consumer: string): Promise<bool
   store.schema === homeName &&
   (await patternsIn(store)).some(({ consumers }) => consumers.includes(consumer));
 
+/** The schemas of a consumer's tenants, for the store of the schema `inbox`. Empty unless the consumer has many schemas. */
+export async function tenantsOf(home: StoreCore, consumer: string): Promise<readonly string[]> {
+  const own = (await patternsIn(home)).filter(({ consumers }) => consumers.includes(consumer));
+  const schemas =
+    own.length === 0 ? [] : await findSchemas(home.driver, own.map(({ pattern }) => pattern).join());
+  return schemas.filter((name) => name !== homeName);
+}
+
 interface PatternRow {
   readonly pattern: string;
   readonly consumers: readonly string[];

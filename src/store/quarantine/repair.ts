@@ -9,6 +9,7 @@ import { queueOf } from "../queue/queue-name.ts";
 import { isoOf } from "../queue/stored-parameters.ts";
 import { obstacleTo, takenIdAdvice } from "./decide.ts";
 import { insertDecision, type Decider } from "./decision.ts";
+import { placesOfCopies, refuseOtherRepair } from "../many-schemas/other-repairs.ts";
 import type { Body } from "../sealer.ts";
 import type { QuarantineRow } from "./quarantine-row.ts";
 
@@ -106,7 +107,9 @@ export async function repair(
   const queue = queueOf(entry)!;
   const { digest, identity, key, type, fingerprint } = request;
   const body = await store.sealer.seal({ consumer: queue, digest }, request);
+  const places = await placesOfCopies(store, entry);
   return transaction(store, async (connection) => {
+    await refuseOtherRepair(connection, entry, places);
     const [locked] = await connection.rows<Locked>(lockSql, [entry.id]);
     const refused = await takeIdentity(connection, entry, request, locked);
     if (refused !== undefined || locked === undefined)
