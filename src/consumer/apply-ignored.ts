@@ -99,8 +99,7 @@ export async function findIgnored(place: RouteInSchema, given: HistoryRange): Pr
   let wouldRun = 0;
   for await (const _ of chosen(leftOut)) wouldRun++;
   // An erased row has no type any more.
-  for await (const { row } of historyEntries(history, filter, { erased: true }))
-    if (row.erased) leftOut.erased++;
+  for await (const _ of historyEntries(history, filter, { erased: "only" })) leftOut.erased++;
 
   async function apply(decider: Decider, warn: (text: string) => void): Promise<ApplyReport> {
     const { handler, storesAs: source } = route;
@@ -141,7 +140,13 @@ export async function findIgnored(place: RouteInSchema, given: HistoryRange): Pr
     await amendDecision(store, decision, { appliedFromHistory: counts.applied });
     return { decision, ...counts, paused };
   }
-  const gaps = await findGaps(history, { from: since, until: filter.until, withIgnored: true });
+  // A gap is only worth a warning here, so it must not cost a reading of the whole ledger.
+  const gaps = await findGaps(history, {
+    from: since,
+    until: filter.until,
+    withIgnored: true,
+    sample: 2_000,
+  });
   return { wouldRun, leftOut, gaps, apply };
 }
 

@@ -80,8 +80,11 @@ export function isIgnoredBy({ definition }: OpenRoute, handler: unknown, message
   }
 }
 
-/** Makes the source. Rejects with `replay-refused` if a rebuild or a projection may miss messages. */
-export async function historyFor(given: FromHistory, parts: HistoryParts): Promise<ReplaySource> {
+/** Makes the source, which ends at `until`. Rejects with `replay-refused` if a rebuild or a projection may miss messages. */
+export async function historyFor(
+  given: FromHistory,
+  parts: HistoryParts,
+): Promise<ReplaySource & { readonly until: Date }> {
   const { route, store, target, allowDoubts, warn } = parts;
   const range = checkedRange(given);
   if (target.of === undefined)
@@ -128,7 +131,7 @@ export async function historyFor(given: FromHistory, parts: HistoryParts): Promi
     range.until && `until ${range.until.toISOString()}`,
     type && `of type ${type}`,
   ];
-  return historySource([`history:${target.of}`, ...limits.filter(Boolean)].join(" "), read);
+  return { ...historySource([`history:${target.of}`, ...limits.filter(Boolean)].join(" "), read), until };
 }
 
 /** Throws `invalid-option`. */
@@ -175,8 +178,8 @@ async function warnOfErased(
 ): Promise<void> {
   const ids: string[] = [];
   let count = 0;
-  for await (const { row } of historyEntries(history, filter, { erased: true }))
-    if (row.erased && count++ < 20) ids.push(showValue(row.messageId));
+  for await (const { row } of historyEntries(history, filter, { erased: "only" }))
+    if (count++ < 20) ids.push(showValue(row.messageId));
   const more = count > ids.length ? ` and ${count - ids.length} more` : "";
   if (count > 0)
     warn(

@@ -138,3 +138,24 @@ test("it tells of messages that were ignored before the history began", async (t
   await consumer.route("orders").process(order("kept"));
   assert.match((await ignoredOf(consumer)).gaps.join(), /lacks 1 message, such as "early"/);
 });
+
+test("in a large ledger it looks at a sample, and still tells of a small gap and of a large one", async (t) => {
+  const { open, pool } = await releases(t);
+  const ignoring = { ignore: () => true, handler() {} };
+  const fill = (consumer: string) =>
+    pool.query(
+      `insert into inbox.message (digest, processed_at, consumer, tenant, producer, message_id, fingerprint_mode, handler_version, fingerprint)
+       select inbox.digest_of($1, '', 'shop', 'n' || n), now(), $1, '', 'shop', 'n' || n, 'b', '1', '' from generate_series(1, 10000) n`,
+      [consumer],
+    );
+  await fill("other");
+  await open({ orders: ignoring }).route("orders").process(order("early"));
+  const consumer = open({ orders: { ...ignoring, history: "7d" } });
+  await consumer.route("orders").process(order("kept"));
+  assert.match(
+    (await ignoredOf(consumer)).gaps.join(),
+    /has run without the option history, so the history may lack/,
+  );
+  await fill("shop");
+  assert.match((await ignoredOf(consumer)).gaps.join(), /lacks at least \d{3,4} messages/);
+});

@@ -3,6 +3,7 @@
 import { createIdentityDigest } from "../../message/identity.ts";
 import { showValue } from "../../message/show-value.ts";
 import {
+  endOfSample,
   handledIds,
   keptDigests,
   keptProducers,
@@ -32,8 +33,18 @@ export async function deletedFrom(
   return `It does not reach back far enough: the cleanup has deleted what was handled before ${iso(deletedTo + 1)}.`;
 }
 
+interface Search extends Period {
+  /** Reads only about so many ids, and as many rows of the history. What processes have reported must then show a small gap. */
+  readonly sample?: number | undefined;
+}
+
 /** Says what the history of a route lacks in a period, or may lack. Each sentence is one finding. */
-export async function findGaps(history: RouteHistory, period: Period): Promise<readonly string[]> {
+export async function findGaps(history: RouteHistory, search: Search): Promise<readonly string[]> {
+  const { sample } = search;
+  const period = {
+    ...search,
+    lastDigest: sample === undefined ? undefined : await endOfSample(history.store, sample),
+  };
   const gaps = [await deletedFrom(history, period.from)];
   for (const name of history.names) gaps.push(...(await gapsUnder(name, history, period)));
   return gaps.filter((gap) => gap !== undefined);
@@ -42,7 +53,7 @@ export async function findGaps(history: RouteHistory, period: Period): Promise<r
 async function gapsUnder(
   consumer: string,
   history: RouteHistory,
-  period: Period,
+  period: Search,
 ): Promise<readonly (string | undefined)[]> {
   const { store, sources } = history;
   const reports = await reportedRoutes(store, consumer);
@@ -60,7 +71,9 @@ async function gapsUnder(
   const since = Math.min(...own.map((one) => one.since ?? Infinity));
   const suspects = others.filter(mayLackRows);
   const kept =
-    suspects.length > 0 || lackedTo !== undefined ? await keptProducers(store, consumer, sources) : [];
+    suspects.length > 0 || lackedTo !== undefined
+      ? await keptProducers(store, consumer, { sources, newest: period.sample })
+      : [];
   const producers = new Set(kept.map(({ producer }) => producer));
   // A process without the history may go on long after it has reported. One of a release before 0.6.0 reports nothing.
   const mayBeOwn = ({ producer, at }: HandledId): boolean =>
@@ -71,14 +84,19 @@ async function gapsUnder(
   const missing = await findMissing(consumer, history, { period, mayBeOwn });
   const hasIds = history.keepsIds && kept.every((one) => one.hasIds);
   const provedFrom = lackedTo && (hasIds ? Math.min(lackedTo, own[0]!.forgottenTo ?? 0) : lackedTo);
+  const isSample = period.lastDigest !== undefined;
+  const unproved = isSample ? lackedTo : provedFrom;
+  const reason = isSample
+    ? "so the history may lack what it handled"
+    : "and no ids are kept that show what it applied";
   return [
     missing &&
-      `It lacks ${missing} that ${name} has handled.` +
+      `It lacks ${isSample ? "at least " : ""}${missing} that ${name} has handled.` +
         (suspects.length > 0
           ? ` Some may belong to another route that has run without a history: ${[...new Set(suspects.map(({ route }) => route))].join(", ")}.`
           : ""),
-    provedFrom !== undefined && from < provedFrom
-      ? `A process of ${name} has run without the option history, and no ids are kept that show what it applied before ${iso(provedFrom + 1)}.`
+    unproved !== undefined && from < unproved
+      ? `A process of ${name} has run without the option history, ${reason} before ${iso(unproved + 1)}.`
       : undefined,
   ];
 }

@@ -1,7 +1,7 @@
 // What tells whether the history of a route is complete.
 import type { Identity } from "../../message/message.ts";
 import { hexArray, textArray } from "../array.ts";
-import { query, type StoreCore } from "../connection.ts";
+import { query, queryByIndex, queryWithoutSort, type StoreCore } from "../connection.ts";
 import { ignoredVersion } from "../ledger/ignored.ts";
 import { lacksHistory } from "../queue/route-names.ts";
 
@@ -44,16 +44,25 @@ export interface HandledId extends Identity {
 const idsSql = `
 select m.digest::text as digest, m.tenant, m.producer, m.message_id as id, ${ms("m.processed_at")} as at
   from inbox.ledger m
- where m.digest > $2::text::uuid and m.consumer = $1::text and m.handler_version <> ''
+ where m.digest > $2::text::uuid and m.digest <= $6::text::uuid and m.consumer = $1::text and m.handler_version <> ''
    and m.processed_at >= $3::text::timestamptz and m.processed_at < $4::text::timestamptz
    and (m.handler_version <> '${ignoredVersion}' or $5::boolean and (m.fingerprint_mode <> 'b' or length(m.fingerprint) > 0))
  order by m.digest limit 2000`;
+
+/** By the primary keys of both generations. */
+const sampleSql = `select m.digest::text as digest from inbox.ledger m order by m.digest offset $1::int limit 1`;
+
+/** The digest at which a sample of the ledger ends. Digests are hashes, so the first ones are a fair sample. `undefined`: the ledger is no larger. */
+export const endOfSample = async (store: StoreCore, size: number): Promise<string | undefined> =>
+  (await queryWithoutSort<{ readonly digest: string }>(store, sampleSql, [size]))[0]?.digest;
 
 /** A stretch of time, and whether what was ignored in it counts. */
 export interface Period {
   readonly from: Date | undefined;
   readonly until: Date;
   readonly withIgnored: boolean;
+  /** Only ids up to this digest count. */
+  readonly lastDigest?: string | undefined;
 }
 
 /** Reads the ids that a consumer has handled in a period, in pages. */
@@ -62,7 +71,12 @@ export async function* handledIds(
   consumer: string,
   period: Period,
 ): AsyncGenerator<readonly HandledId[]> {
-  const rest = [period.from?.toISOString() ?? "-infinity", period.until.toISOString(), period.withIgnored];
+  const rest = [
+    period.from?.toISOString() ?? "-infinity",
+    period.until.toISOString(),
+    period.withIgnored,
+    period.lastDigest ?? "f".repeat(32),
+  ];
   for (let after = "0".repeat(32); ;) {
     const ids = await query<HandledId>(store, idsSql, [consumer, after, ...rest]);
     if (ids.length === 0) return;
@@ -79,7 +93,9 @@ export const keptDigests = async (
   store: StoreCore,
   digests: readonly string[],
 ): Promise<ReadonlySet<string>> =>
-  new Set((await query<{ digest: string }>(store, keptSql, [hexArray(digests)])).map(({ digest }) => digest));
+  new Set(
+    (await queryByIndex<{ digest: string }>(store, keptSql, [hexArray(digests)])).map(({ digest }) => digest),
+  );
 
 /** The rows of one producer in the history of a route. */
 export interface KeptProducer {
@@ -88,14 +104,17 @@ export interface KeptProducer {
   readonly hasIds: boolean;
 }
 
-/** By `inbox_history_time`, and the primary keys of the ledger. It reads all rows of the route. */
+/** By `inbox_history_time`, and the primary keys of the ledger. Without a limit, it reads all rows of the route. */
 const producersSql = `
-select h.producer, bool_and(h.outcome = 'ignored' or m.digest is not null) as "hasIds"
-  from inbox.inbox_history h left join inbox.ledger m on m.digest = h.digest
- where h.consumer = $1::text and h.source = any ($2::text::text[]) group by h.producer`;
+select h.producer, bool_and(h.outcome = 'ignored' or exists (select from inbox.ledger m where m.digest = h.digest offset 0)) as "hasIds"
+  from unnest($2::text::text[]) as s (source)
+ cross join lateral (select h.digest, h.producer, h.outcome from inbox.inbox_history h
+                      where h.consumer = $1::text and h.source = s.source order by h.handled_at desc limit $3::int) h
+ group by h.producer`;
 
 export const keptProducers = (
   store: StoreCore,
   consumer: string,
-  sources: readonly string[],
-): Promise<readonly KeptProducer[]> => query(store, producersSql, [consumer, textArray(sources)]);
+  { sources, newest }: { readonly sources: readonly string[]; readonly newest: number | undefined },
+): Promise<readonly KeptProducer[]> =>
+  queryByIndex(store, producersSql, [consumer, textArray(sources), newest]);

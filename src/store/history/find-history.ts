@@ -49,8 +49,8 @@ export interface ScanOptions {
   readonly after?: string | undefined;
   /** Set it if you will open most bodies. They are then read together with their rows. */
   readonly bodies?: boolean | undefined;
-  /** Whether to include erased rows. */
-  readonly erased?: boolean | undefined;
+  /** Whether to include erased rows, or to read only those. They have no key and no type. */
+  readonly erased?: boolean | "only" | undefined;
 }
 
 /** The matching rows of a stretch of the history. There may be none. */
@@ -60,12 +60,16 @@ export interface HistoryStep {
   readonly next: string | undefined;
 }
 
+const ofRoute = "h.consumer = split_part(r.name, chr(31), 1) and h.source = split_part(r.name, chr(31), 2)";
+
 /** What leads a scan, and the condition of its index. Parameter 1 holds the value, or the consumer and source of each route. */
 const leads = {
   key: "h.message_key = ($1::text::text[])[1]",
   tenant: "h.tenant = ($1::text::text[])[1] and h.tenant <> ''",
   type: "h.message_type = ($1::text::text[])[1]",
-  route: "h.consumer = split_part(r.name, chr(31), 1) and h.source = split_part(r.name, chr(31), 2)",
+  route: ofRoute,
+  ignored: `${ofRoute} and h.outcome = 'ignored'`,
+  erased: `${ofRoute} and h.headers is null`,
 } as const;
 
 /** Both statements of a step. `offset 0` hides the rest of the filter from the scan, so that it uses the leading index. */
@@ -144,8 +148,11 @@ export async function* scanHistory(
   if (routes.length === 0) return;
   const names = await readRouteNames(store);
   const given = { key: storableKey(filter.key), tenant: filter.tenant || undefined, type: filter.type };
-  const lead = (["key", "tenant", "type"] as const).find((name) => given[name] !== undefined);
-  const sql = statements(lead ?? "route", isForward);
+  const lead = (["key", "tenant", "type"] as const).find(
+    (name) => erased !== "only" && given[name] !== undefined,
+  );
+  const ofRoutes = erased === "only" ? "erased" : filter.outcome === "ignored" ? "ignored" : "route";
+  const sql = statements(lead ?? ofRoutes, isForward);
   const led = textArray(lead === undefined ? routes : [comparable(given[lead])!]);
   const period = [filter.since?.toISOString() ?? "-infinity", filter.until?.toISOString() ?? "infinity"];
   const rest = [filter.outcome, filter.tenant, filter.producer, filter.messageId, filter.type].map(
@@ -159,7 +166,7 @@ export async function* scanHistory(
       void connection.rows("set local enable_seqscan = off");
       void connection.rows("set local enable_bitmapscan = off");
       const end = (await connection.rows<{ time: string | undefined }>(sql.end, from))[0]?.time;
-      const values = [...from, end ?? finish, digest, bodies, erased, textArray(routes), ...rest];
+      const values = [...from, end ?? finish, digest, bodies, erased !== false, textArray(routes), ...rest];
       return { end, rows: await connection.rows<ReadRow>(sql.rows, values) };
     });
     const next = rows.length === size ? rows.at(-1)!.cursor : end && `${end}_${lastDigest.repeat(32)}`;

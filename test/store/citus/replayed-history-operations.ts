@@ -1,4 +1,5 @@
 import {
+  endOfSample,
   handledIds,
   keptDigests,
   keptProducers,
@@ -30,7 +31,8 @@ export const replayedHistoryOperations: Operations = {
         ).size,
       );
     const routes = (await reportedRoutes(store, "covered")).map(({ route, lackedTo }) => [route, lackedTo]);
-    return [kept, routes, await keptProducers(store, "covered", ["orders"])];
+    const producers = await keptProducers(store, "covered", { sources: ["orders"], newest: 10 });
+    return [kept, routes, producers, (await endOfSample(store, 0)) !== undefined];
   },
   "count what was applied from the history": async ({ store }) => {
     const id = await transaction(store, (tx) =>
