@@ -7,6 +7,7 @@ import { RecentOutcomes } from "../queue/recent-outcomes.ts";
 import { checkStore } from "../store/check-store.ts";
 import type { Store } from "../store/store.ts";
 import { storeWith } from "../store/transaction/orm-transaction.ts";
+import { KeyOwners } from "./attempt/key-owners.ts";
 import { Upkeep } from "./maintenance/upkeep.ts";
 import { answerCaller } from "./failure/answer-caller.ts";
 import { Suspects } from "./crash/suspects.ts";
@@ -40,6 +41,7 @@ export function createContext(
   const { log } = settings;
   store.driver.warnThrough?.((text) => log.warnOnce(text));
   const pace = new Pace(settings, limits.slowStart);
+  const keyOwners = new KeyOwners(consumer, settings.formerConsumer);
   const breakers = new HandlerBreakers(settings, { store, queue: consumer, log });
   const { pause, tally, ids, upkeep } = share(`upkeep ${store.schema}`, () =>
     upkeepOf(options, store, settings),
@@ -47,6 +49,7 @@ export function createContext(
   return {
     store,
     name: { consumer, handlerVersion: options.handlerVersion ?? "1" },
+    keyOwners,
     settings,
     source: noSource,
     pause: pause.ofRoute(settings.route?.name),
@@ -63,7 +66,7 @@ export function createContext(
     usage: createHandlerUsage(consumer, settings.log),
     dropped: new DroppedWork(settings),
     lastClaim: { keysParked: false },
-    sharing: new Sharing(settings, pace),
+    sharing: new Sharing(settings, pace, keyOwners),
     recent: new RecentOutcomes(),
     failures: answerCaller,
     upkeep,

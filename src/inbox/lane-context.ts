@@ -4,6 +4,7 @@ import { RecentOutcomes } from "../queue/recent-outcomes.ts";
 import type { IdWatch } from "../observe/id-watch.ts";
 import type { ConsumerName, Store } from "../store/store.ts";
 import type { Witness } from "../store/witness.ts";
+import type { KeyOwners } from "./attempt/key-owners.ts";
 import type { Upkeep } from "./maintenance/upkeep.ts";
 import type { FailurePolicy } from "./failure/failure-policy.ts";
 import type { Suspects } from "./crash/suspects.ts";
@@ -27,6 +28,7 @@ import type { Pause } from "./worker/pause.ts";
 export interface LaneContext {
   readonly store: Store;
   readonly name: ConsumerName;
+  readonly keyOwners: KeyOwners;
   /** The source of the messages that arrive. */
   readonly source: string;
   readonly settings: InboxSettings;

@@ -40,6 +40,7 @@ export class KeyTurn {
   /** Called when its code calls the inbox. */
   onCall: (() => void) | undefined;
   #names: readonly string[];
+  #locks: readonly string[] = none;
   #batch: Batch;
   readonly #seats: Seats;
   #deadline = 0;
@@ -85,6 +86,7 @@ export class KeyTurn {
     let seats = lends ? (holder.#lent ??= new Map() as Seats) : seatsOf.get(pool);
     if (seats === undefined) seatsOf.set(pool, (seats = new Map() as Seats));
     const turn = new KeyTurn(names.length === 1 ? names : [...new Set(names)], batch, seats);
+    turn.#locks = context.keyOwners.locksOf(store.schema, turn.#names);
     let waitMs = failures.keepsMessages ? shortWaitMs : settings.handlerTimeoutMs;
     if (callers.length > 0) {
       turn.#callers = callers;
@@ -129,7 +131,7 @@ export class KeyTurn {
 
   /** The names of the locks that the transaction needs. */
   get locks(): readonly string[] {
-    return this.#lender === undefined ? this.#names : none;
+    return this.#lender === undefined ? this.#locks : none;
   }
 
   /** How much longer it may wait, in whole milliseconds. */
@@ -321,5 +323,9 @@ export class KeyTurn {
 }
 
 /** Names the lock of a key. Processes of all later releases must agree on it. Two keys with one name would only wait for each other. */
-export const lockNameOf = ({ store, name }: LaneContext, { tenant, message }: Item): string =>
-  `${store.schema}\n${name.consumer}\n${tenant}\n${message.key}`;
+export const lockNameOf = ({ store, keyOwners }: LaneContext, { tenant, message }: Item): string =>
+  `${store.schema}\n${keyOwners.main}\n${tenant}\n${message.key}`;
+
+/** Names that lock, and those that the key has under the consumer's other names. */
+export const allLocksOf = (context: LaneContext, item: Item): readonly string[] =>
+  context.keyOwners.locksOf(context.store.schema, [lockNameOf(context, item)]);

@@ -2,7 +2,7 @@ import { partsOf } from "../failure/split.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Lane } from "../worker/lanes.ts";
-import { lockNameOf } from "./key-turn.ts";
+import { allLocksOf } from "./key-turn.ts";
 
 /** Whether messages with other keys may overtake one that waits for its key. `lanes: 1` keeps the order of arrival. */
 export const mayPutBack = ({ settings }: LaneContext, lane: Lane | undefined): lane is Lane =>
@@ -32,7 +32,7 @@ export function withFreeKeys(
 ): readonly Batch[] {
   if (held.size === 0) return [batch];
   const isHeld = (item: Item): boolean =>
-    item.message.key !== undefined && held.has(lockNameOf(context, item));
+    item.message.key !== undefined && allLocksOf(context, item).some((lock) => held.has(lock));
   if (!mayPutBack(context, lane)) return partsOf(batch, batch.find(isHeld));
   const free = putBack(lane, batch, isHeld);
   return free.length === 0 ? [] : [free];

@@ -1,4 +1,5 @@
 import { besideWitness } from "../crash/lost-connection.ts";
+import { storeAway } from "../outage/store-away.ts";
 import { withoutWithdrawn } from "../outage/withdrawn.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -28,6 +29,10 @@ export async function workLane(context: LaneContext, batch: Batch, lane?: Lane):
     let ready = context.failures.ready(stillWanted(context, part));
     if (lane?.resting !== undefined) ready = putBack(lane, ready, () => false);
     if (ready.length === 0) continue;
+    if (!context.keyOwners.isKnown) {
+      next.unshift(...(await withKeyOwners(context, ready)));
+      continue;
+    }
     const way = sharing.wayFor(ready);
     // A pause has ended the limits of all calls, so only the messages of a worker are left then.
     if (context.pause.isOn || (lane !== undefined && (way === undefined || pace.conflicts !== conflicts))) {
@@ -59,6 +64,13 @@ export async function workLane(context: LaneContext, batch: Batch, lane?: Lane):
   if (lane?.resting !== undefined) next.push(...lane.resting.values());
   return next.length === 0 ? none : next.flat();
 }
+
+/** Finds out whose keys the messages take, and returns what to try next. */
+const withKeyOwners = (context: LaneContext, batch: Batch): Promise<readonly Batch[]> =>
+  context.keyOwners.learn(context).then(
+    () => [batch],
+    (error: unknown) => storeAway(context, batch, error),
+  );
 
 /** Tries a batch again when its key is free. */
 function afterWait(

@@ -2,7 +2,7 @@ import { errorToLog } from "../../message/error-text.ts";
 import { showValue } from "../../message/show-value.ts";
 import { recordAwaited, recordHeld, thinBusy } from "../../store/queue/attempts.ts";
 import { findKeyHolder, KeyHeld } from "../../store/transaction/key-locks.ts";
-import { lockNameOf } from "../attempt/key-turn.ts";
+import { allLocksOf } from "../attempt/key-turn.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { canBeAwaited } from "./count-failure.ts";
@@ -73,7 +73,7 @@ async function record(
 }
 
 async function describeHolder(context: LaneContext, item: Item): Promise<string> {
-  const holder = await findKeyHolder(context.store, lockNameOf(context, item));
+  const holder = await findKeyHolder(context.store, allLocksOf(context, item));
   if (holder === undefined) return "";
   const { pid, application, state, seconds } = holder;
   const facts = [

@@ -2,6 +2,7 @@ import { ignore } from "../../errors.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import type { Plain } from "../../store/sharing/review.ts";
+import type { KeyOwners } from "../attempt/key-owners.ts";
 import type { Handler } from "../handler.ts";
 import { waitForHandler } from "../handlers/wait-for-handler.ts";
 import type { Batch, Item } from "../item.ts";
@@ -42,15 +43,17 @@ const manyDuplicates = 8;
 export class Sharing {
   readonly #settings: InboxSettings;
   readonly #pace: Pace;
+  readonly #keyOwners: KeyOwners;
   readonly #profiles = new WeakMap<Handler, HandlerProfile>();
   /** Calls of handlers that were abandoned, until they settle. */
   readonly #abandoned = new Map<Item, Promise<unknown>>();
   #lastCaller: Handler | undefined;
   #duplicates = 0;
 
-  constructor(settings: InboxSettings, pace: Pace) {
+  constructor(settings: InboxSettings, pace: Pace, keyOwners: KeyOwners) {
     this.#settings = settings;
     this.#pace = pace;
+    this.#keyOwners = keyOwners;
   }
 
   profileOf(handler: Handler): HandlerProfile {
@@ -63,7 +66,7 @@ export class Sharing {
   planFor({ handler, delivery, pending }: Item, share: PoolShare): LanePlan {
     if (delivery === undefined && pending === undefined) this.#recognize(handler);
     const lanes = share.lanes();
-    const locks = share.locks(lanes);
+    const locks = Math.floor(share.locks(lanes) / this.#keyOwners.count);
     const { shared, plain } = this.#wayOf(handler);
     if (shared) {
       const { batches, size, keysCollide: fewKeys } = this.#pace;

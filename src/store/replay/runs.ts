@@ -39,7 +39,7 @@ export interface ReplayRow extends Decider {
 export type ReplayStart = Pick<
   ReplayRow,
   "policy" | "consumer" | "of" | "source" | "effects" | "handlerVersion" | "rate" | "by" | "why"
->;
+> & { readonly command?: string | undefined };
 
 /** By replay_consumer. */
 const lastSql = `
@@ -77,6 +77,19 @@ const usedSql = `
 select exists (select from inbox.ledger m where m.consumer = $1::text)
        and not exists (select from inbox.replay r where r.consumer = $1::text and r.policy = $2::text) as used`;
 
+/** By replay_consumer. The name of an original is shorter than that of its correction. */
+const correctedSql = `
+with recursive names (name) as (
+  select $1::text collate "C"
+  union
+  select r.of_consumer from inbox.replay r join names n on n.name = r.consumer where r.policy = 'compensate'
+)
+select n.name from names n where n.name <> $1::text order by length(n.name) desc`;
+
+/** The consumer that a correction corrects. If that is a correction too, its original follows. Empty for any other name. */
+export const correctedBy = async (store: StoreCore, consumer: string): Promise<readonly string[]> =>
+  (await query<{ readonly name: string }>(store, correctedSql, [consumer])).map(({ name }) => name);
+
 /** Records that a replay starts. Resolves with its id, and that of the run that it can continue. */
 export async function startReplay(
   store: StoreCore,
@@ -107,6 +120,14 @@ export async function noteReplay(
   if (ended === undefined) await query(store, noteSql, noted);
   else await query(store, endSql, [...noted, ended, error && safeText(error, 16_384)]);
 }
+
+/** By primary key. */
+const endSourcesSql = `
+delete from inbox.source where consumer = $1::text and starts_with(source, 'history:')`;
+
+/** Forgets the progress of earlier runs through the history. The run that finishes one may have another range, and so another source. */
+export const endHistorySources = (store: StoreCore, consumer: string): Promise<unknown> =>
+  query(store, endSourcesSql, [consumer]);
 
 /** The last runs, newest first, of all names or of one: who started them, why, and how they ended. Default limit 100. */
 export const listReplays = (

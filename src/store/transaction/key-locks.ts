@@ -1,4 +1,5 @@
 import { hasCode, InboxError } from "../../errors.ts";
+import { textArray } from "../array.ts";
 import { query, type StoreCore } from "../connection.ts";
 import type { DriverConnection } from "../drivers/driver.ts";
 import { unclearAnswer } from "../stated-answer.ts";
@@ -8,7 +9,12 @@ import { restoreLockTimeoutSql } from "./lock-waits.ts";
 export const keyColumn = (parameter: string): string =>
   `pg_try_advisory_xact_lock(hashtextextended(${parameter}::text, 0))::text as locked`;
 
-/** Reads the answer to a statement with that column. */
+/** The same for a key with several locks. It stops at the first one that is held, or two transactions could each get a part. */
+export const allLocksColumn = (parameter: string): string => `
+(not exists (select from unnest(${parameter}::text::text[]) as u (k)
+              where not pg_try_advisory_xact_lock(hashtextextended(k, 0))))::text as locked`;
+
+/** Reads the answer to a statement with one of these columns. */
 export const lockedIn = (rows: readonly unknown[]): boolean =>
   (rows[0] as { readonly locked?: unknown } | undefined)?.locked === "true";
 
@@ -61,17 +67,36 @@ const answerSql = `${restoreLockTimeoutSql}, ${keyColumn("$1")}, current_setting
 
 /** What `waitForKey` needs to know. */
 export interface KeyRequest {
-  readonly key: string;
+  /** The locks of one key, in the order in which everyone takes them. */
+  readonly locks: readonly string[];
   /** At least 1. */
   readonly waitMs: number;
   /** Whether the transaction has not taken its snapshot yet. */
   readonly isFirst: boolean;
 }
 
-/** Waits in PostgreSQL's queue for the lock of a key. Whoever is in that queue gets the lock before its holder can take it again. */
+/** Waits in PostgreSQL's queue for the locks of a key. Whoever is in that queue gets a lock before its holder can take it again. */
 export async function waitForKey(
   connection: DriverConnection,
-  { key, waitMs, isFirst }: KeyRequest,
+  { locks, waitMs, isFirst }: KeyRequest,
+): Promise<KeyAnswer> {
+  if (locks.length === 1) return waitForLock(connection, locks[0]!, { waitMs, isFirst });
+  // Only the first statement can lock before the snapshot is old, so it tries them all.
+  if (
+    isFirst &&
+    lockedIn((await connection.query(`select ${allLocksColumn("$1")}`, [textArray(locks)])).rows)
+  )
+    return "locked";
+  let answer: KeyAnswer = "locked";
+  for (const lock of locks)
+    if (answer !== "held") answer = await waitForLock(connection, lock, { waitMs, isFirst: false });
+  return answer;
+}
+
+async function waitForLock(
+  connection: DriverConnection,
+  key: string,
+  { waitMs, isFirst }: Omit<KeyRequest, "locks">,
 ): Promise<KeyAnswer> {
   try {
     const [asked, , { rows }] = await Promise.all([
@@ -103,11 +128,13 @@ select l.pid, nullif(a.application_name, '') as application, a.state,
   from pg_catalog.pg_locks l
   join pg_catalog.pg_stat_activity a on a.pid = l.pid and a.datname = current_database()
  where l.locktype = 'advisory' and l.granted and l.objsubid = 1
-   and (l.classid::bigint << 32) | l.objid::bigint = hashtextextended($1::text, 0)`;
+   and (l.classid::bigint << 32) | l.objid::bigint in (select hashtextextended(k, 0) from unnest($1::text::text[]) as u (k))`;
 
-/** Finds the session that holds a key now. */
-export const findKeyHolder = async (store: StoreCore, key: string): Promise<KeyHolder | undefined> =>
-  (await query<KeyHolder>(store, holderSql, [key]))[0];
+/** Finds the session that holds one of the locks of a key now. */
+export const findKeyHolder = async (
+  store: StoreCore,
+  locks: readonly string[],
+): Promise<KeyHolder | undefined> => (await query<KeyHolder>(store, holderSql, [textArray(locks)]))[0];
 
 /** Another handler has the key of a message. */
 export class KeyHeld extends InboxError {

@@ -35,7 +35,16 @@ import {
   type Claimed,
 } from "../ledger/claim.ts";
 import { lockEntities, moveEntities, type Entity } from "../ledger/entities.ts";
-import { heldIn, KeyHeld, keyColumn, keysColumn, lockedIn, waitForKey, type KeyAnswer } from "./key-locks.ts";
+import {
+  allLocksColumn,
+  heldIn,
+  KeyHeld,
+  keyColumn,
+  keysColumn,
+  lockedIn,
+  waitForKey,
+  type KeyAnswer,
+} from "./key-locks.ts";
 import { changeLockTimeoutSql, lockWithin, restoreLockTimeoutSql } from "./lock-waits.ts";
 import { InboxStatement, roleColumn, roleIn, sendInRole } from "./own-role.ts";
 import { findResults, keepResults, type KeptResult } from "../ledger/results.ts";
@@ -49,7 +58,7 @@ export interface BeginOptions {
   /** How long a handler's statement may wait for a lock, in milliseconds. `undefined`: as long as the session allows. */
   readonly workLockTimeoutMs: number | undefined;
   readonly connectTimeoutMs: number;
-  /** The keys that its handlers need. The first statement locks a single key if it is free. Several need `tryKeys`. */
+  /** The locks that its handlers need. It takes those of a single key at its start, if they are free. Several keys need `tryKeys`. */
   readonly keys?: readonly string[] | undefined;
   /** Ends the wait for a lane. */
   readonly signal?: AbortSignal | undefined;
@@ -78,7 +87,7 @@ export interface LaneTransaction {
   tryKeys(): Promise<ReadonlySet<string>>;
   /** Whether it has the locks that it needs. Ask after `begun`. */
   hasKeys(): boolean;
-  /** Waits up to `waitMs` for the lock of its only key. `isFirst`: no other statement has been sent. */
+  /** Waits up to `waitMs` for the locks of its only key. `isFirst`: no other statement has been sent. */
   waitForKey(waitMs: number, isFirst: boolean): Promise<KeyAnswer>;
   /**
    * Makes the statements that follow wait on the server until this transaction has the named lock. Resolves with the error if that
@@ -170,7 +179,7 @@ export type ClaimTransaction = Pick<
   | "moveEntities"
 >;
 
-const openWithCopiesSql = `select ${keyColumn("$1")}, ${copiesColumn("$2")}, ${roleColumn}`;
+const withCopiesSql = `${copiesColumn("$2")}, ${roleColumn}`;
 
 /** Begins a transaction on a connection of the pool. */
 export function beginTransaction(
@@ -205,7 +214,8 @@ export function laneTransaction(
   /** The role in which the transaction began. */
   let role: string | undefined;
   const { keys = [], onSession } = options;
-  const key = keys.length === 1 ? keys[0] : undefined;
+  const [lockColumn, key] =
+    keys.length > 1 ? [allLocksColumn("$1"), textArray(keys)] : [keyColumn("$1"), keys[0]];
   const more = onSession === undefined ? "" : `, ${sessionColumn}`;
   let locked = keys.length === 0;
   let asked: Promise<unknown> | undefined;
@@ -213,12 +223,13 @@ export function laneTransaction(
 
   /** Reads the role and tries the keys, unless the claim of a single message does both. */
   function open(): void {
-    asked ??= connection.query(`select ${keyColumn("$1")}, ${roleColumn}${more}`, [key]).then(opened);
+    asked ??= connection.query(`select ${lockColumn}, ${roleColumn}${more}`, [key]).then(opened);
     asked.catch(ignore);
   }
 
   async function openWithCopies(digests: readonly string[]): Promise<ReadonlyMap<string, HeldCopy>> {
-    const opening = connection.query(inSchema(openWithCopiesSql, schema) + more, [key, hexArray(digests)]);
+    const text = `select ${lockColumn}, ${inSchema(withCopiesSql, schema)}${more}`;
+    const opening = connection.query(text, [key, hexArray(digests)]);
     (asked = opening.then(opened)).catch(ignore);
     return copiesIn((await opening).rows);
   }
@@ -298,7 +309,7 @@ export function laneTransaction(
     async claim(claims) {
       const statement = claimStatement(schema, name, options, claims);
       const claiming = first({ text: statement.text + more, values: statement.values });
-      if (!locked && claims.length > 1) open();
+      if (!locked && (claims.length > 1 || keys.length > 1)) open();
       const answer = await claiming;
       const claimed = claimedFrom(statement, answer.rows);
       opened(answer);
@@ -319,8 +330,8 @@ export function laneTransaction(
     },
     hasKeys: () => locked,
     async waitForKey(waitMs, isFirst) {
-      const answer = await waitForKey(connection, { key: keys[0]!, waitMs, isFirst });
-      locked = answer === "locked" && keys.length === 1;
+      const answer = await waitForKey(connection, { locks: keys, waitMs, isFirst });
+      locked = answer === "locked";
       return answer;
     },
     queueBehind: (lock, waitMs) =>

@@ -20,7 +20,13 @@ import { quarantineProblems } from "../../../src/store/doctor/quarantine-problem
 import { countDecided } from "../../../src/store/quarantine/decision.ts";
 import { openGroups } from "../../../src/store/quarantine/open-groups.ts";
 import { countByRoute, countSelection } from "../../../src/store/quarantine/selection.ts";
-import { listReplays, noteReplay, startReplay } from "../../../src/store/replay/runs.ts";
+import {
+  correctedBy,
+  endHistorySources,
+  listReplays,
+  noteReplay,
+  startReplay,
+} from "../../../src/store/replay/runs.ts";
 import { giveTask, takeTask } from "../../../src/store/retention/task-lease.ts";
 import { measureLedger } from "../../../src/store/retention/measure-ledger.ts";
 import { loadBookmark } from "../../../src/store/sources/bookmark.ts";
@@ -241,7 +247,9 @@ export const peopleOperations: Operations = {
     await noteReplay(store, first.id, { applied: 1 });
     const second = await startReplay(store, { ...start, ...ann });
     const listed = await listReplays(store, { consumer: "third" });
+    await endHistorySources(store, "third");
     return [
+      await correctedBy(store, "third"),
       first.resumes,
       second.resumes === first.id,
       listed.length,
