@@ -18,7 +18,8 @@ export type {
   ReplayEffects,
   ReplayPolicy,
 } from "./operate/replay/policy.ts";
-export type { Replay, ReplayCounts, ReplayOptions, ReplayReport } from "./operate/replay/replay.ts";
+export type { ReplayCounts } from "./operate/replay/replay-counts.ts";
+export type { Replay, ReplayOptions, ReplayReport } from "./operate/replay/replay.ts";
 export type { ReplayPlace, ReplaySource } from "./operate/replay/replay-source.ts";
 export { compareSuccessor } from "./operate/replay/retire.ts";
 export type { Succession } from "./store/replay/retire-consumer.ts";

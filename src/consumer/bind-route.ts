@@ -10,7 +10,7 @@ import type { Format } from "../message/formats/format.ts";
 import { toFormat } from "../message/formats/formats.ts";
 import type { Message } from "../message/message.ts";
 import { senderIn } from "../message/senders/sender.ts";
-import { storedRequestOf } from "../message/stored-webhook.ts";
+import { requestIn } from "../message/stored-webhook.ts";
 import type { Log } from "../observe/log.ts";
 import type { AnyRoute } from "./check-definition.ts";
 
@@ -47,7 +47,7 @@ export function routeOf(
   /** A handler may have passed on the message of another route, with its header and its notes. */
   function wasRequest(message: Message): boolean {
     if (mayHaveBeenRequest(message) && isOwn(notesOf(message)?.taken?.source)) return true;
-    const stored = storedRequestOf(message);
+    const stored = requestIn(message);
     return stored !== undefined && isOwn(stored.source);
   }
 

@@ -6,8 +6,9 @@ import { declaredBasis } from "../operate/replay/declared-basis.ts";
 import { planReplay, type ReplayPlan } from "../operate/replay/plan-replay.ts";
 import { replayTarget } from "../operate/replay/policy.ts";
 import type { Declared, ReplayBasis } from "../operate/replay/replay-basis.ts";
+import { ReplayCounter } from "../operate/replay/replay-counts.ts";
 import type { ReplaySource } from "../operate/replay/replay-source.ts";
-import { noCounts, replay, type Replay, type ReplayOptions } from "../operate/replay/replay.ts";
+import { replay, type Replay, type ReplayOptions } from "../operate/replay/replay.ts";
 import { storedBodies } from "../operate/replay/stored-bodies.ts";
 import { checkNames } from "../options/known-options.ts";
 import { isSchemaStores } from "../store/many-schemas/schema-stores.ts";
@@ -79,6 +80,8 @@ export interface OpenReplay {
   readonly options: Omit<ReplayOptions, "by" | "why">;
   readonly basis: ReplayBasis;
   readonly warn: (text: string) => void;
+  /** Where it stops reading, if its source is the history. */
+  readonly until: Date | undefined;
 }
 
 /** Opens the consumer for a replay. Rejects with `invalid-option` or `replay-refused`. */
@@ -114,7 +117,7 @@ export async function openReplay(
   const parts = { route, routes: [...routes.values()], store, home, warn };
   const isOwn = consumer.name === target.consumer;
   const isHistory = typeof make === "object" && make !== null && "history" in make;
-  const source =
+  const source: ReplaySource & { readonly until?: Date } =
     typeof make === "function"
       ? formatted(route, make)
       : isHistory
@@ -140,6 +143,7 @@ export async function openReplay(
     },
     basis: declaredBasis({ home, allowDoubts, allowMissingSchema }),
     warn,
+    until: source.until,
   };
 }
 
@@ -175,7 +179,7 @@ export function replayRoute(given: RouteReplayOptions): Replay {
   const finished = starting.then((one) => one.finished);
   finished.catch(ignore);
   const stop: Replay["stop"] = async () => (await starting).stop();
-  const counts: Replay["counts"] = () => running?.counts() ?? noCounts();
+  const counts: Replay["counts"] = () => running?.counts() ?? new ReplayCounter().counts();
   return { finished, stop, counts, [Symbol.asyncDispose]: async () => void (await stop()) };
 }
 

@@ -1,7 +1,7 @@
 // Any worker of the consumer may take a stored webhook, so the message itself carries what is left of its request.
-import { notesOf } from "./create-message.ts";
+import { changeMessage, notesOf } from "./create-message.ts";
 import { readJson } from "./json-document.ts";
-import type { Message } from "./message.ts";
+import type { Message, Received } from "./message.ts";
 import { property, propertyText } from "./property.ts";
 
 /** The header in which a stored webhook keeps its request: the method, the URL, and JSON. No sender may set it. */
@@ -35,6 +35,8 @@ export interface StoredRequest {
   readonly keepsOrder: boolean;
   /** Whether its sender was told to repeat it. */
   readonly isCopy: boolean;
+  /** Whether a replay has read it. */
+  readonly isReplayed: boolean;
 }
 
 /** The headers to store with a message. A webhook gets one more, whichever way it comes to be stored. */
@@ -50,8 +52,26 @@ export function headersToStore(message: Message, source: string): Message["heade
   return { ...headers, [requestHeader]: `${request.method} ${request.url} ${more}` };
 }
 
-/** Reads that header. */
-export function storedRequestOf({ headers }: Message): StoredRequest | undefined {
+/**
+ * Marks a webhook that a replay has read. Its handler still gets the request. But no sender relies on it, so it has the attempts and the
+ * order of any other message.
+ */
+export function asReplayed(message: Message): Received {
+  const request = requestIn(message);
+  if (request === undefined) return message;
+  const { method, url, source, dropped } = request;
+  const header = `${method} ${url} ${JSON.stringify({ source, dropped, isReplayed: true })}`;
+  return changeMessage(message, { headers: { ...message.headers, [requestHeader]: header } });
+}
+
+/** The request of a webhook that a receiver has stored, unless it comes from a replay. */
+export function storedRequestOf(message: Message): StoredRequest | undefined {
+  const request = requestIn(message);
+  return request?.isReplayed === true ? undefined : request;
+}
+
+/** Reads `requestHeader`. */
+export function requestIn({ headers }: Message): StoredRequest | undefined {
   const [method = "", url, ...rest] = headers[requestHeader]?.split(" ") ?? [];
   if (url === undefined) return undefined;
   const document = readJson(rest.join(" "));
@@ -65,5 +85,6 @@ export function storedRequestOf({ headers }: Message): StoredRequest | undefined
     sentInOrder: property(more, "sentInOrder") === true,
     keepsOrder: property(more, "keepsOrder") === true,
     isCopy: property(more, "isCopy") === true,
+    isReplayed: property(more, "isReplayed") === true,
   };
 }

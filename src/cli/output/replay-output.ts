@@ -1,5 +1,5 @@
 import type { ReplayPlan } from "../../operate/replay/plan-replay.ts";
-import type { ReplayCounts } from "../../operate/replay/replay.ts";
+import type { ReplayCounts } from "../../operate/replay/replay-counts.ts";
 import { counted, countsOf, factLines, type Value } from "./table.ts";
 
 /** A plan for people. `hasRoutes`: the consumer has several routes, which its ids do not tell apart. */

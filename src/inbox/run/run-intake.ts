@@ -26,6 +26,8 @@ export interface RunIntakeParts {
   readonly begin: (item: Item) => void;
   /** Called when a delivery goes back to the broker. */
   readonly onRetried: () => void;
+  /** Gets each outcome. An unreadable delivery has no item. */
+  readonly onSettled?: ((processed: Processed, item?: Item) => void) | undefined;
 }
 
 /** Takes the deliveries of a run in, and makes sure that each is acknowledged exactly once. */
@@ -100,11 +102,16 @@ export class RunIntake {
   #quarantine(delivery: Delivery, received: RejectedMessage): void {
     this.#unreadable = this.#unreadable
       .then(() => quarantineReceived(this.#parts.context, received))
-      .then((processed) => this.#acknowledge(delivery, processed));
+      .then((processed) => {
+        this.#parts.onSettled?.(processed);
+        this.#acknowledge(delivery, processed);
+      });
   }
 
-  readonly #onSettled = (processed: Processed, { delivery }: Item): void => {
+  readonly #onSettled = (processed: Processed, item: Item): void => {
+    const { delivery } = item;
     if (delivery === undefined) return;
+    this.#parts.onSettled?.(processed, item);
     if (processed === notBegun) this.pause.giveBack(delivery);
     else this.#acknowledge(delivery, processed);
   };

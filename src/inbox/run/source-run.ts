@@ -11,6 +11,7 @@ import {
   type SourceReader,
 } from "../../store/sources/progress.ts";
 import { endSource } from "../../store/sources/retire-source.ts";
+import { tuned } from "../../util/tuning.ts";
 import { within } from "../../util/within.ts";
 import { Acknowledgements } from "./acknowledgements.ts";
 import { Appetite } from "./appetite.ts";
@@ -19,11 +20,12 @@ import { createEnding, type Ending } from "./ending.ts";
 import type { Handler } from "../handler.ts";
 import { healthOf } from "../report/health.ts";
 import { InHand } from "./in-hand.ts";
+import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { noteLogs } from "./note-logs.ts";
 import { OutcomeCounter } from "../report/outcome-counts.ts";
 import { askLag, createProgress, type Progress } from "./progress.ts";
-import { RunIntake } from "./run-intake.ts";
+import { RunIntake, type RunIntakeParts } from "./run-intake.ts";
 import type { Run, RunHealth, RunOptions, RunStats } from "./run.ts";
 import { StallWatch } from "./stall-watch.ts";
 import { withStart } from "./started.ts";
@@ -79,6 +81,8 @@ export class SourceRun implements Run {
     const parts = { ...given, source: decodingSource(given.source) };
     const { context, source, handler, mode, options, wakers, share } = parts;
     const { settings, name } = context;
+    // A replay counts its messages itself.
+    const { onSettled } = tuned<Pick<RunIntakeParts, "onSettled">>(options, { onSettled: undefined });
     this.#parts = parts;
     this.#notes = new LogNotes(context.store, name.consumer);
     this.#sourceEnded = new Promise((resolve) => (this.#endSource = resolve));
@@ -115,7 +119,10 @@ export class SourceRun implements Run {
       isEnding: () => source.temporary === true || this.#isExhausted,
       maxInHand: most.deliveries,
       givesBack: () => this.#intake.pause.isOn,
-      onPendingSettled: ({ outcome }) => this.#pending.add(outcome),
+      onPendingSettled: (processed, item?: Item) => {
+        this.#pending.add(processed.outcome);
+        onSettled?.(processed, item);
+      },
       onRetired: () => this.#endSource(),
     });
     const { stopping } = this.#worker;
@@ -133,6 +140,7 @@ export class SourceRun implements Run {
       acknowledgements: this.#acknowledgements,
       begin: (item) => this.#worker.submit(item),
       onRetried: () => this.#progress.retried(),
+      onSettled,
     });
     const reader = { consumer: name.consumer, source: source.name, workerId: randomUUID() };
     // The lag of a source with partitions is this member's own, so the work of others does not excuse it.

@@ -3,6 +3,7 @@ import { hasCode, type InboxError } from "../../errors.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import { isRejected, type Message } from "../../message/message.ts";
 import { needingDecision } from "../../message/needs-decision.ts";
+import { asReplayed } from "../../message/stored-webhook.ts";
 import { decodingSource } from "../../inbox/run/decoding-source.ts";
 import type { Delivery, Intake, Source } from "../../inbox/source.ts";
 import type { Choice, Chooser } from "./choose.ts";
@@ -65,8 +66,10 @@ export function chosenSource(given: Source, { choose, onChoice, onRefused }: Cho
       const isRepaired = choice === "repaired" || choice === "repaired-and-late";
       // The year 1970 is before any horizon. The source must get the same object back, so it is changed in place.
       if (isOld) Object.assign(delivery, { brokerTime: 0 });
-      if (isRepaired)
-        Object.assign(delivery, { received: needingDecision(delivery.received, intake.facts.consumer) });
+      const marked = asReplayed(delivery.received);
+      const received =
+        isRepaired && !isRejected(marked) ? needingDecision(marked, intake.facts.consumer) : marked;
+      if (received !== delivery.received) Object.assign(delivery, { received });
       if (choice === "take" || isOld || isRepaired) return true;
       skipped.push(delivery);
       return false;

@@ -2,7 +2,7 @@ import type { CheckpointStore } from "../../brokers/files/checkpoint.ts";
 import { ignore, InboxError } from "../../errors.ts";
 import { classifyError } from "../../inbox/failure/classify-error.ts";
 import type { InboxOptions } from "../../inbox/options.ts";
-import type { Run, RunStats } from "../../inbox/run/run.ts";
+import type { Run, RunOptions } from "../../inbox/run/run.ts";
 import { quarantine } from "../../inbox/handler.ts";
 import { aroundFrom, type Around } from "../../inbox/handlers/around.ts";
 import { fingerprintMode, type Fingerprint } from "../../message/fingerprint.ts";
@@ -16,12 +16,12 @@ import { showValue } from "../../message/show-value.ts";
 import { tenantPathOf } from "../../store/many-schemas/home.ts";
 import type { Decider } from "../../store/quarantine/decision.ts";
 import { rememberReplayed } from "../../store/replay/replayed.ts";
-import { isNameUsed, noteReplay, startReplay } from "../../store/replay/runs.ts";
+import { endHistorySources, isNameUsed, noteReplay, startReplay } from "../../store/replay/runs.ts";
 import { loadBookmark, saveBookmark } from "../../store/sources/bookmark.ts";
 import type { Store } from "../../store/store.ts";
 import { wholeNumber } from "../../options/whole-number.ts";
 import { checkedDecider } from "../decider.ts";
-import { repairedBefore, type Choice, type SkipReason } from "./choose.ts";
+import { repairedBefore, type Choice } from "./choose.ts";
 import { chosenSource } from "./chosen-source.ts";
 import {
   guardEffects,
@@ -36,6 +36,7 @@ import { paced } from "./paced.ts";
 import { planReplay } from "./plan-replay.ts";
 import { replayTarget, type ReplayPolicy, type ReplayTarget } from "./policy.ts";
 import type { ReplayBasis } from "./replay-basis.ts";
+import { ReplayCounter, type ReplayCounts } from "./replay-counts.ts";
 import { openForPlan, type ReplaySource } from "./replay-source.ts";
 import { survey } from "./survey.ts";
 import { wrappedSource } from "./wrapped-source.ts";
@@ -58,30 +59,6 @@ export interface ReplayOptions extends Decider {
   readonly allowMissingTenant?: boolean | undefined;
   /** More options of `createInbox`, such as `handlerVersion`, `payloadSchema` and `lanes`. */
   readonly inbox?: Partial<Omit<InboxOptions, "store" | "consumer">> | undefined;
-}
-
-/** What a replay has done so far. */
-export interface ReplayCounts {
-  /** Messages that the policy did not leave out. */
-  readonly deliveries: number;
-  /** Messages that this run applied. */
-  readonly applied: number;
-  /** Applied before under the replay's name: by an earlier run, by another process, or as copies. */
-  readonly duplicates: number;
-  /** With `protect: versions()`: older than what was applied. */
-  readonly superseded: number;
-  /** Waiting for another attempt, or behind a message with the same key. */
-  readonly stored: number;
-  /** Messages whose id came before with another payload. */
-  readonly conflicts: number;
-  /** Messages that could not be processed, and went to quarantine. */
-  readonly rejected: number;
-  /** Messages that are older than the ids that are kept. */
-  readonly late: number;
-  /** What the policy left out. */
-  readonly skipped: Readonly<Record<SkipReason, number>>;
-  /** Effects that the handler requested and that were dropped, counted with each attempt. */
-  readonly effectsDropped: number;
 }
 
 export interface ReplayReport {
@@ -118,16 +95,11 @@ export interface ReplayCaller {
   readonly basis: ReplayBasis;
   /** Whether the caller has just made a plan, which has checked the source. */
   readonly isPlanned?: boolean | undefined;
+  /** The command that finishes this run. The doctor prints it if the run does not reach its end. */
+  readonly command?: string | undefined;
 }
 
 const noteEveryMs = 1_000;
-
-/** The counts of a replay that has not begun. */
-export const noCounts = (): ReplayCounts => ({
-  ...countsOf(undefined, 0),
-  skipped: { unknown: 0, stored: 0, "other-payload": 0, "other-version": 0 },
-  effectsDropped: 0,
-});
 
 /**
  * Handles messages again under a policy, and records who started it, why, and how it ended. Messages are claimed under another name. So
@@ -156,18 +128,12 @@ export function replay(options: ReplayOptions, caller: ReplayCaller): Replay {
     wholeNumber("messagesPerSecond", messagesPerSecond, messagesPerSecond, 1, 1_000_000);
   const handlerVersion = options.inbox?.handlerVersion ?? "1";
   const around = aroundFrom(options.inbox?.around);
-  const skipped = { ...noCounts().skipped };
-  let effectsDropped = 0;
-  let replayed = 0;
+  const counter = new ReplayCounter();
   let refused: InboxError | undefined;
   let run: Run | undefined;
   let stopped = false;
 
-  const counts = (): ReplayCounts => ({
-    ...countsOf(run?.stats(), replayed),
-    skipped: { ...skipped },
-    effectsDropped,
-  });
+  const counts = (): ReplayCounts => counter.counts();
   const stopRun = (): void => void run?.stop().catch(() => undefined);
   const handler = handlerUnder(target, options.handler);
   const repaired = new Map<string, readonly Fingerprint[]>();
@@ -177,11 +143,12 @@ export function replay(options: ReplayOptions, caller: ReplayCaller): Replay {
   const onChoice = (choice: Choice, message: Message): void => {
     if (choice === "repaired" || choice === "repaired-and-late")
       noteRepaired(identityDigest(target.consumer, message), fingerprintOf(message, mode));
-    else if (choice === "replayed") replayed++;
-    else if (choice !== "take" && choice !== "known-or-late" && choice !== "elsewhere") skipped[choice]++;
+    else if (choice === "replayed") counter.replayed();
+    else if (choice !== "take" && choice !== "known-or-late" && choice !== "elsewhere")
+      counter.skipped[choice]++;
   };
   const watch: EffectsWatch = {
-    dropped: () => void effectsDropped++,
+    dropped: () => void counter.effectsDropped++,
     refused(error) {
       refused = error;
       stopRun();
@@ -210,11 +177,12 @@ export function replay(options: ReplayOptions, caller: ReplayCaller): Replay {
     const chosen = wrappedSource(chosenSource(opened, { choose, onChoice, onRefused: watch.refused }), {
       temporary: true,
     });
-    if (messagesPerSecond === undefined) run = inbox.run(chosen, handler);
+    const counting = { [tuning]: { onSettled: counter.settled.bind(counter) } } as RunOptions;
+    if (messagesPerSecond === undefined) run = inbox.run(chosen, handler, counting);
     else {
       // Few messages wait in this process, so that it does not catch up all at once after a stall of the database.
       const maxInHand = Math.max(1, Math.min(4_000, Math.ceil(messagesPerSecond / 4)));
-      run = inbox.run(paced(chosen, messagesPerSecond), handler, { maxInHand });
+      run = inbox.run(paced(chosen, messagesPerSecond), handler, { ...counting, maxInHand });
     }
     if (stopped) stopRun();
     await run.finished.finally(() => {
@@ -229,7 +197,7 @@ export function replay(options: ReplayOptions, caller: ReplayCaller): Replay {
     const tenants = await checkSource(options, target, caller);
     const { kind: policy, consumer, of, effects } = target;
     const what = { policy, consumer, of, source: source.name };
-    const how = { effects, handlerVersion, rate: messagesPerSecond };
+    const how = { effects, handlerVersion, rate: messagesPerSecond, command: caller.command };
     await rememberReplayed(store, consumer);
     const started = await startReplay(store, { ...what, ...how, ...decider });
     const { id } = started;
@@ -251,6 +219,7 @@ export function replay(options: ReplayOptions, caller: ReplayCaller): Replay {
     }
     const ended = stopped ? "stopped" : "done";
     await stopNotes();
+    if (ended === "done") await endHistorySources(store, consumer);
     await noteReplay(store, id, counts(), { ended });
     return { id, ...what, resumes, ended, counts: counts() };
   }
@@ -346,23 +315,4 @@ async function refuseUsedName(store: Store, { kind, consumer }: ReplayTarget): P
     "replay-refused",
     `${showValue(consumer)} has processed messages, and not in a ${kind}. Choose a name that nothing else uses.`,
   );
-}
-
-/** `replayed`: duplicates that never reached the run. */
-function countsOf(
-  stats: RunStats | undefined,
-  replayed: number,
-): Omit<ReplayCounts, "skipped" | "effectsDropped"> {
-  const outcome = (name: keyof RunStats["outcomes"]): number =>
-    stats === undefined ? 0 : stats.outcomes[name] + stats.pending.outcomes[name];
-  return {
-    deliveries: (stats?.deliveries ?? 0) + replayed,
-    applied: outcome("applied"),
-    duplicates: outcome("duplicate") + replayed,
-    superseded: outcome("superseded"),
-    stored: outcome("stored"),
-    conflicts: outcome("conflict"),
-    rejected: outcome("rejected"),
-    late: outcome("late"),
-  };
 }

@@ -3,7 +3,7 @@ import { storedName } from "../../inbox/routing/source-names.ts";
 import { addNotes } from "../../message/create-message.ts";
 import type { Message, Received } from "../../message/message.ts";
 import { showValue } from "../../message/show-value.ts";
-import { requestHeader, storedRequestOf } from "../../message/stored-webhook.ts";
+import { requestHeader, requestIn } from "../../message/stored-webhook.ts";
 import type { AnyRequest } from "../read/served-request.ts";
 
 /** Notes the request of webhooks, so that it is stored with any of them that has to wait. */
@@ -18,7 +18,7 @@ export function noteRequest(
 
 /** Stands in for the request of a stored message. It throws for a part that is not stored, because a guess could change the wrong row. */
 export function requestOf(message: Message, secretHeaders: ReadonlySet<string>): Request {
-  const stored = storedRequestOf(message);
+  const stored = requestIn(message);
   const request = new Request("http://localhost/", { method: "POST" });
   for (const [name, value] of Object.entries(message.headers)) {
     try {
