@@ -1,3 +1,4 @@
+import { turnAwayAdvice } from "../message/refusal-reason.ts";
 import { showDuration } from "../util/duration.ts";
 import { shellWord, showValue } from "../message/show-value.ts";
 import { partName, partWords } from "../store/queue/part-pauses.ts";
@@ -36,7 +37,7 @@ export const workChecks = {
     }));
     return ifAny(names, (list) => ({
       problem: `Someone has paused ${list}.`,
-      why: "No message is applied. New ones wait at the broker or their sender, which may give them up one day.",
+      why: `No message is applied. New ones are stored, or wait at the broker, which may give them up one day. ${turnAwayAdvice}`,
       fix: "When the reason is gone, run:",
       commands: pauses.slice(0, 5).map(({ consumer }) => `inbox resume ${shellWord(consumer)} --why "..."`),
     }));
@@ -52,7 +53,7 @@ export const workChecks = {
         problem: `Someone has paused ${list}.`,
         why: pausedParts.some(({ disobeying }) => disobeying > 0)
           ? "A process of a release before 0.7.0 is running, and does not obey such a pause. Stop or upgrade it, or it goes on."
-          : "A paused route applies no message, and a paused destination gets no effect. They wait until someone resumes it.",
+          : `A paused route applies no message, and a paused destination gets no effect. What is stored or at a broker waits until someone resumes it.${pausedParts.some(({ route }) => route !== undefined) ? ` ${turnAwayAdvice}` : ""}`,
         fix: "When the reason is gone, run:",
         commands: pausedParts
           .slice(0, 5)
