@@ -35,7 +35,11 @@ export async function changedFunctions(
   const installed = async (): Promise<readonly Installed[]> =>
     (await pool.query<Installed>(installedSql, [quoteSchema(schema)])).rows;
   const after = async (all: readonly Step[]): Promise<readonly Installed[]> => {
-    await migrateSchema(driverFor(pool), { schema }, { version, steps: all });
+    await migrateSchema(driverFor(pool), { schema }, { version, steps: all }).catch((cause: Error) => {
+      throw new Error(`A step has failed: ${cause.message}. See "Tables" in src/store/schema/README.md.`, {
+        cause,
+      });
+    });
     return installed();
   };
   const released = await after(releasedSteps());
@@ -60,7 +64,7 @@ export async function changedFunctions(
     const remark = `comment on function inbox.${name} is '${comment.replaceAll("'", "''")}';`;
     return [
       ...(old?.definition === now!.definition ? [] : [statement]),
-      ...(old?.comment === comment ? [] : [remark]),
+      ...(old?.comment === nameSchema(comment, quoteSchema(schema)) ? [] : [remark]),
     ];
   });
 }

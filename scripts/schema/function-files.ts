@@ -24,7 +24,8 @@ export function functionFiles(): readonly FunctionFile[] {
     if (!below.endsWith(".sql")) continue;
     const path = join(functionsPath, below);
     const file = parseFunction(path, readFileSync(join(root, path), "utf8"));
-    if (files.has(file.name)) throw new Error(`${path} and ${files.get(file.name)!.path} have one name.`);
+    if (files.has(file.name))
+      throw new Error(`${path} and ${files.get(file.name)!.path} have the same name.`);
     files.set(file.name, file);
   }
   return calledFirst(files);
@@ -33,12 +34,12 @@ export function functionFiles(): readonly FunctionFile[] {
 /** Splits a file into its comment and its statement. Throws if it holds anything else. */
 export function parseFunction(path: string, text: string): FunctionFile {
   const name = basename(path, ".sql");
-  const [, remark = "", rest = ""] = /^((?:-- .*\n)*)([^]*)$/.exec(text.replaceAll("\r\n", "\n"))!;
+  const [, remark = "", rest = ""] = /^((?:--.*\n)*)([^]*)$/.exec(text.replaceAll("\r\n", "\n"))!;
   const [start, statement] = [`create or replace function inbox.${name}(`, rest.trim()];
   const isOne = sqlStatements(statement).length === 1 && statement.endsWith(";");
   if (remark === "" || !statement.startsWith(start) || !isOne)
     throw new Error(`${path} must hold a comment, and then only the statement "${start}…) …;".`);
-  return { name, path, comment: remark.replace(/^-- /gm, "").trim().replaceAll("\n", " "), statement };
+  return { name, path, comment: remark.replace(/^-- ?/gm, "").trim().replace(/\n+/g, " "), statement };
 }
 
 function calledFirst(files: ReadonlyMap<string, FunctionFile>): readonly FunctionFile[] {

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { thisVersion } from "../../src/store/schema/check-schema.ts";
-import { thisRelease } from "../../src/store/schema/release.ts";
+import { thisRelease, type Step } from "../../src/store/schema/release.ts";
 import { releasedSteps } from "../../src/store/schema/released/steps.ts";
 
 /** The SHA-256 of each released step, in order. Append to it with each release. */
@@ -42,24 +42,38 @@ const released = [
   "fe1fccde4168f3461545d36508b5fa68a637451077bea36a378fc0f7447d0c1b",
 ];
 
+const hashOf = ({ sql }: Step): string => createHash("sha256").update(sql('"inbox"')).digest("hex");
+
 test("released steps of the schema never change", () => {
-  assert.equal(releasedSteps().length, released.length);
+  const unlisted = releasedSteps().slice(released.length).map(hashOf);
+  assert.equal(unlisted.length, 0, `Append these hashes to the list above: ${JSON.stringify(unlisted)}`);
   for (const [i, hash] of released.entries()) {
-    const { name, sql } = thisRelease.steps[i]!;
-    const now = createHash("sha256").update(sql('"inbox"')).digest("hex");
-    assert.equal(now, hash, `Databases have the step "${name}" already. See src/store/schema/README.md.`);
+    const step = thisRelease.steps[i]!;
+    assert.equal(
+      hashOf(step),
+      hash,
+      `Databases have the step "${step.name}" already. See src/store/schema/README.md.`,
+    );
   }
 });
 
 test("docs/operations/upgrading.md has the schema version of this release, and of the last released one", () => {
   const page = readFileSync(new URL("../../docs/operations/upgrading.md", import.meta.url), "utf8");
   const [current, ...earlier] = [...page.matchAll(/^\| (\d+) \| (\d+\.\d+\.\d+)/gm)];
-  assert.deepEqual(current?.slice(1), [String(thisRelease.steps.length), thisRelease.version]);
+  assert.deepEqual(
+    current?.slice(1),
+    [String(thisRelease.steps.length), thisRelease.version],
+    "Give this release the first row, and run: npm run schema",
+  );
+  assert.ok(
+    Number(earlier[0]?.[1]) <= released.length,
+    `Freeze the steps of ${earlier[0]?.[2]}, or its databases miss later changes. See "Releasing" in src/store/schema/README.md.`,
+  );
   assert.ok([current, ...earlier].some((row) => Number(row?.[1]) === released.length));
 });
 
 test("check-schema.ts has the number of steps", () => {
-  assert.equal(thisVersion.steps.length, thisRelease.steps.length);
+  assert.equal(thisVersion.steps.length, thisRelease.steps.length, "Run: npm run schema");
 });
 
 test("processes of 0.1.0 may run beside every step", () => {

@@ -29,14 +29,14 @@ test("each function of a migrated database equals its file", async (t) => {
 test("the next step has only what differs, and installs it unchanged", async (t) => {
   const added = parseFunction(
     "odd.sql",
-    "-- It's odd,\n-- and new.\ncreate or replace function inbox.odd() returns text language sql return '` ${a} \\n ?';\n",
+    "-- It's odd,\n--\n-- and new in the inbox.\ncreate or replace function inbox.odd() returns text language sql return '` ${a} \\n ?';\n",
   );
   const wanted = [...edited("hand_of", "set jit = off", "set jit = off\nset work_mem = '8MB'"), added];
   const changed = await changedFunctions(await testDatabase(t), wanted, unreleased);
   assert.deepEqual(changed, [
     wanted.find(({ name }) => name === "hand_of")!.statement,
     added.statement,
-    "comment on function inbox.odd is 'It''s odd, and new.';",
+    "comment on function inbox.odd is 'It''s odd, and new in the inbox.';",
   ]);
   const steps = runInNewContext(stepModule(changed).split(" => ")[1]!, { step }) as Step[];
   assert.deepEqual(await changedFunctions(await testDatabase(t), wanted, [...unreleased, ...steps]), []);

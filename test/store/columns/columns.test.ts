@@ -137,7 +137,10 @@ test("an erasure clears each column that says so", async (t) => {
   const types = await textColumns(pool);
   // The service may not write a column, or not yet.
   const written = await columnsWithMarker(pool);
-  for (const name of erasedWithMessage.filter((one) => !written.includes(one))) {
+  const tables = erasedWithMessage.map((name) => name.split(".")[0]);
+  const ifItMatches = listed(({ erased }) => erased === "if it matches");
+  const toFill = [...erasedWithMessage, ...ifItMatches.filter((name) => tables.includes(name.split(".")[0]))];
+  for (const name of toFill.filter((one) => !written.includes(one))) {
     const [table, column] = name.split(".");
     const value = /json|\[/.test(types.get(name)!)
       ? `{"${marker}"${/json/.test(types.get(name)!) ? ":1" : ""}}`
@@ -151,13 +154,13 @@ test("an erasure clears each column that says so", async (t) => {
     "The service must leave a row in the tables of these columns.",
   );
   await erase();
-  const ifItMatches = listed(({ erased }) => erased === "if it matches");
   assert.deepEqual(
     (await columnsWithMarker(pool)).filter((name) => !ifItMatches.includes(name)),
     [],
+    "Clear these columns in src/store/retention/erase.ts.",
   );
   await admin.eraseMatching("shop", { text: marker }, ann, { atMost: 10 });
-  assert.deepEqual(await columnsWithMarker(pool), []);
+  assert.deepEqual(await columnsWithMarker(pool), [], "Clear these in src/store/retention/erase-found.ts.");
 });
 
 test("keep_history keeps each erased column of the history empty, for a repeat and for a second id", () => {
