@@ -25,7 +25,7 @@ const retryable = {
   "handler-timeout": "The handler took longer than handlerTimeoutMs. Its changes were rolled back.",
   "handler-deferred": "The handler returned retryIn(…).",
   "webhook-failing":
-    "A stored webhook has used up its attempts. The inbox retries it for three days, as its sender would have done. Then it goes to quarantine.",
+    "A stored webhook has used up its attempts, or fails while later webhooks with its key work. The inbox retries it for three days, as its sender would have done. Then it goes to quarantine.",
   "consumer-failing":
     "The handler failed while nearly every message did. This does not use up an attempt. The message is tried again when the handler works.",
   "consumer-paused":

@@ -7,6 +7,7 @@ import {
   type HandlerContext,
   type MessageHandler,
 } from "../inbox/handler.ts";
+import { Refused } from "../inbox/failure/failure-policy.ts";
 import { slipIn } from "../inbox/handlers/dropped-work.ts";
 import { isNotTaken, notTakenResult } from "../inbox/handlers/ignoring.ts";
 import { addNotes, notesOf } from "../message/create-message.ts";
@@ -29,6 +30,8 @@ export interface Binding {
   /** Whether a response that is not sent is the handler's result. */
   readonly returnsResponse: boolean;
   readonly log: Log;
+  /** Says how to store the response to a message whose sender is not waiting, for its repeat. */
+  readonly keepingOf?: ((message: Message) => Keeping | undefined) | undefined;
 }
 
 /** A request that waits for the outcome of its messages. */
@@ -46,7 +49,7 @@ export interface Keeping {
   /** Shows other processes that this request is running. */
   readonly mark: RequestMark | undefined;
   /** Returns what to store, given the handler's response, if it has one. */
-  readonly answerFor: (response: Response | undefined) => Promise<Answer> | undefined;
+  readonly answerFor: (response: Response | undefined) => Promise<Answer | undefined> | undefined;
   /** Whether each request needs its stored response, also if no handler takes it. */
   readonly isRequired: boolean;
   /** What the last try has stored. */
@@ -88,7 +91,7 @@ export function bindHandler<Data, Context extends HandlerContext>(
     const request = exchange?.request ?? binding.requestOf(message);
     // Not a copy, which would make the context's signal.
     if (request !== undefined) withRequest(context, request);
-    const keeping = exchange?.keeping;
+    const keeping = exchange === undefined ? binding.keepingOf?.(message) : exchange.keeping;
     if (keeping === undefined) return whenSettled(handler(message, context as Context), read);
     keeping.answer = undefined;
     const held = keeping.mark && context.tx.query(keeping.answers.hold(keeping.mark));
@@ -119,7 +122,7 @@ function readResult(value: unknown, { refusal, returnsResponse, log }: Binding):
   const { status } = value;
   if (status < 200 || status > (refusal === "fails" ? 299 : 499)) {
     const text = `A handler returned a response with status ${status}, so nothing is committed. Throw an error instead, so that the log shows the cause.`;
-    throw new InboxError("handler-failed", text);
+    throw new (status > 299 && status < 500 ? Refused : InboxError)("handler-failed", text);
   }
   if (status > 299 && refusal === "warns")
     log.warnOnce(`A handler has answered a webhook with the status ${status}. ${halfDone}`);
@@ -129,12 +132,14 @@ function readResult(value: unknown, { refusal, returnsResponse, log }: Binding):
 interface Kept {
   readonly context: HandlerContext;
   readonly keeping: Keeping;
-  readonly answer: Promise<Answer>;
+  readonly answer: Promise<Answer | undefined>;
   readonly result: unknown;
 }
 
 async function keep(message: Message, { context, keeping, answer, result }: Kept): Promise<unknown> {
-  const statement = await keeping.answers.keep(message, (keeping.answer = await answer));
+  keeping.answer = await answer;
+  if (keeping.answer === undefined) return result;
+  const statement = await keeping.answers.keep(message, keeping.answer);
   if (isNotTaken(result) && !keeping.isRequired) return notTakenResult(statement);
   const statements = statementsOf(result);
   if (statements !== undefined || slipIn(result) === undefined) return [...(statements ?? []), statement];

@@ -21,6 +21,23 @@ export interface FromPending {
   readonly deferrals: number;
   /** Whether its last attempt failed while nearly everything did. */
   readonly wasSpared: boolean;
+  /** Set for a stored webhook with a key. */
+  readonly line?: InLine | undefined;
+}
+
+/** The place of a stored webhook among those of its key. See `StoredLines`. */
+export interface InLine {
+  /** Shared by those in hand. `isFailing`: one has failed, but not by itself. */
+  readonly ofKey: { isFailing: boolean };
+  /** Set if an earlier one is not in hand. `called`: the next take can get it. */
+  readonly behind: "called" | "blocked" | undefined;
+  /** Whether a later one is in hand. */
+  readonly isFollowed: boolean;
+  /** Whether it has worked on trial. */
+  hasWorked: boolean;
+  /** Whether a later one has. */
+  readonly mayBePassed: boolean;
+  readonly wasPassed: boolean;
 }
 
 /** One message on its way through the inbox, until it has its outcome. */

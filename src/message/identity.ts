@@ -29,3 +29,7 @@ export function createIdentityDigest(consumer: string): (identity: Identity) => 
     return digest(prefix, identity.id);
   };
 }
+
+/** Another digest for a message with the same identity. Its first 20 digits stay, so that erasing finds all of them. */
+export const siblingDigest = (own: string, name: string): string =>
+  own.slice(0, 20) + hash("sha256", name, "hex").slice(0, 12);

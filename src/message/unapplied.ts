@@ -7,7 +7,9 @@ export interface Unapplied {
     | {
         readonly code: string;
         readonly error: string;
+        /** 0: it is ready. */
         readonly delayMs: number;
+        readonly deferrals?: number;
         /** All attempts that count. `undefined` if this one does not. */
         readonly attempts: number | undefined;
       }

@@ -23,6 +23,8 @@ export interface FailedWith extends AttemptCount {
   readonly askedMs?: number | undefined;
   /** The failures in a row that used no attempt, this one included. */
   readonly deferrals?: number;
+  /** Whether later webhooks with its key go on without it, although it may not have failed by itself. */
+  readonly isPassed?: boolean;
 }
 
 /** The wait until the next attempt. */
@@ -42,20 +44,22 @@ export function waitAfter(
   failed: FailedWith,
   random = Math.random,
 ): Wait | "quarantine" {
-  const { work, cause, askedMs = 0, deferrals = 1 } = failed;
-  if (cause === "broken" && work !== "call" && work !== "in lane") return { delayMs: brokenWaitMs(random) };
+  const { work, cause, askedMs = 0, deferrals = 1, isPassed = false } = failed;
+  if (cause === "broken" && !isPassed && work !== "call" && work !== "in lane")
+    return { delayMs: brokenWaitMs(random) };
   if (cause === "asked") return { delayMs: askedMs };
   const isWebhook = work === "webhook" || work === "copy";
-  if (cause !== "own") {
-    if (work === "call") return { delayMs: delayAfter(retry.uncounted, 1, random) };
-    // The usual limit lasts for over a day, so three times as many last for three days.
-    const policy = { ...retry.uncounted, maxAttempts: (isWebhook ? 3 : 1) * retry.uncounted.maxAttempts };
-    return within(policy, { attempts: deferrals, elapsedMs: 0 }, random) ?? "quarantine";
-  }
+  if (cause !== "own" && work === "call") return { delayMs: delayAfter(retry.uncounted, 1, random) };
+  // The usual limit lasts for over a day, so three times as many last for three days.
+  const uncounted = { ...retry.uncounted, maxAttempts: (isWebhook ? 3 : 1) * retry.uncounted.maxAttempts };
   const wait =
-    within(retry.counted, failed, random) ?? (isWebhook ? patient(retry, failed, random) : undefined);
+    cause === "own"
+      ? (within(retry.counted, failed, random) ?? (isWebhook ? patient(retry, failed, random) : undefined))
+      : within(uncounted, { attempts: deferrals, elapsedMs: 0 }, random);
   if (wait === undefined) return "quarantine";
-  return work === "copy" ? { ...wait, delayMs: Math.max(wait.delayMs, copyDelayMs) } : wait;
+  const delayMs =
+    work === "copy" && (cause === "own" || isPassed) ? Math.max(wait.delayMs, copyDelayMs) : wait.delayMs;
+  return isPassed ? { delayMs, code: "webhook-failing" } : { ...wait, delayMs };
 }
 
 /** The first wait of a webhook whose delivery has failed. Only a worker or a repeat can send it to quarantine. */

@@ -22,8 +22,8 @@ select c.relname::text as "table", l.pid, l.virtualtransaction as transaction, l
  order by c.relname <> 'message', l.granted desc`;
 
 /** The locks on whole tables of the inbox, such as those of VACUUM FULL, CREATE INDEX and ALTER TABLE. */
-export const tableLocks = (store: StoreCore): Promise<readonly TableLock[]> =>
-  query<TableLock>(store, tableLocksSql, [store.schema]);
+export const tableLocks = (store: StoreCore, schema = store.schema): Promise<readonly TableLock[]> =>
+  query<TableLock>(store, tableLocksSql, [schema]);
 
 /** One wait for a lock that has not ended. */
 export interface LockWait {

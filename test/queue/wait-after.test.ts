@@ -51,6 +51,10 @@ const rows: Row[] = [
   ["webhook", "outside", { deferrals: 2_880 }, minute],
   ["webhook", "outside", { deferrals: 8_640 }, "quarantine"],
 
+  ["webhook", "broken", { isPassed: true, deferrals: 2 }, patient(2 * second)],
+  ["webhook", "outside", { isPassed: true, deferrals: 8_640 }, "quarantine"],
+
+  ["copy", "broken", { isPassed: true }, patient(10 * minute)],
   ["copy", "own", { attempts: 2 }, 10 * minute],
   ["copy", "own", { attempts: 3 }, patient(10 * minute), { maxAttempts: 3 }],
   ["copy", "own", { attempts: 6, elapsedMs: 2 * day }, patient(hour)],

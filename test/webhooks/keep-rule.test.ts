@@ -19,28 +19,34 @@ const hosts = {
 /** The answers with a service, with a schedule, and with nothing that applies stored webhooks. One answer stands for all three. */
 type Row = [keyof typeof routes, Trouble[], string[], Partial<Happened>?];
 
-const failures: Trouble[] = ["own", "asked", "outside", "hindered"];
-const late = ["stored, holds, accepted", "stored, holds, accepted", "nothing, none yet"];
+const own: Trouble[] = ["own", "asked", "refused"];
+const all: Trouble[] = [...own, "outside", "hindered", "paused", "broken"];
+const [holds, holdsWithError] = ["stored, holds, accepted", "stored, holds, error"];
+const late = [holds, holds, "nothing, none yet"];
 
 const rows: Row[] = [
   ["a sender that repeats", ["late"], late],
-  ["a sender that repeats", failures, ["copy, error"]],
-  ["a sender that repeats", ["paused", "broken"], ["stored, accepted", "stored, accepted", "copy, error"]],
+  ["a sender that repeats", [...own, "outside"], ["copy, error"]],
+  ["a sender that repeats", ["hindered"], ["copy, holds, error"]],
+  ["a sender that repeats", ["paused"], [holds, holds, "copy, holds, error"]],
+  ["a sender that repeats", ["broken"], [holds, holds, "copy, error"]],
   ["a sender that repeats", ["unreadable"], ["stored, accepted"]],
-  ["a sender that repeats", [...failures, "paused", "broken"], ["nothing, error"], { isQuestion: true }],
+  ["a sender that repeats", all, ["nothing, error"], { isQuestion: true }],
   ["keepFailed", ["late"], late],
-  ["keepFailed", failures, ["stored, accepted", "stored, error", "stored, error"]],
-  ["keepFailed", ["paused", "broken"], ["stored, accepted", "stored, accepted", "stored, error"]],
+  ["keepFailed", own, ["stored, accepted", "stored, error", "stored, error"]],
+  ["keepFailed", ["outside", "hindered"], [holds, holdsWithError, holdsWithError]],
+  ["keepFailed", ["paused", "broken"], [holds, holds, holdsWithError]],
   ["keepFailed", ["unreadable"], ["stored, accepted"]],
   ["keepFailed: false", ["late"], late],
-  ["keepFailed: false", [...failures, "paused", "broken", "unreadable"], ["nothing, error"]],
+  ["keepFailed: false", [...all, "unreadable"], ["nothing, error"]],
   ["no sender", ["late"], ["nothing, none yet"]],
-  ["no sender", [...failures, "paused", "broken", "unreadable"], ["nothing, error"]],
+  ["no sender", [...all, "unreadable"], ["nothing, error"]],
   ["httpReceiver with keepFailed", ["late"], late],
+  ["httpReceiver with keepFailed", own, ["stored, accepted", "stored, error", "stored, error"]],
   [
     "httpReceiver with keepFailed",
-    [...failures, "paused", "broken"],
-    ["stored, accepted", "stored, error", "stored, error"],
+    ["outside", "hindered", "paused", "broken"],
+    [holds, holdsWithError, holdsWithError],
   ],
   ["httpReceiver with keepFailed", ["unreadable"], ["nothing, error"]],
 ];

@@ -32,6 +32,7 @@ import { waitForHandler } from "../handlers/wait-for-handler.ts";
 import { readPayloads } from "./read-payloads.ts";
 import { KeyTurn, shortWaitMs } from "./key-turn.ts";
 import { mayBegin } from "../calls/begin-limit.ts";
+import { checkLines, GivesWay, giveWay, isOnTrial, lineQuestion } from "./give-way.ts";
 import { KeyWait } from "./key-wait.ts";
 import { withFreeKeys } from "./put-back.ts";
 import { PauseLocked, renewPause } from "./renew-pause.ts";
@@ -108,6 +109,7 @@ async function tryOnce(
     if (beginning !== undefined) await beginning;
     const { open } = claimed;
     const fresh = noteClaim(context, batch, { claimed, begunAt });
+    checkLines(tx, given, claimed);
     if (handles && fresh > 0 && !tx.hasKeys())
       await (reached.wait ??= new KeyWait(context, turn!)).lock(tx, false);
     if (handles && fresh > 0 && context.pause.isOutdated) await renewPause(context, tx);
@@ -123,6 +125,7 @@ async function tryOnce(
       );
     const work = await KeyTurn.during(caller, handle.bind(undefined, context, { tx, way, turn }, claimed));
     if (way.shared) await checkShared(context, { tx, way }, work);
+    if (work.ran.some(isOnTrial)) await endTrial(work);
     if (work.ran.length < open.length) await claiming.release(tx, work);
     // Callbacks may need the connection, and whatever else is left needs the lane.
     const isLast = work.callbacks.length === 0 && work.ran.length === batch.length;
@@ -203,6 +206,7 @@ async function afterError(
   turn?.end();
   if (tx === undefined) return storeAway(context, batch, error);
   if (claimed === undefined) return afterFailedClaim(context, batch, error);
+  if (error instanceof GivesWay) return giveWay(context, claimed.open, error);
   if (error instanceof PauseLocked) {
     for (const item of claimed.open) busy(context, item, error.cause);
     return [];
@@ -232,10 +236,11 @@ const waitForBorrowers = (context: LaneContext, commits: Promise<unknown>): Prom
   waitForHandler(context, (over) => Promise.race([commits, over]));
 
 function begin(
-  { store, name, settings, signal }: LaneContext,
+  context: LaneContext,
   batch: Batch,
   { way, lane, turn }: Trial & { readonly turn: KeyTurn | undefined },
 ): Promise<LaneTransaction> {
+  const { store, name, settings, signal } = context;
   publish("begun", { consumer: name.consumer, size: batch.length });
   const { isolation, claimLockTimeoutMs, connectTimeoutMs } = settings.transaction;
   const workLockTimeoutMs = way.shared ? sharedLockWaitMs : undefined;
@@ -248,6 +253,7 @@ function begin(
     shared: way.shared,
     hasWebhook: batch.some(({ message }) => notesOf(message)?.isInHand === true),
     keys: turn?.locks,
+    line: lineQuestion(context, batch),
     signal,
   });
 }
@@ -307,6 +313,12 @@ async function checkShared(
 async function succeeded(statements: readonly SentStatement[]): Promise<void> {
   const blame = await firstFailed(statements);
   if (blame !== undefined) throw blame;
+}
+
+/** A trial has worked only if its statements have. */
+async function endTrial({ ran, statements }: Work): Promise<never> {
+  await succeeded(statements);
+  throw new GivesWay(ran.filter(isOnTrial));
 }
 
 interface Committing {

@@ -14,9 +14,11 @@ import {
 import { hasWaiting } from "../../store/queue/has-waiting.ts";
 import { areOnlyPaths } from "../../store/queue/request-paths.ts";
 import { readRoutes } from "../../store/queue/routes.ts";
+import { meetCopy } from "../../store/queue/webhook-copies.ts";
 import type { BuiltStatement } from "../../store/statement.ts";
 import type { Store } from "../../store/store.ts";
 import { listSchedules } from "../../store/workers/schedule.ts";
+import { placesOf } from "../claim/own-place.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { checkReceiver } from "../protection.ts";
 import type { Rivals } from "../routing/rivals.ts";
@@ -47,8 +49,10 @@ export interface Answers {
   keepNow(message: Identity, answer: Answer): Promise<Answer>;
   /** Resolves with the stored response, if there is one. */
   find(message: Identity): Promise<Answer | undefined>;
-  /** Whether a stored message of a source is ready for a worker, with the key of this one. */
-  waits(message: Message, source: string): Promise<boolean>;
+  /** Whether a stored message of a source is ready for a worker, with the key of this one. `queue`: by default, the consumer's. */
+  waits(message: Message, source: string, queue?: string): Promise<boolean>;
+  /** Tells a repeat what has become of its copy. `reopened`: process it again. `awaited`: its sender must send it again. */
+  meetCopy?(message: Message, source: string): Promise<"reopened" | "awaited" | undefined>;
   /** Whether a worker for a source is running, in any process. */
   hasWorker(source: string): Promise<boolean>;
   /** Whether scheduled calls take the stored messages of a source, in the schema of this message. */
@@ -78,8 +82,10 @@ export function createAnswers({ store, name, identify, settings }: LaneContext, 
         (former && (await findResponse(store, digestOf(former)))) ?? findResponse(store, digestOf(message))
       );
     },
-    waits: ({ tenant, key = "" }, source) =>
-      hasWaiting(storing, { consumer, source: storedName(source), tenant, key }),
+    waits: ({ tenant, key = "" }, source, queue = consumer) =>
+      hasWaiting(storing, { consumer: queue, source: storedName(source), tenant, key }),
+    meetCopy: (message, source) =>
+      meetCopy(storing, placesOf({ ...identify(message), source: storedName(source) })),
     async hasWorker(source) {
       const { reserved, running } = await readRoutes(storing, consumer);
       const name = storedName(source);

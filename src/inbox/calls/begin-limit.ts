@@ -7,6 +7,14 @@ import type { TryLater } from "../failure/failure-policy.ts";
  */
 export const beginUntil = Symbol("beginUntil");
 
+/** Set on that signal if the messages must not overtake stored webhooks with their keys. */
+export interface WebhookLine {
+  /** See `LineQuestion`. */
+  readonly failedToo: boolean;
+  /** Called if one is stored. It must fire the signal. */
+  readonly giveWay: () => void;
+}
+
 /** Reads that option. */
 export const beginSignalOf = (options: object | undefined): AbortSignal | undefined =>
   (options as { readonly [beginUntil]?: AbortSignal } | undefined)?.[beginUntil];
@@ -39,6 +47,10 @@ export class BeginLimit {
   constructor(signal: AbortSignal | undefined, waitMs?: number) {
     this.#signal = signal;
     this.#waitMs = waitMs;
+  }
+
+  get line(): WebhookLine | undefined {
+    return (this.#signal as { readonly line?: WebhookLine } | undefined)?.line;
   }
 
   /** Whether its time is over. */

@@ -6,6 +6,7 @@ import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { claimById } from "./claim-by-id.ts";
 import type { Claimed, Claiming } from "./claiming.ts";
+import { needsOwnPlace, placesOf } from "./own-place.ts";
 import { findParked } from "./parked.ts";
 
 /**
@@ -18,7 +19,9 @@ export function withCopies(from: Claiming<ClaimTransaction>, asksAlways: boolean
   return {
     async claim(context, tx, batch) {
       for (const item of batch) item.copy = undefined;
-      const asked = asksAlways ? tx.holdCopies(batch) : undefined;
+      const asked = asksAlways
+        ? tx.holdCopies(batch.flatMap(placesOf).map((digest) => ({ digest })))
+        : undefined;
       asked?.catch(ignore);
       const claimed = await from.claim(context, tx, batch);
       if (asked === undefined && claimed.known.length === 0) return claimed;
@@ -34,7 +37,8 @@ export function withCopies(from: Claiming<ClaimTransaction>, asksAlways: boolean
         left: left.filter((item) => !hasCopy(item)),
         unreadable: unreadable.filter(({ item }) => !hasCopy(item)),
       }),
-    finish: (tx, { ran }) => (ran.some(hasCopy) ? tx.finish(ran.filter(hasCopy)) : undefined),
+    finish: (tx, { ran }) =>
+      ran.some(hasCopy) ? tx.finish(ran.flatMap(({ copy }) => copy ?? [])) : undefined,
   };
 }
 
@@ -56,13 +60,17 @@ async function take(
   tx: LaneTransaction,
   { batch, claimed, stored, copies }: Found,
 ): Promise<Claimed> {
-  const isCopied = ({ digest, fingerprint, message }: Item): boolean => {
-    const kept = copies.get(digest)?.fingerprint;
-    return kept !== undefined && (kept.digest === fingerprint.digest || hasPayload(message, kept));
+  const copyOf = (item: Item): HeldCopy | undefined => {
+    const { fingerprint, message } = item;
+    const isOwn = ({ fingerprint: kept, source }: HeldCopy): boolean =>
+      (kept.digest === fingerprint.digest || hasPayload(message, kept)) &&
+      (!needsOwnPlace(context, item) || context.settings.route!.names.includes(source));
+    return placesOf(item)
+      .flatMap((digest) => copies.get(digest) ?? [])
+      .find(isOwn);
   };
   const parked = await findParked(context, tx, context.lastClaim.keysParked ? stored : []);
-  for (const item of [...stored, ...claimed.open])
-    if (isCopied(item) && !parked.has(item)) item.copy = copies.get(item.digest);
+  for (const item of [...stored, ...claimed.open]) if (!parked.has(item)) item.copy = copyOf(item);
   const open = new Set(claimed.open);
   return {
     ...claimed,

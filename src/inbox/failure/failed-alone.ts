@@ -3,6 +3,7 @@ import { listened, publish } from "../../observe/events.ts";
 import { reasonOf } from "../../observe/reason.ts";
 import { forgetAppliedNow } from "../../store/ledger/claim.ts";
 import { claimingById } from "../claim/claiming.ts";
+import { needsOwnPlace, takeOwnPlace } from "../claim/own-place.ts";
 import { settleKnown } from "../claim/settle-known.ts";
 import { asError, isStoreAway, type ErrorClass } from "./classify-error.ts";
 import { isQuarantine, isRetryIn } from "../handler.ts";
@@ -46,7 +47,9 @@ export async function failedAlone(
  */
 async function settledById(context: LaneContext, item: Item): Promise<boolean> {
   try {
-    await forgetAppliedNow(context.store, item);
+    await (needsOwnPlace(context, item)
+      ? takeOwnPlace(context, item, "failed")
+      : forgetAppliedNow(context.store, item));
   } catch (error) {
     if (isStoreAway(error) && (await context.waitForStore(error))) return settledById(context, item);
     failUncounted(context, [item], error);

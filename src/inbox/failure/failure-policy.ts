@@ -1,4 +1,4 @@
-import type { ErrorCode } from "../../errors.ts";
+import { InboxError, type ErrorCode } from "../../errors.ts";
 import type { Cause } from "../../queue/wait-after.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -15,6 +15,9 @@ export interface Failure {
   /** The wait that the handler asked for with `retryIn`, in milliseconds. */
   readonly afterMs: number | undefined;
 }
+
+/** The failure of a handler that has answered with a status from 300 to 499. Its caller may take any 2xx for a yes. */
+export class Refused extends InboxError {}
 
 /** Says why an attempt has failed, for `waitAfter`. */
 export function causeOf({ code, counts }: { readonly code: string; readonly counts: boolean }): Cause {

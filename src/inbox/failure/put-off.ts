@@ -7,7 +7,7 @@ import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { settle } from "../settle.ts";
 import { leave, leaveFollowers } from "./blocked-keys.ts";
-import { causeOf, type Failure } from "./failure-policy.ts";
+import { causeOf, Refused, type Failure } from "./failure-policy.ts";
 import { headersOf, isStoredWebhook, orderAfter } from "./webhook-rules.ts";
 
 /** An item with its body, as the store keeps it. */
@@ -39,7 +39,14 @@ export async function putOff(context: LaneContext, item: Item, failure: Failure)
   const isWebhook = isStoredWebhook(item);
   const park = orderAfter(context.settings, item) === "park-key" && item.message.key !== undefined;
   const cause = causeOf(failure);
-  const deferrals = cause === "outside" ? (pending?.deferrals ?? 0) + 1 : 0;
+  const line = pending?.line;
+  const isFaultless = line !== undefined && (cause === "broken" || cause === "outside");
+  const isPassed =
+    isFaultless && (line.mayBePassed || error instanceof Refused || (line.wasPassed && cause === "outside"));
+  if (isFaultless && !isPassed) line.ofKey.isFailing = true;
+  // Each later webhook of its key causes a try, so these tries must not use up its days.
+  const tries = Math.max(1, (pending?.deferrals ?? 0) + (line?.isFollowed === true ? 0 : 1));
+  const deferrals = cause === "outside" || isPassed ? tries : 0;
   const policies = limits.isPatient ? retry : { ...retry, webhookPatienceMs: 0, copyPatienceMs: 0 };
   const answer = await putOffMessage(context.store, context.name, {
     message: storedMessage(item),
@@ -52,7 +59,7 @@ export async function putOff(context: LaneContext, item: Item, failure: Failure)
     park,
     delayAfter(attempts, elapsedMs, { isCopy, isRetried }) {
       const work = isCopy ? "copy" : isWebhook ? "webhook" : "message";
-      const counted = { attempts, elapsedMs, isRetried, deferrals };
+      const counted = { attempts, elapsedMs, isRetried, deferrals, isPassed };
       const wait = waitAfter(policies, { work, cause, askedMs: afterMs, ...counted });
       return wait === "quarantine" ? undefined : wait;
     },

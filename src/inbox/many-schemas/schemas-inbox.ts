@@ -4,6 +4,9 @@ import type { Identity, Received } from "../../message/message.ts";
 import { namedLogger } from "../../observe/log.ts";
 import { ormFrom } from "../../orm/orm.ts";
 import type { SchemaStores, SchemaSubject } from "../../store/many-schemas/schema-stores.ts";
+import { pastHandlers } from "../../store/past-handlers.ts";
+import { webhooksOf } from "../calls/webhooks-in-hand.ts";
+import { unshared, type Share } from "../share.ts";
 import { homeRecorder } from "./home-recorder.ts";
 import type { Answers } from "../calls/answers.ts";
 import type { Handler } from "../handler.ts";
@@ -16,6 +19,7 @@ import { receive } from "../calls/receive.ts";
 import { createWorker, type CreateWorker } from "../worker/worker.ts";
 import { AllSchemas } from "./all-schemas.ts";
 import { forHandOvers } from "./hand-over.ts";
+import { isWebhook, keepingWebhooks } from "./keep-webhooks.ts";
 import type { SchemaInbox } from "./schemas-run.ts";
 import { missingSchema, strayHandler } from "./stray.ts";
 import { namedSource, type CallOptions } from "../routing/call-options.ts";
@@ -46,7 +50,11 @@ const longHandOverMs = 5_000;
  */
 export function schemasInbox(
   options: AnyOptions & { readonly store: SchemaStores },
-  { limits, routing }: { readonly limits: Limits; readonly routing: Routing },
+  {
+    limits,
+    routing,
+    share: shared,
+  }: { readonly limits: Limits; readonly routing: Routing; readonly share: Share },
   make: Make,
 ): Inbox {
   const { store: stores, consumer, fingerprint, retry, retention, logger } = options;
@@ -70,8 +78,8 @@ export function schemasInbox(
     return made;
   }
 
-  const detourOf = (name: string): Inbox => {
-    const own = { consumer: name, store: stores.home, protect: idempotent(), lanes: 1 };
+  const detourOf = (name: string, store = stores.home): Inbox => {
+    const own = { consumer: name, store, protect: idempotent(), lanes: 1 };
     // Its handler waits for the handlers of the schema. With less time, it would give them one message after another.
     const patience = { handlerTimeoutMs: longestHandlerMs, maxTransactionMs: longHandOverMs };
     const handingOver: CreateWorker = (parts) =>
@@ -135,6 +143,8 @@ export function schemasInbox(
     source: namedSource(call) ?? routing.sourceOfCall(handler),
   });
 
+  const storing = shared === unshared ? stores.home : pastHandlers(stores.home, webhooksOf(shared).spare);
+  const keep = keepingWebhooks({ stores, storing, home: home.inbox, detourOf });
   const stray = strayHandler(stores, () => Promise.resolve(false));
   return {
     ...home.inbox,
@@ -154,7 +164,11 @@ export function schemasInbox(
       return (await find(message)).processInTransaction(tx, message, work, sourced(work, call));
     },
     accept: (async (given: Given | readonly Given[], call: CallOptions = {}) => {
-      const answers = await divide(listOf(given), stray, (own, share) => own.accept(share, call));
+      const answers = await divide(listOf(given), stray, (own, share) =>
+        own !== home.inbox && share.every(isWebhook)
+          ? Promise.all(share.map((one) => keep(own, one, call)))
+          : own.accept(share, call),
+      );
       return isList(given) ? answers : answers[0];
     }) as Inbox["accept"],
     acceptInTransaction: (async (tx: unknown, given: Given | readonly Given[], call?: CallOptions) => {
@@ -186,6 +200,7 @@ const answersOf = (usual: Answers, find: (message: SchemaSubject) => Promise<Inb
     keepNow: async (message, answer) => (await of(message)).keepNow(message, answer),
     find: async (message) => (await of(message)).find(message),
     isScheduled: async (message, source) => (await of(message)).isScheduled(message, source),
+    meetCopy: async (message, source) => (await of(message)).meetCopy?.(message, source),
     waits: async (message, source) => (await of(message)).waits(message, source),
   };
 };

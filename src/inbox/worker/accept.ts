@@ -4,6 +4,7 @@ import { acceptRecords, type AcceptedRecord } from "../../store/logs/accept-reco
 import { accept, acceptHoldingKeys } from "../../store/queue/accept.ts";
 import { acceptUnapplied, type UnappliedMessage } from "../../store/queue/webhook-copies.ts";
 import { answerKnown, judge, type Known } from "../claim/known.ts";
+import { needsOwnPlace, takeOwnPlace } from "../claim/own-place.ts";
 import { classifyError, isStoreAway } from "../failure/classify-error.ts";
 import { busy, failUncounted } from "../failure/not-at-fault.ts";
 import { storedMessage } from "../failure/put-off.ts";
@@ -84,8 +85,16 @@ async function acceptById(context: LaneContext, batch: Batch): Promise<Batch> {
   const storing = storingOf(batch[0]!);
   const other = batch.findIndex((item) => storingOf(item) !== storing);
   const part = other < 0 ? batch : batch.slice(0, other);
+  const apart = new Set<Item>();
+  for (const item of part)
+    if (needsOwnPlace(context, item) && (await takeOwnPlace(context, item, "stored"))) apart.add(item);
   const notNew = await storing(store, name, claimLockTimeoutMs, part.map(withUnapplied));
-  const { fresh, known, doubtful } = judge(part, notNew);
+  // Another route or process has taken the place meanwhile.
+  const again = [...apart].filter((item) => notNew.some(({ digest }) => digest === item.digest));
+  const { fresh, known, doubtful } = judge(
+    again.length === 0 ? part : part.filter((item) => !again.includes(item)),
+    notNew,
+  );
   for (const item of fresh) settleStored(context, item);
   const stored = known.flatMap(({ item, as }) => (as === "stored" ? [storedMessage(item)] : []));
   // This delivery is acknowledged, so a copy that a failed one has left need not wait for a repeat any more.
@@ -95,14 +104,14 @@ async function acceptById(context: LaneContext, batch: Batch): Promise<Batch> {
       settings.log.repeated("warn", "copy not due", text);
     });
   answerKnown(context, known);
-  return [...(await settleDoubtful(context, doubtful)), ...batch.slice(part.length)];
+  return [...again, ...(await settleDoubtful(context, doubtful)), ...batch.slice(part.length)];
 }
 
 const storingOf = (item: Item): typeof acceptUnapplied =>
-  notesOf(item.message)?.unapplied !== undefined
-    ? acceptUnapplied
-    : isSentInOrder(item)
-      ? acceptHoldingKeys
+  isSentInOrder(item)
+    ? acceptHoldingKeys
+    : notesOf(item.message)?.unapplied !== undefined
+      ? acceptUnapplied
       : accept;
 
 const withUnapplied = (item: Item): UnappliedMessage =>

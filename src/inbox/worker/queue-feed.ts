@@ -16,11 +16,13 @@ import { isStoreAway } from "../failure/classify-error.ts";
 import { leaveFollowers } from "../failure/blocked-keys.ts";
 import { putOff } from "../failure/put-off.ts";
 import { quarantineItem } from "../failure/quarantine-item.ts";
+import { webhookSources } from "../failure/webhook-rules.ts";
 import { quarantine, type Handler } from "../handler.ts";
-import { createItem, type Item } from "../item.ts";
+import { createItem, type InLine, type Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { DueWatch } from "./due-watch.ts";
 import type { Lanes } from "./lanes.ts";
+import { StoredLines } from "./stored-lines.ts";
 import type { Processed } from "../outcome.ts";
 import { Prober } from "../breaker/prober.ts";
 import type { RouteReport } from "../routing/route-report.ts";
@@ -67,6 +69,7 @@ export class QueueFeed {
   readonly #slots: SlotLeases;
   readonly #drain: Drain;
   readonly #prober: Prober;
+  readonly #lines: StoredLines | undefined;
   readonly #wake = new Wake();
   readonly #timers = new Set<NodeJS.Timeout>();
   readonly #longestIdleMs: number;
@@ -82,6 +85,8 @@ export class QueueFeed {
     this.#longestIdleMs = settings.limits.lookEveryMs;
     this.#drain = new Drain(store, parts.router);
     this.#prober = new Prober(context);
+    const ofWebhooks = settings.order === "skip" ? undefined : webhookSources.get(parts.handler);
+    this.#lines = ofWebhooks && new StoredLines(context, ofWebhooks);
     this.#slots = new SlotLeases({
       store,
       queue: name.consumer,
@@ -126,8 +131,10 @@ export class QueueFeed {
   }
 
   /** A lane is done with a message, whatever became of it. */
-  done({ pending, message, processed }: Item): void {
+  done(item: Item): void {
+    const { pending, message, processed } = item;
     if (pending === undefined) return;
+    this.#lines?.done(item);
     this.#parts.due?.released(pending.position, processed);
     this.#release(pending.grant, message.bytes);
   }
@@ -189,6 +196,8 @@ export class QueueFeed {
     const { settings, pace } = this.#parts.context;
     return Math.max(
       settings.lanes * pace.fitting,
+      // A trial needs two.
+      this.#lines === undefined ? 0 : 2,
       settings.mostLanes > settings.lanes ? 2 * settings.mostLanes : 0,
     );
   }
@@ -220,7 +229,8 @@ export class QueueFeed {
         messages.map(({ position }) => position),
         isPaused || (this.#slots.isEmpty && !more),
       );
-      for (const message of messages) this.#submit(message);
+      const places = this.#lines && (await this.#lines.arrange(messages));
+      for (const message of messages) this.#submit(message, places?.get(message.position));
       await this.#drain.check();
       return messages.length > 0 || more;
     } catch (error) {
@@ -233,11 +243,11 @@ export class QueueFeed {
     }
   }
 
-  #submit(taken: TakenMessage): void {
+  #submit(taken: TakenMessage, line: InLine | undefined): void {
     this.#inHand++;
     this.#bytesInHand += taken.payload?.byteLength ?? 0;
     const slot = this.#slots.of(taken.lease);
-    const item = slot === undefined || this.#stopped ? undefined : this.#itemOf(taken, slot);
+    const item = slot === undefined || this.#stopped ? undefined : this.#itemOf(taken, slot, line);
     if (item === undefined) {
       this.#parts.due?.released(taken.position, undefined);
       this.#release(taken.lease, taken.payload);
@@ -245,7 +255,7 @@ export class QueueFeed {
     else void this.#keepSealed(item, taken.sealed);
   }
 
-  #itemOf(taken: TakenMessage, grant: HeldSlot): Item | undefined {
+  #itemOf(taken: TakenMessage, grant: HeldSlot, line: InLine | undefined): Item | undefined {
     const { context, format, onSettled } = this.#parts;
     const handler = taken.needsDecision === true ? askForDecision : this.#parts.handler;
     const { tenant, producer, id, key, type, time, headers, payload, origin = "" } = taken;
@@ -267,6 +277,7 @@ export class QueueFeed {
       attempts,
       deferrals,
       wasSpared: taken.lastCode === "consumer-failing",
+      line,
     };
     return createItem(message, taken, { handler, onSettled, pending, suspect, source });
   }

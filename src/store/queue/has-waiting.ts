@@ -16,7 +16,7 @@ export interface WaitingOf {
   readonly key: string;
 }
 
-/** Whether one of these messages is ready for a worker. Those that have failed do not count: they hold up no webhook, or their key is parked. */
+/** Whether one of these messages is ready for a worker. */
 export async function hasWaiting(
   store: StoreCore,
   { consumer, source, tenant, key }: WaitingOf,

@@ -86,11 +86,12 @@ export async function putOffMessage(
     if (record !== undefined && (await lockRecord(connection, name.consumer, record)) === "passed")
       return { kind: "duplicate" };
     let isCopy = false;
-    if (pending !== undefined && counts) {
+    if (pending !== undefined) {
       const [now] = await connection.rows<{ attempts: number; isCopy: boolean }>(attemptsSql, [
         pending.position,
       ]);
-      if (now!.attempts !== pending.attempts) return { kind: "stored", attempts: now!.attempts, delayMs: 0 };
+      if (counts && now!.attempts !== pending.attempts)
+        return { kind: "stored", attempts: now!.attempts, delayMs: 0 };
       isCopy = now!.isCopy;
     }
     const count = counts

@@ -79,6 +79,11 @@ const knownSql = `select m.digest from inbox.ledger m where m.digest in ($1::tex
 /** By primary key. A route that keeps no ids knows a message only here. */
 const keptSql = "select from inbox.inbox_history h where h.digest = $1::text::uuid";
 
+/** By the first digits of an index on digests. See `siblingDigest`. */
+const siblingsSql = (table: string): string => `
+select distinct ${hexOf("digest")} as digest from ${table}
+ where digest between rpad(left($1::text, 20), 32, '0')::uuid and rpad(left($1::text, 20), 32, 'f')::uuid and message_id = $2::text`;
+
 const historyRightsSql =
   "select has_table_privilege('inbox.inbox_history', 'select') and has_table_privilege('inbox.inbox_history', 'update') as may";
 
@@ -194,9 +199,13 @@ async function eraseIn(
   { consumer, identity, digest, discard, effects }: EraseRequest,
   decider: Decider,
 ): Promise<Erased> {
-  const targets = { digests: [digest], entries: [], effects: [], named: effects };
-  const locked = await lockTargets(connection, targets);
   const reachesHistory = await mayEraseHistory(connection);
+  const digests = new Set([digest]);
+  for (const table of ["inbox.ledger", "inbox.attempt", ...(reachesHistory ? ["inbox.inbox_history"] : [])])
+    for (const row of await connection.rows<{ digest: string }>(siblingsSql(table), [digest, identity.id]))
+      digests.add(row.digest);
+  const targets = { digests: [...digests], entries: [], effects: [], named: effects };
+  const locked = await lockTargets(connection, targets);
   const known = await connection.rows(knownSql, [digest]);
   const kept = reachesHistory ? await connection.rows(keptSql, [digest]) : [];
   if (known.length + kept.length + locked.entries.length + locked.bodies.length === 0) {

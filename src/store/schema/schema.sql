@@ -434,6 +434,8 @@ create table inbox.quarantine (
   reread_by bigint,
   -- The digests of the messages that the format found then.
   reread_as uuid[],
+  -- Set if a worker has moved the copy of a webhook here. See waiting.failed_deliveries. While the entry is open, a repeat takes the copy back.
+  failed_deliveries integer,
   constraint quarantine_decided CHECK ((status = 'open'::text) = (decided_at IS NULL)),
   constraint quarantine_identity CHECK ((digest IS NULL) = (message_id IS NULL)),
   constraint quarantine_pkey PRIMARY KEY (id),

@@ -22,6 +22,7 @@ import { findParked, storeBehind } from "../queue/parked.ts";
 import { tryReadPauseIn, type PauseSeen } from "../queue/pauses.ts";
 import type { InHand, StoredMessage } from "../queue/stored-message.ts";
 import { copiesColumn, copiesIn, holdCopies, type HeldCopy } from "../queue/webhook-copies.ts";
+import { linesIn, withLineColumn, type LineQuestion } from "../queue/webhook-lines.ts";
 import { reviewStatements, stillPlain, type Plain, type Review } from "../sharing/review.ts";
 import type { QueryResult, Statement } from "../statement.ts";
 import type { ConsumerName } from "../store.ts";
@@ -60,6 +61,8 @@ export interface BeginOptions {
   readonly connectTimeoutMs: number;
   /** The locks that its handlers need. It takes those of a single key at its start, if they are free. Several keys need `tryKeys`. */
   readonly keys?: readonly string[] | undefined;
+  /** Travels in the first statement. See `firstWaiting`. */
+  readonly line?: LineQuestion | undefined;
   /** Ends the wait for a lane. */
   readonly signal?: AbortSignal | undefined;
   /** Where the transactions of a lane get their connections. Default: from the pool. */
@@ -83,6 +86,8 @@ export interface LaneTransaction {
   claimNothing(): void;
   /** Must be awaited before a handler runs: it resolves when the server has begun the transaction. */
   begun(): Promise<unknown> | undefined;
+  /** The answer to `BeginOptions.line`: see `linesIn`. Ask after `begun`. */
+  firstWaiting(): readonly (bigint | undefined)[] | undefined;
   /** Locks the keys that are free, before the claim. Resolves with the others: no handler of theirs may run. */
   tryKeys(): Promise<ReadonlySet<string>>;
   /** Whether it has the locks that it needs. Ask after `begun`. */
@@ -112,7 +117,7 @@ export interface LaneTransaction {
    * Takes held messages out of the queue and marks them as applied, or as superseded. All of them, or the transaction
    * fails.
    */
-  finish(messages: readonly Claim[], as?: "applied" | "superseded"): Promise<void>;
+  finish(messages: readonly Pick<Claim, "digest">[], as?: "applied" | "superseded"): Promise<void>;
   /** Resolves with the digests of messages whose key is parked. It stays parked until the transaction ends. */
   parked(messages: readonly Pick<StoredMessage, "digest" | "tenant" | "key">[]): Promise<ReadonlySet<string>>;
   /** Turns claims of this transaction into stored messages that wait behind their key. */
@@ -213,30 +218,35 @@ export function laneTransaction(
   let over = false;
   /** The role in which the transaction began. */
   let role: string | undefined;
-  const { keys = [], onSession } = options;
+  const { keys = [], onSession, line } = options;
   const [lockColumn, key] =
     keys.length > 1 ? [allLocksColumn("$1"), textArray(keys)] : [keyColumn("$1"), keys[0]];
   const more = onSession === undefined ? "" : `, ${sessionColumn}`;
+  const opening = (text: string, values: Statement["values"]): Statement =>
+    line === undefined ? { text: text + more, values } : withLineColumn({ text: text + more, values }, line);
+  let firsts: readonly (bigint | undefined)[] | undefined;
   let locked = keys.length === 0;
   let asked: Promise<unknown> | undefined;
   const behind = connectionOver(store, (text, values) => sendBehind({ text, values }));
 
   /** Reads the role and tries the keys, unless the claim of a single message does both. */
   function open(): void {
-    asked ??= connection.query(`select ${lockColumn}, ${roleColumn}${more}`, [key]).then(opened);
+    asked ??= send(opening(`select ${lockColumn}, ${roleColumn}`, [key])).then(opened);
     asked.catch(ignore);
   }
 
   async function openWithCopies(digests: readonly string[]): Promise<ReadonlyMap<string, HeldCopy>> {
-    const text = `select ${lockColumn}, ${inSchema(withCopiesSql, schema)}${more}`;
-    const opening = connection.query(text, [key, hexArray(digests)]);
-    (asked = opening.then(opened)).catch(ignore);
-    return copiesIn((await opening).rows);
+    const answer = send(
+      opening(`select ${lockColumn}, ${inSchema(withCopiesSql, schema)}`, [key, hexArray(digests)]),
+    );
+    (asked = answer.then(opened)).catch(ignore);
+    return copiesIn((await answer).rows);
   }
 
   function opened({ rows }: QueryResult<unknown>): void {
     role = roleIn(rows);
     locked ||= lockedIn(rows);
+    if (line !== undefined) firsts = linesIn(rows, line);
     onSession?.((rows[0] as { session: string }).session);
   }
 
@@ -308,7 +318,7 @@ export function laneTransaction(
   return {
     async claim(claims) {
       const statement = claimStatement(schema, name, options, claims);
-      const claiming = first({ text: statement.text + more, values: statement.values });
+      const claiming = first(opening(statement.text, statement.values));
       if (!locked && (claims.length > 1 || keys.length > 1)) open();
       const answer = await claiming;
       const claimed = claimedFrom(statement, answer.rows);
@@ -320,8 +330,9 @@ export function laneTransaction(
       limitLockWaits();
     },
     begun: () => asked,
+    firstWaiting: () => firsts,
     async tryKeys() {
-      const trying = connection.query(`select ${keysColumn("$1")}, ${roleColumn}${more}`, [textArray(keys)]);
+      const trying = send(opening(`select ${keysColumn("$1")}, ${roleColumn}`, [textArray(keys)]));
       const answer = await (asked = trying);
       const others = heldIn(answer.rows, keys);
       opened(answer);

@@ -2,7 +2,6 @@ import { beginUntil, notInTime } from "../../inbox/calls/begin-limit.ts";
 import type { Processed } from "../../inbox/outcome.ts";
 import type { ReceiverCallOptions } from "../../inbox/routing/call-options.ts";
 import { isRejected, type Message, type Received } from "../../message/message.ts";
-import { BusyKeys } from "./busy-keys.ts";
 import { keepRule } from "./keep-rule.ts";
 import type { HttpReceiverOptions, ReceiverSettings } from "../http-options.ts";
 import type { AnyRequest } from "../read/served-request.ts";
@@ -13,23 +12,31 @@ export type ProcessAll = (call: ReceiverCallOptions) => Promise<readonly Process
 
 const isMessage = (received: Received): received is Message => !isRejected(received);
 
-/** Sees to it that a webhook begins or is stored before its sender gives up. */
+/** A request that has no answer yet. */
+interface Open {
+  readonly overdue: AbortController;
+  /** The open requests of each of its keys, in order. */
+  readonly lines: readonly Set<Open>[];
+  /** Whether it is to be stored, because another webhook of its key is. */
+  isBehind: boolean;
+}
+
+/** Sees to it that a webhook begins or is stored before its sender gives up, and that it does not overtake a stored one. */
 export class InTime<Data> {
   readonly #inbox: HttpReceiverOptions<Data>["inbox"];
   readonly #settings: ReceiverSettings;
   readonly #waiting: WaitingRequests<Data>;
-  readonly #keys: BusyKeys;
+  /** PostgreSQL knows what is stored. This is for the requests that are on their way there. */
+  readonly #open = new Map<string, Set<Open>>();
 
   constructor(
     options: HttpReceiverOptions<Data>,
     settings: ReceiverSettings,
     waiting: WaitingRequests<Data>,
   ) {
-    const { inbox } = options;
-    this.#inbox = inbox;
+    this.#inbox = options.inbox;
     this.#settings = settings;
     this.#waiting = waiting;
-    this.#keys = new BusyKeys((message) => waiting.hasReady(message));
   }
 
   /** Processes or stores the messages of a request. Resolves with the outcomes to answer with. */
@@ -37,62 +44,110 @@ export class InTime<Data> {
     const { keepFailed, keepsCopy } = this.#settings;
     const leave = keepFailed || keepsCopy ? this.#inbox.answers.inHand?.(all) : undefined;
     try {
-      const overdue = new AbortController();
-      const outcomes = await this.#process(all, request, overdue, process);
-      const late = overdue.signal.aborted ? await this.#store(all, outcomes) : undefined;
-      const rest = all.flatMap((one, i) => (late?.has(one) === true ? [] : [[one, outcomes[i]!] as const]));
-      const ofRest = await this.#waiting.after(rest, request);
-      return all.map((one) => late?.get(one) ?? ofRest.shift()!);
+      const first = await this.#settle(all, request, process);
+      if (!keepsCopy) return first;
+      const copies = await this.#meetCopies(all, first);
+      if (copies.includes("reopened")) return await this.settle(all, request, process);
+      return first.map((processed, i) => (copies[i] === "awaited" ? notInTime() : processed));
     } finally {
       leave?.();
     }
   }
 
-  async #process(
+  /** A repeat has not run if another one held its copy, or if a worker has moved the copy to quarantine. Neither is a reason for its sender to stop. */
+  async #meetCopies(all: readonly Received[], outcomes: readonly Processed[]): Promise<unknown[]> {
+    const found: unknown[] = [];
+    for (const [i, one] of all.entries()) {
+      const { outcome, waitsFor } = outcomes[i]!;
+      if (outcome === "stored" && waitsFor === undefined && isMessage(one))
+        found[i] = await this.#inbox.answers.meetCopy?.(one, this.#settings.source);
+    }
+    return found;
+  }
+
+  async #settle(all: readonly Received[], request: AnyRequest, process: ProcessAll): Promise<Processed[]> {
+    const { outcomes, late } = await this.#inTurn(all, request, process);
+    const rest = all.flatMap((one, i) => (late?.has(one) === true ? [] : [[one, outcomes[i]!] as const]));
+    const ofRest = await this.#waiting.after(rest, request);
+    return all.map((one) => late?.get(one) ?? ofRest.shift()!);
+  }
+
+  async #inTurn(
     all: readonly Received[],
     request: AnyRequest,
-    overdue: AbortController,
     process: ProcessAll,
-  ): Promise<readonly Processed[]> {
+  ): Promise<{ outcomes: readonly Processed[]; late?: ReadonlyMap<Received, Processed> }> {
     const { source, storeAfterMs } = this.#settings;
     const messages = all.filter(isMessage);
     const [first] = messages;
-    if (storeAfterMs === undefined || first === undefined) return process({ source });
+    if (storeAfterMs === undefined || first === undefined) return { outcomes: await process({ source }) };
     const dueAt = performance.now() + storeAfterMs;
     const { rivals } = this.#waiting;
     if (rivals !== undefined) await rivals.note(request);
-    if (rivals?.mayExist === true) return process({ source });
+    if (rivals?.mayExist === true) return { outcomes: await process({ source }) };
+    const names = new Set(
+      messages.flatMap(({ tenant, key }) => (key === undefined ? [] : `${tenant}\0${key}`)),
+    );
+    const open = this.#enter([...names]);
+    try {
+      const outcomes = open.isBehind
+        ? all.map(notInTime)
+        : await this.#process(first, { open, dueAt }, process);
+      const late = all.filter((_, i) => outcomes[i]!.outcome === "busy");
+      if (!open.overdue.signal.aborted || late.length === 0) return { outcomes };
+      // One whose own time is over has looked already.
+      const looking = open.isBehind && this.#look(first);
+      giveWay(open);
+      if (looking) await looking;
+      if (this.#mayStore()) return { outcomes, late: await this.#store(late) };
+    } finally {
+      for (const line of open.lines) line.delete(open);
+      for (const name of names) if (this.#open.get(name)?.size === 0) this.#open.delete(name);
+    }
+    // Nothing will apply the stored webhooks, so nothing waits behind them.
+    return { outcomes: await process({ source }) };
+  }
+
+  #enter(names: readonly string[]): Open {
+    const lines = names.map((name) => this.#open.get(name) ?? this.#open.set(name, new Set()).get(name)!);
+    const open = { overdue: new AbortController(), lines, isBehind: false };
+    const isBehind = lines.some((line) => [...line].at(-1)?.isBehind);
+    for (const line of lines) line.add(open);
+    if (isBehind) giveWay(open);
+    return open;
+  }
+
+  async #process(
+    first: Message,
+    { open, dueAt }: { readonly open: Open; readonly dueAt: number },
+    process: ProcessAll,
+  ): Promise<readonly Processed[]> {
+    const { source, keepFailed, keepsCopy, questions } = this.#settings;
     const leftMs = Math.max(0, dueAt - performance.now());
     let isDue = false;
     const giveUp = (): void => {
-      if (isDue && this.#mayStore()) overdue.abort();
+      if (isDue && this.#mayStore()) open.overdue.abort();
     };
     const timers = [
       // Early, because the answers may have to wait for a connection.
-      setTimeout(
-        () => void Promise.all([rivals?.look(), this.#waiting.lookForWorker(first)]).then(giveUp),
-        leftMs / 2,
-      ),
+      setTimeout(() => void this.#look(first).then(giveUp), leftMs / 2),
       setTimeout(() => {
         isDue = true;
         giveUp();
       }, leftMs),
     ];
-    const leave = this.#keys.wait(messages, overdue);
+    const line = questions.includes(first.type ?? "")
+      ? undefined
+      : { failedToo: keepFailed || keepsCopy, giveWay: () => giveWay(open) };
     try {
-      const looking = this.#mayStore() && this.#keys.areBehind(messages);
-      // The look needs a connection too.
-      const ended = new Promise<boolean>((resolve) =>
-        overdue.signal.addEventListener("abort", () => resolve(true)),
-      );
-      if (!(await Promise.race([looking, ended])))
-        return await process({ source, [beginUntil]: overdue.signal });
-      overdue.abort();
-      return all.map(notInTime);
+      return await process({ source, [beginUntil]: Object.assign(open.overdue.signal, { line }) });
     } finally {
       timers.forEach(clearTimeout);
-      leave();
     }
+  }
+
+  #look(first: Message): Promise<unknown> {
+    return Promise.all([this.#waiting.rivals?.look(), this.#waiting.lookForWorker(first)]);
   }
 
   #mayStore(): boolean {
@@ -101,16 +156,17 @@ export class InTime<Data> {
   }
 
   /** Stores the messages that have not begun. Resolves with the outcomes of those that are settled now. */
-  async #store(
-    all: readonly Received[],
-    outcomes: readonly Processed[],
-  ): Promise<ReadonlyMap<Received, Processed>> {
-    const late = all.filter((_, i) => outcomes[i]!.outcome === "busy");
-    const messages = late.filter(isMessage);
-    const kept = await this.#keys.store(
-      messages,
-      this.#inbox.accept(late, { source: this.#settings.source }),
-    );
+  async #store(late: readonly Received[]): Promise<ReadonlyMap<Received, Processed>> {
+    const kept = await this.#inbox.accept(late, { source: this.#settings.source });
     return new Map(late.flatMap((one, i) => (kept[i]!.settle === "ack" ? [[one, kept[i]!] as const] : [])));
+  }
+}
+
+/** Ends the wait of all requests that share a key with this one, the oldest first, so that they are stored in that order. */
+function giveWay(open: Open): void {
+  if (open.isBehind) return;
+  for (const other of [...open.lines.flatMap((line) => [...line]), open]) {
+    other.isBehind = true;
+    other.overdue.abort();
   }
 }

@@ -2,10 +2,11 @@ import type { Cause } from "../../queue/wait-after.ts";
 import type { ReceiverSettings } from "../http-options.ts";
 
 /**
- * Why a verified webhook was not applied at once. A `Cause`: its handler has failed. `late`: it could not begin in time. `hindered`: the
+ * Why a verified webhook was not applied at once. A `Cause`: its handler has failed. `refused`: its handler has answered with a status from 300 to 499. `late`: it could not begin in time, or an earlier one with its key is stored.
+ * `hindered`: the
  * database or another transaction was in the way. `unreadable`: it has no message, and did not reach the quarantine.
  */
-export type Trouble = Cause | "late" | "paused" | "hindered" | "unreadable";
+export type Trouble = Cause | "refused" | "late" | "paused" | "hindered" | "unreadable";
 
 /** What has happened to a webhook, and who would apply it later. */
 export interface Happened {
@@ -36,15 +37,17 @@ export function keepRule(route: KeepSettings, { trouble, isQuestion, isServed, i
     return route.storeAfterMs !== undefined && isServed
       ? { as: "stored", holdsKey: true, answer: "accepted" }
       : { as: "nothing", holdsKey: false, answer: "none yet" };
-  const holdsKey = false;
   if (!(route.keepFailed || route.keepsCopy) || isQuestion || (trouble === "unreadable" && !route.keepsAll))
     return { as: "nothing", holdsKey: false, answer: "error" };
   // A repeat of what cannot be read would get a second entry.
   if (trouble === "unreadable") return { as: "stored", holdsKey: false, answer: "accepted" };
   // A repeat would fail too, until someone acts. A sender that keeps getting errors switches the endpoint off.
   const isLasting = trouble === "paused" || trouble === "broken";
+  const holdsKey = isLasting || trouble === "hindered" || trouble === "outside";
   if (isLasting && route.keepsAll && isServed) return { as: "stored", holdsKey, answer: "accepted" };
-  if (route.keepsCopy) return { as: "copy", holdsKey, answer: "error" };
+  // If the handler has run for this one, it gets to answer the next one too.
+  if (route.keepsCopy)
+    return { as: "copy", holdsKey: trouble === "paused" || trouble === "hindered", answer: "error" };
   // Unless something is known to retry it now, the sender still sees a failure.
   return { as: "stored", holdsKey, answer: isWorking ? "accepted" : "error" };
 }

@@ -1,5 +1,5 @@
 import { codeOf, InboxError } from "../../errors.ts";
-import { causeOf } from "../../inbox/failure/failure-policy.ts";
+import { causeOf, Refused } from "../../inbox/failure/failure-policy.ts";
 import type { Processed } from "../../inbox/outcome.ts";
 import { notesOf } from "../../message/create-message.ts";
 import { errorToStore } from "../../message/error-text.ts";
@@ -16,17 +16,28 @@ const failedWith = (one: Received): string | undefined =>
 export function troubleOf(one: Received, { error, attempts }: Processed): Trouble {
   if (isRejected(one)) return "unreadable";
   if (codeOf(error) === "consumer-paused") return "paused";
+  if (error instanceof Refused) return "refused";
   const code = failedWith(one);
   return code === undefined ? "hindered" : causeOf({ code, counts: attempts !== undefined });
 }
 
-/** Says how a webhook waits that was not applied. */
-export function waitingFor(one: Received, processed: Processed, kept: Kept): Unapplied {
+/** Says how a webhook waits that was not applied. Unless the route `keepsCopy`, a worker tries it at once. */
+export function waitingFor(
+  one: Received,
+  processed: Processed,
+  kept: Kept & { readonly keepsCopy: boolean },
+): Unapplied {
   const { error, attempts, retryAfterMs } = processed;
-  const [trouble, isCopy] = [troubleOf(one, processed), kept.as === "copy"];
+  const isCopy = kept.as === "copy";
   // Nothing has failed, so it is ready when the pause ends.
-  if (trouble === "paused") return { isCopy, failure: undefined };
-  const code = failedWith(one) ?? (error instanceof InboxError ? error.code : "handler-failed");
-  const delayMs = copyWaitMs(causeOf({ code, counts: attempts !== undefined }), retryAfterMs);
-  return { isCopy, failure: { code, error: errorToStore(error), delayMs, attempts } };
+  if (troubleOf(one, processed) === "paused") return { isCopy, failure: undefined };
+  const own = failedWith(one) ?? (error instanceof InboxError ? error.code : "handler-failed");
+  const cause = causeOf({ code: own, counts: attempts !== undefined });
+  // The row holds its key by the code `consumer-failing`, or by a deferral. See `first_waiting`.
+  const code = cause === "broken" && !isCopy && !kept.holdsKey ? "handler-failed" : own;
+  const deferrals = kept.holdsKey && cause !== "broken" ? 1 : 0;
+  const wait = kept.keepsCopy
+    ? { delayMs: copyWaitMs(cause, retryAfterMs), attempts }
+    : { delayMs: 0, attempts: undefined };
+  return { isCopy, failure: { code, error: errorToStore(error), deferrals, ...wait } };
 }

@@ -9,10 +9,12 @@ import { addNotes } from "../../message/create-message.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import { isRejected, type Message, type Received } from "../../message/message.ts";
 import { showValue } from "../../message/show-value.ts";
+import { storedRequestOf } from "../../message/stored-webhook.ts";
 import { rulesOf } from "../../options/rules.ts";
 import { within } from "../../util/within.ts";
-import { bindHandler, refusalOf, type Binding } from "../../consumer/bind-handler.ts";
+import { bindHandler, refusalOf, type Binding, type Keeping } from "../../consumer/bind-handler.ts";
 import type { HttpReceiverOptions, ReceiverSettings } from "../http-options.ts";
+import { storedResponse } from "../answer/stored-response.ts";
 import { webRequestOf, type AnyRequest } from "../read/served-request.ts";
 import { requestOf } from "./stored-request.ts";
 import { storeWhenFree } from "./store-when-free.ts";
@@ -68,14 +70,6 @@ export class WaitingRequests<Data> {
   mayStore(): boolean {
     if (this.rivals?.mayStore() === false) return false;
     return this.#hasOwnWorker() || this.#isServed;
-  }
-
-  /** Whether a stored message with the key of this one is ready for a worker. Never rejects. */
-  async hasReady(message: Message): Promise<boolean> {
-    const { answers } = this.#options.inbox;
-    // If the database is away, the message finds that out itself.
-    for (const source of this.#sources) if (await answers.waits(message, source).catch(ignore)) return true;
-    return false;
   }
 
   /** Finds out for `mayStore` whether another process would apply a stored message. Never rejects. */
@@ -139,9 +133,8 @@ export class WaitingRequests<Data> {
       .filter(([, , rule]) => rule.as !== "nothing");
     const settled = new Map<Received, Processed>();
     if (toStore.length === 0) return settled;
-    if (keepsCopy)
-      for (const [one, processed, rule] of toStore)
-        addNotes(one, { unapplied: waitingFor(one, processed, rule) });
+    for (const [one, processed, rule] of toStore)
+      addNotes(one, { unapplied: waitingFor(one, processed, { ...rule, keepsCopy }) });
     const held: Promise<void>[] = [];
     const messages = toStore.map(([one]) => one);
     for (const [i, kept] of (await inbox.accept(messages, { source })).entries()) {
@@ -191,7 +184,7 @@ export class WaitingRequests<Data> {
 
   #start(options: WorkOptions, liveRequest?: (message: Message) => Request | undefined): Work {
     const { inbox } = this.#options;
-    const { isWebhook, format, secretHeaders } = this.#settings;
+    const { isWebhook, keepsAll, format, secretHeaders } = this.#settings;
     // The handler of a lower-level receiver may rely on its request.
     const handle = this.#bind(
       (message) =>
@@ -199,15 +192,24 @@ export class WaitingRequests<Data> {
         (this.rivals !== undefined || mayHaveBeenRequest(message)
           ? requestOf(message, secretHeaders)
           : undefined),
+      (message) =>
+        keepsAll && isWebhook && storedRequestOf(message) !== undefined ? this.#keeping() : undefined,
     );
     if (isWebhook) webhookSources.set(handle, this.#sources.map(storedName));
     return inbox.work(handle, { format, ...options, sources: this.#sources.concat(options.sources ?? []) });
   }
 
-  #bind(requestOf: Binding["requestOf"]): MessageHandler<Data> {
+  /** The sender may not come again, so a response that is too large is no reason to fail. */
+  #keeping(): Keeping {
+    const answerFor: Keeping["answerFor"] = (response) =>
+      response && storedResponse(response, "", this.#settings.maxAnswerBytes).catch(() => undefined);
+    return { answers: this.#options.inbox.answers, mark: undefined, isRequired: false, answerFor };
+  }
+
+  #bind(requestOf: Binding["requestOf"], keepingOf?: Binding["keepingOf"]): MessageHandler<Data> {
     const { handler, inbox } = this.#options;
     const refusal = refusalOf(this.#options, this.#settings.isWebhook);
-    return bindHandler(handler, { requestOf, refusal, returnsResponse: false, log: inbox.log });
+    return bindHandler(handler, { requestOf, keepingOf, refusal, returnsResponse: false, log: inbox.log });
   }
 
   #askForWorker(): void {

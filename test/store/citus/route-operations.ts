@@ -6,7 +6,10 @@ import { readSources } from "../../../src/store/queue/read-bodies.ts";
 import { findTenantIds } from "../../../src/store/replay/find-tenant-ids.ts";
 import { recallSpared } from "../../../src/store/queue/spared.ts";
 import { storedSources } from "../../../src/store/queue/stored-sources.ts";
-import { acceptUnapplied } from "../../../src/store/queue/webhook-copies.ts";
+import { acceptUnapplied, findPlaces, meetCopy } from "../../../src/store/queue/webhook-copies.ts";
+import { callEarlier } from "../../../src/store/queue/webhook-lines.ts";
+import { quarantineMessage } from "../../../src/store/quarantine/quarantine-message.ts";
+import { entryOf, stored } from "../support.ts";
 import { until } from "../../support/wait.ts";
 import type { Operations } from "./message-operations.ts";
 
@@ -71,15 +74,33 @@ export const routeOperations: Operations = {
     const failure = { code: "handler-failed", error: "no", delayMs: 600_000, attempts: 1 };
     for (const waiting of [{ failure }, { failure: undefined }])
       await acceptUnapplied(store, name, 100, [{ ...message, ...waiting, isCopy: true }]);
+    const places = [{ schema: store.schema, queue: name.consumer }];
     const tx = await store.begin(name, {
       isolation: "read committed",
       claimLockTimeoutMs: 100,
       workLockTimeoutMs: undefined,
       connectTimeoutMs: 60_000,
+      line: { places, sources: [""], failedToo: true, tenants: [""], keys: ["k"] },
     });
     const held = await tx.holdCopies([message]);
     await Promise.all([tx.finish([message]), tx.commit()]);
     return [...held.keys()];
+  },
+  "call an earlier copy, and take one back from quarantine": async ({ store, pool }) => {
+    const name = { consumer: "lined", handlerVersion: "1" };
+    const [first, second] = ["lined 1", "lined 2"].map((id) => stored(id, { key: "k" }));
+    const failure = { code: "handler-failed", error: "no", delayMs: 600_000, attempts: 1 };
+    await acceptUnapplied(store, name, 100, [{ ...first!, failure, isCopy: true }, second!]);
+    const { rows } = await pool.query<{ position: string }>(
+      "select position::text from waiting where queue = 'lined' and state = 'ready'",
+    );
+    const positions = rows.map(({ position }) => position);
+    const { called } = await callEarlier(store, name.consumer, { sources: [""], positions, most: 1 });
+    const awaited = await meetCopy(store, [first!.digest]);
+    await quarantineMessage(store, name, entryOf(first!));
+    await pool.query("update quarantine set failed_deliveries = 1 where queue = 'lined'");
+    const reopened = await meetCopy(store, [first!.digest]);
+    return [called, awaited, reopened, (await findPlaces(store, [first!.digest])).length];
   },
   "find an id under any tenant": ({ store }) => findTenantIds(store, ["listed"], ["a"]),
   "request an effect in a version of a projection": async ({ inboxWith }) => {

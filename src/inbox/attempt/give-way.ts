@@ -1,0 +1,70 @@
+// A webhook gives way to earlier ones of its key: one that has just arrived before its handler, and a stored one after its trial.
+import { detourName } from "../../store/many-schemas/detour-name.ts";
+import { homeName } from "../../store/many-schemas/schema-stores.ts";
+import type { LineQuestion } from "../../store/queue/webhook-lines.ts";
+import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
+import type { Claimed } from "../claim/claiming.ts";
+import { leave } from "../failure/blocked-keys.ts";
+import type { Batch, Item } from "../item.ts";
+import type { LaneContext } from "../lane-context.ts";
+import { answer } from "../settle.ts";
+
+/** Ends a transaction, because these of its messages must not commit now. */
+export class GivesWay extends Error {
+  readonly items: Batch;
+  constructor(items: Batch) {
+    super("Earlier webhooks with this key go first.");
+    this.items = items;
+  }
+}
+
+const asks = ({ limit, message }: Item): boolean => limit?.line !== undefined && message.key !== undefined;
+
+/** What the claim of a batch asks about stored webhooks, if anything. */
+export function lineQuestion({ store, name, settings }: LaneContext, batch: Batch): LineQuestion | undefined {
+  const asking = batch.filter(asks);
+  const [first] = asking;
+  if (first === undefined) return undefined;
+  const places = [{ schema: store.schema, queue: name.consumer }];
+  // They may have been kept in `home` while this tenant's schema was locked.
+  if (store.schemaFor !== undefined && store.schema !== homeName)
+    places.push({ schema: homeName, queue: detourName(name.consumer, store.schema) });
+  return {
+    places,
+    sources: settings.route?.names ?? [first.source],
+    failedToo: first.limit!.line!.failedToo,
+    tenants: asking.map(({ tenant }) => tenant),
+    keys: asking.map(({ message }) => message.key!),
+  };
+}
+
+/** Throws `GivesWay` if a new webhook of the batch has a stored one before it. A repeat has the place of its copy. */
+export function checkLines(tx: LaneTransaction, batch: Batch, { open, behind }: Claimed): void {
+  const firsts = tx.firstWaiting();
+  if (firsts === undefined) return;
+  const items = batch.filter(asks).filter((item, i) => {
+    const [first, { copy }] = [firsts[i], item];
+    if (first === undefined || !open.includes(item) || behind.has(item)) return false;
+    return copy === undefined || first < BigInt(copy.position);
+  });
+  if (items.length > 0) throw new GivesWay(items);
+}
+
+/** Whether a stored webhook runs only to show that the handler works. See `StoredLines`. */
+export const isOnTrial = ({ pending }: Item): boolean =>
+  pending?.line !== undefined && (pending.line.ofKey.isFailing || pending.line.behind !== undefined);
+
+/** Call it after the rollback. Returns the other messages, to be tried again. */
+export function giveWay(context: LaneContext, open: Batch, { items }: GivesWay): readonly Batch[] {
+  for (const item of items) {
+    if (item.pending?.line !== undefined) {
+      item.pending.line.hasWorked = true;
+      leave(context, item);
+    } else {
+      item.limit!.line!.giveWay();
+      // Nothing has failed, so it is neither logged nor counted.
+      answer(context, item, (item.processed = item.limit!.refusal));
+    }
+  }
+  return [open.filter((item) => !items.includes(item))];
+}

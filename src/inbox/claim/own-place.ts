@@ -1,0 +1,53 @@
+// Without ids, events may share an id, and several routes may get one event. The ledger has one row for an id, so the others need another digest.
+import { randomUUID } from "node:crypto";
+import { notesOf } from "../../message/create-message.ts";
+import { identityDigest, siblingDigest } from "../../message/identity.ts";
+import { forgetAppliedNow } from "../../store/ledger/claim.ts";
+import { findPlaces } from "../../store/queue/webhook-copies.ts";
+import type { Item } from "../item.ts";
+import type { LaneContext } from "../lane-context.ts";
+
+/** Whether an item is a new webhook whose id does not say that it is the same as another. */
+export const needsOwnPlace = ({ settings: { protect } }: LaneContext, { pending, message }: Item): boolean =>
+  (protect.kind === "idempotent" || protect.kind === "versions") &&
+  pending === undefined &&
+  notesOf(message)?.webhook !== undefined;
+
+/** The digests under which a repeat looks for its copy: that of its id, and one of its route and payload. */
+export const placesOf = ({
+  digest,
+  source,
+  fingerprint,
+}: Pick<Item, "digest" | "source" | "fingerprint">): [string, string] => [
+  digest,
+  siblingDigest(digest, `${fingerprint.digest} ${source}`),
+];
+
+/**
+ * Gives such an item the digest under which it waits and its attempts count. Resolves with true if that digest is free. A delivery that has
+ * `failed` counts as a repeat of what its route has stored with this payload. One that is to be `stored` only joins a copy.
+ */
+export async function takeOwnPlace(
+  context: LaneContext,
+  item: Item,
+  as: "failed" | "stored",
+): Promise<boolean> {
+  const { store, name, settings, inFlight } = context;
+  const digests = placesOf({ ...item, digest: identityDigest(name.consumer, item) });
+  const places = await findPlaces(store, digests);
+  const isCopy = notesOf(item.message)?.unapplied?.isCopy === true;
+  const own = places
+    .filter(({ source = "" }) => (settings.route?.names ?? [item.source]).includes(source))
+    .filter(({ fingerprint }) => fingerprint === item.fingerprint.digest)
+    // A worker that has the copy may have read an older state already.
+    .find((place) => as === "failed" || (place.isCopy && (isCopy || place.isResting === true)));
+  const [first, second] = digests.map((digest) => places.find((place) => place.digest === digest));
+  // The row of the id itself stays, because another route may go by ids.
+  if (own === undefined && first !== undefined && second?.isApplied === true)
+    await forgetAppliedNow(store, second);
+  const other = second?.isApplied === false ? siblingDigest(digests[0], randomUUID()) : digests[1];
+  const digest = own?.digest ?? (first === undefined ? digests[0] : other);
+  if (digest !== item.digest) inFlight.keepPlace(item);
+  Object.assign(item, { digest });
+  return own === undefined;
+}

@@ -1,0 +1,73 @@
+import { errorToLog } from "../../message/error-text.ts";
+import type { TakenMessage } from "../../store/queue/take.ts";
+import { callEarlier } from "../../store/queue/webhook-lines.ts";
+import type { InLine, Item } from "../item.ts";
+import type { LaneContext } from "../lane-context.ts";
+
+const mostAtOnce = 1_000;
+
+/**
+ * Keeps a key's stored webhooks in the order in which they came, whichever of them is due first.
+ *
+ * If the first one fails, but not by itself, the later ones must not commit before it. Yet it may be the only bad one, and its key may be the
+ * route's only one. So those in hand run on trial, and are rolled back. If one works and the first one then fails again, that one is passed.
+ */
+export class StoredLines {
+  readonly #context: LaneContext;
+  readonly #sources: readonly string[];
+  /** The positions of webhooks that have worked on trial. */
+  readonly #proven = new Set<string>();
+  #most = 1;
+
+  constructor(context: LaneContext, sources: readonly string[]) {
+    this.#context = context;
+    this.#sources = sources;
+  }
+
+  /** Finds the place in its line of each webhook with a key, by position. Never rejects. */
+  async arrange(taken: readonly TakenMessage[]): Promise<ReadonlyMap<string, InLine>> {
+    const { store, name, settings } = this.#context;
+    const sources = this.#sources;
+    const keyed = taken.filter(({ key, source = "" }) => key !== undefined && sources.includes(source));
+    const places = new Map<string, InLine>();
+    if (keyed.length === 0) return places;
+    const positions = keyed.map(({ position }) => position);
+    const earlier = await callEarlier(store, name.consumer, { sources, positions, most: this.#most }).catch(
+      (error: unknown) => {
+        settings.log.repeated(
+          "warn",
+          "lines",
+          `Stored webhooks wait, because their order is not known: ${errorToLog(error)}`,
+        );
+        return { called: 0, behind: positions };
+      },
+    );
+    const behind = new Set(earlier.behind);
+    const later = new Map<string, InLine>();
+    for (const { tenant, key, position, lastCode } of keyed.toReversed()) {
+      const next = later.get(`${tenant}\0${key}`);
+      const place: InLine = {
+        ofKey: next?.ofKey ?? { isFailing: false },
+        behind: !behind.has(position) ? undefined : earlier.called > 0 ? "called" : "blocked",
+        isFollowed: next !== undefined,
+        hasWorked: this.#proven.has(position),
+        mayBePassed: next !== undefined && (next.hasWorked || next.mayBePassed),
+        wasPassed: lastCode === "webhook-failing",
+      };
+      later.set(`${tenant}\0${key}`, place);
+      places.set(position, place);
+    }
+    return places;
+  }
+
+  /** A lane is done with a message, whatever became of it. */
+  done({ pending, processed }: Item): void {
+    if (pending?.line === undefined) return;
+    // Another process may have applied them.
+    if (this.#proven.size >= mostAtOnce) this.#proven.clear();
+    if (processed !== undefined) {
+      this.#proven.delete(pending.position);
+      this.#most = processed.outcome === "applied" ? mostAtOnce : 1;
+    } else if (pending.line.hasWorked) this.#proven.add(pending.position);
+  }
+}

@@ -1,0 +1,149 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { idempotent, retryIn } from "../../src/index.ts";
+import { gate, until } from "../support/wait.ts";
+import { by, entries, fail, senders, vendorShop } from "./kept-support.ts";
+
+const down = () => Promise.reject(Object.assign(new Error("connect ECONNREFUSED"), { code: "ECONNREFUSED" }));
+const once = { webhook: senders["sends once"]({ secret: "s" }) };
+
+for (const [name, route] of Object.entries({ ids: {}, idempotent: { protect: idempotent() } }))
+  test(`with ${name}, a webhook waits behind what a pause has stored, also on another replica`, async (t) => {
+    const { replica, pause, admin, state, booked } = await vendorShop(t, route);
+    await pause();
+    const first = replica();
+    await first.start();
+    assert.deepEqual(await first.statuses(1, 3), [202, 202, 202]);
+    const [begun, goOn] = [gate(), gate()];
+    state.trouble = (id) => (id === "1" ? (begun.open(), goOn.opened) : undefined);
+    await admin.resume("shop", by);
+    await begun.opened;
+    const second = replica();
+    const answers = [await second.status(4), await second.status(9, { key: "other" })];
+    goOn.open();
+    assert.deepEqual(
+      [answers, await booked(5)],
+      [
+        [202, 204],
+        ["a9", ...entries(1, 4)],
+      ],
+    );
+    assert.equal(await second.status(5), 204);
+  });
+
+for (const [name, route, trouble] of [
+  ["copies", {}, fail],
+  ["copies that the handler has answered with 400", {}, () => new Response(null, { status: 400 })],
+  ["webhooks that are sent once", once, fail],
+  ["webhooks that have met a service that is down", once, down],
+] as const)
+  test(`after a broken release, ${name} are applied in order`, async (t) => {
+    const { replica, state, booked, isIdle, retryNow } = await vendorShop(t, route);
+    state.trouble = trouble;
+    const broken = replica();
+    const service = await broken.start();
+    await broken.statuses(1, 12);
+    await isIdle();
+    await service.stop();
+    state.trouble = undefined;
+    await replica().start();
+    // Probes may have met a refusal, and such a copy waits for its sender again.
+    if (name.includes("400")) await retryNow();
+    assert.deepEqual(await booked(12), entries(1, 12));
+  });
+
+test("a handler that begins to work while it is probed gets its key's webhooks in order", async (t) => {
+  const { replica, state, booked } = await vendorShop(t, once);
+  let failures = 0;
+  // The first webhook has just failed, so a later one is the first to find the handler working.
+  state.trouble = (id) => {
+    if (failures > 30 && id === "1") state.trouble = undefined;
+    return (failures++, fail());
+  };
+  const one = replica();
+  await one.start();
+  await one.statuses(1, 12);
+  assert.deepEqual(await booked(12), entries(1, 12));
+});
+
+for (const [name, trouble] of Object.entries({
+  "five bad ones in a row": fail,
+  "a host that never answers": down,
+}))
+  for (const lanes of [1, undefined])
+    test(`${name} cannot block the only key of a route${lanes ? " with one lane" : ""}`, async (t) => {
+      const { replica, state, booked, isIdle, waiting } = await vendorShop(t, { ...once, lanes });
+      state.trouble = (id) => (Number(id) <= 6 ? trouble() : undefined);
+      const one = replica();
+      await one.start();
+      await one.statuses(1, 6);
+      await isIdle();
+      await one.statuses(7, 8);
+      assert.deepEqual(await booked(2), entries(7, 8));
+      assert.equal((await waiting()).length, 6);
+    });
+
+test("a webhook that fails by itself, or has asked for a delay, is passed", async (t) => {
+  for (const route of [{}, once]) {
+    const { replica, state, bookings } = await vendorShop(t, route);
+    state.trouble = (id) => (id === "1" ? fail() : id === "2" ? retryIn(3_600_000) : undefined);
+    const one = replica();
+    await one.start();
+    assert.equal((await one.statuses(1, 3))[2], 204);
+    assert.deepEqual(await bookings(), ["a3"]);
+  }
+});
+
+test("a copy that no worker has tried goes before a later stored webhook, unless it has asked for a delay", async (t) => {
+  const { replica, pause, state, admin, bookings } = await vendorShop(t);
+  state.trouble = (id) => (id === "1" ? fail() : retryIn(3_600_000));
+  assert.deepEqual(await replica().statuses(1, 2), [500, 503]);
+  state.trouble = undefined;
+  await pause();
+  await replica().status(3);
+  await admin.resume("shop", by);
+  await replica().runDue();
+  assert.deepEqual(await bookings(), ["a1", "a3"]);
+});
+
+test("nothing waits behind a webhook that nothing will apply, or in another route", async (t) => {
+  const { replica, admin, bookings } = await vendorShop(t);
+  await replica().status(0);
+  await admin.pause("shop", by);
+  assert.equal(await replica().status(1), 503);
+  await admin.resume("shop", by);
+  const one = replica();
+  assert.deepEqual(
+    [await one.status(2), await one.status(3, { to: "b" }), await one.status(1)],
+    [204, 204, 204],
+  );
+  assert.deepEqual(await bookings(), ["a0", "a2", "b3", "a1"]);
+});
+
+for (const [name, route, tables] of [
+  ["is sent once", once, "migration message waiting slot decision"],
+  ["is sent once", once, "waiting"],
+  ["leaves a copy", {}, "message"],
+] as const)
+  test(`a webhook that ${name} is kept while its tenant's schema has locks on ${tables}, and stays in order`, async (t) => {
+    const { replica, pool, booked } = await vendorShop(t, route, { schema: () => "tenant_a" });
+    const one = replica();
+    await one.start();
+    assert.equal(await one.status(1), 204);
+    const lock = await pool.connect();
+    try {
+      await lock.query(
+        `begin; lock table ${tables
+          .split(" ")
+          .map((table) => `tenant_a.${table}`)
+          .join()}`,
+      );
+      await one.statuses(2, 4);
+      const kept = "select 'a' || message_id from inbox.waiting union select entry from booking";
+      assert.equal((await pool.query(kept)).rowCount, 4);
+    } finally {
+      await lock.query("rollback").finally(() => lock.release());
+    }
+    await one.statuses(5, 6);
+    assert.deepEqual(await booked(6), entries(1, 6));
+  });
