@@ -1,7 +1,7 @@
 // `npm run pairs -- --help`
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
+
 import { Command, InvalidArgumentError, Option } from "commander";
 import type { Released } from "../../releases/restore-dump.ts";
 import { startTestServer } from "../../support/server.ts";
@@ -60,7 +60,7 @@ const command = new Command("npm run pairs --")
   )
   .option("--release <commit>", "plays with this release in place of the working tree")
   .option("--against <commit>", "plays with this release too, and lists the differences")
-  .option("--parallel <count>", "how many cases run at a time", whole, 24)
+  .option("--parallel <count>", "the most cases that run at a time", whole, 32)
   .option("--list", "prints the cases, and plays none")
   .option("--verbose", "prints all that happens in each case");
 const options = command.parse().opts<Options>();
@@ -108,9 +108,7 @@ try {
   for (const release of options.against ? [options.release, options.against] : [options.release])
     stages.push(await openStage(release, server.url, directory));
   const left = [...cases];
-  const lane = async (_: unknown, at: number): Promise<void> => {
-    // Cases that start together would all need the processor at the same moments.
-    await sleep(at * 700);
+  const lane = async (): Promise<void> => {
     for (let one = left.shift(); one !== undefined; one = left.shift()) {
       const played = await stages[0]!.play(one);
       const before = await stages[1]?.play(one);

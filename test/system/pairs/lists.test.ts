@@ -1,0 +1,50 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { casesOf, caseWith, coveredBy, nameOf, names, pairs, type Name } from "./cases.ts";
+import { compareWithKnown, knownFailures, type KnownFailure } from "./known-failures.ts";
+import type { Entry } from "./lists/entry.ts";
+import { events } from "./lists/events.ts";
+import { features } from "./lists/features.ts";
+import { exceptions } from "./oracle/exceptions.ts";
+
+test("the cases of each seed have every possible pair, and a case's name makes it again", () => {
+  for (const seed of [1, 2]) {
+    const cases = casesOf(seed);
+    const missing = pairs.possible.filter((pair) => !cases.some((one) => pair.every((name) => one.includes(name))));
+    assert.deepEqual([missing, coveredBy(cases)], [[], pairs.possible.length]);
+    for (const one of cases) assert.deepEqual(caseWith(nameOf(one).split(",") as Name[]), one);
+  }
+  assert.notDeepEqual(casesOf(1), casesOf(2));
+});
+
+test("each entry has its own name, and names only entries that exist", () => {
+  assert.equal(new Set(names).size, names.length);
+  const entries = [...Object.values(features), events].flatMap((group) => Object.values<Entry>(group as Record<string, Entry>));
+  const named = entries.flatMap(({ needs = [], excludes, refusedWith }) => [...needs, ...Object.keys({ ...excludes, ...refusedWith })]);
+  assert.deepEqual(named.filter((name) => !names.includes(name as Name)), []);
+});
+
+test("the guide has the sentence of each exception", () => {
+  for (const { guide, sentence } of exceptions) {
+    const text = readFileSync(join(import.meta.dirname, "../../..", guide), "utf8").replace(/\s+/g, " ");
+    assert.ok(text.includes(sentence), `${guide} does not say: ${sentence}`);
+  }
+});
+
+test("a known failure must happen, and excuses only its own promise in its own cases", () => {
+  const known: KnownFailure = { promise: "nothing is lost", with: ["github", "stop"], fault: "an example" };
+  const lost = { promise: "nothing is lost", detail: "" } as const;
+  const doubled = { promise: "nothing is applied twice", detail: "" } as const;
+  const [listed, other] = [caseWith(["github", "stop"]), caseWith(["github", "burst"])];
+  assert.deepEqual(compareWithKnown(listed, [lost], [known]), { unknown: [], mended: [] });
+  assert.deepEqual(compareWithKnown(listed, [doubled], [known]), { unknown: [doubled], mended: [known] });
+  assert.deepEqual(compareWithKnown(other, [lost], [known]), { unknown: [lost], mended: [] });
+});
+
+test("each known failure has a case in CI", () => {
+  const cases = casesOf(1);
+  const unplayed = knownFailures.filter((known) => !cases.some((one) => known.with.every((name) => one.includes(name))));
+  assert.deepEqual(unplayed, []);
+});
