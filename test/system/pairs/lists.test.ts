@@ -12,7 +12,9 @@ import { exceptions } from "./oracle/exceptions.ts";
 test("the cases of each seed have every possible pair, and a case's name makes it again", () => {
   for (const seed of [1, 2]) {
     const cases = casesOf(seed);
-    const missing = pairs.possible.filter((pair) => !cases.some((one) => pair.every((name) => one.includes(name))));
+    const missing = pairs.possible.filter(
+      (pair) => !cases.some((one) => pair.every((name) => one.includes(name))),
+    );
     assert.deepEqual([missing, coveredBy(cases)], [[], pairs.possible.length]);
     for (const one of cases) assert.deepEqual(caseWith(nameOf(one).split(",") as Name[]), one);
   }
@@ -21,9 +23,17 @@ test("the cases of each seed have every possible pair, and a case's name makes i
 
 test("each entry has its own name, and names only entries that exist", () => {
   assert.equal(new Set(names).size, names.length);
-  const entries = [...Object.values(features), events].flatMap((group) => Object.values<Entry>(group as Record<string, Entry>));
-  const named = entries.flatMap(({ needs = [], excludes, refusedWith }) => [...needs, ...Object.keys({ ...excludes, ...refusedWith })]);
-  assert.deepEqual(named.filter((name) => !names.includes(name as Name)), []);
+  const entries = [...Object.values(features), events].flatMap((group) =>
+    Object.values<Entry>(group as Record<string, Entry>),
+  );
+  const named = entries.flatMap(({ needs = [], excludes, refusedWith }) => [
+    ...needs,
+    ...Object.keys({ ...excludes, ...refusedWith }),
+  ]);
+  assert.deepEqual(
+    named.filter((name) => !names.includes(name as Name)),
+    [],
+  );
 });
 
 test("the guide has the sentence of each exception", () => {
@@ -45,6 +55,8 @@ test("a known failure must happen, and excuses only its own promise in its own c
 
 test("each known failure has a case in CI", () => {
   const cases = casesOf(1);
-  const unplayed = knownFailures.filter((known) => !cases.some((one) => known.with.every((name) => one.includes(name))));
+  const unplayed = knownFailures.filter(
+    (known) => !cases.some((one) => known.with.every((name) => one.includes(name))),
+  );
   assert.deepEqual(unplayed, []);
 });

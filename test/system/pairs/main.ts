@@ -139,6 +139,11 @@ section(
   `Differences from ${options.against}:`,
   kindsOfDifferences(results.flatMap(({ before, ...rest }) => (before ? [{ ...rest, before }] : []))),
 );
+if (options.against)
+  section(
+    `Promises that ${options.against} breaks:`,
+    brokenPromises(results.map(({ names, before }) => ({ names, played: before! }))),
+  );
 section("Broken promises:", brokenPromises(results));
 const seconds = Math.round((performance.now() - began) / 1_000);
 console.log(

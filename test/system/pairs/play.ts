@@ -4,7 +4,14 @@ import { refusalOf } from "./cases.ts";
 import type { Event } from "./lists/entry.ts";
 import { events, type EventName } from "./lists/events.ts";
 import type { Failure } from "./oracle/promises.ts";
-import { sendAfter, sendBefore, sendDuplicates, sendDuring, sendRepeats } from "./world/traffic.ts";
+import {
+  sendAfter,
+  sendBefore,
+  sendDuplicates,
+  sendDuring,
+  sendOthers,
+  sendRepeats,
+} from "./world/traffic.ts";
 import { World, worlds, type Job } from "./world/world.ts";
 
 export interface Played {
@@ -121,6 +128,8 @@ async function followDoctor(world: World): Promise<void> {
     const waiting = await operator.waiting();
     const findings = await operator.findings();
     for (const finding of findings) await operator.follow(finding);
+    // A process that was failing counts as well again only when it has applied a message.
+    if (findings.length > 0 && round >= 1 && round <= 4) await sendOthers(world);
     // What waits must become due, and what stands still must become old enough for the doctor.
     const isLater = waiting.some(({ dueAt }) => (dueAt?.getTime() ?? 0) > database.clock.now() + 5_000);
     if (++round % 8 === 0 || (isLater && round % 2 === 1)) await operator.letPass(laterMinutes);

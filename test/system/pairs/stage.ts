@@ -56,8 +56,8 @@ export async function openStage(
     const program = `import("${href}").then((player) => player.serve())`;
     const child = spawn(process.execPath, ["-e", program], {
       stdio: ["ignore", "inherit", "inherit", "ipc"],
- // Ctrl-C must not reach the commands that it runs. It ends when this process does.
- detached: true,
+      // Ctrl-C must not reach the commands that it runs. It ends when this process does.
+      detached: true,
     });
     await once(child, "message");
     child.on("message", ({ id, played }: { id: string; played: Played }) => open.get(id)!.resolve(played));

@@ -109,6 +109,14 @@ export async function sendRepeats(world: World): Promise<void> {
   );
 }
 
+/** Ordinary traffic goes on, with a letter for each replica. */
+export async function sendOthers(world: World): Promise<void> {
+  for (let n = 0; n < world.host.replicas; n++) {
+    const id = `other${world.journal.letters.length}`;
+    await deliver(world, world.journal.write(id, id));
+  }
+}
+
 /** Each letter that was answered comes once more. */
 export async function sendDuplicates(world: World): Promise<void> {
   const isRepeated = (letter: Letter): boolean =>
