@@ -1,4 +1,6 @@
 import { invalidOption } from "../errors.ts";
+import { runReader } from "./encoded-runs.ts";
+import { fromQuotedPrintable, unescapes, unknownCharacter } from "./escapes.ts";
 import { decodeUtf8 } from "./utf8.ts";
 
 /** What a search looks at. */
@@ -8,29 +10,20 @@ export interface SearchedBody {
   readonly headers?: Readonly<Record<string, string>> | undefined;
 }
 
-/** `not-text`: the text was not found, but the payload is not UTF-8, and may hold it compressed or in another encoding. */
+/** `not-text`: the text was not found, but a part of the body could not be read. It is binary, compressed, or nested too deeply. */
 export type SearchResult = "found" | "absent" | "not-text";
 
 /** The source of a regular expression that matches this text. */
 export const literalPattern = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|/]/g, "\\$&");
 
-/** JSON in a string of JSON in a form is three levels deep. */
-const deepestEncoding = 3;
+/** A mail of SES in an event of SNS in a queue has six encodings, one inside the other. */
+const deepestEncoding = 12;
 
-const controls: Readonly<Record<string, string>> = { b: "\b", f: "\f", n: "\n", r: "\r", t: "\t" };
+/** A search decodes at most so many times the size of a value. */
+const mostWork = 32;
 
-const fromJson = (text: string): string =>
-  text.replace(/\\(?:u([0-9a-fA-F]{4})|(["\\/bfnrt]))/g, (_, code: string | undefined, sign: string) =>
-    code === undefined ? (controls[sign] ?? sign) : String.fromCharCode(Number.parseInt(code, 16)),
-  );
-
-const fromUrl = (text: string): string =>
-  text.replace(/(?:%[0-9a-fA-F]{2})+/g, (run) => {
-    const bytes = Buffer.from(run.replaceAll("%", ""), "hex");
-    return decodeUtf8(bytes) ?? bytes.toString("latin1");
-  });
-
-const fromForm = (text: string): string => fromUrl(text.replaceAll("+", " "));
+/** Among decoded bytes, a shorter text is noise. */
+const texts = /[^\0-\b\x0e-\x1f\ufffd]{10,}/g;
 
 /** The ways to read bytes that are not UTF-8 as a whole: UTF-8 among other bytes, Latin-1, and UTF-16 in both byte orders. */
 function readings(bytes: Uint8Array): readonly string[] {
@@ -40,29 +33,83 @@ function readings(bytes: Uint8Array): readonly string[] {
 }
 
 /**
- * Returns a function that looks for a text in a body, in upper or lower case, and also where JSON, a URL or a form has escaped it.
- * Throws `invalid-option` for a blank text, which every body would match.
+ * Matches a text in any case. A form writes a space as `+`, and a mail may break the line there. EDIFACT, CSV and SQL put a character
+ * before some signs. `other` gives what else a character may be.
+ */
+function patternOf(forms: readonly string[], other: (character: string) => string = () => ""): RegExp {
+  const partOf = (part: string, at: number): string => {
+    if (part.startsWith(" ")) return `[\\s+]{1,${part.length + 16}}`;
+    const literal = other(part) === "" ? literalPattern(part) : `(?:${literalPattern(part)}|${other(part)})`;
+    return at > 0 && `'"+:?`.includes(part) ? `[?\\\\${part}]?${literal}` : literal;
+  };
+  return new RegExp([...new Set(forms)].map((form) => form.replace(/ +|[^]/gu, partOf)).join("|"), "iu");
+}
+
+/** What a character looks like if its name is unknown, or if its byte of another character set was read as Latin-1. */
+const misread = (character: string): string =>
+  /[a-z\d]/i.test(character)
+    ? ""
+    : character > "\xff"
+      ? `[\\x80-\\xff${unknownCharacter}]`
+      : unknownCharacter;
+
+/**
+ * Returns a function that looks for a text in a body, in upper or lower case. It also looks behind the escapes of JSON, URLs, XML, HTML and
+ * mails, and into Base64 and hex digits. Its time is linear in the body's size. Throws `invalid-option` for a blank text, which every body would match.
  */
 export function textSearch(text: string): (body: SearchedBody) => SearchResult {
   if (typeof text !== "string" || text.trim() === "")
     throw invalidOption("The text to search for is empty. Give a text, such as an e-mail address.");
-  const forms = new Set([text, text.normalize("NFC"), text.normalize("NFD")]);
-  const pattern = new RegExp([...forms].map(literalPattern).join("|"), "iu");
-  const decoders = text.includes(" ") ? [fromJson, fromUrl, fromForm] : [fromJson, fromUrl];
+  const asBytes = (encoding: BufferEncoding): string => Buffer.from(text, encoding).toString("latin1");
+  const forms = [text, text.normalize("NFC"), text.normalize("NFD")];
+  const [pattern, doubtful] = [patternOf([...forms, asBytes("utf8")]), patternOf(forms, misread)];
+  const inBytes = patternOf([text, asBytes("utf8"), asBytes("utf16le").replace(/\0$/, "")]);
+  const readRuns = runReader(Math.min(16, Math.max(4, text.length)));
+  let [isUnread, workLeft] = [false, 0];
 
-  function holds(value: string, depth = 0): boolean {
+  function mayDecode(value: string, depth: number): boolean {
+    workLeft -= value.length;
+    isUnread ||= depth > deepestEncoding || workLeft < 0;
+    return depth <= deepestEncoding && workLeft >= 0;
+  }
+
+  /** Undoes one escape after the other, and not each order of them, so that the work does not multiply. */
+  function holds(value: string, depth: number, mayHaveRuns = true): boolean {
     if (pattern.test(value)) return true;
-    if (depth === deepestEncoding || !/[\\%+]/.test(value)) return false;
-    const decoded = new Set(decoders.map((decode) => decode(value)));
-    return [...decoded].some((inner) => inner !== value && holds(inner, depth + 1));
+    if (!mayDecode(value, depth)) return false;
+    for (const unescape of /[\\%&=[]/.test(value) ? unescapes : []) {
+      const inner = unescape(value);
+      if (inner !== value) return holds(inner, depth + 1, mayHaveRuns);
+    }
+    if (depth > 0) isUnread ||= doubtful.test(value);
+    if (mayHaveRuns && holdsInRuns(value, depth)) return true;
+    const printable = value.includes("=") ? fromQuotedPrintable(value) : value;
+    // Without a soft line break, it has the same runs.
+    return printable !== value && holds(printable, depth + 1, /=\r?\n/.test(value));
+  }
+
+  function holdsInRuns(value: string, depth: number): boolean {
+    const runs = readRuns(value);
+    if (runs === undefined) return false;
+    isUnread ||= runs.hasOpaque;
+    if (inBytes.test(runs.bytes.toString("latin1"))) return true;
+    const inner = runs.bytes.toString().match(texts);
+    return inner !== null && holds(inner.join("\0"), depth + 1);
+  }
+
+  function isIn(value: string): boolean {
+    workLeft = mostWork * value.length;
+    return holds(value, 0);
   }
 
   return ({ payload, headers = {} }) => {
-    if (Object.values(headers).some((value) => holds(value))) return "found";
-    if (payload === null) return "absent";
-    const plain = typeof payload === "string" ? payload : decodeUtf8(payload);
-    if (plain !== undefined && !plain.includes("\0")) return holds(plain) ? "found" : "absent";
-    const bytes = typeof payload === "string" ? Buffer.from(payload) : payload;
-    return readings(bytes).some((reading) => holds(reading)) ? "found" : "not-text";
+    isUnread = false;
+    if (isIn(["", ...Object.values(headers)].join("\0"))) return "found";
+    const plain = typeof payload === "string" ? payload : payload === null ? "" : decodeUtf8(payload);
+    if (plain !== undefined && !plain.includes("\0") && !plain.startsWith("%PDF-"))
+      return isIn(plain) ? "found" : isUnread ? "not-text" : "absent";
+    return readings(typeof payload === "string" ? Buffer.from(payload) : payload!).some(isIn)
+      ? "found"
+      : "not-text";
   };
 }

@@ -37,7 +37,7 @@ export interface EraseUnsearched {
   readonly keyMissing: number;
   /** How many bodies do not decrypt with their key. */
   readonly damaged: number;
-  /** How many payloads are not UTF-8. The text is not in their bytes, but they may hold it compressed. */
+  /** How many payloads are not UTF-8, or have a part that cannot be read, such as gzip in Base64. */
   readonly notText: number;
   /** How many deliveries in quarantine have no id, so that their key and tenant are unknown. A search for a text alone reads them. */
   readonly withoutId: number;

@@ -125,7 +125,7 @@ const reasons = {
   keyMissing: "encrypted with a key that this process lacks. Give it payloadKeys",
   damaged: "encrypted, and do not decrypt with their key",
   redacted: "hidden as a whole, because the parts to redact cannot be found in them",
-  notText: "not UTF-8, so they may hold the text in a compressed or another form",
+  notText: "not UTF-8, or have a binary or compressed part, so they may hold the text in another form",
 } as const;
 
 /** Sentences on what a list has not looked at. */

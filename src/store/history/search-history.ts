@@ -12,7 +12,7 @@ export interface Unsearched {
   readonly damaged: number;
   /** Their payloads are hidden as a whole, because the redacted parts cannot be found in them. */
   readonly redacted: number;
-  /** Their payloads are not UTF-8. The text is not in their bytes, but they may hold it compressed. */
+  /** Their payloads are not UTF-8, or have a part that cannot be read, such as gzip in Base64. */
   readonly notText: number;
 }
 

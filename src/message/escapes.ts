@@ -1,0 +1,72 @@
+import { decodeUtf8 } from "./utf8.ts";
+
+/** Undoes one kind of escape, wherever it stands in a text. The rest of the text stays as it is. */
+export type Unescape = (text: string) => string;
+
+/** Stands for a character whose name is not known here. */
+export const unknownCharacter = "\ufffd";
+
+const textOf = (bytes: Buffer): string => decodeUtf8(bytes) ?? bytes.toString("latin1");
+
+/** Reads a run such as `%C3%A9` or `=C3=A9`. */
+const fromHexRun = (run: string): string => textOf(Buffer.from(run.replace(/[%=]/g, ""), "hex"));
+
+const controls: Readonly<Record<string, string>> = { b: "\b", f: "\f", n: "\n", r: "\r", t: "\t" };
+
+const fromJson: Unescape = (text) =>
+  text.replace(/\\(?:u([0-9a-fA-F]{4})|(["\\/bfnrt]))/g, (_, code: string | undefined, sign: string) =>
+    code === undefined ? (controls[sign] ?? sign) : String.fromCharCode(Number.parseInt(code, 16)),
+  );
+
+const fromUrl: Unescape = (text) => text.replace(/(?:%[0-9a-fA-F]{2})+/g, fromHexRun);
+
+/** The names of signs that names and addresses have. Letters with an accent follow from `accents`. */
+// prettier-ignore
+const signs = new Map(Object.entries({
+  amp: "&", lt: "<", gt: ">", quot: '"', apos: "'", nbsp: " ", shy: "", commat: "@", period: ".", plus: "+", lowbar: "_",
+  sol: "/", equals: "=", comma: ",", colon: ":", lpar: "(", rpar: ")", num: "#", lsquo: "‘", rsquo: "’", ndash: "–",
+  szlig: "ß", aelig: "æ", oelig: "œ", oslash: "ø", eth: "ð", thorn: "þ", lstrok: "ł", dstrok: "đ", imath: "ı",
+}));
+
+// prettier-ignore
+const accents = new Map(Object.entries({
+  grave: "\u0300", acute: "\u0301", circ: "\u0302", tilde: "\u0303", macr: "\u0304", breve: "\u0306", dot: "\u0307",
+  uml: "\u0308", ring: "\u030a", dblac: "\u030b", caron: "\u030c", cedil: "\u0327", ogon: "\u0328",
+}));
+
+/** A search ignores case, so `&Oslash;` may become a small letter. */
+function characterNamed(name: string): string {
+  const accent = accents.get(name.slice(1));
+  if (accent !== undefined) return (name[0]! + accent).normalize();
+  return signs.get(name.toLowerCase()) ?? unknownCharacter;
+}
+
+/** The character references of XML and HTML: `&#252;`, `&#xFC;` and `&uuml;`. */
+const fromReferences: Unescape = (text) =>
+  text.replace(/&(?:#(\d{1,7}|[xX][\da-fA-F]{1,6})|([a-zA-Z]\w{1,31}));/g, (_, code?: string, name = "") => {
+    if (code === undefined) return characterNamed(name as string);
+    const point = Number(`0${code}`);
+    return point > 0x10ffff ? unknownCharacter : String.fromCodePoint(point);
+  });
+
+/** The words of a mail's header (RFC 2047). The space between two such words is not a part of the text. */
+const fromMailWords: Unescape = (text) =>
+  text.replace(
+    /=\?[\w*-]{1,40}\?([bq])\?([^?\s]*)\?=(?:\s{1,16}(?==\?))?/gi,
+    (_, kind: string, word: string) =>
+      /b/i.test(kind) ? textOf(Buffer.from(word, "base64")) : fromQuotedPrintable(word.replaceAll("_", " ")),
+  );
+
+/** `JSON.stringify` writes a Buffer as a list of numbers. It becomes Base64, which a search reads next. */
+const fromBuffers: Unescape = (text) =>
+  text.replace(
+    /"Buffer",\s{0,80}"data":\s?\[([\d,\s]*)]/g,
+    (_, list: string) => `"Buffer","data":"${Buffer.from(list.split(",").map(Number)).toString("base64")}"`,
+  );
+
+/** The escapes that ordinary text hardly has by chance. */
+export const unescapes: readonly Unescape[] = [fromJson, fromUrl, fromReferences, fromMailWords, fromBuffers];
+
+/** Quoted-printable also changes texts that are not in it, such as `?key=abc`. So undo it last. */
+export const fromQuotedPrintable: Unescape = (text) =>
+  text.replace(/=\r?\n/g, "").replace(/(?:=[0-9a-fA-F]{2})+/g, fromHexRun);
