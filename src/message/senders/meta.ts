@@ -48,7 +48,11 @@ function itemsIn(text: string | undefined, lists: readonly string[]): readonly P
   );
 }
 
-type Update = VendorEvent & { readonly payload: string };
+type Update = VendorEvent & {
+  readonly payload: string;
+  /** The payload in release 0.7.0, if it differs. A consumer that compares bytes has stored its fingerprint. */
+  readonly formerPayload?: string | undefined;
+};
 
 /** Names an update that has no id by its content. */
 const digestOf = (...parts: readonly (string | undefined)[]): string =>
@@ -141,6 +145,17 @@ function scopeOf(type: string, fields: Fields): IdScope | undefined {
   return name ? String(name) : undefined;
 }
 
+/** The fields in which a message or a status names a person. */
+const personFields = [
+  "from",
+  "from_user_id",
+  "recipient_id",
+  "recipient_user_id",
+  "recipient_participant_id",
+  "recipient_participant_user_id",
+  "participant_recipient_id",
+];
+
 /** A change of WhatsApp holds lists of messages and statuses. Any other change is one update. */
 function ofChange({ item, rest }: Picked): readonly Update[] {
   if (!isObject(item)) return [notAnObject(item)];
@@ -151,19 +166,28 @@ function ofChange({ item, rest }: Picked): readonly Update[] {
   const contactOf = byUser(contacts);
   // The media of old chats come in the same list as new messages.
   const isHistory = change.get("field") === '"history"';
-  return listed.map(({ list, item: one, around }) => {
-    const fields = (JSON.parse(one) ?? {}) as Fields;
+  const updates = listed.map((picked) => {
+    const fields = (JSON.parse(picked.item) ?? {}) as Fields;
+    return { ...picked, fields, isKnown: personFields.some((name) => contactOf.has(fields[name])) };
+  });
+  const isClaimed = updates.some(({ isKnown }) => isKnown);
+  return updates.map(({ list, item: one, around, fields, isKnown }) => {
     const { id, status, recipient_participant_id } = fields;
     const key =
       fields["from"] || fields["recipient_id"] || fields["from_user_id"] || fields["recipient_user_id"];
     const own = contacts.length > 1 ? [["contacts", `[${contactOf.get(key) ?? ""}]`] as const] : [];
+    const payloadWith = (more: typeof own): string =>
+      objectOf(new Map([...change, ["value", around(one, more)]]));
+    // The number of a sender may be written in another way than its contact's, as in Brazil.
+    const isOthers = contacts.length === 1 && !isKnown && (list === "statuses" || isClaimed);
     const type = isHistory ? "history" : list;
     return {
       id: id && [id, status, recipient_participant_id].filter(Boolean).join(":"),
       scope: scopeOf(type, fields),
       key,
       type,
-      payload: objectOf(new Map([...change, ["value", around(one, own)]])),
+      payload: payloadWith(isOthers ? [["contacts", "[]"]] : own),
+      formerPayload: isOthers ? payloadWith([]) : undefined,
     };
   });
 }
@@ -210,10 +234,13 @@ function updatesOf(text: string | null): Update[] {
     const picked = itemsIn(entry.item, ["changes", "messaging", "standby"]);
     if (picked.length === 0) return [ofEntry(entry)];
     return picked.flatMap((one) =>
-      (one.list === "changes" ? ofChange(one) : [ofMessaging(one)]).map((update) => ({
-        ...update,
-        payload: entry.around(one.around(update.payload)),
-      })),
+      (one.list === "changes" ? ofChange(one) : [ofMessaging(one)]).map(({ formerPayload, ...update }) => {
+        const payload = entry.around(one.around(update.payload));
+        if (formerPayload === undefined) return { ...update, payload };
+        const former = entry.around(one.around(formerPayload));
+        const notes = { comparedPayload: () => Buffer.from(former), otherPayloads: () => [former] };
+        return { ...update, payload, notes };
+      }),
     );
   });
 }
