@@ -104,7 +104,7 @@ export async function benchHistoryList(options: {
 }
 
 /** Events like those of a payment provider. They have escapes, so a search must decode each one. */
-const fillSql = (schema: string, rows: number): string => `
+export const fillSql = (schema: string, rows: number): string => `
 insert into ${schema}.inbox_history
 select ${schema}.digest_of('shop', 'shop_' || n % 100, 'stripe', 'evt_' || n), now() - (${rows} - n) * (interval '30 days' / ${rows}),
        case when n % 40 = 39 then 'ignored' else 'applied' end, 'shop',
