@@ -3,6 +3,7 @@ import { descentOf } from "../message/descent.ts";
 import { literalPattern } from "../message/text-search.ts";
 import { checkNames } from "../options/known-options.ts";
 import { wholeNumber } from "../options/whole-number.ts";
+import { inHandOfCaller } from "../store/built-work.ts";
 import { transaction, type StoreCore } from "../store/connection.ts";
 import { historySources } from "../store/history/find-history.ts";
 import { detourIn, detourName } from "../store/many-schemas/detour-name.ts";
@@ -115,7 +116,9 @@ export async function planErase(
       [...own, ...corrections].includes(name) ||
       (isHome && !descentOf(name) && own.includes(detourIn(name)?.consumer ?? name));
     const names = all.filter(isWhole ? isOwn : (name) => detours.includes(name));
-    const place = { store, names, corrections, isWhole, reachesHistory };
+    const held = inHandOfCaller(store.schema);
+    const inHand = held !== undefined && names.includes(held.consumer) ? held : undefined;
+    const place = { store, names, corrections, isWhole, reachesHistory, inHand };
     const found = await findToErase(place, search);
     places.push([place, found]);
     matched += await countMatches(store, found);
@@ -172,6 +175,8 @@ export async function carryOutErase(
       for (const one of done.left)
         left.set(one.reason === "unsent" ? JSON.stringify(one) : `${left.size}`, one);
     }
+    for (const id of found.inHand)
+      left.set(`${left.size}`, { reason: "unprocessed", schema: place.store.schema, id });
     if (!dryRun) await stored.eraseMentions(place, search);
     staying.push(await stored.countStaying(place, search));
   }

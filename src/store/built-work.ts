@@ -1,4 +1,5 @@
 import { AsyncLocalStorage } from "node:async_hooks";
+import type { Message } from "../message/message.ts";
 import type { Place } from "../util/call-place.ts";
 import type { PoolUse } from "./drivers/watch-pool.ts";
 
@@ -14,6 +15,15 @@ export interface BuiltWork {
   areValuesRead?: boolean;
   /** Whether it has become a part of another statement. */
   isFragment?: boolean;
+}
+
+/** The messages of a handler's transaction. */
+export interface InHand {
+  readonly schema: string;
+  readonly consumer: string;
+  readonly items: readonly { readonly digest: string; readonly message: Message }[];
+  /** Whether the commit adds them to a history. */
+  readonly entersHistory: boolean;
 }
 
 interface Watching {
@@ -42,6 +52,8 @@ export class WorkWatch {
   onPoolUse: ((use: PoolUse) => void) | undefined;
   /** Called with the answer when the handler calls `process` or `processBatch`. */
   onCall: ((answer: Promise<unknown>) => void) | undefined;
+  /** Set if the transaction has locked a stored message, or will keep one. An erasure that the handler calls must know that. */
+  inHand: InHand | undefined;
   readonly #follows: boolean;
 
   /** Only `following` sees what the handler builds after an `await`. Before Node 24, that slows every promise while the watch is open. */
@@ -80,6 +92,12 @@ export class WorkWatch {
 function rest(): void {
   watching.willRest = false;
   if (watching.followers === 0) watching.storage.disable();
+}
+
+/** What the handler that has made the current call has in hand in a schema. */
+export function inHandOfCaller(schema: string): InHand | undefined {
+  const inHand = openWatch()?.inHand;
+  return inHand?.schema === schema ? inHand : undefined;
 }
 
 /** The watch of the handler that the current call belongs to, if that handler is still running. */

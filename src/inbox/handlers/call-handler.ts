@@ -42,7 +42,7 @@ export const mustRunAlone: unique symbol = Symbol("must run alone");
  */
 export async function callHandler<Subject>(
   context: LaneContext,
-  { tx, interrupt, statements, turns, callbacks, way, profile }: Stage,
+  { tx, interrupt, statements, turns, callbacks, way, profile, inHand }: Stage,
   { handler, subject, item, first, outbox, turn }: HandlerCall<Subject>,
 ): Promise<unknown> {
   const { orm, around, log, transactions } = context.settings;
@@ -63,7 +63,8 @@ export async function callHandler<Subject>(
     if (mayOverlap) profile.noteCallback();
     if (!unasked) callbacks.push(callback);
   };
-  const watch = context.dropped.watch(!unasked);
+  const watch = context.dropped.watch(!unasked, inHand);
+  watch.inHand = inHand;
   watch.onPoolUse = context.dropped.watchOf(context.store.driver.pool);
   if (way.shared && item !== undefined) watch.onCall = (answer) => void giveWayTo(answer, watch, interrupt);
   const run = (db: unknown): unknown => watch.run(() => runWith(db));

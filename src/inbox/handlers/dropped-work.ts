@@ -3,7 +3,7 @@ import type { Log } from "../../observe/log.ts";
 import type { Rules } from "../../options/rules.ts";
 import { placeOf } from "../../observe/place-of.ts";
 import { callingTurn } from "../../orm/handler-scope.ts";
-import { WorkWatch, type BuiltWork } from "../../store/built-work.ts";
+import { WorkWatch, type BuiltWork, type InHand } from "../../store/built-work.ts";
 import { watchPool } from "../../store/drivers/watch-pool.ts";
 import { shortText } from "../../store/statement.ts";
 import { unknownPlace, type Place } from "../../util/call-place.ts";
@@ -42,12 +42,13 @@ export class DroppedWork {
   }
 
   /** Opens the watch for one call of a handler. `mayAwait`: false if the call counts only when it returns no promise. */
-  watch(mayAwait: boolean): WorkWatch {
+  watch(mayAwait: boolean, inHand?: InHand): WorkWatch {
     const { rules, orm } = this.#settings;
     if (!mayAwait) return new WorkWatch(this.#mayBeQuick ? "quick" : "synchronous");
     // With an ORM or a key, the hooks are on anyway.
     const follows =
       rules.droppedWork === "refuse" ||
+      inHand !== undefined ||
       orm !== undefined ||
       callingTurn() !== undefined ||
       this.#followed++ < callsToFollow;

@@ -1,4 +1,5 @@
 import { hasCode } from "../../errors.ts";
+import type { InHand } from "../../store/built-work.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import { unexpectedRows, type BuiltStatement, type QueryResult } from "../../store/statement.ts";
 import { collectEffects, type CollectedEffects } from "./handler-outbox.ts";
@@ -57,6 +58,7 @@ export interface Stage {
   readonly turns: Turns;
   readonly way: Way;
   readonly profile: HandlerProfile;
+  readonly inHand: InHand | undefined;
 }
 
 /** Runs the handlers of a batch. Throws a `Blame` for the first that fails. */
@@ -83,6 +85,7 @@ export async function runHandlers(
     turns: new Turns(),
     way,
     profile,
+    inHand: inHandOf(context, items),
   };
   try {
     let done: Done;
@@ -119,6 +122,14 @@ export async function runHandlers(
     throw earlier === undefined || hasCode(earlier.failure, "25P02") ? failure : earlier;
   }
 }
+
+function inHandOf({ store, name, settings }: LaneContext, items: Batch): InHand | undefined {
+  const entersHistory = settings.route?.historyMs !== undefined;
+  if (!entersHistory && !items.some(isStored)) return undefined;
+  return { schema: store.schema, consumer: name.consumer, items, entersHistory };
+}
+
+const isStored = ({ pending, copy }: Item): boolean => (pending ?? copy) !== undefined;
 
 type Done = Pick<Ran, "ran" | "results">;
 

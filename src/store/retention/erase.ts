@@ -1,6 +1,7 @@
 import { InboxError } from "../../errors.ts";
 import type { Identity } from "../../message/message.ts";
 import { hexArray, numberArray, textArray } from "../array.ts";
+import { inHandOfCaller } from "../built-work.ts";
 import { onlyValue, transaction, undone, type Connection, type StoreCore } from "../connection.ts";
 import { lookAgain } from "../queue/parked.ts";
 import { insertDecision, type Decider } from "../quarantine/decision.ts";
@@ -187,6 +188,11 @@ update inbox.decision d
  * `identity-unknown`, or with `decision-needs` if the message or one of its effects is still to be processed.
  */
 export async function erase(store: StoreCore, request: EraseRequest, decider: Decider): Promise<Erased> {
+  if (inHandOfCaller(store.schema)?.items.some(({ digest }) => digest === request.digest) === true)
+    throw new InboxError(
+      "decision-needs",
+      "A handler cannot erase its own message. Erase it after the commit.",
+    );
   return transaction(store, async (connection) => {
     void connection.rows("select set_config('lock_timeout', '5s', true)");
     const erased = await eraseIn(connection, request, decider);

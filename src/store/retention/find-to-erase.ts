@@ -5,6 +5,7 @@ import { identityDigest } from "../../message/identity.ts";
 import type { Identity } from "../../message/message.ts";
 import { textSearch } from "../../message/text-search.ts";
 import { textArray } from "../array.ts";
+import type { InHand } from "../built-work.ts";
 import { transaction, type StoreCore } from "../connection.ts";
 import { scanHistory } from "../history/find-history.ts";
 import type { Unreadable } from "../history/history-row.ts";
@@ -31,6 +32,8 @@ export interface Place {
   /** False if only the detours of other schemas are searched here. */
   readonly isWhole: boolean;
   readonly reachesHistory: boolean;
+  /** Set if a handler has called the erasure. Its transaction has locked these messages, and waits for the erasure. */
+  readonly inHand?: InHand | undefined;
 }
 
 /** A message, an effect, or an entry of quarantine. A conflict matches by itself, because it may be another customer's event. */
@@ -63,6 +66,8 @@ export interface Matches {
   readonly effects: Map<string, Match>;
   /** Errors that quote the text, as they are stored, and whose they are. One error may fail a batch, so the message may be another customer's. */
   readonly errors: { readonly error: string; readonly of: string }[];
+  /** The ids of the messages in the caller's hand that match, and of which something outlasts its commit. */
+  readonly inHand: Set<string>;
   readonly unreadable: Record<"keyMissing" | "damaged" | "notText", number>;
 }
 
@@ -122,7 +127,16 @@ interface Row extends Match, Omit<BodyRow, "headers"> {
 export async function findToErase(place: Place, { text, key, tenant }: EraseSearch): Promise<Matches> {
   const { store, names } = place;
   const unreadable = { keyMissing: 0, damaged: 0, notText: 0 };
-  const found: Matches = { messages: new Map(), effects: new Map(), errors: [], unreadable };
+  const found: Matches = {
+    messages: new Map(),
+    effects: new Map(),
+    errors: [],
+    inHand: new Set(),
+    unreadable,
+  };
+  const held = new Map(place.inHand?.items.map(({ digest, message }) => [digest, message]));
+  // Errors are erased by their text, so erasing one of these would wait for the caller.
+  const lockedErrors = new Set<string>();
   const search = text === undefined ? undefined : textSearch(text);
 
   const copiesOf = (identity: Identity): readonly string[] =>
@@ -157,7 +171,12 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
     const isMatch = (await matches(row, () => bodyOf(store, row))) || (await quotes(row.note));
     const isQuoted = error !== undefined && (await quotes(error));
     const [of, match] = [digest ?? entry, { queue, digest, owner, entry, id }];
-    if (isEffect && (isMatch || isQuoted)) found.effects.set(of ?? `${queue}/${id}`, match);
+    if (digest !== undefined && held.has(digest)) {
+      // The commit deletes the row that waits, but neither an attempt nor an entry of quarantine.
+      const waits = owner !== undefined && entry === undefined;
+      if (waits && error !== undefined) lockedErrors.add(error);
+      if (!waits && (isMatch || isQuoted)) found.inHand.add(held.get(digest)!.id);
+    } else if (isEffect && (isMatch || isQuoted)) found.effects.set(of ?? `${queue}/${id}`, match);
     else if (of !== undefined && (isMatch || (isQuoted && digest === undefined)))
       found.messages.set(of, match);
     else if (error !== undefined && (isMatch || isQuoted)) found.errors.push({ error, of: of ?? error });
@@ -168,6 +187,11 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
     for (let rows; (rows = await connection.rows<Row>("fetch forward 100 from to_erase")).length > 0;)
       for (const row of rows) await look(row);
   });
+  for (const message of place.inHand?.entersHistory === true ? held.values() : []) {
+    const isChosen = (key ?? message.key) === message.key && (tenant ?? message.tenant) === message.tenant;
+    const body = { payload: message.bytes, headers: message.headers };
+    if (isChosen && (await matches(message, () => Promise.resolve(body)))) found.inHand.add(message.id);
+  }
   // Last, because a message that was waiting may be there by now.
   for (const queue of place.reachesHistory ? names : [])
     for await (const { entries } of scanHistory(
@@ -179,12 +203,14 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
         const { digest, messageId: id, outcome } = entry.row;
         const { mode } = entry.fingerprint;
         if (!(await matches({ id, key: entry.row.key }, () => entry.open()))) continue;
+        // It was ignored or applied before.
+        if (held.has(digest)) found.inHand.add(id);
         // A fingerprint by bytes stores no scope, so the id may be another event's too.
-        if (outcome === "applied" || (scopeIn(mode) === undefined && mode !== "b"))
+        else if (outcome === "applied" || (scopeIn(mode) === undefined && mode !== "b"))
           found.messages.set(digest, { queue, digest, id, copies: copiesOf({ ...entry.row, id }) });
         else found.messages.set(digest + mode, { queue, digest: undefined, ignored: digest + mode, id });
       }
-  return found;
+  return { ...found, errors: found.errors.filter(({ error }) => !lockedErrors.has(error)) };
 }
 
 async function bodyOf({ sealer }: StoreCore, row: Row): Promise<Body | Unreadable> {

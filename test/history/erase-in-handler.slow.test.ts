@@ -1,0 +1,74 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { defineConsumer, type ErasedMatching, type MessageHandler } from "../../src/index.ts";
+import { message, quietly, shop } from "../consumer/support.ts";
+import { until } from "../support/wait.ts";
+import { ann, email, leftIn } from "./erase-support.ts";
+
+const about = (id: string, key?: string) => ({ ...message(id, key), payload: JSON.stringify({ email }) });
+const cases = [undefined, "7d"].flatMap((history) =>
+  ["process", "accept"].flatMap((way) => [undefined, "k"].map((key) => ({ history, way, key }))),
+);
+
+for (const { history, way, key } of cases)
+  test(`a handler erases without waiting for its own message: history ${history}, by ${way}, key ${key}`, async (t) => {
+    const { pool, admin, options, closing } = await shop(t);
+    const results: ErasedMatching[] = [];
+    const erase = () => admin.eraseMatching("shop", { text: email }, ann, { atMost: 9, discard: true });
+    const handler: MessageHandler = async ({ id }, { tx }) => {
+      await tx.query("select");
+      if (id === "redact") results.push(await erase());
+    };
+    const routes = { orders: { history: "7d", handler() {} }, requests: { history, handler } };
+    const consumer = closing(defineConsumer({ ...options, routes }));
+    await consumer.route("orders").process(about("order"));
+    // The inbox follows only the first calls of a handler by itself.
+    for (let n = 0; n < 210; n++) await consumer.route("requests").process(message(`before ${n}`));
+    if (way === "process") await consumer.route("requests").process(about("redact", key));
+    else {
+      await consumer.route("requests").accept(about("redact", key));
+      await consumer.start(quietly);
+      await until(async () => (await admin.countWaiting({ consumer: "shop" })) === 0);
+    }
+
+    const left = history === undefined ? [] : [{ reason: "unprocessed", schema: "inbox", id: "redact" }];
+    assert.deepEqual(
+      results.map((one) => [one.erased.history, one.left, one.isComplete]),
+      [[1, left, history === undefined]],
+    );
+    assert.deepEqual(await leftIn(pool, email), history === undefined ? [] : ["inbox.inbox_history"]);
+    assert.equal((await erase()).isComplete, true);
+    assert.deepEqual(await leftIn(pool, email), []);
+  });
+
+test("an own message that does not match leaves the erasure complete, and an erase by its id is refused", async (t) => {
+  const { admin, options, closing } = await shop(t);
+  const seen: unknown[] = [];
+  const handler: MessageHandler = async (own) => {
+    seen.push((await admin.eraseMatching("shop", { key: "other" }, ann, { atMost: 9 })).isComplete);
+    seen.push((await admin.eraseMatching("shop", { key: "k" }, ann, { atMost: 9 })).isComplete);
+    seen.push(
+      await admin.erase("shop", own, ann, { discard: true }).catch((error: { code: string }) => error.code),
+    );
+  };
+  const consumer = closing(defineConsumer({ ...options, routes: { requests: { history: "7d", handler } } }));
+  await consumer.route("requests").accept(about("redact", "k"));
+  await consumer.start(quietly);
+  await until(async () => (await admin.countWaiting({ consumer: "shop" })) === 0);
+  assert.deepEqual(seen, [true, false, "decision-needs"]);
+});
+
+test("the error of an earlier attempt is not erased by its own handler, and the result says so", async (t) => {
+  const { admin, options, closing } = await shop(t);
+  let calls = 0;
+  let result: ErasedMatching | undefined;
+  const handler: MessageHandler = async () => {
+    if (++calls === 1) throw new Error(`no account for ${email}`);
+    result = await admin.eraseMatching("shop", { text: email }, ann, { atMost: 9 });
+  };
+  const consumer = closing(defineConsumer({ ...options, routes: { requests: { handler } } }));
+  await consumer.route("requests").accept(message("redact"));
+  await consumer.start(quietly);
+  await until(() => result !== undefined);
+  assert.deepEqual([calls, result?.isComplete], [2, false]);
+});
