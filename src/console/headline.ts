@@ -4,11 +4,12 @@ import { groupHistory } from "../store/quarantine/group-history.ts";
 import type { QuarantineGroup } from "../store/quarantine/list-quarantine.ts";
 import { openGroups } from "../store/quarantine/open-groups.ts";
 import { nextWaiting } from "../store/queue/next-waiting.ts";
-import { partName, type PausedPart } from "../store/queue/part-pauses.ts";
+import type { PausedPart } from "../store/queue/part-pauses.ts";
 import { refusalsOf, type RouteTraffic } from "../store/queue/route-traffic.ts";
 import { failureChart } from "./chart.ts";
 import { routesOf } from "./entries.ts";
 import { html, type Html } from "./html.ts";
+import { pauseTitle } from "./pause-table.ts";
 import { clock, counted, duration, mostCounted, shape, short } from "./show.ts";
 import { link, waitingIn, type Visit } from "./visit.ts";
 
@@ -19,10 +20,7 @@ const shortestChartMs = 300_000;
 export async function headline(
   visit: Visit,
   states: readonly ConsumerState[],
-  {
-    refusing,
-    paused,
-  }: { readonly refusing: readonly RouteTraffic[]; readonly paused: readonly PausedPart[] },
+  refusing: readonly RouteTraffic[],
 ): Promise<Html | undefined> {
   if (refusing[0] !== undefined) return refuses(visit, refusing[0]);
   for (const now of states.filter(({ state }) => state === "failing")) {
@@ -33,13 +31,11 @@ export async function headline(
   const [worst] = await openGroups(visit.store, { limit: 200, most: mostCounted + 1 });
   if (worst !== undefined) return quarantined(visit, worst);
   const withoutQueue = states.find(({ state }) => state === "failing");
-  if (withoutQueue !== undefined) return title(failingText(withoutQueue), "Its log has the errors.");
-  const pause = states.find((now) => now.pause !== undefined)?.pause;
-  if (pause !== undefined) return title(`${pause.consumer} is paused`, pauseText(pause));
-  return (
-    paused[0] && title(`${partName(paused[0], String).replace("the", "The")} is paused`, pauseText(paused[0]))
-  );
+  return withoutQueue && title(failingText(withoutQueue), "Its log has the errors.");
 }
+
+/** The headline if nothing is wrong but a pause. */
+export const pauseHeadline = (pause: PausedPart): Html => title(pauseTitle(pause), pauseText(pause));
 
 /** Who paused something, when and why. */
 export const pauseText = ({ by, why, pausedMs }: PausedPart): string =>

@@ -6,9 +6,10 @@ import { commandLine } from "./command-line.ts";
 import { consumerTable } from "./consumer-table.ts";
 import { destinationTable } from "./destination-table.ts";
 import { failingTable } from "./failing.ts";
-import { headline } from "./headline.ts";
+import { headline, pauseHeadline } from "./headline.ts";
 import { html, type Html } from "./html.ts";
 import { bar, type Page } from "./page.ts";
+import { allPauses, pauseTable } from "./pause-table.ts";
 import { counted } from "./show.ts";
 import type { Visit } from "./visit.ts";
 
@@ -36,7 +37,7 @@ export async function overview(visit: Visit): Promise<Page> {
   ]);
   const refusing = traffic.filter((row) => row.refusing !== undefined);
   const [urgent, consumers] = await Promise.all([
-    headline(visit, states, { refusing, paused }),
+    headline(visit, states, refusing),
     consumerTable(visit, states, { routes: traffic, paused }),
   ]);
   // The findings may be a few seconds old.
@@ -49,11 +50,14 @@ export async function overview(visit: Visit): Promise<Page> {
   );
   const failing = await listFailing(store);
   const tried = queues.find((row) => row.destination === visit.query.get("tried"))?.destination;
+  const pauses = allPauses(states, paused);
+  const isInHeadline = urgent === undefined && pauses.length === 1;
   return {
     title: "Overview",
     tab: "",
-    body: html`<div data-live="alarm">${urgent ?? calm(current.length + failing.length)}</div>
+    body: html`<div data-live="alarm">${urgent ?? (pauses[0] && pauseHeadline(pauses[0])) ?? calm(current.length + failing.length)}</div>
 ${tried !== undefined && html`<p role="status">The relays were asked to try ${tried}. Its line below shows the result in a few seconds.</p>`}
+<div data-live="pauses">${!isInHeadline && pauseTable(visit, pauses)}</div>
 <div data-live="notes">${notes(visit, current)}</div>
 <div data-live="failing">${failingTable(visit, failing)}</div>
 <div data-live="consumers">${consumers}</div>

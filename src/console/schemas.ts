@@ -6,6 +6,7 @@ import type { SchemaStores } from "../store/many-schemas/schema-stores.ts";
 import { within } from "../util/within.ts";
 import { html, type Html } from "./html.ts";
 import { bar, empty, frame, is } from "./page.ts";
+import { allPauses, pauseTable } from "./pause-table.ts";
 import { count, counted, duration, mostCounted } from "./show.ts";
 import { table, type Row } from "./table.ts";
 import { link, waitingIn, type Visit } from "./visit.ts";
@@ -42,11 +43,14 @@ export async function schemas(visit: Visit, stores: SchemaStores): Promise<strin
       ? "Nothing needs a decision"
       : `${counted(urgent, "schema")} ${urgent === 1 ? "needs" : "need"} attention`;
   const left = names.length - shown.length;
+  // A pause in the schema `inbox` holds for all of them.
+  const pauses = allPauses(await visit.admin.consumers(), await visit.admin.pausedParts());
   return frame(visit, {
     title: "Schemas",
     search: html`<form role="search" action="${link(visit, "")}"><input type="search" name="q" aria-label="Part of a schema's name" placeholder="Part of a schema's name" maxlength="63" value="${part}"></form>`,
     body: html`<div class="title" data-live="title"><h1>${heading}</h1>
 <p class="dim">${left > 0 && `These are the first ${mostShown} of ${count(names.length)}. Search for a part of the name to see others.`}</p></div>
+<div data-live="pauses">${pauseTable(visit, pauses)}</div>
 ${
   shown.length === 0
     ? html`<section>${bar("Schemas")}${empty("No schema has such a name.", "")}</section>`
