@@ -23,7 +23,7 @@ const deepestEncoding = 12;
 const mostWork = 32;
 
 /** Among decoded bytes, a shorter text is noise. */
-const texts = /[^\0-\b\x0e-\x1f\ufffd]{10,}/g;
+const stretches = /[\t\n\r -\ufffc]{10,}/g;
 
 /** The ways to read bytes that are not UTF-8 as a whole: UTF-8 among other bytes, Latin-1, and UTF-16 in both byte orders. */
 function readings(bytes: Uint8Array): readonly string[] {
@@ -93,7 +93,7 @@ export function textSearch(text: string): (body: SearchedBody) => SearchResult {
     if (runs === undefined) return false;
     isUnread ||= runs.hasOpaque;
     if (inBytes.test(runs.bytes.toString("latin1"))) return true;
-    const inner = runs.bytes.toString().match(texts);
+    const inner = runs.bytes.toString().match(stretches);
     return inner !== null && holds(inner.join("\0"), depth + 1);
   }
 

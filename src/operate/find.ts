@@ -1,4 +1,5 @@
 import { identityDigest } from "../message/identity.ts";
+import { textSearch } from "../message/text-search.ts";
 import { mostFound } from "../store/explain/find-traces.ts";
 import { knownDigests, recentProducers, searchStored } from "../store/explain/search.ts";
 import { historyOfMessages, historySources } from "../store/history/find-history.ts";
@@ -9,6 +10,7 @@ import { queueStatus } from "../store/queue/queue-status.ts";
 import type { Store } from "../store/store.ts";
 import type { Redaction } from "./redact.ts";
 import { ifAllowed, listHistory, type HistoryListOptions } from "./show-history.ts";
+import { comparable } from "./shown-body.ts";
 
 /** A message or an effect that was found. */
 export interface Found extends QueueFilter {
@@ -36,7 +38,7 @@ const mostNames = 10_000;
 
 /**
  * Finds messages and effects without reading whole tables: by an id, if its producer was active in the last six hours, and by a text in the id,
- * the key or the payload of the last 5,000 that are stored. In the history it also finds a key, and looks for the text for one second.
+ * the key or the payload of the last 5,000 that are stored. An encoded text is found in the last 500. In the history it also finds a key, and looks for the text for one second.
  * Redacted parts are not searched. To search everything for an id, use `explain`.
  */
 export async function find(store: Store, redaction: Redaction, text: string): Promise<Findings> {
@@ -59,10 +61,14 @@ export async function find(store: Store, redaction: Redaction, text: string): Pr
   );
   const known = await knownDigests(store, [...byDigest.keys()]);
   const found: Found[] = known.map((digest) => byDigest.get(digest)!);
-  for (const { payloadHex, named, source: _, ...place } of await searchStored(store, text)) {
+  const shows = showing(redaction, text);
+  const stored = (await searchStored(store, text)).filter(
+    ({ named, payloadHex }) => named || shows(payloadHex),
+  );
+  for (const { payloadHex: _hex, named: _named, source: _, ...place } of stored.slice(0, mostFound)) {
     const at = found.findIndex((one) => isSame(one, place));
     if (at >= 0) found[at] = place;
-    else if (named || shows(redaction, payloadHex, text)) found.push(place);
+    else found.push(place);
   }
   if (sources === undefined) return { found, history: undefined };
   const isBlank = text.trim() === "";
@@ -98,8 +104,9 @@ const placeOf = ({ consumer, route, tenant, producer, messageId: id, outcome }: 
   outcome,
 });
 
-/** Whether people may see the text in the payload. Otherwise a search would tell what is hidden. */
-function shows(redaction: Redaction, payloadHex: string | undefined, text: string): boolean {
-  if (!redaction.namesParts) return true;
-  return redaction.payload(Buffer.from(payloadHex ?? "", "hex").toString())?.includes(text) === true;
+/** Returns a test of whether people may see the text in a payload. Otherwise a search would tell what is hidden. */
+function showing(redaction: Redaction, text: string): (payloadHex: string | undefined) => boolean {
+  const search = text.trim() === "" ? undefined : textSearch(text);
+  return (payloadHex = "") =>
+    search?.({ payload: comparable(redaction, Buffer.from(payloadHex, "hex")) ?? null }) === "found";
 }

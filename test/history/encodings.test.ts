@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import test from "node:test";
 import { brotliCompressSync, deflateRawSync, deflateSync, gzipSync } from "node:zlib";
 import { formats } from "../../src/index.ts";
+import { decodeAll } from "../../src/message/formats/undecoded.ts";
 import { textSearch } from "../../src/message/text-search.ts";
 
 const json = JSON.stringify;
@@ -92,9 +93,9 @@ for (const text of ["o'neil+shop@example.com", "Jürgen Groß", "Иван Пет
 test("the bytes that a decoder returns are searched", async () => {
   const inner = formats.json({ producer: "shop", idPath: "/id" });
   const format = formats.decoded(() => ({ id: "1", note: Buffer.from("to jane@example.com") }), inner);
-  const { decodeAll } = await import("../../src/message/formats/undecoded.ts");
   const [item] = format.read({ body: "x" });
-  const [message] = await decodeAll([(item as { received: never }).received]);
+  assert.ok(item !== undefined && item.kind !== "ignored");
+  const [message] = await decodeAll([item.received]);
   assert.equal(textSearch("jane@example.com")({ payload: message!.bytes }), "found");
 });
 

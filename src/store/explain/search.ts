@@ -45,19 +45,23 @@ export interface StoredPlace extends Partial<Omit<TraceName, "consumer" | "desti
   readonly payloadHex: string | undefined;
 }
 
+/** So many of the newest payloads are returned whatever they hold, for a search that decodes them. */
+const mostDecoded = 500;
+
 /** By primary key, backwards, and then by quarantine_open. Long payloads would take too long. */
 const bodiesSql = `
 select ${queueColumns("w.queue")}, w.source, w.tenant, w.producer, w.message_id as id, q.id::text as entry,
        coalesce(w.message_id = $1::text or w.message_key = $1::text, false) as named,
        encode(w.searched, 'hex') as "payloadHex"
-  from (select l.*, case when l.payload_key_id is null and octet_length(l.payload) <= 16384 then l.payload end as searched
+  from (select l.*, case when l.payload_key_id is null and octet_length(l.payload) <= 16384 then l.payload end as searched,
+               row_number() over (order by l.position desc) as nth
           from inbox.waiting l order by l.position desc limit 5000) w
   left join inbox.quarantine q on q.position = w.position and q.status = 'open'
  where w.message_id = $1::text or w.message_key = $1::text
-    or position(convert_to($1::text, 'utf8') in w.searched) > 0
+    or position(convert_to($1::text, 'utf8') in w.searched) > 0 or w.nth <= ${mostDecoded} and w.searched is not null
  order by w.position desc
- limit ${mostFound}`;
+ limit ${mostDecoded + mostFound}`;
 
-/** The newest of the last 5,000 stored messages and effects whose id or key is this text, or whose payload holds it. */
+/** The newest of the last 5,000 stored messages and effects whose id or key is this text, or whose payload may hold it. */
 export const searchStored = async (store: StoreCore, text: string): Promise<readonly StoredPlace[]> =>
   withRoutes(store, await queryByIndex<StoredPlace>(store, bodiesSql, [comparable(text)]));
