@@ -395,6 +395,7 @@ const sharedState: Readonly<Record<string, string>> = {
   "message/json-meaning: openKeys": "scratch space of one synchronous call",
   "observe/events: listeners": "subscriptions are for the whole process",
   "observe/events: mirrors": "diagnostics channels belong to the process",
+  "observe/log: anySeals": "a listener sees the messages of all consumers",
   "observe/log: unflushed": "written when the process exits",
   "observe/messaging-system: systems": "the broker of each queue, for spans",
   "options/known-options: warnedOf": "each warning is given once in a process",

@@ -1,4 +1,3 @@
-import { errorToLog } from "../message/error-text.ts";
 import { isFault } from "../message/formats/format.ts";
 import { headerValue } from "../message/formats/header-value.ts";
 import { propertyText } from "../message/property.ts";
@@ -30,7 +29,7 @@ interface KeySource<Raw> {
 export function readKey<Raw>(
   key: KeyOption<string, Raw> | undefined,
   { message, part, headers }: KeySource<Raw>,
-  warn: (text: string) => void,
+  warn: (text: string, cause: unknown) => void,
 ): unknown {
   if (key === undefined) return undefined;
   if (typeof key === "string") return part;
@@ -38,7 +37,7 @@ export function readKey<Raw>(
     try {
       return key(message);
     } catch (error) {
-      warn(`The key function threw, so this message has no key: ${errorToLog(error)}`);
+      warn("The key function threw, so this message has no key", error);
       return undefined;
     }
   }

@@ -3,7 +3,6 @@ import { codeOf, invalidOption } from "../errors.ts";
 import type { Processed } from "../inbox/outcome.ts";
 import { copyIdentityOf } from "../message/copy-name.ts";
 import { notesOf } from "../message/create-message.ts";
-import { errorToLog } from "../message/error-text.ts";
 import { secondIdOf } from "../message/id-scope.ts";
 import { identityDigest } from "../message/identity.ts";
 import type { Message } from "../message/message.ts";
@@ -135,7 +134,7 @@ export async function findIgnored(place: RouteInSchema, given: HistoryRange): Pr
       if (fate !== "failed") continue;
       if (key !== undefined) failedKeys.add(key);
       if (counts.failed <= 10)
-        warn(`${showValue(message.id)} was not applied: ${errorToLog(processed.error)}`);
+        warn(`${showValue(message.id)} was not applied: ${inbox.log.textOf(processed.error)}`);
     }
     await amendDecision(store, decision, { appliedFromHistory: counts.applied });
     return { decision, ...counts, paused };

@@ -174,7 +174,7 @@ function createConsumer(given: ConsumerDefinition, url: string | undefined): Con
       createRoute(
         name,
         async () => (await open()).routes.get(name)!,
-        () => (log ??= createLog(definition.logger)),
+        () => (log ??= createLog(definition.logger, definition.payloadKeys !== undefined)),
       ),
     ]),
   );

@@ -56,7 +56,7 @@ export function createRoute(name: string, open: () => Promise<OpenRoute>, log: (
       route = await open();
       return await route.receiver()(request);
     } catch (error) {
-      const text = errorToLog(error);
+      const text = route === undefined ? errorToLog(error) : log().textOf(error);
       log().repeated("error", text + name, `A request could not be answered: ${text} [route ${name}]`);
       if (route !== undefined && !mayBeProbe(request))
         await requestsOf(route.inbox)!.refused("receiver-error");

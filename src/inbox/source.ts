@@ -104,8 +104,8 @@ export interface Intake {
    * the rest. Ask again after `settle` and `resume`. Negative if the run has too many, and 0 while the source is paused, also in `start`.
    */
   readonly room?: (() => number) | undefined;
-  /** Logs a warning: at once, then at most once a minute for the same text. */
-  warn(message: string): void;
+  /** Logs a warning: at once, then at most once a minute for the same text. `cause` follows it, but with `payloadKeys` only its class and code. */
+  warn(message: string, cause?: unknown): void;
   /**
    * Tells the run how long the broker keeps messages, so that ids are kept as long. Call it in `start`. Missing if
    * the run does not need to know.

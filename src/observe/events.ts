@@ -1,9 +1,8 @@
 import type { Channel } from "node:diagnostics_channel";
 import type { Outcome } from "../inbox/outcome.ts";
-import { errorToLog } from "../message/error-text.ts";
 import type { Message } from "../message/message.ts";
 import type { IdFault } from "./id-watch.ts";
-import { createLog } from "./log.ts";
+import { createLog, textForAll } from "./log.ts";
 import type { RefusalReason } from "../message/refusal-reason.ts";
 
 /** The events by name, and what listeners receive. */
@@ -171,5 +170,5 @@ function call(called: readonly Listener<never>[], event: keyof Events, facts: un
 }
 
 function logFailure(event: keyof Events, error: unknown): void {
-  log.repeated("error", event, `A listener for the event "${event}" failed: ${errorToLog(error)}`);
+  log.repeated("error", event, `A listener for the event "${event}" failed: ${textForAll(error)}`);
 }

@@ -1,5 +1,7 @@
 import { InboxError } from "../errors.ts";
+import { errorToLog } from "../message/error-text.ts";
 import { printable } from "../message/show-value.ts";
+import { namesOf } from "./reason.ts";
 import { toChannel } from "./to-channel.ts";
 
 /** Takes log lines. `console`, pino and winston fit. */
@@ -18,6 +20,8 @@ export interface Logger {
 export interface Log extends Logger {
   /** Whether `debug` and `info` lines are logged. Check this before you build a line for each message. */
   readonly detailed: boolean;
+  /** Describes an error of code that has seen a message. Its text may quote the payload, so it is left out if payloads are encrypted. */
+  textOf(error: unknown): string;
   /** Logs the first line of each `kind` at once, and then at most one a minute with a count. */
   repeated(level: "warn" | "error", kind: string, text: string): void;
   /** Logs a warning only the first time. For fixed texts, because each one is remembered. */
@@ -61,8 +65,20 @@ function flushAtExit(flush: () => void): void {
   if (!process.listeners("exit").includes(flushAll)) process.once("exit", flushAll);
 }
 
-/** Logs through `logger`. Without one, warnings and errors go to stderr. Throws `invalid-option` for anything else. */
-export function createLog(logger: Logger = stderrLogger): Log {
+let anySeals = false;
+
+/** `Log.textOf` for code that sees the messages of all consumers in this process. */
+export const textForAll = (error: unknown): string => (anySeals ? withoutText(error) : errorToLog(error));
+
+/** An error for a log that must not quote payloads. */
+export const withoutText = (error: unknown): string => `${namesOf(error)} (the text may quote a payload)`;
+
+/**
+ * Logs through `logger`. Without one, warnings and errors go to stderr. Throws `invalid-option` for anything else. `seals`: whether
+ * payloads are encrypted.
+ */
+export function createLog(logger: Logger = stderrLogger, seals = false): Log {
+  anySeals ||= seals;
   if (levels.some((level) => typeof logger?.[level] !== "function")) {
     throw new InboxError(
       "invalid-option",
@@ -138,6 +154,7 @@ export function createLog(logger: Logger = stderrLogger): Log {
 
   return {
     detailed: logger !== stderrLogger,
+    textOf: seals ? withoutText : errorToLog,
     debug: (text) => write("debug", text),
     info: (text) => write("info", text),
     warn: (text) => write("warn", text),

@@ -13,6 +13,17 @@ export function reasonOf(error: unknown): string {
   return error instanceof Error ? classOf(error) : typeof error;
 }
 
+/** The classes and codes of an error and its causes, such as `handler-failed: DatabaseError 23505`. */
+export const namesOf = (error: unknown): string => [...causes(error)].map(nameOf).join(": ");
+
+/** The code of the inbox's own errors. For others, the class and the code, unless the code could be a word from a payload. */
+function nameOf(link: unknown): string {
+  const code = codeOf(link);
+  if (link instanceof InboxError) return code;
+  const name = link instanceof Error ? classOf(link) : typeof link;
+  return isCode(code) ? `${name} ${code}` : name;
+}
+
 /** Whether a code looks like one, and not like a word from a payload. */
 export const isCode = (code: string): boolean => /^[A-Z0-9_]{5,40}$/.test(code);
 

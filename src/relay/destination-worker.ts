@@ -84,7 +84,7 @@ export class DestinationWorker {
       asked,
       recipients: this.#recipients,
     });
-    this.#record = new TrackRecord(name, log, store.schema);
+    this.#record = new TrackRecord(name, log, store);
     this.#slots = new SlotLeases({
       store,
       queue: destinationQueue(name),

@@ -4,7 +4,7 @@ import type { SlotLeases } from "../queue/slot-leases.ts";
 import type { Verdict } from "../store/effects/settle.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
 import { within } from "../util/within.ts";
-import { isAgain, kindOf, type Answer } from "./answer.ts";
+import { isAgain, isSent, kindOf, type Answer } from "./answer.ts";
 import type { DestinationSettings } from "./destination-settings.ts";
 import { orderOf } from "./effect.ts";
 import type { PauseMemory } from "./pause-memory.ts";
@@ -113,11 +113,15 @@ export class EffectsInHand {
       const fail = (): Consequence => pause.failed(tried, answer, { startedAt, now });
       const { counts, pausedForMs } = fail();
       memory.failed(recipient, answer.pauseMs !== undefined, fail);
-      this.conclude(taken, verdictOf(taken, { answer, tookMs, counts }, settings));
+      this.conclude(taken, verdictOf(taken, { answer, tookMs, counts }, settings), answer.error);
       if (pausedForMs !== undefined) record.paused(pausedForMs, answer.error, recipient?.name);
       return;
     }
-    this.conclude(taken, verdictOf(taken, { answer, tookMs, counts: true }, settings));
+    this.conclude(
+      taken,
+      verdictOf(taken, { answer, tookMs, counts: true }, settings),
+      isSent(answer) ? undefined : answer.error,
+    );
     // A destination that refuses an effect is there.
     const succeed = (): boolean => pause.answered(tried, now);
     if (succeed()) record.back(recipient?.name);
@@ -125,9 +129,9 @@ export class EffectsInHand {
   }
 
   /** Writes what became of an effect. Unless it is settled, later effects with its key wait. */
-  conclude(taken: TakenMessage, verdict: Verdict): void {
+  conclude(taken: TakenMessage, verdict: Verdict, cause?: unknown): void {
     const { record, settler, slots } = this.#parts;
-    record.add(taken, verdict);
+    record.add(taken, verdict, cause);
     if (verdict.action !== "settle") this.#holdKey(taken);
     settler.add(verdict);
     slots.done(taken.lease);

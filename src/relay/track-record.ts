@@ -1,8 +1,9 @@
 import { errorToLog } from "../message/error-text.ts";
 import { showValue } from "../message/show-value.ts";
 import { publish } from "../observe/events.ts";
-import type { Log } from "../observe/log.ts";
+import { withoutText, type Log } from "../observe/log.ts";
 import { RecentOutcomes } from "../queue/recent-outcomes.ts";
+import type { StoreFacts } from "../store/connection.ts";
 import type { Verdict } from "../store/effects/settle.ts";
 import { errorShape } from "../store/error-shape.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
@@ -14,13 +15,15 @@ export class TrackRecord {
   readonly #destination: string;
   readonly #log: Log;
   readonly #schema: string;
+  readonly #seals: boolean;
   readonly #recent = new RecentOutcomes();
   #sent = 0;
   #failed = 0;
   #lastSentAt: number | undefined;
   #lastError: string | undefined;
 
-  constructor(destination: string, log: Log, schema: string) {
+  constructor(destination: string, log: Log, { schema, sealer }: StoreFacts) {
+    this.#seals = sealer.seals;
     this.#schema = schema;
     this.#destination = destination;
     this.#log = log;
@@ -44,8 +47,12 @@ export class TrackRecord {
     return this.#recent.failing() !== undefined;
   }
 
-  /** Counts an attempt, and logs it if it failed. */
-  add(taken: TakenMessage, { outcome, action, code = "", status, error = "" }: Verdict): void {
+  /** Counts an attempt, and logs it if it failed. `cause`: the destination's error, if it was called. */
+  add(
+    taken: TakenMessage,
+    { outcome, action, code = "", status, error = "" }: Verdict,
+    cause?: unknown,
+  ): void {
     if (outcome === undefined) return;
     if (outcome === "expired") return this.#expired(taken, error);
     if (outcome === "sent") {
@@ -66,10 +73,11 @@ export class TrackRecord {
         ? "It will be sent again."
         : `It waits for a decision. See: ${printedCommand(this.#schema, "quarantine list")}`;
     const name = this.#nameOf();
+    const logged = status === undefined && cause !== undefined ? this.#logged(why, cause) : why;
     this.#log.repeated(
       level,
       `${name} ${action} ${status ?? errorShape(code, error).group}`,
-      `${name} did not accept the effect ${showValue(taken.id)}: ${why}. ${next}`,
+      `${name} did not accept the effect ${showValue(taken.id)}: ${logged}. ${next}`,
     );
   }
 
@@ -92,7 +100,8 @@ export class TrackRecord {
     this.#lastError ??= whyOf(error);
     const name = this.#nameOf(recipient);
     const seconds = (forMs / 1_000).toFixed(1);
-    this.#log.repeated("warn", `${name} paused`, `${name} is paused for ${seconds} s: ${this.#lastError}.`);
+    const logged = this.#logged(this.#lastError, error);
+    this.#log.repeated("warn", `${name} paused`, `${name} is paused for ${seconds} s: ${logged}.`);
   }
 
   /** It answers again. */
@@ -106,6 +115,10 @@ export class TrackRecord {
     const name = this.#nameOf();
     const text = `The effect ${showValue(id)} for ${name} has expired. ${doubt || "It was not sent."}`;
     this.#log.repeated(doubt === "" ? "warn" : "error", `${name} expired ${doubt}`, text);
+  }
+
+  #logged(text: string, error: unknown): string {
+    return this.#seals ? withoutText(error) : text;
   }
 
   #nameOf(recipient?: string): string {

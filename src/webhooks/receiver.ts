@@ -2,7 +2,6 @@ import { isStoreAway } from "../inbox/failure/classify-error.ts";
 import type { Inbox } from "../inbox/inbox.ts";
 import { requestsOf } from "../inbox/report/route-requests.ts";
 import type { Work, WorkOptions } from "../inbox/run/work.ts";
-import { errorToLog } from "../message/error-text.ts";
 import { isRejected } from "../message/message.ts";
 import type { RawDelivery } from "../message/formats/format.ts";
 import { decodeAll } from "../message/formats/undecoded.ts";
@@ -183,7 +182,7 @@ function errorResponse<Data>(error: unknown, inbox: Inbox<Data>, logRefusals: bo
     }
     return problemResponse(error.problem);
   }
-  const text = errorToLog(error);
+  const text = inbox.log.textOf(error);
   inbox.log.repeated("error", text + inRoute, `A request could not be answered: ${text}${inRoute}`);
   const title = "The request cannot be answered now.";
   return problemResponse({ status: 503, code: "try-again", title, retryAfterMs: 1_000 });

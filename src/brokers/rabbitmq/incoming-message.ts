@@ -36,7 +36,7 @@ export function amqpMessage({ fields, properties, content }: AmqplibMessage): Am
 export function rawDelivery(
   message: AmqpMessage,
   { queue, tenant, key }: Pick<RabbitmqSettings, "queue" | "tenant" | "key">,
-  warn: (text: string) => void,
+  warn: (text: string, cause: unknown) => void,
 ): RawDelivery {
   const { properties, body, routingKey } = message;
   const headers = properties["headers"];

@@ -4,7 +4,6 @@ import type { Inbox } from "../../inbox/inbox.ts";
 import type { BatchHandler, Handler, MessageHandler } from "../../inbox/handler.ts";
 import type { Processed } from "../../inbox/outcome.ts";
 import { sourceFormat, type SourceIdentity } from "../../message/formats/formats.ts";
-import { errorToLog } from "../../message/error-text.ts";
 import { alsoInsideSns } from "../../message/formats/sns-envelope.ts";
 import { decodeAll } from "../../message/formats/undecoded.ts";
 import type { Received } from "../../message/message.ts";
@@ -153,7 +152,7 @@ async function handleAll<Data>(
       try {
         for (const entry of batch) entry.messages = await decodeAll(entry.messages);
       } catch (error) {
-        inbox.log.repeated("warn", "decoder", errorToLog(error));
+        inbox.log.repeated("warn", "decoder", inbox.log.textOf(error));
         for (const entry of batch)
           entry.processed = [{ outcome: "failed", settle: "retry", error: error as Error }];
       }

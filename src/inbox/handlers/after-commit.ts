@@ -1,5 +1,4 @@
 import { InboxError } from "../../errors.ts";
-import { errorToLog } from "../../message/error-text.ts";
 import { showValue } from "../../message/show-value.ts";
 import { inTurn, outsideHandlers } from "../../orm/handler-scope.ts";
 import { markWaiter } from "../../util/awaited.ts";
@@ -120,7 +119,7 @@ async function runOne({ settings, name }: LaneContext, { call, item }: CommitCal
     await outsideHandlers(call);
   } catch (error) {
     const subject = item === undefined ? "a batch" : `message ${showValue(item.id)}`;
-    const text = `Consumer ${showValue(name.consumer)} applied ${subject}, but its afterCommit callback failed and is not called again: ${errorToLog(error)}`;
+    const text = `Consumer ${showValue(name.consumer)} applied ${subject}, but its afterCommit callback failed and is not called again: ${settings.log.textOf(error)}`;
     settings.log.repeated("error", "afterCommit", text);
   }
 }

@@ -1,4 +1,3 @@
-import { errorToLog } from "../../message/error-text.ts";
 import { showValue } from "../../message/show-value.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import type { Closable, OrmTransaction } from "../../store/transaction/opened-transaction.ts";
@@ -13,7 +12,7 @@ export function superviseOrm({ signal, settings, name }: LaneContext, tx: LaneTr
   (tx as OrmTransaction).supervise({
     inUse: signal && (signal.aborted ? closedSoon(new Set()) : (inUseBy.get(signal) ?? closedAfter(signal))),
     failedAfterCommit(error) {
-      const text = `Consumer ${showValue(name.consumer)} has committed, but a hook of its ORM failed afterwards and is not called again: ${errorToLog(error)}`;
+      const text = `Consumer ${showValue(name.consumer)} has committed, but a hook of its ORM failed afterwards and is not called again: ${settings.log.textOf(error)}`;
       settings.log.repeated("error", "orm after commit", text);
     },
   });

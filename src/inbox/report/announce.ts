@@ -1,4 +1,4 @@
-import { causes, codeOf, InboxError } from "../../errors.ts";
+import { codeOf, InboxError } from "../../errors.ts";
 import { notesOf } from "../../message/create-message.ts";
 import { errorToStore, oneLine, withoutSecrets } from "../../message/error-text.ts";
 import type { Message } from "../../message/message.ts";
@@ -6,7 +6,7 @@ import { showValue } from "../../message/show-value.ts";
 import { errorShape } from "../../store/error-shape.ts";
 import { listened, publish } from "../../observe/events.ts";
 import { placeOf } from "../../observe/place-of.ts";
-import { classOf, isCode } from "../../observe/reason.ts";
+import { namesOf } from "../../observe/reason.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Processed } from "../outcome.ts";
@@ -162,18 +162,7 @@ const textOf = (error: Error): string =>
  */
 export function failureText({ store }: LaneContext, error: Error): string {
   if (!store.sealer.seals) return oneLine(textOf(error));
-  return `${[...causes(error)].map(nameOf).join(": ")} (the text may quote a payload; inbox explain shows it)`;
-}
-
-/**
- * The code of the inbox's own errors. For others, the class and the code, unless the code could be a word
- * from a payload.
- */
-function nameOf(link: unknown): string {
-  const code = codeOf(link);
-  if (link instanceof InboxError) return code;
-  const name = link instanceof Error ? classOf(link) : typeof link;
-  return isCode(code) ? `${name} ${code}` : name;
+  return `${namesOf(error)} (the text may quote a payload; inbox explain shows it)`;
 }
 
 /**

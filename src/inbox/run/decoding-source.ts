@@ -133,7 +133,10 @@ class DecodingLine {
           decodeAll([delivery.received]).then(resolve, reject);
         });
       } catch (error) {
-        intake.warn(`${(error as Error).message}. Messages wait, and use up no attempts.`);
+        intake.warn(
+          "The decoder cannot work now, so messages wait and use up no attempts",
+          (error as Error).cause ?? error,
+        );
         const { signal } = this.#stopping;
         await sleep(delayAfter(delays, failures, Math.random), undefined, { signal }).catch(ignore);
       }

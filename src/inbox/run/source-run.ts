@@ -250,8 +250,10 @@ export class SourceRun implements Run {
 
   async #startSource(): Promise<void> {
     const { context, source, options } = this.#parts;
-    const warn = (text: string): void =>
+    const warn = (message: string, cause?: unknown): void => {
+      const text = cause === undefined ? message : `${message}: ${context.settings.log.textOf(cause)}`;
       context.settings.log.repeated("warn", text, `${source.name}: ${text}`);
+    };
     const kept = (list: readonly Kept[]): void => {
       if (list.some(({ kind }) => kind === "queue")) context.upkeep.readsQueue();
       context.upkeep.keepAsLongAs(list);

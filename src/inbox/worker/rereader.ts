@@ -1,5 +1,4 @@
 import { hasCode } from "../../errors.ts";
-import { errorToLog } from "../../message/error-text.ts";
 import type { Format } from "../../message/formats/format.ts";
 import { findUnread } from "../../store/quarantine/reread.ts";
 import { Wake } from "../../util/wake.ts";
@@ -104,7 +103,7 @@ export class Rereader {
   #warn(error: unknown): void {
     // If the database is away, the lanes log that.
     if (isStoreAway(error) || this.#parts.stopping.aborted) return;
-    const text = `A retried delivery was not read again, and stays in quarantine for now: ${errorToLog(error)}`;
+    const text = `A retried delivery was not read again, and stays in quarantine for now: ${this.#parts.context.settings.log.textOf(error)}`;
     this.#parts.context.settings.log.repeated("warn", "reread", text);
   }
 }

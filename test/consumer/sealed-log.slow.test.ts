@@ -1,0 +1,83 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { readKey } from "../../src/brokers/message-key.ts";
+import { again, defineConsumer, formats, refused, subscribe, type Source } from "../../src/index.ts";
+import { onTestEnd } from "../support/cleanup.ts";
+import { until } from "../support/wait.ts";
+import { message, quietly, shop } from "./support.ts";
+
+const key = Buffer.alloc(32, 1);
+const payloadKeys = { current: () => ({ id: "k1", key }), byId: () => key };
+const bounce = () => Object.assign(new TypeError("550 <jane@example.com> is unknown"), { code: "EENVELOPE" });
+const fail = (): never => {
+  throw bounce();
+};
+const lines = [
+  /"refusing" did not accept/,
+  /"throwing" did not accept/,
+  /"pausing" is paused/,
+  /"closed" is paused/,
+  /afterCommit callback failed/,
+  /key function threw/,
+  /could not be answered.*\[route decoding/,
+];
+
+for (const seals of [false, true])
+  test(`${seals ? "with" : "without"} payloadKeys, the log has ${seals ? "only the class and the code" : "the text"} of an error`, async (t) => {
+    const { options, closing, logged } = await shop(t);
+    const destinations = {
+      refusing: { deliver: () => refused(bounce()) },
+      throwing: { deliver: fail },
+      pausing: { deliver: () => again(bounce(), { fault: "destination", pauseMs: 60_000 }) },
+      closed: { via: () => ({ open: fail, deliver: fail }) },
+    };
+    const source = {
+      name: "queue",
+      async start(intake) {
+        readKey(fail, { message: {}, part: "", headers: {} }, intake.warn);
+      },
+      async settle() {},
+      async stop() {},
+      async close() {},
+    } as Source;
+    const decode = () => Promise.reject(Object.assign(bounce(), { retryable: true }));
+    const consumer = closing(
+      defineConsumer({
+        ...options,
+        payloadKeys: seals ? payloadKeys : undefined,
+        destinations,
+        routes: {
+          orders: {
+            source: () => source,
+            handler(_, { outbox, afterCommit }) {
+              for (const destination of Object.keys(destinations))
+                outbox.send({ destination: destination as never, json: {} });
+              afterCommit(fail);
+            },
+          },
+          decoding: {
+            webhook: { verify: () => true },
+            format: formats.decoded(decode, "cloudevents"),
+            handler() {},
+          },
+        },
+      }),
+    );
+    const printed = t.mock.method(console, "error", () => {});
+    onTestEnd(t, subscribe(seals ? "committed" : "claimed", fail));
+    await consumer.start(quietly);
+    await consumer.route("orders").process(message("1"));
+    await consumer.route("decoding").fetch(new Request("http://localhost/", { method: "POST", body: "x" }));
+    await until(
+      () => lines.filter((line) => !logged.some((one) => line.test(one))),
+      (missing) => missing.length === 0,
+    );
+
+    const all = [...logged, ...printed.mock.calls.map((call) => String(call.arguments[0]))];
+    for (const line of [...lines, /A listener for the event/])
+      assert.match(
+        all.find((one) => line.test(one))!,
+        seals ? /TypeError EENVELOPE/ : /jane@example.com/,
+      );
+    if (seals) assert.doesNotMatch(all.join("\n"), /jane/);
+  });
