@@ -41,6 +41,7 @@ import { runForEachSchema } from "./database/each-schema.ts";
 import { UsageError, type ExitCode } from "./exit-codes.ts";
 import type { Io } from "./io.ts";
 import { reportError } from "./output/report-error.ts";
+import { refuseRepeatedChoices, trimChoices, warnOfEmptyRange } from "./flags/choosing.ts";
 import { warnOfDurations } from "./flags/typed-values.ts";
 import { addOldCommands } from "../compat/commands/add-old-commands.ts";
 import { version } from "../store/version.ts";
@@ -118,6 +119,7 @@ attention, 130 stopped at once by a second Ctrl-C.`;
 export async function runProgram(args: readonly string[], io: Io): Promise<ExitCode> {
   try {
     const call = callOf(args, io);
+    if (call !== undefined) refuseRepeatedChoices(call);
     const declared = call && (await declaredIn(call, io.env));
     if (call === undefined || declared === undefined) {
       if (
@@ -156,6 +158,8 @@ export function createProgram(io: Io): Command {
     .addHelpText("after", examples)
     .showHelpAfterError("(inbox --help shows how)")
     .hook("preAction", (_, command) => warnOfDurations(io, command))
+    .hook("preAction", (_, command) => warnOfEmptyRange(io, command))
+    .hook("preAction", (_, command) => trimChoices(io, command))
     .hook("preAction", (_, { parent, args }) => {
       if (io.manySchemas && parent?.name() === "quarantine" && args.length > 0)
         throw new UsageError("Each schema has another entry with this id. Name the schema that you mean.");

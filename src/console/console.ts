@@ -37,6 +37,7 @@ import { script } from "./script.ts";
 import { mostCounted } from "./show.ts";
 import { style } from "./style.ts";
 import { decideTry, tryPage } from "./try-page.ts";
+import { readTypedQuery } from "./typed-query.ts";
 import type { Operator, TryHandler, Visit } from "./visit.ts";
 import { waiting } from "./waiting.ts";
 import { decidePause, pausePage } from "./pause-page.ts";
@@ -262,6 +263,7 @@ function asNotice(error: unknown): Page {
 /** A page, or the address of the next one. */
 async function pageOf(visit: Visit, form: URLSearchParams | undefined): Promise<Page | string> {
   const { path } = visit;
+  await readTypedQuery(visit);
   const id = /^entry\/(\d{1,19})$/.exec(path)?.[1];
   if (id !== undefined) return form === undefined ? entry(visit, id) : decideEntry(visit, id, form);
   if (form !== undefined && (path === "problems" || path === "entries")) return decideCounted(visit, form);

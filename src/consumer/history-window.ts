@@ -1,7 +1,8 @@
 import { invalidOption } from "../errors.ts";
 import { retentionFrom } from "../inbox/options.ts";
 import { showValue } from "../message/show-value.ts";
-import { maxDurationMs, parseDuration, showDuration } from "../util/duration.ts";
+import type { Log } from "../observe/log.ts";
+import { maxDurationMs, minutesWarning, parseDuration, showDuration } from "../util/duration.ts";
 
 /** Reads a route's option `history` as milliseconds. `retention` is the option of its consumer. Throws `invalid-option`. */
 export function historyWindow(history: unknown, retention: unknown): number | undefined {
@@ -16,4 +17,13 @@ export function historyWindow(history: unknown, retention: unknown): number | un
         `Shorten the history, or give the consumer retention: ${showValue(history)}.`,
     );
   return Math.min(ms, maxDurationMs);
+}
+
+/** Warns of a `history` in minutes, because the cleanup would delete what was meant to stay for months. */
+export function warnOfShortHistory(log: Log, route: string, history = ""): void {
+  const text = /^\d+m$/.test(history) ? minutesWarning(parseDuration(history)!) : undefined;
+  if (text !== undefined)
+    log.warn(
+      `The route ${showValue(route)} has history: "${history}", so the cleanup deletes all older messages. ${text}`,
+    );
 }

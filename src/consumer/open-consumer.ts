@@ -15,7 +15,7 @@ import type { Store } from "../store/store.ts";
 import { namesOf } from "./bind-route.ts";
 import { makesPool } from "./check-definition.ts";
 import type { AnyPool, ConsumerDefinition } from "./definition.ts";
-import { historyWindow } from "./history-window.ts";
+import { historyWindow, warnOfShortHistory } from "./history-window.ts";
 import { effectCheck, openDestinations } from "./open-destinations.ts";
 import { OpenRoute, type RouteParts } from "./open-route.ts";
 import { Closers, type Setup } from "./setup.ts";
@@ -87,7 +87,8 @@ async function makeParts(definition: ConsumerDefinition, setup: Setup): Promise<
     ),
   } as PostgresOptions);
   const orm = await makeOrm?.(pool as never, setup);
-  const log = createLog(logger);
+  const log = createLog(logger, payloadKeys !== undefined);
+  for (const [own, { history }] of Object.entries(defined)) warnOfShortHistory(log, own, history);
   const parts: RouteParts = {
     inbox: { ...options, around: options.around, store, consumer: name, orm },
     worker: { stopTimeoutMs, workerLeaseMs, stalledAfterMs, listen },

@@ -1,5 +1,5 @@
 import { hasCode, invalidOption } from "../errors.ts";
-import { showValue } from "../message/show-value.ts";
+import { showList, showValue } from "../message/show-value.ts";
 import { withKnownNames, type OptionNames } from "../options/known-options.ts";
 import { wholeNumber } from "../options/whole-number.ts";
 import { historySourcesOf, type HistoryFilter } from "../store/history/find-history.ts";
@@ -11,6 +11,7 @@ import { messageFields, pageFields } from "./admin-fields.ts";
 import type { Redaction } from "./redact.ts";
 import type { ShownBody } from "./show-entry.ts";
 import { comparable, showPayload } from "./shown-body.ts";
+import { emptyRangeText } from "./typed-input.ts";
 
 /** Which messages of the history to list. Everything that is given must match. */
 export interface HistoryListOptions extends HistoryFilter {
@@ -109,15 +110,38 @@ export const unreadableTexts: Readonly<Record<Unreadable, string>> = {
   gone: "It was erased.",
 };
 
-/** Two sentences for an empty list: what is true, and how to turn the history on. */
+/** Two sentences for an empty list: why it is empty, as far as that is known, and what to do. */
 export async function whyNoHistory(store: Store, filter: HistoryFilter): Promise<readonly [string, string]> {
   const how = 'A route keeps its messages once you give it the option history, such as history: "30d".';
-  if ((await historySourcesOf(store, filter)).length > 0) return ["Nothing in the history matches.", how];
+  const range = emptyRangeText(filter);
+  if (range !== undefined) return [range, "Give an earlier start or a later end."];
+  if ((await historySourcesOf(store, filter)).length > 0)
+    return (await unknownType(store, filter)) ?? ["Nothing in the history matches.", how];
   const name = filter.route ?? filter.consumer;
   if (name === undefined) return ["The history is empty.", how];
   return [
     `The ${filter.route === undefined ? "consumer" : "route"} ${showValue(name)} has kept no messages.`,
     how,
+  ];
+}
+
+async function unknownType(
+  store: Store,
+  { consumer, route, type }: HistoryFilter,
+): Promise<readonly [string, string] | undefined> {
+  if (type === undefined) return undefined;
+  const { rows, next } = await searchHistory(store, { consumer, route, type }, { limit: 1, withinMs: 1_000 });
+  if (rows.length > 0 || next !== undefined) return undefined;
+  const newest = await searchHistory(store, { consumer, route }, { limit: 1_000, withinMs: 1_000 });
+  const types = [...new Set(newest.rows.flatMap((row) => row.type ?? []))]
+    .sort()
+    .map((one) => showValue(one));
+  const whose = (route ?? consumer) === undefined ? "" : ` of ${showValue(route ?? consumer)}`;
+  return [
+    `The history${whose} has no message of the type ${showValue(type)}.`,
+    types.length === 0
+      ? "Its newest messages have no type."
+      : `Its newest messages have these types: ${showList(types)}.`,
   ];
 }
 

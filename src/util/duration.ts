@@ -32,6 +32,13 @@ export function showDuration(ms: number): string {
   return parts.length === 0 ? "0s" : parts.join("");
 }
 
+/** A warning for a duration that may have been meant in months, if it is one. */
+export function minutesWarning(ms: number): string | undefined {
+  const minutes = ms / 60_000;
+  if (!Number.isInteger(minutes) || minutes < 1 || minutes >= 60) return undefined;
+  return `m means minutes. For ${minutes} ${minutes === 1 ? "month" : "months"}, give ${minutes * 31}d.`;
+}
+
 /** `for 7d`, or `forever`. */
 export const forDuration = (ms: number): string =>
   Number.isFinite(ms) ? `for ${showDuration(ms)}` : "forever";

@@ -73,7 +73,10 @@ function otherLines({ unsearched, staying }: ErasedMatching): readonly string[] 
       "Not searched: encrypted bodies and errors whose key is missing. Give it with --module or --config",
     ],
     [damaged, "Not searched: encrypted bodies that do not decrypt with their key"],
-    [notText, "Not searched for certain: binary or compressed payloads, also inside Base64. Erase those by --key or by id"],
+    [
+      notText,
+      "Not searched for certain: binary or compressed payloads, also inside Base64. Erase those by --key or by id",
+    ],
     [
       withoutId,
       "Not searched: deliveries in quarantine that have no id, key or tenant. Erase those by --text alone",

@@ -18,9 +18,9 @@ const notes = `
 A route keeps its messages if it has the option history, such as "30d". To see
 the payload of a message, run: inbox explain ID
 
---text ignores case, and finds the text also where JSON or a form has escaped
-it. It does not search redacted parts. A search stops after five seconds, and
-then says how far it has looked.
+--text ignores case, and also finds a text that is escaped, or in Base64. It
+does not search redacted parts. A search stops after five seconds, and then
+says how far it has looked.
 
 Examples:
   $ inbox history list --key ch_123

@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import type { Command } from "commander";
+import type { Command, Option } from "commander";
 import { homeName } from "../../store/many-schemas/schema-stores.ts";
 import { UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
@@ -13,6 +13,8 @@ export interface Call {
   readonly command: Command;
   readonly operands: readonly string[];
   readonly values: Readonly<Record<string, string | undefined>>;
+  /** All that was typed for each option, in order. */
+  readonly given: ReadonlyMap<Option, readonly string[]>;
 }
 
 /** Reads a command line. Returns `undefined` if it is wrong or asks for help, which the real run then says. */
@@ -26,9 +28,12 @@ export function readCall(program: Command, args: readonly string[]): Call | unde
     words.push(word);
   }
   const rest = args.slice(words.length);
+  const given = new Map(command.options.map((option) => [option, [] as string[]]));
+  for (const [option, values] of given)
+    command.on(`option:${option.name()}`, (value: string) => values.push(value));
   try {
     const { operands, unknown } = command.parseOptions(rest);
-    return unknown.length > 0 ? undefined : { words, rest, command, operands, values: command.opts() };
+    return unknown.length > 0 ? undefined : { words, rest, command, operands, values: command.opts(), given };
   } catch {
     return undefined;
   }

@@ -37,7 +37,7 @@ export function duration(text: string): number {
 
 /** An option's value as a time. A date is its first moment in UTC. */
 export function time(text: string): Date {
-  const value = readTime(text.replace(/^\d{4}-\d\d-\d\d$/, "$&T00:00:00Z"));
+  const value = readTime(text.trim().replace(/^\d{4}-\d\d-\d\d$/, "$&T00:00:00Z"));
   if (value !== undefined) return value;
   throw new InvalidArgumentError("It must be a date, or a time with its zone, such as 2030-01-31T12:00Z.");
 }

@@ -6,7 +6,7 @@ import { listRetention } from "../../store/retention/list-retention.ts";
 import type { Store } from "../../store/store.ts";
 import type { Io } from "../io.ts";
 import { duration } from "./options.ts";
-import { counted } from "../output/table.ts";
+import { minutesWarning } from "../../util/duration.ts";
 import { readRouteNames } from "../../store/queue/route-names.ts";
 
 /** Warns of each name that has not used the schema, if others have. It may be deployed later, so this is not an error. */
@@ -61,9 +61,8 @@ export async function warnOfUnknownRoute(io: Io, store: Store, name: string | un
 
 /** Warns of a duration that may have been meant in months. */
 export function warnOfMinutes(io: Io, ms: number): void {
-  const minutes = ms / 60_000;
-  if (!Number.isInteger(minutes) || minutes < 1 || minutes >= 60) return;
-  io.say(`warning: m means minutes. For ${counted(minutes, "month", "months")}, give ${minutes * 31}d.`);
+  const text = minutesWarning(ms);
+  if (text !== undefined) io.say(`warning: ${text}`);
 }
 
 /** These never last months. */

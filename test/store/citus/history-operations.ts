@@ -3,6 +3,7 @@ import { createMessage } from "../../../src/message/create-message.ts";
 import { withScope } from "../../../src/message/id-scope.ts";
 import { transaction } from "../../../src/store/connection.ts";
 import { hasMoreHistory } from "../../../src/store/explain/history-names.ts";
+import { isStoredName } from "../../../src/store/explain/stored-name.ts";
 import { oldHistory } from "../../../src/store/history/old-history.ts";
 import { keepLog } from "../../support/log.ts";
 import type { Operations } from "./message-operations.ts";
@@ -32,6 +33,12 @@ export const historyOperations: Operations = {
     const [one] = await place.admin.explain({ id: "long" });
     return [found, one?.history?.length, await hasMoreHistory(place.store, 0)];
   },
+  "look for a name with spaces around it": ({ store }) =>
+    Promise.all(
+      (["key", "type", "id", "tenant", "producer", "consumer", "destination", "route"] as const).map((kind) =>
+        isStoredName([store], { kind, name: "none ", inLedger: true }),
+      ),
+    ),
   "keep an event under its second id": async (place) => {
     const consumer = remembering(place, "scoped");
     for (const [scope, type] of [

@@ -1,0 +1,48 @@
+import { hasCode } from "../../errors.ts";
+import { query, type StoreCore } from "../connection.ts";
+import { comparable } from "../safe-text.ts";
+
+/** Scans, except for the keys, types and tenants of the history. Only a value with spaces around it is looked up. */
+const ofMessages = (column: string): string[] =>
+  ["waiting", "quarantine", "inbox_history"].map((table) => `inbox.${table} t where t.${column} = $1::text`);
+
+const ofIdentities = (column: string, inBundle: string): string[] => [
+  ...ofMessages(column),
+  `inbox.attempt t where t.${column} = $1::text`,
+  `inbox.effect_bundle t where strpos(t.${inBundle}, $1::text) > 0`,
+  `inbox.ledger t where t.${column} = $1::text`,
+];
+
+const ofQueues = (queue: string): string[] =>
+  ["waiting", "quarantine", "worker"].map((table) => `inbox.${table} t where t.queue = ${queue}`);
+
+const places = {
+  key: ofMessages("message_key"),
+  type: ofMessages("message_type"),
+  id: ofIdentities("message_id", "ids"),
+  tenant: ofIdentities("tenant", "tenants"),
+  producer: ofIdentities("producer", "producers"),
+  consumer: [...ofQueues("$1::text"), "inbox.retention t where t.consumer = $1::text"],
+  destination: ofQueues("'>' || $1::text"),
+  route: ["inbox.waiting t where t.source = $1::text"],
+} as const;
+
+/** What a stored message or effect is found by. */
+export type NameKind = keyof typeof places;
+
+/** Whether a stored message or effect has exactly this name. `inLedger`: whether to read the ledger too, which can take many seconds. */
+export async function isStoredName(
+  stores: readonly StoreCore[],
+  { kind, name, inLedger }: { readonly kind: NameKind; readonly name: string; readonly inLedger: boolean },
+): Promise<boolean> {
+  for (const store of stores)
+    for (const place of places[kind].filter((one) => inLedger || !one.startsWith("inbox.ledger")))
+      try {
+        if ((await query(store, `select 1 as one from ${place} limit 1`, [comparable(name)])).length > 0)
+          return true;
+      } catch (error) {
+        // A role cannot choose from a table that it may not read.
+        if (!hasCode(error, "42501")) throw error;
+      }
+  return false;
+}
