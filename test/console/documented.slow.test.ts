@@ -19,12 +19,15 @@ import { exampleDatabase, examplesOf, runExample } from "../support/run-example.
 
 const [mounting = "", forEachRequest = ""] = examplesOf("docs/operations/console.md");
 const program = mounting.replace(
-  'import billing from "./consumer.ts";',
-  'declare const billing: import("transactional-inbox").Consumer<"payments">;',
+  'import * as billing from "./consumer.ts";',
+  'declare const billing: { default: import("transactional-inbox").Consumer<"payments">; redact: string[]; redactHeaders: string[] };',
 );
 
-const behindProxy = examplesOf("docs/deploying.md")[0]!.replace('import billing from "./billing.js";', () =>
-  examplesOf("docs/doctor.md")[0]!.replace("export default", "const billing ="),
+const behindProxy = examplesOf("docs/deploying.md")[0]!.replace(
+  'import * as billing from "./billing.js";',
+  () =>
+    `${examplesOf("docs/doctor.md")[0]!.replace("export default", "const declared =")}
+  const billing = { default: declared, redact: ["/card"], redactHeaders: ["x-signature"] };`,
 );
 
 test("the console of docs/deploying.md refuses a stranger, and lets only its operator decide", async (t) => {
@@ -37,8 +40,13 @@ test("the console of docs/deploying.md refuses a stranger, and lets only its ope
       const posted = await fetch(url, { method: "POST", headers, body: "" });
       console.log((await fetch(url, { headers })).status, posted.status === 403 ? "reads" : "decides");
     }
+    const { createInbox, quarantine } = await import("transactional-inbox");
+    const paid = { producer: "shop", id: "1", json: { card: "4111-card" }, headers: { "x-signature": "4111-header" } };
+    await createInbox({ store: await declared.store(), consumer: "other" }).process(paid, () => quarantine("no"));
+    const entry = await (await fetch(url + "/entry/1", { headers: { "x-forwarded-user": "bob" } })).text();
+    if (!entry.includes("x-signature") || entry.includes("4111-")) console.log("not hidden");
     server.close();
-    await billing.close();`;
+    await declared.close();`;
   const onFreePort = behindProxy.replace(/^createServer(.*)4090/m, "const server = createServer$1 0");
   const output = await runExample(t, await exampleDatabase(t), "console", onFreePort + requests, {});
   assert.equal(output, "401\n200 reads\n200 decides\n");

@@ -1,0 +1,38 @@
+import assert from "node:assert/strict";
+import { createHmac } from "node:crypto";
+import test from "node:test";
+import { compileErrors } from "../support/compile-examples.ts";
+import { exampleDatabase, examplesOf, runExample } from "../support/run-example.ts";
+
+const [module = "", program = ""] = examplesOf("docs/operations/erasing.md");
+const shop = module.replace("export default", "const shop =");
+const hourly = shop + program.replace(/^import (pg|shop) .*/gm, "");
+
+test("the recipe of docs/operations/erasing.md erases a customer and the request, in a later process", async (t) => {
+  assert.deepEqual(compileErrors([hourly]), []);
+  const database = await exampleDatabase(t);
+  await database.pool.query("create table erasure (contact text primary key)");
+  const requests = [
+    ["orders/create", { id: 1, email: "jane@example.com" }],
+    ["orders/create", { id: 2, email: "bob@example.com" }],
+    ["customers/redact", { customer: { email: "jane@example.com", phone: null } }],
+  ].map(([topic, json], id) => {
+    const body = JSON.stringify(json);
+    const headers = {
+      "x-shopify-webhook-id": String(id),
+      "x-shopify-topic": topic,
+      "x-shopify-shop-domain": "one.myshopify.com",
+      "x-shopify-hmac-sha256": createHmac("sha256", "secret").update(body).digest("base64"),
+    };
+    return { method: "POST", body, headers };
+  });
+  const receiving = `${shop}
+    for (const one of ${JSON.stringify(requests)}) await shop.route("shopify").fetch(new Request("http://localhost/", one));
+    await shop.close();`;
+  const kept = `select (select count(*)::int from erasure) as requests,
+                       array(select message_id from ${database.schema}.inbox_history where headers is not null order by 1) as ids`;
+  await runExample(t, database, "receiving", receiving, { SHOPIFY_SECRET: "secret" });
+  assert.deepEqual((await database.pool.query(kept)).rows, [{ requests: 1, ids: ["0", "1", "2"] }]);
+  await runExample(t, database, "hourly", hourly, { SHOPIFY_SECRET: "secret" });
+  assert.deepEqual((await database.pool.query(kept)).rows, [{ requests: 0, ids: ["1"] }]);
+});
