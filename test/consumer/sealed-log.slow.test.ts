@@ -1,7 +1,16 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { readKey } from "../../src/brokers/message-key.ts";
-import { again, defineConsumer, formats, refused, subscribe, type Source } from "../../src/index.ts";
+import {
+  again,
+  defineConsumer,
+  formats,
+  refused,
+  postgres,
+  subscribe,
+  type Source,
+} from "../../src/index.ts";
+import { listReplays, noteReplay, startReplay } from "../../src/store/replay/runs.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { until } from "../support/wait.ts";
 import { message, quietly, shop } from "./support.ts";
@@ -81,3 +90,22 @@ for (const seals of [false, true])
       );
     if (seals) assert.doesNotMatch(all.join("\n"), /jane/);
   });
+
+test("the error that has ended a replay is stored encrypted", async (t) => {
+  const { pool } = await shop(t);
+  const store = postgres(pool, { payloadKeys });
+  const { id } = await startReplay(store, {
+    policy: "rebuild",
+    consumer: "copy",
+    of: "shop",
+    source: "file",
+    effects: "drop",
+    handlerVersion: "1",
+    rate: undefined,
+    by: "ann",
+    why: "a new table",
+  });
+  await noteReplay(store, id, {}, { ended: "failed", error: "no account for jane" });
+  assert.doesNotMatch(JSON.stringify((await pool.query("select * from inbox.replay")).rows), /jane/);
+  assert.equal((await listReplays(store))[0]!.error, "no account for jane");
+});

@@ -118,7 +118,12 @@ export async function noteReplay(
 ): Promise<void> {
   const noted = [id, JSON.stringify(counts)];
   if (ended === undefined) await query(store, noteSql, noted);
-  else await query(store, endSql, [...noted, ended, error && safeText(error, 16_384)]);
+  else
+    await query(store, endSql, [
+      ...noted,
+      ended,
+      error && (await store.sealer.sealText(safeText(error, 16_384))),
+    ]);
 }
 
 /** By primary key. */
@@ -130,13 +135,20 @@ export const endHistorySources = (store: StoreCore, consumer: string): Promise<u
   query(store, endSourcesSql, [consumer]);
 
 /** The last runs, newest first, of all names or of one: who started them, why, and how they ended. Default limit 100. */
-export const listReplays = (
+export async function listReplays(
   store: StoreCore,
   {
     consumer,
     limit = 100,
   }: { readonly consumer?: string | undefined; readonly limit?: number | undefined } = {},
-): Promise<readonly ReplayRow[]> => query(store, listSql, [consumer, limit]);
+): Promise<readonly ReplayRow[]> {
+  const rows = await query<ReplayRow>(store, listSql, [consumer, limit]);
+  return Promise.all(
+    rows.map(async (row) =>
+      row.error === undefined ? row : { ...row, error: await store.sealer.openText(row.error) },
+    ),
+  );
+}
 
 /** Whether messages were processed under a name by something else than a replay with this policy. */
 export const isNameUsed = (
