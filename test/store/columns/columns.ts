@@ -116,7 +116,7 @@ export const ownText: Readonly<Record<string, string>> = {
     "status queue fingerprint fingerprint_mode code error_group handler_version repaired_fingerprint repaired_mode " +
     "original_key_id repaired_key_id delivery_fingerprint",
   rate: "queue",
-  replay: "policy consumer of_consumer source effects handler_version ended counts",
+  replay: "policy consumer of_consumer source effects handler_version ended counts command",
   replay_memory: "consumer",
   replayed: "fingerprint fingerprint_mode",
   response: "consumer payload_key_id",

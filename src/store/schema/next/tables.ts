@@ -12,8 +12,20 @@ comment on column inbox.quarantine.failed_deliveries is
   'Set if a worker has moved the copy of a webhook here. See waiting.failed_deliveries. While the entry is open, a repeat takes the copy back.';
 `;
 
+const replayCommand = `
+alter table inbox.replay add column command text;
+comment on column inbox.replay.command is 'The command that finishes this run. Null: code or a release before 0.8.0 has started it.';
+`;
+
+const rareHistory = `
+create index inbox_history_ignored on inbox.inbox_history (consumer, source, handled_at) where outcome = 'ignored';
+create index inbox_history_erased on inbox.inbox_history (consumer, source, handled_at) where headers is null;
+`;
+
 /** The changes of tables, indexes and views since the last release, in their order. Make each with `step`. */
 export const tableSteps = (): readonly Step[] => [
   step("turning-away", ["declared_route"], turningAway),
   step("quarantined-copies", ["quarantine"], quarantinedCopies),
+  step("replay-command", ["replay"], replayCommand),
+  step("rare-history", ["inbox_history"], rareHistory),
 ];
