@@ -15,6 +15,7 @@ import {
 import { historySource, type HistoryPart } from "../operate/replay/history-source.ts";
 import type { ReplayTarget } from "../operate/replay/policy.ts";
 import type { ReplaySource } from "../operate/replay/replay-source.ts";
+import { unknownType } from "../operate/show-history.ts";
 import { checkNames } from "../options/known-options.ts";
 import { historySources, type HistoryFilter } from "../store/history/find-history.ts";
 import type { Home } from "../store/many-schemas/home.ts";
@@ -111,6 +112,8 @@ export async function historyFor(
   const gaps = [...(await findGaps(history, period)), ...(await otherNames(history, filter, parts))];
   if (gaps.length > 0) doubt(gaps);
   await warnOfErased(history, filter, (text) => warn(`${whose} ${text}`));
+  const unknown = history.home === undefined ? await unknownType(store, { type }) : undefined;
+  if (unknown !== undefined) warn(unknown.join(" "));
   const deleted = await deletedFrom(history, from);
 
   async function* read(after: string | undefined): AsyncGenerator<HistoryPart> {

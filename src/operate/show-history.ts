@@ -125,7 +125,8 @@ export async function whyNoHistory(store: Store, filter: HistoryFilter): Promise
   ];
 }
 
-async function unknownType(
+/** Two sentences for a type that the history does not have. */
+export async function unknownType(
   store: Store,
   { consumer, route, type }: HistoryFilter,
 ): Promise<readonly [string, string] | undefined> {

@@ -56,6 +56,7 @@ test("the commands of docs/operations/replay.md correct two hours and fill a vie
   );
   assert.match(await inbox(correct), /3 applied/);
   assert.match(await inbox(correct), /0 applied/);
+  assert.match(await inbox(`${correct} --type payed`), /no message of the type "payed"/);
   assert.deepEqual((await pool.query("select balance from account")).rows, [{ balance: 1 }]);
   await inbox(rebuild);
   assert.deepEqual(await bookings(), ["1", "2", "3", "4", "5"]);
@@ -79,6 +80,7 @@ test("the commands of docs/operations/history.md apply what was ignored, as a de
   const inbox = project(t, url, { "shop.ts": module });
   const [dryRun = "", apply = ""] = commandsOf(page, "history apply");
   assert.equal(await inbox(dryRun), "3 ignored messages would run.\n");
+  assert.match(await inbox(dryRun.replace("dispute", "dispuet")), /no message of the type.*"ping"/);
   assert.match(await inbox(apply.replace("--at-most 3", "--at-most 2"), 2), /more than --at-most 2/);
   await inbox('inbox pause shop --route stripe --why "wait"');
   assert.match(await inbox(apply, 3), /0 applied\.\n.*is paused/);

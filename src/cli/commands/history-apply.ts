@@ -7,6 +7,7 @@ import { exitCodes, UsageError } from "../exit-codes.ts";
 import { routeOption, time, wholeNumber } from "../flags/options.ts";
 import type { Io } from "../io.ts";
 import { counted, countsOf } from "../output/table.ts";
+import { unknownType } from "../../operate/show-history.ts";
 
 interface Options extends DecisionOptions {
   readonly route?: string;
@@ -65,7 +66,7 @@ async function applyIgnored(io: Io, options: Options): Promise<void> {
     );
   if (wouldRun === 0 && countsLine(leftOut) === "")
     io.say(
-      `No ignored message fits. See their types: ${printedCommand(schema, "history list")} --outcome ignored`,
+      `No ignored message fits. ${(await unknownType(place.store, { type }))?.join(" ") ?? `See their types: ${printedCommand(schema, "history list")} --outcome ignored`}`,
     );
   const fit = `${counted(wouldRun, "ignored message", "ignored messages")} would run`;
   if (options.dryRun || wouldRun === 0) {

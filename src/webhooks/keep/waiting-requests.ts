@@ -6,7 +6,6 @@ import type { OfService, Rivals } from "../../inbox/routing/rivals.ts";
 import { storedName } from "../../inbox/routing/source-names.ts";
 import { isRunning, type Work, type WorkOptions } from "../../inbox/run/work.ts";
 import { addNotes } from "../../message/create-message.ts";
-import { errorToLog } from "../../message/error-text.ts";
 import { isRejected, type Message, type Received } from "../../message/message.ts";
 import { showValue } from "../../message/show-value.ts";
 import { storedRequestOf } from "../../message/stored-webhook.ts";
@@ -162,7 +161,7 @@ export class WaitingRequests<Data> {
   #reportLost(one: Received, error: unknown): void {
     const { log } = this.#options.inbox;
     const which = isRejected(one) ? "A webhook" : `Webhook ${showValue(one.id)}`;
-    const text = `${which} could not be stored: ${errorToLog(error)}`;
+    const text = `${which} could not be stored: ${log.textOf(error)}`;
     if (!this.#settings.keepsCopy) log.error(`${text} Have its sender deliver it again.`);
     else log.repeated("warn", "no copy", `${text} It is applied only if its sender repeats it.`);
   }

@@ -14,6 +14,7 @@ import { refused } from "../../../src/relay.ts";
 import { message, shop } from "../../consumer/support.ts";
 import { inboxDatabase } from "../../support/postgres.ts";
 import { ownText, usersText, type Protection } from "./columns.ts";
+import { noteReplay, startReplay } from "../../../src/store/replay/runs.ts";
 
 const marker = "zebra";
 const ann = { by: "ann", why: "asked" };
@@ -93,6 +94,10 @@ async function serve(t: TestContext, payloadKeys?: PayloadKeys) {
   assert.equal((await consumer.route("api").fetch(new Request("http://shop.test/", request))).status, 200);
   await consumer.runDue({ timeLimitMs: 120_000 });
   await admin.decideMany("discard", { destination: "fax" }, { ...ann, expected: 1 });
+  const run = { policy: "rebuild", consumer: "copy", of: "shop", source: "file", effects: "drop" } as const;
+  const store = postgres(pool, { payloadKeys });
+  const { id } = await startReplay(store, { ...run, handlerVersion: "1", rate: undefined, ...ann });
+  await noteReplay(store, id, {}, { ended: "failed", error: `no account for ${marker}` });
   async function erase(): Promise<void> {
     for (const id of ["applied", "repaired", "fails", "answered"])
       await admin.erase("shop", { tenant: "", producer: "shop", id }, ann, { discard: true });

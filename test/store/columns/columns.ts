@@ -70,7 +70,7 @@ export const usersText: Readonly<Record<string, Readonly<Record<string, Protecti
     repaired_payload: payload,
   },
   rate: { tenant: id },
-  replay: { decided_by: decider, reason: decider, error: mention },
+  replay: { decided_by: decider, reason: decider, error: { ...mention, encrypted: true } },
   response: { headers: quote, body: quote },
   retention: { producer: id },
   source: { usual_ids: stays("It only counts the copies of each producer.") },
