@@ -1,6 +1,6 @@
 import { query, type StoreCore } from "../connection.ts";
 
-/** By `waiting_source`. It reads the messages of one source that are ready, up to the first that fits. */
+/** By `waiting_key`. */
 const hasWaitingSql = `
 select 1 as found
   from inbox.waiting w

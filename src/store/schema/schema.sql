@@ -735,6 +735,7 @@ create table inbox.waiting (
 CREATE INDEX waiting_behind ON inbox.waiting USING btree (queue, "position") WHERE (state = 'behind'::text);
 CREATE INDEX waiting_failing ON inbox.waiting USING btree (queue, stored_at) WHERE ((state = 'scheduled'::text) AND (last_code <> 'handler-deferred'::text));
 CREATE INDEX waiting_held ON inbox.waiting USING btree (queue, tenant, "position") WHERE (due_at = held_until);
+CREATE INDEX waiting_key ON inbox.waiting USING btree (queue, message_key, tenant, (("position" + 0))) WHERE ((state = ANY (ARRAY['ready'::text, 'scheduled'::text])) AND (message_key IS NOT NULL) AND (NOT starts_with(queue, '>'::text)));
 CREATE INDEX waiting_line ON inbox.waiting USING btree (queue, message_key, tenant, "position") WHERE holds_key;
 CREATE INDEX waiting_ready ON inbox.waiting USING btree (queue, slot, "position") WHERE (state = 'ready'::text);
 CREATE INDEX waiting_scheduled ON inbox.waiting USING btree (queue, slot, due_at) WHERE (state = 'scheduled'::text);

@@ -22,10 +22,17 @@ create index inbox_history_ignored on inbox.inbox_history (consumer, source, han
 create index inbox_history_erased on inbox.inbox_history (consumer, source, handled_at) where headers is null;
 `;
 
+/** Finds the messages of one key, however many others wait. With `position + 0`, no other index fits a search by it. */
+const waitingKeys = `
+create index waiting_key on inbox.waiting (queue, message_key, tenant, (position + 0))
+ where state in ('ready', 'scheduled') and message_key is not null and not starts_with(queue, '>');
+`;
+
 /** The changes of tables, indexes and views since the last release, in their order. Make each with `step`. */
 export const tableSteps = (): readonly Step[] => [
   step("turning-away", ["declared_route"], turningAway),
   step("quarantined-copies", ["quarantine"], quarantinedCopies),
   step("replay-command", ["replay"], replayCommand),
   step("rare-history", ["inbox_history"], rareHistory),
+  step("waiting-keys", ["waiting"], waitingKeys),
 ];

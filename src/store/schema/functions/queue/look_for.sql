@@ -142,19 +142,20 @@ begin
                order by w.due_at limit 1) as due
         into seen;
       -- An earlier message of another source goes first, even if nothing has failed. So it begins to hold its key.
+      -- One probe of waiting_key for each key. Only that index has "position + 0".
       update inbox.waiting w set holds_key = true
        where w.position = any (array(
-         select unnest(k.others)
-           from (select array_agg(o.position) filter (where o.source <> all (sources)) as others
-                   from (select o.position, o.source, o.tenant, o.message_key from inbox.waiting o
-                          where o.queue = queue_name and o.state = 'ready' and (o.slot, o.position) >= (slot_number, start)
-                            and (o.slot, o.position) <= (slot_number, (select coalesce(max(p), 0) from unnest(seen.positions) p))
-                          -- The limit cuts nothing off. It makes a worker of Citus, which lacks our settings, prefer the index.
-                          order by o.slot, o.position limit (select max(p) from unnest(seen.positions) p)) o
-                  where o.message_key is not null
-                  group by o.tenant, o.message_key
-                 having min(o.position) filter (where o.source <> all (sources))
-                        < max(o.position) filter (where o.source = any (sources))) k))
+         select e.position
+           from (select o.tenant, o.message_key, max(o.position) as last from inbox.waiting o
+                  where o.position = any (seen.positions) and o.state || '' = 'ready' and o.message_key || '' is not null
+                  group by o.tenant, o.message_key) k
+          cross join lateral (
+            select o.position from inbox.waiting o
+             where o.queue = queue_name and o.message_key = k.message_key and o.tenant = k.tenant
+               and o.position + 0 >= start and o.position + 0 < k.last
+               and o.state in ('ready', 'scheduled') and not starts_with(o.queue, '>')
+               and o.state || '' = 'ready' and o.source <> all (sources) and not o.holds_key
+             order by o.position + 0 offset 0) e))
          and not w.holds_key;
     end if;
     positions := seen.positions;

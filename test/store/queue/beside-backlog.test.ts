@@ -1,0 +1,38 @@
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { test } from "node:test";
+import { message, testInbox } from "../../inbox/support.ts";
+
+test("a take reads only its own keys in the backlog of another source, and stays behind those", async (t) => {
+  const { inbox, pool, schema } = await testInbox(t);
+  await inbox.work(() => undefined, { untilDrained: true }).finished;
+  const keyed = (id: string, key: string) => ({ ...message(id), key });
+  const backlog = Array.from({ length: 5_000 }, (_, n) => keyed(`old-${n}`, `key-${n}`));
+  await inbox.accept(backlog, { source: "paused" });
+  const free = Array.from({ length: 20 }, (_, n) => keyed(`new-${n}`, `other-${n}`));
+  await inbox.accept([...free, keyed("behind", "key-7")], { source: "live" });
+  const client = await pool.connect();
+  try {
+    const read = async () =>
+      (
+        await client.query(
+          `select pg_stat_get_xact_tuples_returned(indexrelid)::int as n from pg_index where indrelid = '${schema}.waiting'::regclass`,
+        )
+      ).rows.reduce((sum: number, { n }: { n: number }) => sum + n, 0);
+    await client.query("begin");
+    const before = await read();
+    const { rows } = await client.query<{ message_id: string | null }>(
+      `select message_id from ${schema}.take_from($1, $2, 10000, 64, 100, 1000000, '{}', '{}', '{live}')`,
+      [inbox.consumer, randomUUID()],
+    );
+    const entries = (await read()) - before;
+    assert.deepEqual(
+      rows.flatMap(({ message_id }) => message_id ?? []).sort(),
+      free.map(({ id }) => id).sort(),
+    );
+    assert.ok(entries < 800, `it read ${entries} entries of indexes`);
+  } finally {
+    await client.query("rollback");
+    client.release();
+  }
+});
