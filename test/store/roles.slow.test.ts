@@ -72,7 +72,7 @@ for (const way of ["migrate", "the script"])
     const { url, pool } = await tenantDatabase(t, []);
     const [schema, role] = ["old", `${new URL(url).pathname.slice(1)}_app`];
     await pool.query(`create schema old; create role ${role}`);
-    onTestEnd(t, () => pool.query(`drop owned by ${role}; drop role ${role}`));
+    onTestEnd(t, async () => void (await pool.query(`drop owned by ${role}; drop role ${role}`)));
     await restoreDump("2f2d290d", { url, schema } as never);
     await pool.query(`alter default privileges revoke execute on functions from public;
       revoke execute on all functions in schema old from public; ${grantRights(schema, role)}`);

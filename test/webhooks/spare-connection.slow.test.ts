@@ -10,7 +10,7 @@ import { onTestEnd } from "../support/cleanup.ts";
 import { faultProxy } from "../support/fault-proxy.ts";
 import { until } from "../support/wait.ts";
 
-async function counted(t: TestContext, storeAfterMs: number) {
+async function counted(t: TestContext, storeAfterMs: number, connectTimeoutMs?: number) {
   const place = await shop(t);
   const url = new URL(place.url);
   const proxy = await faultProxy(t, { host: url.hostname, port: Number(url.port) });
@@ -25,6 +25,7 @@ async function counted(t: TestContext, storeAfterMs: number) {
     defineConsumer({
       ...place.options,
       pool,
+      connectTimeoutMs,
       routes: { pay: { webhook, handler: books("pay") }, own: { handler: books("own") } },
     }),
   );
@@ -41,7 +42,7 @@ async function counted(t: TestContext, storeAfterMs: number) {
 }
 
 test("a burst of repeats opens no connection beside the pool", async (t) => {
-  const { seen, send } = await counted(t, 600_000);
+  const { seen, send } = await counted(t, 600_000, 180_000);
   const burst = () => Promise.all(Array.from({ length: 200 }, (_, n) => send(n)));
   await burst();
   const before = seen.opened;
