@@ -33,6 +33,9 @@ if (first === "sources") {
 } else if (first === "senders") {
   const { benchSenders } = await import("./senders.ts");
   await benchSenders({ usual: others.includes("--quick") ? 30 : 300 });
+} else if (first === "webhooks") {
+  const { benchWebhooks } = await import("./webhooks/main.ts");
+  await benchWebhooks(others);
 } else if (first === "draw") {
   const { drawAll } = await import("./curves/draw.ts");
   drawAll();
