@@ -34,6 +34,8 @@ export interface Io {
   readonly redact: Redact;
   /** All the schemas, if the command runs for several, one after another. */
   readonly manySchemas?: readonly string[];
+  /** The value of `--schema` that has named them. */
+  readonly schemaList?: string;
   /** The declared consumer, if the command line names its module. */
   readonly declared?: DeclaredModule;
   /** Sets the exit code. Without a call it is `fine`. */

@@ -42,13 +42,13 @@ export async function doctor(store: Store, options: DoctorOptions = {}): Promise
   });
 }
 
-/** The finding with this problem. Its commands name the schema. */
+/** The finding with this problem. Its commands name the schema, unless they name theirs with `--schema=`. */
 export function findingOf(store: Store, code: FindingCode, problem: Problem): Finding {
   const place = store.schema === "inbox" ? "" : ` --schema ${store.schema}`;
   const commands = (problem.commands ?? []).map((line) =>
     line.endsWith(";")
       ? line.replace(/^update inbox\./, `update ${quoteSchema(store.schema)}.`)
-      : `${launcher} ${line}${place}`,
+      : `${launcher} ${line}${line.includes(" --schema=") ? "" : place}`,
   );
   return { code, about: [], ...problem, commands };
 }

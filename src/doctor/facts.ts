@@ -13,6 +13,7 @@ import { tableFaults } from "../store/doctor/table-faults.ts";
 import { countOlderProcesses, listPausedParts, type PausedPart } from "../store/queue/part-pauses.ts";
 import { queueStatus } from "../store/queue/queue-status.ts";
 import { routeTraffic } from "../store/queue/route-traffic.ts";
+import { lastRuns } from "../store/replay/last-runs.ts";
 import { listCleanups } from "../store/retention/task-lease.ts";
 import { listRetention } from "../store/retention/list-retention.ts";
 import { listSources } from "../store/sources/list-sources.ts";
@@ -58,6 +59,7 @@ export async function readFacts(given: Store, now: () => number, { oldMs, stuckA
     pausedParts: await rowsOf(pausedParts),
     traffic: await rowsOf((from) => routeTraffic(from, stuckAfterMs)),
     sources: await rowsOf(listSources),
+    replays: await rowsOf(lastRuns),
     windows: await rowsOf(listRetention),
     cleanups: await rowsOf(listCleanups),
     growth: await rowsOf(ledgerGrowth),

@@ -2,11 +2,13 @@ import { shellWord } from "../message/show-value.ts";
 import { detourIn } from "../store/many-schemas/detour-name.ts";
 import { queueOf } from "../store/queue/queue-name.ts";
 import type { ConsumerState } from "../store/consumer-states.ts";
+import type { LastRun } from "../store/replay/last-runs.ts";
 import type { SourceRow } from "../store/sources/list-sources.ts";
 import { countStuck, type Stuck } from "../store/stuck/stuck.ts";
 import { showDuration } from "../util/duration.ts";
 import { countedPart, ifAny, type Part, type Problem } from "./check.ts";
 import { stalledSources } from "./stalled-sources.ts";
+import { commandsFor, isOfOpenReplay, unfinishedReplays, waitsForReplay } from "./unfinished-replays.ts";
 import { unroutedProblem } from "./unrouted-problem.ts";
 
 export interface StuckFacts {
@@ -14,12 +16,16 @@ export interface StuckFacts {
   readonly consumers: readonly ConsumerState[];
   /** With these, sources that no process reads are named too. */
   readonly sources?: readonly SourceRow[];
+  /** With these, what a replay has left is told apart from a consumer that has stopped. */
+  readonly replays?: readonly LastRun[];
 }
 
 const checkSchedule = "If a schedule calls runDue, check that it still does, and as often as everyMs says.";
 
 /** Puts into words what `findStuck` has found. Each of its rows belongs to one of these. */
 export const stuckChecks = {
+  "replay-unfinished": ({ stuck, replays = [] }) => unfinishedReplays(replays, stuck),
+
   "handler-missing": ({ stuck, consumers }) =>
     unroutedProblem(
       consumers
@@ -29,20 +35,27 @@ export const stuckChecks = {
         .flatMap(({ unrouted }) => unrouted),
     ),
 
-  "consumer-stopped": ({ stuck }) => {
-    const rows = stuck.filter((one) => one.cause === "no-process" && one.consumer !== undefined);
+  "consumer-stopped": ({ stuck, replays = [] }) => {
+    const rows = stuck.filter(
+      (one) => one.cause === "no-process" && one.consumer !== undefined && !waitsForReplay(one, replays),
+    );
+    const commands = commandsFor(
+      replays.filter((run) => rows.some(({ consumer }) => consumer === run.consumer)),
+    );
     const why = "These messages are stored, and wait until a process handles them.";
     const fix =
       "Start the consumer. Its log says why it ended. An HTTP receiver needs receiver.work(); process and sqsLambda need inbox.work(handler). " +
-      checkSchedule;
+      checkSchedule +
+      (commands.length > 0 ? " If the consumer only runs in a replay, run that replay again:" : "");
     return ifAny(partsOf(rows), (list) =>
       rows.some(({ consumer }) => detourIn(consumer!) !== undefined)
         ? {
             problem: `No process takes the messages of ${list}.`,
             why: `${why} With many schemas, "consumer@schema" keeps them while that schema is away or missing.`,
             fix: `Unlock or migrate that schema. If it is fine, the consumer is stopped. ${fix}`,
+            commands,
           }
-        : { problem: `No process is running for ${list}.`, why, fix },
+        : { problem: `No process is running for ${list}.`, why, fix, commands },
     );
   },
 
@@ -100,8 +113,12 @@ export const stuckChecks = {
     }));
   },
 
-  "source-stalled": ({ stuck, sources = [], consumers }) =>
-    stalledSources(withoutCause(stuck, "reader"), sources, consumers),
+  "source-stalled": ({ stuck, sources = [], consumers, replays = [] }) =>
+    stalledSources(
+      withoutCause(stuck, "reader"),
+      sources.filter((one) => !isOfOpenReplay(one, replays)),
+      consumers,
+    ),
 } satisfies Record<string, (facts: StuckFacts) => Problem | undefined>;
 
 const withoutCause = (stuck: readonly Stuck[], waitsFor: Stuck["waitsFor"]): readonly Stuck[] =>

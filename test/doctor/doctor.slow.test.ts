@@ -127,6 +127,11 @@ const faults: Record<FindingCode, (given: Given) => Promise<Planted | "skipped" 
       { kind: "pause", part: { destination: "email" } },
       { by: "ann", why: "wrong" },
     )),
+  "replay-unfinished": async ({ pool }) =>
+    void (await pool.query(
+      `insert into replay (policy, consumer, of_consumer, source, effects, handler_version, decided_by, reason, seen_at)
+       values ('compensate', 'accounting#fix', 'accounting', 'file:/old', 'refuse', '1', 'ann', 'rounding', now() - interval '1 hour')`,
+    )),
   "handler-missing": async ({ store, pool }) => {
     await createInbox({ store, consumer }).accept(message("1"), { source: "refunds" });
     await pool.query(

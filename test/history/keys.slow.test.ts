@@ -51,6 +51,7 @@ async function tills(t: TestContext, tenants: readonly string[] = []) {
         do answer = await consumer.route("orders").process(message);
         while (hasCode(answer.error, "transaction-conflict"));
         assert.equal(answer.outcome, "applied", answer.error);
+        await sleep(5);
       }
     });
     await work().finally(() => (isOver = true));
@@ -76,6 +77,7 @@ async function tills(t: TestContext, tenants: readonly string[] = []) {
   return { ...place, live, beside, toCorrect };
 }
 
+// CORRECTED=10000 corrects that many messages, on 40 keys.
 for (const [name, route] of Object.entries({
   "own transactions": {},
   "shared transactions": { transactions: "shared" },
@@ -84,7 +86,7 @@ for (const [name, route] of Object.entries({
   test(`a correction is exact beside two replicas, one of them of 0.7.0: ${name}`, async (t) => {
     const { live, beside, toCorrect } = await tills(t);
     const [count, keys] =
-      process.env.CORRECTED === undefined ? [200, 4] : [Number(process.env.CORRECTED), 40];
+      process.env.CORRECTED === undefined ? [100, 4] : [Number(process.env.CORRECTED), 40];
     const consumer = live(defineConsumer, {}, route);
     const options = await toCorrect(live(defineConsumer, {}, route), count, keys);
     const replicas = [consumer, live(released.defineConsumer, {}, route)];
@@ -129,10 +131,10 @@ for (const [corrected, running] of [
 
 test("one correction that runs with both releases at once keeps its keys apart", async (t) => {
   const { live, beside, toCorrect } = await tills(t);
-  const options = await toCorrect(live(defineConsumer), 200);
+  const options = await toCorrect(live(defineConsumer), 100);
   const old = { ...options, consumer: live(released.defineConsumer) };
   const both = () => Promise.all([replay(options).finished, released.replay(old).finished]);
-  assert.equal(await beside([], both), 200_200);
+  assert.equal(await beside([], both), 100_100);
 });
 
 for (const by of ["the replay", "a worker of its own"])

@@ -17,6 +17,7 @@ import { defaultLanes } from "../input/run-source.ts";
 import { watchRun } from "../service/stop-signals.ts";
 import { cell, counted } from "../output/table.ts";
 import { printedCommand } from "../../message/printed-command.ts";
+import { shellWord } from "../../message/show-value.ts";
 import type { Logger } from "../../observe/log.ts";
 
 interface Options extends ReplayFlags, DecisionOptions {
@@ -24,6 +25,8 @@ interface Options extends ReplayFlags, DecisionOptions {
   readonly atMost?: number;
   readonly lanes?: number;
   readonly resume: boolean;
+  /** The command line behind `replay run`. */
+  readonly typed: readonly string[];
 }
 
 const notes = `
@@ -54,7 +57,9 @@ export const replayRunCommand = (io: Io): Command =>
     .option("--rate <n>", "messages a second at most", wholeNumber(1, 1_000_000), 1_000)
     .option("--at-most <n>", "confirms how many messages may run", wholeNumber(0, 1e12))
     .option("--no-resume", "start at the beginning of the source, even if an earlier run can be continued")
-    .action((handlerPath: string | undefined, options: Options) => runReplay(io, handlerPath, options));
+    .action((handlerPath: string | undefined, options: Options, { parent }: Command) =>
+      runReplay(io, handlerPath, { ...options, typed: parent!.args.slice(1) }),
+    );
 
 async function runReplay(io: Io, handlerPath: string | undefined, options: Options): Promise<void> {
   const module = io.declared;
@@ -112,11 +117,28 @@ async function runReplay(io: Io, handlerPath: string | undefined, options: Optio
           handlerVersion,
         },
       };
-      await finish(io, replay(run, { basis, isPlanned: true }), { ...options, plan, store });
+      const command = finishingCommand(io, options, setup.until);
+      await finish(io, replay(run, { basis, isPlanned: true, command }), { ...options, plan, store });
     } finally {
       await setup.close();
     }
   });
+}
+
+/** The command line that finishes a run, whoever types it. It stops where the run would have stopped: later messages may be right already. */
+function finishingCommand({ schemaList }: Io, { typed, schema }: Options, until: Date | undefined): string {
+  const replaced = /^--(by|why|schema|until)$/;
+  const kept = typed.filter(
+    (word, i) => !replaced.test(word.split("=")[0]!) && !replaced.test(typed[i - 1] ?? ""),
+  );
+  const schemas = schemaList ?? schema;
+  return [
+    "inbox replay run",
+    ...kept.map(shellWord),
+    ...(until === undefined ? [] : [`--until ${until.toISOString()}`]),
+    ...(schemas === homeName ? [] : [`--schema=${shellWord(schemas)}`]),
+    '--why "..."',
+  ].join(" ");
 }
 
 /** The run meets the same warnings as its plan, so `logger` leaves out those that `onWarning` has printed. */
@@ -175,18 +197,20 @@ async function finish(
   if (ended === "stopped") io.say("Run the same command again to continue.");
   const isQuarantined = counts.rejected + counts.conflicts + counts.late > 0;
   // Another route's messages may have waited behind one that this run has applied. Only that route's replay takes them.
-  const mayWait = counts.stored > 0 || hasRoutes(io);
+  // A run that continues another one does not read again what that one has put into quarantine.
+  const mayWait = counts.stored > 0 || hasRoutes(io) || result.resumes !== undefined;
   if (!isQuarantined && (!mayWait || !(await hasUnsettled(store, consumer)))) return;
   io.say(
     `See: ${printedCommand(schema, "quarantine list", { consumer })}, and ${printedCommand(schema, "waiting")}`,
   );
+  if (ended === "done") io.say("After you retry or repair an entry, run the replay again to apply it.");
   io.end(exitCodes.foundSomething);
 }
 
 /** Whether the module has several routes. */
 const hasRoutes = ({ declared }: Io): boolean => Object.keys(declared?.definition.routes ?? {}).length > 1;
 
-/** A message that counts as stored may have been applied later in the run, or may be a copy of a discarded message. */
+/** A message that counts as stored may have been applied by another process, or may be a copy of a discarded message. */
 const hasUnsettled = async (store: Store, consumer: string): Promise<boolean> =>
   (await countWaiting(store, { consumer })) > 0 ||
   (await countQuarantine(store, { consumer, status: "open" }, undefined)) > 0;

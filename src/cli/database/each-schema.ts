@@ -34,7 +34,9 @@ export async function runForEachSchema(args: readonly string[], io: Io, run: Run
     // An erase without an id counts the matches of all schemas before it erases any. Only an erase by id has a producer.
     if (command === "erase" && !args.some((arg) => /^--producer(=|$)/.test(arg)))
       return await run([...before, "--schema", schemas[0]!, ...after], { ...io, manySchemas: schemas });
-    return await runEach(schemas, io, (schema, own) => run([...before, "--schema", schema, ...after], own));
+    return await runEach(schemas, { ...io, schemaList: given }, (schema, own) =>
+      run([...before, "--schema", schema, ...after], own),
+    );
   } catch (error) {
     return reportError(error, io);
   }

@@ -17,6 +17,8 @@ export interface ReplaySetup extends Pick<ReplayOptions, "store" | "source" | "i
   readonly handler: ReplayOptions["handler"] | undefined;
   readonly prepare: LoadedHandler["prepare"];
   readonly basis: ReplayBasis;
+  /** Where it stops reading, if its source is the history. */
+  readonly until?: Date | undefined;
   readonly close: () => Promise<void>;
 }
 
@@ -83,7 +85,7 @@ export async function setupByRoute(
   const close = read?.close ?? (() => Promise.resolve());
   const kept = history ? { history: { from, until, type } } : { stored: stored!, quarantined };
   try {
-    const { options, basis } = await openReplay({
+    const replay = await openReplay({
       consumer,
       route,
       schema,
@@ -95,7 +97,7 @@ export async function setupByRoute(
       allowMissingSchema,
       onWarning: io.say,
     });
-    return { ...options, basis, prepare, close };
+    return { ...replay.options, basis: replay.basis, until: replay.until, prepare, close };
   } catch (error) {
     await close();
     throw error;

@@ -47,8 +47,8 @@ select r.id::text as id, r.ended from inbox.replay r
  where r.consumer = $1::text and r.source = $2::text order by r.id desc limit 1`;
 
 const startSql = `
-insert into inbox.replay (policy, consumer, of_consumer, source, effects, handler_version, rate, resumes, decided_by, reason)
-values ($1::text, $2::text, $3::text, $4::text, $5::text, $6::text, $7::int, $8::text::bigint, $9::text, $10::text)
+insert into inbox.replay (policy, consumer, of_consumer, source, effects, handler_version, rate, resumes, decided_by, reason, command)
+values ($1::text, $2::text, $3::text, $4::text, $5::text, $6::text, $7::int, $8::text::bigint, $9::text, $10::text, $11::text)
 returning id::text as id, resumes::text as resumes`;
 
 /** By primary key. */
@@ -105,7 +105,7 @@ export async function startReplay(
   const [last] = await query<Pick<ReplayRow, "id" | "ended">>(store, lastSql, [consumer, source]);
   const resumes = last?.ended === "done" ? undefined : last?.id;
   const values = [policy, consumer, of, source, effects, handlerVersion, rate, resumes, by, why];
-  const [row] = await query<Pick<ReplayRow, "id" | "resumes">>(store, startSql, values);
+  const [row] = await query<Pick<ReplayRow, "id" | "resumes">>(store, startSql, [...values, start.command]);
   return row!;
 }
 

@@ -20,9 +20,11 @@ export const endSource = async (store: StoreCore, consumer: string, source: stri
 const forgetEntitiesSql = `
 delete from inbox.entity where consumer = $1::text`;
 
-/** A source may have stored messages before its first report, or never report. */
+/** A source may have stored messages before its first report, or never report. A replay may have died before its first report. */
 const routedSql = `
 select 1 from inbox.route where consumer = $1::text and source = $2::text and bound
+ union all
+select 1 from inbox.replay where consumer = $1::text and source = $2::text and ended is distinct from 'done'
  union all
 select 1 from inbox.waiting w
  where w.queue = $1::text and w.source = $2::text and w.state in ('ready', 'scheduled') and not starts_with(w.queue, '>')
