@@ -68,8 +68,8 @@ const leads = {
   tenant: "h.tenant = ($1::text::text[])[1] and h.tenant <> ''",
   type: "h.message_type = ($1::text::text[])[1]",
   route: ofRoute,
-  ignored: `${ofRoute} and h.outcome = 'ignored'`,
-  erased: `${ofRoute} and h.headers is null`,
+  ignored: `${ofRoute} and h.outcome like 'ignored%'`,
+  erased: `${ofRoute} and num_nulls(h.headers) = 1`,
 } as const;
 
 /** Both statements of a step. `offset 0` hides the rest of the filter from the scan, so that it uses the leading index. */

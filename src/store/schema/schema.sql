@@ -261,8 +261,8 @@ create table inbox.inbox_history (
   constraint inbox_history_outcome CHECK (outcome = ANY (ARRAY['applied'::text, 'ignored'::text])),
   constraint inbox_history_pkey PRIMARY KEY (digest, source, fingerprint)
 ) with (autovacuum_vacuum_scale_factor=0.02);
-CREATE INDEX inbox_history_erased ON inbox.inbox_history USING btree (consumer, source, handled_at) WHERE (headers IS NULL);
-CREATE INDEX inbox_history_ignored ON inbox.inbox_history USING btree (consumer, source, handled_at) WHERE (outcome = 'ignored'::text);
+CREATE INDEX inbox_history_erased ON inbox.inbox_history USING btree (consumer, source, handled_at) WHERE (num_nulls(headers) = 1);
+CREATE INDEX inbox_history_ignored ON inbox.inbox_history USING btree (consumer, source, handled_at) WHERE (outcome ~~ 'ignored%'::text);
 CREATE INDEX inbox_history_key ON inbox.inbox_history USING btree (message_key, handled_at) WHERE (message_key IS NOT NULL);
 CREATE INDEX inbox_history_tenant ON inbox.inbox_history USING btree (tenant, handled_at) WHERE (tenant <> ''::text);
 CREATE INDEX inbox_history_time ON inbox.inbox_history USING btree (consumer, source, handled_at);

@@ -17,9 +17,10 @@ alter table inbox.replay add column command text;
 comment on column inbox.replay.command is 'The command that finishes this run. Null: code or a release before 0.8.0 has started it.';
 `;
 
+/** Only find-history.ts words its conditions like this. So `keep_history` cannot take these indexes for its searches by digest. */
 const rareHistory = `
-create index inbox_history_ignored on inbox.inbox_history (consumer, source, handled_at) where outcome = 'ignored';
-create index inbox_history_erased on inbox.inbox_history (consumer, source, handled_at) where headers is null;
+create index inbox_history_ignored on inbox.inbox_history (consumer, source, handled_at) where outcome like 'ignored%';
+create index inbox_history_erased on inbox.inbox_history (consumer, source, handled_at) where num_nulls(headers) = 1;
 `;
 
 /** Finds the messages of one key, however many others wait. With `position + 0`, no other index fits a search by it. */
