@@ -73,6 +73,10 @@ async function main(): Promise<void> {
     const { benchSearch } = await import("./search.ts");
     return benchSearch({ rows: args.quick ? 5_000 : 20_000 });
   }
+  if (positionals[0] === "history-apply") {
+    const { benchHistoryApply } = await import("./history-apply.ts");
+    return benchHistoryApply(args.quick ? [10_000, 100_000] : [100_000, 1_000_000]);
+  }
   if (positionals[0] === "quarantine") {
     const { benchQuarantine } = await import("./quarantine.ts");
     return benchQuarantine({ json: args.json, entries: args.quick ? 20_000 : 100_000 });
