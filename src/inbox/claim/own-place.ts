@@ -1,11 +1,13 @@
 // Without ids, events may share an id, and several routes may get one event. The ledger has one row for an id, so the others need another digest.
 import { randomUUID } from "node:crypto";
 import { notesOf } from "../../message/create-message.ts";
+import { scopeIn } from "../../message/id-scope.ts";
 import { identityDigest, siblingDigest } from "../../message/identity.ts";
 import { forgetAppliedNow } from "../../store/ledger/claim.ts";
 import { findPlaces } from "../../store/queue/webhook-copies.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
+import { hasSecondId } from "./second-id.ts";
 
 /** Whether an item is a new webhook whose id does not say that it is the same as another. */
 export const needsOwnPlace = ({ settings: { protect } }: LaneContext, { pending, message }: Item): boolean =>
@@ -42,6 +44,14 @@ export async function takeOwnPlace(
     // A worker that has the copy may have read an older state already.
     .find((place) => as === "failed" || (place.isCopy && (isCopy || place.isResting === true)));
   const [first, second] = digests.map((digest) => places.find((place) => place.digest === digest));
+  // An event of another scope has this id, so the claim gives this one its second id.
+  if (
+    own === undefined &&
+    hasSecondId(item) &&
+    first?.mode &&
+    scopeIn(first.mode) !== scopeIn(item.fingerprint.mode)
+  )
+    return false;
   // The row of the id itself stays, because another route may go by ids.
   if (own === undefined && first !== undefined && second?.isApplied === true)
     await forgetAppliedNow(store, second);

@@ -105,10 +105,10 @@ update inbox.waiting
        last_error = $4::text, failed_deliveries = null
  where position = $1::text::bigint`;
 
-/** By `quarantine_open` and primary key. See `meet_copy`. */
+/** By `quarantine_digest` and primary key. See `meet_copy`. */
 const noteCopySql = `
 update inbox.quarantine set failed_deliveries = (select w.failed_deliveries from inbox.waiting w where w.position = $1::text::bigint)
- where position = $1::text::bigint and status = 'open'`;
+ where digest = $2::text::uuid and position + 0 = $1::text::bigint and status || '' = 'open'`;
 
 /** By primary keys: this body is quarantined already, at another position. */
 const mergeSql = `
@@ -192,7 +192,7 @@ export async function quarantining(
       const failure = { delayMs: undefined, holdsKey, attempts, deferrals: 0, code, error };
       void insertWaiting(connection, { position, consumer, message, body, failure });
     } else {
-      if (pending !== undefined) void connection.rows(noteCopySql, [position]);
+      if (pending !== undefined) void connection.rows(noteCopySql, [position, identity?.digest]);
       void connection.rows(setAsideSql, [position, holdsKey, code, error]);
     }
     if (holdsKey) void parkKeys(connection, [place]);

@@ -64,7 +64,7 @@ export const meetCopy = (
 
 /** By primary keys. */
 const placesSql = `
-select replace(m.digest::text, '-', '') as digest, m.processed_at is not null as "isApplied", w.source,
+select replace(m.digest::text, '-', '') as digest, m.processed_at is not null as "isApplied", w.source, w.fingerprint_mode as mode,
        encode(w.fingerprint, 'hex') as fingerprint, w.failed_deliveries is not null as "isCopy",
        w.due_at > statement_timestamp() as "isResting"
   from inbox.message m
@@ -77,6 +77,7 @@ export interface Place {
   readonly isApplied: boolean;
   readonly source?: string;
   readonly fingerprint?: string;
+  readonly mode?: FingerprintMode;
   readonly isCopy: boolean;
   /** Whether it is not due yet, so that no worker has it. */
   readonly isResting?: boolean;

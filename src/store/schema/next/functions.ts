@@ -6,6 +6,7 @@ export const functionSteps = (): readonly Step[] => [step("functions-0.8.0", [],
 create or replace function inbox.first_waiting(queue_name text, sources text[], failed_too boolean, tenants text[], keys text[])
 returns text
 language plpgsql
+set enable_sort = off
 set jit = off
 set enable_seqscan = off
 set enable_bitmapscan = off
@@ -13,21 +14,20 @@ set lock_timeout = 100
 as $$
 declare
   firsts text[];
-  key_slot smallint;
   first bigint;
 begin
   for n in 1..cardinality(keys) loop
-    key_slot := inbox.slot_of(keys[n], null);
-    -- One probe of an index while nothing waits. A parked key has its own line.
+    -- By waiting_key, which alone has this order. A parked key has its own line.
     -- If the handler has failed for a copy, its sender was told so, and later webhooks get their own answers too.
-    select min(w.position + 0) into first from inbox.waiting w
-     where w.queue = queue_name and w.source = any (sources) and w.slot = key_slot
+    select w.position into first from inbox.waiting w
+     where w.queue = queue_name and w.source || '' = any (sources)
        and w.state in ('ready', 'scheduled') and not starts_with(w.queue, '>')
        and w.message_key = keys[n] and w.tenant = tenants[n] and w.holds_key::int = 0
        and (w.last_code is null
             or (failed_too and w.last_code || '' = 'consumer-failing' and w.failed_deliveries is null)
             or (failed_too and w.deferrals > 0 and w.last_code <> all ('{handler-deferred,webhook-failing,payload-key-missing}')
-                and (w.failed_deliveries is null or w.last_code <> all ('{handler-failed,consumer-failing}'))));
+                and (w.failed_deliveries is null or w.last_code <> all ('{handler-failed,consumer-failing}'))))
+     order by w.position + 0 limit 1;
     if first is not null then
       firsts := coalesce(firsts, array_fill(null::text, array[cardinality(keys)]));
       firsts[n] := first::text;
@@ -81,8 +81,9 @@ begin
   end if;
   -- An operator who decides about the entry locks it too, so only one of the two finds it open.
   select q.id, q.position, q.attempts, q.failed_deliveries into entry from inbox.quarantine q
-   where q.position = any (places) and q.status = 'open' and q.failed_deliveries is not null and q.decision_id is null
-   order by q.position limit 1 for update;
+   where q.digest = any (digests) and q.position + 0 = any (places) and q.status || '' = 'open'
+     and q.failed_deliveries is not null and q.decision_id is null
+   order by q.id + 0 limit 1 for update;
   if found then
     delete from inbox.quarantine q where q.id = entry.id;
     update inbox.waiting w
@@ -319,6 +320,7 @@ $$;
 create or replace function inbox.call_earlier(queue_name text, sources text[], positions bigint[], most integer)
 returns text
 language plpgsql
+set enable_sort = off
 set jit = off
 set enable_seqscan = off
 set enable_bitmapscan = off
@@ -332,16 +334,16 @@ declare
   behind bigint[];
 begin
   for line in
-    select w.slot, w.tenant, w.message_key, array_agg(w.position) as hand, min(w.position + 0) as first, max(w.position + 0) as last,
+    select w.tenant, w.message_key, array_agg(w.position) as hand, min(w.position + 0) as first, max(w.position + 0) as last,
            max(w.last_failed_at) filter (where w.last_code = 'consumer-failing' or w.deferrals > 0) as faultless_at
       from inbox.waiting w where w.position = any (positions)
-     group by w.slot, w.tenant, w.message_key
+     group by w.tenant, w.message_key
   loop
-    -- Only rows with a time, because earlier ones that are ready are in hand. These go first: one that has not failed by itself, and a
+    -- By waiting_key. Earlier ones that are ready are in hand. These go first: one that has not failed by itself, and a
     -- copy that no worker has tried. If a later one has failed through no fault of its own, then an earlier failure may have had the same cause.
     earlier := array(
       select w.position from inbox.waiting w
-       where w.queue = queue_name and w.source = any (sources) and w.slot = line.slot and w.due_at >= '-infinity'
+       where w.queue = queue_name and w.source || '' = any (sources) and w.state || '' = 'scheduled'
          and w.state in ('ready', 'scheduled') and not starts_with(w.queue, '>')
          and w.message_key = line.message_key and w.tenant = line.tenant and w.holds_key::int = 0
          and w.position + 0 < line.last and w.position <> all (line.hand)

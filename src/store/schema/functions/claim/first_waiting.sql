@@ -2,6 +2,7 @@
 create or replace function inbox.first_waiting(queue_name text, sources text[], failed_too boolean, tenants text[], keys text[])
 returns text
 language plpgsql
+set enable_sort = off
 set jit = off
 set enable_seqscan = off
 set enable_bitmapscan = off
@@ -9,21 +10,20 @@ set lock_timeout = 100
 as $$
 declare
   firsts text[];
-  key_slot smallint;
   first bigint;
 begin
   for n in 1..cardinality(keys) loop
-    key_slot := inbox.slot_of(keys[n], null);
-    -- One probe of an index while nothing waits. A parked key has its own line.
+    -- By waiting_key, which alone has this order. A parked key has its own line.
     -- If the handler has failed for a copy, its sender was told so, and later webhooks get their own answers too.
-    select min(w.position + 0) into first from inbox.waiting w
-     where w.queue = queue_name and w.source = any (sources) and w.slot = key_slot
+    select w.position into first from inbox.waiting w
+     where w.queue = queue_name and w.source || '' = any (sources)
        and w.state in ('ready', 'scheduled') and not starts_with(w.queue, '>')
        and w.message_key = keys[n] and w.tenant = tenants[n] and w.holds_key::int = 0
        and (w.last_code is null
             or (failed_too and w.last_code || '' = 'consumer-failing' and w.failed_deliveries is null)
             or (failed_too and w.deferrals > 0 and w.last_code <> all ('{handler-deferred,webhook-failing,payload-key-missing}')
-                and (w.failed_deliveries is null or w.last_code <> all ('{handler-failed,consumer-failing}'))));
+                and (w.failed_deliveries is null or w.last_code <> all ('{handler-failed,consumer-failing}'))))
+     order by w.position + 0 limit 1;
     if first is not null then
       firsts := coalesce(firsts, array_fill(null::text, array[cardinality(keys)]));
       firsts[n] := first::text;

@@ -18,8 +18,9 @@ begin
   end if;
   -- An operator who decides about the entry locks it too, so only one of the two finds it open.
   select q.id, q.position, q.attempts, q.failed_deliveries into entry from inbox.quarantine q
-   where q.position = any (places) and q.status = 'open' and q.failed_deliveries is not null and q.decision_id is null
-   order by q.position limit 1 for update;
+   where q.digest = any (digests) and q.position + 0 = any (places) and q.status || '' = 'open'
+     and q.failed_deliveries is not null and q.decision_id is null
+   order by q.id + 0 limit 1 for update;
   if found then
     delete from inbox.quarantine q where q.id = entry.id;
     update inbox.waiting w

@@ -2,6 +2,7 @@
 create or replace function inbox.call_earlier(queue_name text, sources text[], positions bigint[], most integer)
 returns text
 language plpgsql
+set enable_sort = off
 set jit = off
 set enable_seqscan = off
 set enable_bitmapscan = off
@@ -15,16 +16,16 @@ declare
   behind bigint[];
 begin
   for line in
-    select w.slot, w.tenant, w.message_key, array_agg(w.position) as hand, min(w.position + 0) as first, max(w.position + 0) as last,
+    select w.tenant, w.message_key, array_agg(w.position) as hand, min(w.position + 0) as first, max(w.position + 0) as last,
            max(w.last_failed_at) filter (where w.last_code = 'consumer-failing' or w.deferrals > 0) as faultless_at
       from inbox.waiting w where w.position = any (positions)
-     group by w.slot, w.tenant, w.message_key
+     group by w.tenant, w.message_key
   loop
-    -- Only rows with a time, because earlier ones that are ready are in hand. These go first: one that has not failed by itself, and a
+    -- By waiting_key. Earlier ones that are ready are in hand. These go first: one that has not failed by itself, and a
     -- copy that no worker has tried. If a later one has failed through no fault of its own, then an earlier failure may have had the same cause.
     earlier := array(
       select w.position from inbox.waiting w
-       where w.queue = queue_name and w.source = any (sources) and w.slot = line.slot and w.due_at >= '-infinity'
+       where w.queue = queue_name and w.source || '' = any (sources) and w.state || '' = 'scheduled'
          and w.state in ('ready', 'scheduled') and not starts_with(w.queue, '>')
          and w.message_key = line.message_key and w.tenant = line.tenant and w.holds_key::int = 0
          and w.position + 0 < line.last and w.position <> all (line.hand)
