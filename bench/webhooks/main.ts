@@ -104,7 +104,9 @@ async function besidePause(today: Library, url: string, backlog: number): Promis
       await admin.pause({ consumer: "shop", route: "paused" }, { by: "bench", why: "a backlog" });
     }
     await sleep(2_500);
-    await sendAll(shops[0], "paused", { first: 0, count: backlog, atOnce: 400 });
+    const paused = shops[0].consumer.route("paused");
+    for (let first = 0; first < backlog; first += 2_500)
+      await Promise.all(Array.from({ length: 2_500 }, (_, n) => paused.accept(message(first + n))));
     let sent = backlog;
     const count = 1_000;
     const atOnce = (shop: Shop) => () =>
@@ -120,15 +122,16 @@ async function besidePause(today: Library, url: string, backlog: number): Promis
   }
 }
 
+const message = (n: number) => ({
+  producer: "shopify",
+  id: `stored-${n}`,
+  key: `order-${n}`,
+  payload: "{}",
+});
+
 /** Stores messages for the live route, 50 at a time, and lets the worker apply each part. */
 async function acceptAll(shop: Shop, first: number, count: number): Promise<void> {
   const route = shop.consumer.route("live");
-  const message = (n: number) => ({
-    producer: "shopify",
-    id: `stored-${n}`,
-    key: `order-${n}`,
-    payload: "{}",
-  });
   for (let done = 0; done < count; done += 50) {
     const goal = shop.handled() + 50;
     await Promise.all(Array.from({ length: 50 }, (_, n) => route.accept(message(first + done + n))));

@@ -65,12 +65,24 @@ begin
                order by s.taken_at nulls first
               offset 0) l
        where l.whole or l.idle or l.slot = any (cancelled_in)
-          or (select true from inbox.waiting w
-               where w.queue = queue_name and w.state = 'ready' and (w.slot, w.position) >= (l.slot, l.ready_from) and w.slot <= l.slot
-               order by w.slot, w.position limit 1)
-          or exists (select from inbox.waiting w
-                      where w.queue = queue_name and w.slot = l.slot and w.state = 'scheduled'
-                        and w.due_at >= l.due_from and w.due_at <= started)
+          or ((select true from inbox.waiting w
+                where w.queue = queue_name and w.state = 'ready' and (w.slot, w.position) >= (l.slot, l.ready_from) and w.slot <= l.slot
+                order by w.slot, w.position limit 1)
+              or exists (select from inbox.waiting w
+                          where w.queue = queue_name and w.slot = l.slot and w.state = 'scheduled'
+                            and w.due_at >= l.due_from and w.due_at <= started))
+             -- By waiting_source. The backlog of a paused route is in every slot, and is no reason to search one.
+             and (sources is null or is_destination
+                  or (select true from unnest(sources) as n (name) cross join lateral (
+                        (select from inbox.waiting w
+                          where w.queue = queue_name and w.source = n.name and w.slot = l.slot and w.state in ('ready', 'scheduled')
+                            and not starts_with(w.queue, '>') and w.due_at is null and w.position >= l.ready_from
+                          order by w.due_at, w.position limit 1)
+                        union all
+                        (select from inbox.waiting w
+                          where w.queue = queue_name and w.source = n.name and w.slot = l.slot and w.state in ('ready', 'scheduled')
+                            and not starts_with(w.queue, '>') and w.due_at >= l.due_from and w.due_at <= started
+                          order by w.due_at limit 1)) own limit 1))
           or exists (select from inbox.parked_key k
                       where k.queue = queue_name and k.slot = l.slot and k.due_at >= l.due_from and k.due_at <= started
                         and k.due_at < 'infinity')
