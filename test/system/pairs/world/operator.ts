@@ -26,20 +26,22 @@ export class Operator {
   /** Commands that have said that they did not finish. */
   readonly #unfinished: (() => readonly string[])[] = [];
   readonly #followed = new Set<string>();
-  #consumer: Consumer | undefined;
+  /** By the name of the route, because a module from before a rename would mislead. */
+ readonly #consumers = new Map<string, Consumer>();
 
   constructor(world: World) {
     this.#world = world;
   }
 
   async close(): Promise<void> {
-    await this.#consumer?.close();
+    for (const consumer of this.#consumers.values()) await consumer.close();
   }
 
   #store(schema: string) {
     const world = this.#world;
-    this.#consumer ??= consumerOf(world).with({ url: world.database.url });
-    return world.has("many-schemas") ? this.#consumer.store(schema) : this.#consumer.store();
+    const consumer = this.#consumers.get(world.release.route) ?? consumerOf(world).with({ url: world.database.url });
+ this.#consumers.set(world.release.route, consumer);
+    return world.has("many-schemas") ? consumer.store(schema) : consumer.store();
   }
 
   async admin(schema: string): Promise<Admin> {
