@@ -131,7 +131,10 @@ async function followDoctor(world: World): Promise<void> {
     // A process that was failing counts as well again only when it has applied a message.
     if (findings.length > 0 && round >= 1 && round <= 4) await sendOthers(world);
     // What waits must become due, and what stands still must become old enough for the doctor.
-    const isLater = waiting.some(({ dueAt }) => (dueAt?.getTime() ?? 0) > database.clock.now() + 5_000);
+    const isLater = waiting.some(
+      ({ consumer, dueAt }) =>
+        consumer?.includes("#") || (dueAt?.getTime() ?? 0) > database.clock.now() + 5_000,
+    );
     if (++round % 8 === 0 || (isLater && round % 2 === 1)) await operator.letPass(laterMinutes);
     return [
       ...unfinished,

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { correct, killCorrection } from "../world/corrections.ts";
 import { erase, eraseAll } from "../world/erasures.ts";
-import { consumerName, destination } from "../world/service.ts";
+import { consumerName, consumerOf, destination } from "../world/service.ts";
 import { burst, prepareBurst, send } from "../world/traffic.ts";
 import type { World } from "../world/world.ts";
 import type { Event } from "./entry.ts";
@@ -28,6 +28,13 @@ const lock = (tables: (world: World) => Promise<readonly string[]>): Event => ({
   meanwhile: () => sleep(lockMs),
   end: (world) => world.database.unlock(),
 });
+
+/** A correction needs applied letters, and `accept` only stores them. */
+async function needWorker(world: World): Promise<void> {
+  if (!world.has("accept") || world.fleet.worker !== "nothing") return;
+  const consumer = consumerOf(world).with({ url: world.database.url });
+  await consumer.runDue({ timeLimitMs: 60_000, everyMs: 1_000 }).finally(() => consumer.close());
+}
 
 export const events = {
   nothing: {},
@@ -67,8 +74,8 @@ export const events = {
       await operator.untilDone("retention", "clean");
     },
   },
-  "killed-correction": { needs: ["history"], begin: killCorrection },
-  correction: { needs: ["history"], begin: correct },
+  "killed-correction": { needs: ["history"], prepare: needWorker, begin: killCorrection },
+  correction: { needs: ["history"], prepare: needWorker, begin: correct },
   stop: {
     async meanwhile({ journal, fleet, operator }) {
       const hasBegun = () => journal.runs.some(({ letter }) => letter.trait === "large");

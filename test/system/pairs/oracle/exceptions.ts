@@ -9,9 +9,12 @@ export interface Exception {
   readonly promises: readonly PromiseName[];
   readonly guide: "docs/guarantees.md" | "docs/reference/limits.md";
   readonly sentence: string;
-  /** `deliveries`: those of the letter that the failure is about. */
+  /** `deliveries`: those that the failure is about. */
   applies(world: World, deliveries: readonly Delivery[]): boolean;
 }
+
+/** 30% of the shortest timeout of the senders here. */
+const soonestStoredSeconds = 1.5;
 
 const metOutage = ({ journal }: World, delivery: Delivery): boolean =>
   journal.eventsAround(delivery).some((name) => (events[name] as Event).isOutage);
@@ -34,5 +37,12 @@ export const exceptions: readonly Exception[] = [
     guide: "docs/guarantees.md",
     sentence: "**Order between different keys**, or between messages without a key.",
     applies: (world) => world.has("idempotency-key"),
+  },
+  {
+    // A run in a shared transaction does not count if another message rolls it back.
+    promises: ["a refusal is not a 2xx"],
+    guide: "docs/reference/limits.md",
+    sentence: "If the handler cannot start in time, the webhook is [stored for later]",
+    applies: (world, [delivery]) => world.has("shared") && delivery!.waitedSeconds! >= soonestStoredSeconds,
   },
 ];

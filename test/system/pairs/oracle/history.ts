@@ -4,8 +4,8 @@ import { isAnswered } from "../world/traffic.ts";
 import type { World } from "../world/world.ts";
 import type { Failure } from "./promises.ts";
 
-/** A failure, and the letter that it is about. */
-export type Breach = Failure & { readonly letter?: Letter | undefined };
+/** A failure, and the letter or the delivery that it is about. */
+export type Breach = Failure & { readonly about?: Letter | Delivery };
 type Rule = (world: World, bookings: readonly Booking[]) => Iterable<Breach>;
 
 const liveOf = (bookings: readonly Booking[], { id }: Letter): readonly Booking[] =>
@@ -43,12 +43,12 @@ const applied: Rule = function* (world, bookings) {
     const { length } = liveOf(bookings, letter);
     const detail = `${statuses(world, letter)}, and is booked ${length} times`;
     if (isOwed(world, letter) && !isDone(world, bookings, letter))
-      yield { promise: "nothing is lost", detail, letter };
+      yield { promise: "nothing is lost", detail, about: letter };
     if (length > (world.has("idempotent") ? journal.deliveriesOf(letter).length : 1))
-      yield { promise: "nothing is applied twice", detail, letter };
+      yield { promise: "nothing is applied twice", detail, about: letter };
 
     if (length > 0 && world.has("effects") && !journal.effects.has(letter.id))
-      yield { promise: "each effect arrives", detail, letter };
+      yield { promise: "each effect arrives", detail, about: letter };
   }
 };
 
@@ -63,7 +63,7 @@ const leftAlone: Rule = function* (world, bookings) {
         yield {
           promise: "a refused request is not applied",
           detail: `${statuses(world, letter)}, and was booked later`,
-          letter,
+          about: letter,
         };
     }
 };
@@ -74,9 +74,9 @@ const corrected: Rule = function* (world, bookings) {
       const { length } = bookings.filter(({ by, id }) => by === name && id === letter.id);
       const mayBeErased = world.has("erasure", "erasure-by-handler") && letter.key === "j";
       const detail = `the correction "${name}" has booked ${letter.id} ${length} times`;
-      if (length > 1) yield { promise: "nothing is applied twice", detail, letter };
+      if (length > 1) yield { promise: "nothing is applied twice", detail, about: letter };
       if (length === 0 && ids.includes(letter.id) && !mayBeErased)
-        yield { promise: "a correction reaches each message", detail, letter };
+        yield { promise: "a correction reaches each message", detail, about: letter };
     }
 };
 
@@ -112,7 +112,11 @@ const inOrder: Rule = function* (world, bookings) {
         : !mayBePassed(letter) && journal.deliveriesOf(other)[0]!.sentAt > takenAt);
     if (!letters.slice(0, at).some(hasPassed)) continue;
     const order = letters.filter(({ key }) => key === letter.key).map(({ id }) => id);
-    yield { promise: "a key keeps its order", detail: `${letter.id} was passed: ${order.join(" ")}`, letter };
+    yield {
+      promise: "a key keeps its order",
+      detail: `${letter.id} was passed: ${order.join(" ")}`,
+      about: letter,
+    };
   }
 };
 
@@ -128,13 +132,22 @@ const answered: Rule = function* (world, bookings) {
       !own.some(({ at }) => at < answeredAt) &&
       !isSuperseded(world, bookings, letter)
     )
-      yield { promise: "an answer is true", detail: `${detail}, and was not booked by then`, letter };
+      yield {
+        promise: "an answer is true",
+        detail: `${detail}, and was not booked by then`,
+        about: delivery,
+      };
 
     const wasRefused = journal.runs.some(
       (run) => request && run.request === request && run.end?.startsWith("refused"),
     );
-    if (wasRefused && answer.isTaken && !(way.hasSender && way.keeps === "stored"))
-      yield { promise: "a refusal is not a 2xx", detail, letter };
+    if (
+      wasRefused &&
+      answer.isTaken &&
+      isAlone(world, delivery) &&
+      !(way.hasSender && way.keeps === "stored")
+    )
+      yield { promise: "a refusal is not a 2xx", detail, about: delivery };
 
     if (
       world.has("idempotent") &&
@@ -145,7 +158,7 @@ const answered: Rule = function* (world, bookings) {
       yield {
         promise: "each copy runs an idempotent handler",
         detail: `${detail}, and was not booked after that`,
-        letter,
+        about: delivery,
       };
 
     const given = `${answer.status} ${answer.body}`;
@@ -155,12 +168,12 @@ const answered: Rule = function* (world, bookings) {
       yield {
         promise: "a repeat gets the handler's answer",
         detail: `${letter.id} got "${given}" for "${first}"`,
-        letter,
+        about: delivery,
       };
   }
 };
 
-/** Copies that overlap may share one run of the handler. */
+/** Copies that overlap may share one run of the handler, and its outcome. */
 const isAlone = ({ journal }: World, one: Delivery): boolean =>
   journal
     .deliveriesOf(one.letter)
@@ -177,7 +190,7 @@ const undisturbed: Rule = function* (world) {
       yield {
         promise: "a working handler is not cut off",
         detail: `the session of ${letter.id} was ended`,
-        letter,
+        about: letter,
       };
 };
 

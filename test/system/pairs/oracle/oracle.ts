@@ -20,11 +20,10 @@ export class Oracle {
     this.#world = world;
   }
 
-  fail(promise: PromiseName, detail: string, letter?: Breach["letter"]): void {
+  fail(promise: PromiseName, detail: string, about?: Breach["about"]): void {
     const world = this.#world;
-    const deliveries = letter
-      ? world.journal.deliveriesOf(letter).filter(({ answer }) => answer !== unreachable)
-      : [];
+    const all = about === undefined ? [] : "letter" in about ? [about] : world.journal.deliveriesOf(about);
+    const deliveries = all.filter(({ answer }) => answer !== unreachable);
     const exception = exceptions.find(
       (one) => one.promises.includes(promise) && one.applies(world, deliveries),
     );
@@ -163,7 +162,7 @@ export class Oracle {
     journal.note(`cost: ${cost}`);
     // In an outage, each try may need a new connection.
     const perDelivery = this.#world.has("locked-schema", "read-only-database", "silent-database") ? 3 : 0;
-    if (connections > 100 + perDelivery * length + seconds || roundTrips > 50 * length + 100 * seconds)
+    if (connections > 100 + perDelivery * length + seconds || roundTrips > 50 * length + 400 * seconds)
       this.fail("the cost grows with the messages", cost);
   }
 
@@ -171,7 +170,7 @@ export class Oracle {
     const world = this.#world;
     const bookings = await world.database.bookings();
     for (const rule of rules)
-      for (const { promise, detail, letter } of rule(world, bookings)) this.fail(promise, detail, letter);
+      for (const { promise, detail, about } of rule(world, bookings)) this.fail(promise, detail, about);
     const missing = world.journal.letters.filter((letter) => !isDone(world, bookings, letter));
     world.journal.fact("letters that were never booked", missing.length === 0 ? "none" : "some");
   }

@@ -39,7 +39,9 @@ export const consumerFor = (job: Job, release: Release) => consumerOf(worldFor(j
 const envOf = ({ database }: World) => ({ DATABASE_URL: database.line.url, USER: "ann" });
 
 const withModule = (world: World, words: readonly string[]): readonly string[] =>
-  words.includes("--module") ? words : [...words, "--module", moduleFor(world, "consumerFor")];
+  words.some((word) => word.startsWith("--module"))
+    ? words
+    : [...words, "--module", moduleFor(world, "consumerFor")];
 
 /** Runs a command in this process, which saves the start of another. */
 export async function runCommand(world: World, words: readonly string[]): Promise<Ended> {

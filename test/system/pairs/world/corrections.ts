@@ -6,7 +6,7 @@ import { readThenWrite } from "../lists/handlers.ts";
 import { moduleFor, spawnCommand, worldFor } from "./commands.ts";
 import { letterIn } from "./journal.ts";
 import type { Release } from "./service.ts";
-import type { Job, World } from "./world.ts";
+import { worlds, type Job, type World } from "./world.ts";
 
 /** A correction that the operator has begun. */
 export interface Correction {
@@ -18,17 +18,22 @@ export interface Correction {
   hasBegun?: boolean;
 }
 
-/** The handler of a correction. It takes its time while the events go on, and fails for one letter until the cause is mended. */
+/**
+ * The handler of a correction. It takes its time while the events go on, and fails for one letter until the cause is mended.
+ * In a process of its own, it is killed at its third letter.
+ */
 export function correctionFor(job: Job, release: Release, name: string) {
   const world = worldFor(job, release);
+  let runs = 0;
   return (message: Message, { tx }: { tx: HandlerTx }): Promise<void> => {
     const letter = letterIn(message);
     const at = world.journal.note(`${name} runs for ${letter.id}`);
+    if (!worlds.has(job.id) && ++runs === 3) process.kill(process.pid, "SIGKILL");
     if (name === "fix" && letter.id === "b1" && !world.isMended)
       throw new Error(`The account of ${letter.marker} is closed.`);
     return readThenWrite({ letter, at, by: name }, tx, async () => {
       const correction = world.operator.corrections.find((one) => one.name === name);
-      if (correction === undefined || correction.hasBegun || letter.key !== "a") return;
+      if (name !== "fix" || correction === undefined || correction.hasBegun || letter.key !== "a") return;
       correction.hasBegun = true;
       await sleep(2_000);
     });
@@ -58,17 +63,10 @@ export async function correct(world: World): Promise<void> {
   while (!correction.hasBegun && !hasEnded) await sleep(20);
 }
 
-/** Kills a correction after its first booking. Its operator does not notice. */
+/** Starts a correction whose process is killed halfway. Its operator does not notice. */
 export async function killCorrection(world: World): Promise<void> {
-  const { name, words } = await begin(world, "killed");
-  const child = spawnCommand(world, [...words(), "--rate", "1"]);
-  const closed = once(child, "close");
-  const hasBooked = async () => (await world.database.bookings()).some(({ by }) => by === name);
-  try {
-    while (child.exitCode === null && !(await hasBooked())) await sleep(100);
-  } finally {
-    child.kill("SIGKILL");
-  }
-  await closed;
-  world.journal.note(`the correction ended with ${child.signalCode ?? child.exitCode}`);
+  const { words } = await begin(world, "killed");
+  const child = spawnCommand(world, [...words(), "--rate", "10"]);
+  await once(child, "close");
+  if (child.signalCode !== "SIGKILL") throw new Error(`The correction has ended with ${child.exitCode}.`);
 }

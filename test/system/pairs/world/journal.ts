@@ -39,6 +39,7 @@ export interface Delivery {
   /** `Infinity` until the answer comes. */
   answeredAt: number;
   answer?: Answer;
+  waitedSeconds?: number;
   request?: Request;
 }
 

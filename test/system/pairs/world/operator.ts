@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { createAdmin, doctor, type Consumer, type Finding } from "transactional-inbox";
 import { runCommand, type Ended } from "./commands.ts";
 import type { Correction } from "./corrections.ts";
-import { consumerName, consumerOf } from "./service.ts";
+import { consumerOf } from "./service.ts";
 import { repeat } from "./traffic.ts";
 import type { World } from "./world.ts";
 
@@ -13,11 +13,14 @@ type Found = Finding & { readonly schema: string };
 /** These are about the test's server, which does not wait for the disk, and whose clock jumps. */
 const ofTheStage = ["commits-lost", "clock", "old-transaction"];
 
+/** The console runs until it is stopped, SQL ends with a semicolon, and words in capitals are left to the operator. */
+const needsPerson = /inbox console|;$| [A-Z]{4,}\b/;
+
 /** Splits a printed command into the words after `inbox`. */
 const wordsOf = (command: string): string[] =>
-  [...command.matchAll(/"([^"]*)"|'([^']*)'|\S+/g)]
-    .map(([word, double, single]) => double ?? single ?? word)
-    .slice(1);
+  [...command.slice(command.indexOf("inbox ") + 6).matchAll(/(?:"[^"]*"|'[^']*'|[^\s"'])+/g)].map(([word]) =>
+    word.replace(/"([^"]*)"|'([^']*)'/g, "$1$2"),
+  );
 
 export class Operator {
   readonly corrections: Correction[] = [];
@@ -27,7 +30,7 @@ export class Operator {
   readonly #unfinished: (() => readonly string[])[] = [];
   readonly #followed = new Set<string>();
   /** By the name of the route, because a module from before a rename would mislead. */
- readonly #consumers = new Map<string, Consumer>();
+  readonly #consumers = new Map<string, Consumer>();
 
   constructor(world: World) {
     this.#world = world;
@@ -39,8 +42,9 @@ export class Operator {
 
   #store(schema: string) {
     const world = this.#world;
-    const consumer = this.#consumers.get(world.release.route) ?? consumerOf(world).with({ url: world.database.url });
- this.#consumers.set(world.release.route, consumer);
+    const consumer =
+      this.#consumers.get(world.release.route) ?? consumerOf(world).with({ url: world.database.url });
+    this.#consumers.set(world.release.route, consumer);
     return world.has("many-schemas") ? consumer.store(schema) : consumer.store();
   }
 
@@ -133,32 +137,25 @@ export class Operator {
   }
 
   /** Does what a finding says. */
-  async follow({ code, problem, why, fix, commands, schema }: Found): Promise<void> {
-    const { fleet } = this.#world;
-    const inSchema = this.#world.has("many-schemas") ? ["--schema", schema] : [];
-    // The console runs until it is stopped, and words in capitals are left to the operator.
-    for (const command of commands.filter(
-      (one) => one.startsWith("inbox ") && !/^inbox console|\b[A-Z]{4,}\b/.test(one),
-    )) {
-      if (this.#followed.has(schema + command)) continue;
-      this.#followed.add(schema + command);
-      const { code: exit, output } = await runCommand(this.#world, [
-        ...wordsOf(command),
-        ...(command.includes("--schema") ? [] : inSchema),
-      ]);
-      if (exit !== 0 && exit !== 3)
-        this.#world.oracle.fail("a command works", `${command} exits with ${exit}: ${output}`);
+  async follow({ code, problem, commands, schema }: Found): Promise<void> {
+    const world = this.#world;
+    // After a jump of the clock, a source that is being read looks stalled until its next report.
+    if (code === "source-stalled" && !problem.includes("#")) return;
+    const inSchema = world.has("many-schemas") ? ["--schema", schema] : [];
+    for (const command of commands.filter((one) => one.includes("inbox ") && !needsPerson.test(one))) {
+      if (this.#followed.has(command) && !command.includes("replay run")) continue;
+      this.#followed.add(command);
+      const ended = await runCommand(world, wordsOf(command));
+      if (ended.code !== 0 && ended.code !== 3)
+        world.oracle.fail("a command works", `${command} exits with ${ended.code}: ${ended.output}`);
     }
     if (code === "quarantine-open") await this.#retryQuarantine(schema, inSchema);
-    if (code === "sender-must-retry") await repeat(this.#world, this.#world.journal.letters);
-    if (code.endsWith("-stopped") && fleet.worker === "nothing") {
-      fleet.worker = "service";
-      await fleet.deploy({});
+    if (code === "sender-must-retry" || code === "requests-turned-away")
+      await repeat(world, world.journal.letters);
+    if (code.endsWith("-stopped") && world.fleet.worker === "nothing") {
+      world.fleet.worker = "service";
+      await world.fleet.deploy({});
     }
-    // The guide says to replay again after a decision in a replay's quarantine.
-    const asksForReplay = code === "quarantine-open" || /replay|correction/i.test(why + fix);
-    for (const { name, words } of this.corrections)
-      if (asksForReplay && problem.includes(`${consumerName}#${name}`)) await this.run(...words());
   }
 
   async #retryQuarantine(schema: string, inSchema: readonly string[]): Promise<void> {

@@ -30,6 +30,7 @@ async function deliver(world: World, letter: Letter): Promise<void> {
   inFlight.delete(answering);
   Object.assign(delivery, {
     answer,
+    waitedSeconds: journal.seconds - seconds,
     answeredAt: journal.note(`${letter.id} gets ${answer.status} ${answer.body?.slice(0, 200) ?? ""}`),
   });
   journal.fact(`answers in the phase ${phase}`, answer.status);

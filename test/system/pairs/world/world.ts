@@ -47,7 +47,8 @@ export class World {
   isMended = false;
 
   constructor(job: Job) {
-    const chosen = <T>(group: Record<string, T>): T => group[job.names.find((name) => name in group)!]!;
+    const chosen = <T>(group: object): T =>
+      (group as Record<string, T>)[job.names.find((name) => name in group)!]!;
     this.job = job;
     this.features = Object.values(features).map((group) => chosen<Feature>(group));
     this.way = chosen<Way>(features.way);
