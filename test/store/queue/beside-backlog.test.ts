@@ -15,10 +15,10 @@ test("a take reads only its own keys in the backlog of another source, and stays
   try {
     const read = async () =>
       (
-        await client.query(
+        await client.query<{ n: number }>(
           `select pg_stat_get_xact_tuples_returned(indexrelid)::int as n from pg_index where indrelid = '${schema}.waiting'::regclass`,
         )
-      ).rows.reduce((sum: number, { n }: { n: number }) => sum + n, 0);
+      ).rows.reduce((sum, { n }) => sum + n, 0);
     await client.query("begin");
     const before = await read();
     const { rows } = await client.query<{ message_id: string | null }>(
