@@ -101,6 +101,7 @@ function judge(one: Case, played: Played, before: Played | undefined): void {
   if (before)
     for (const difference of differencesOf(before, played)) console.log(`    differs: ${difference}`);
   writeFileSync(join(cache, `${options.release ?? "tree"}-${nameOf(one)}.log`), played.story.join("\n"));
+  if (before) writeFileSync(join(cache, `${options.against}-${nameOf(one)}.log`), before.story.join("\n"));
   if (hasFailed) failed++;
 }
 
@@ -110,8 +111,7 @@ try {
   const left = [...cases];
   const lane = async (): Promise<void> => {
     for (let one = left.shift(); one !== undefined; one = left.shift()) {
-      const played = await stages[0]!.play(one);
-      const before = await stages[1]?.play(one);
+      const [played, before] = await Promise.all([stages[0]!.play(one), stages[1]?.play(one)]);
       results.push({ names: one, played, ...(before && { before }) });
       judge(one, played, before);
     }

@@ -45,4 +45,10 @@ export const exceptions: readonly Exception[] = [
     sentence: "If the handler cannot start in time, the webhook is [stored for later]",
     applies: (world, [delivery]) => world.has("shared") && delivery!.waitedSeconds! >= soonestStoredSeconds,
   },
+  {
+    promises: ["requests do not pile up"],
+    guide: "docs/reference/limits.md",
+    sentence: "With many schemas, a silent database holds a webhook for over a minute",
+    applies: (world) => world.has("many-schemas"),
+  },
 ];
