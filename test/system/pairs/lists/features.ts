@@ -4,8 +4,8 @@ import postgresJs from "postgres";
 import { idempotent, versions } from "transactional-inbox";
 import { letterIn, tenant } from "../world/journal.ts";
 import type { Feature } from "./entry.ts";
-import { handlers } from "./handlers.ts";
-import { ways } from "./ways.ts";
+import { handlers, type Handler } from "./handlers.ts";
+import { ways, type Way } from "./ways.ts";
 
 export interface Driver extends Feature {
   pool(url: string, max: number): { end(): unknown };
@@ -67,7 +67,7 @@ export const features = {
   driver: drivers,
   pool: { "usual-pool": {}, "small-pool": {} },
   host: hosts,
-} satisfies Record<string, Record<string, Feature | Driver | Host>>;
+} satisfies Record<string, Record<string, Feature | Way | Handler | Driver | Host>>;
 
 export type FeatureName = {
   [Group in keyof typeof features]: keyof (typeof features)[Group];
