@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { idempotent, retryIn } from "../../src/index.ts";
-import { gate, until } from "../support/wait.ts";
+import { gate } from "../support/wait.ts";
 import { by, entries, fail, senders, vendorShop } from "./kept-support.ts";
 
 const down = () => Promise.reject(Object.assign(new Error("connect ECONNREFUSED"), { code: "ECONNREFUSED" }));
