@@ -21,7 +21,7 @@ export function runReader(shortest: number): (text: string) => EncodedRuns | und
       const digits = /^(?:0?x)?([\da-f]{16,})$/i.exec(run)?.[1];
       if (digits === undefined) base64 += `${run}////`;
       else hex += `${digits}${digits.length % 2 === 0 ? "" : "f"}ff`;
-      if (hasOpaque || run.length < shortestDocument) continue;
+      if (hasOpaque || run.length < shortestDocument || certificate.test(run)) continue;
       const bytes = digits === undefined ? Buffer.from(run, "base64") : Buffer.from(digits, "hex");
       hasOpaque = isPacked(bytes) || (isBinary(run, bytes) && bytes.length >= leastBytes(found));
     }
@@ -35,6 +35,9 @@ export function runReader(shortest: number): (text: string) => EncodedRuns | und
 /** In characters. A UUID is shorter. */
 const shortestDocument = 26;
 
+/** A certificate is binary, but its names are plain. Stripe sends some with each payment that needs 3-D Secure. */
+const certificate = /^(?:CERTIFICATE-+)?MII..[DTjz]CC/;
+
 /** Fields that carry a body, and fields whose bytes are random. */
 const carriers = /(?:data|body|payload|content|bytes|base64|message|blob)\W+$/i;
 const randoms = /(?:sign|sig\b|token|secret|key|hash|digest|hmac|mac\b|handle|cursor|nonce|id\b)\w*\W+$/i;
@@ -46,10 +49,12 @@ const randoms = /(?:sign|sig\b|token|secret|key|hash|digest|hmac|mac\b|handle|cu
 function leastBytes({ 0: run, index, input }: RegExpExecArray): number {
   const before = input.slice(Math.max(0, index - 80), index).trimEnd();
   const after = input.slice(index + run.length, index + run.length + 80);
-  if (/[_-]/.test(run) || !/(?:^|[">])$/.test(before) || !/^={0,2}\s*(?:["<]|$)/.test(after)) return 1_024;
-  // A path or a long name seldom has a length that Base64 can have.
-  if (!after.startsWith("=") && run.replace(/\s/g, "").length % 4 !== 0) return 1_024;
-  return before === "" || carriers.test(before) ? 0 : randoms.test(before) ? 1_024 : 65;
+  if (!/(?:^|[">])$/.test(before) || !/^={0,2}\s*(?:["<]|$)/.test(after)) return 1_024;
+  const carries = before === "" || carriers.test(before);
+  // Without padding, it may also be a path or a long name.
+  if (/[_-]/.test(run) || (!after.startsWith("=") && run.replace(/\s/g, "").length % 4 !== 0))
+    return carries ? 48 : 1_024;
+  return carries ? 0 : randoms.test(before) ? 1_024 : 65;
 }
 
 const isBinary = (run: string, bytes: Buffer): boolean =>
@@ -59,8 +64,9 @@ const isBinary = (run: string, bytes: Buffer): boolean =>
 const packedStarts =
   /^(?:1f8b08|28b52ffd|504b0304|425a683.3141|fd377a58|04224d18|ff060000|82534e41|4f626a01|255044462d)/;
 
-/** Whether bytes begin as those of a format that compresses its text. */
+/** Whether bytes begin as those of a format that compresses its text, or are the header of an encrypted JWT. */
 function isPacked(bytes: Buffer): boolean {
+  if (bytes[0] === 0x7b && bytes.includes('"enc":') && bytes.includes('"alg":')) return true;
   const start = bytes.toString("hex", 0, 6);
   if (!/^78(?:01|5e|9c|da)/.test(start)) return packedStarts.test(start);
   // One of 16,000 random tokens begins as zlib does.

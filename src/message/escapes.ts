@@ -8,8 +8,8 @@ export const unknownCharacter = "\ufffd";
 
 const textOf = (bytes: Buffer): string => decodeUtf8(bytes) ?? bytes.toString("latin1");
 
-/** Reads a run such as `%C3%A9` or `=C3=A9`. */
-const fromHexRun = (run: string): string => textOf(Buffer.from(run.replace(/[%=]/g, ""), "hex"));
+/** Reads a run such as `%C3%A9`, `=C3=A9` or `\xc3\xa9`. */
+const fromHexRun = (run: string): string => textOf(Buffer.from(run.replace(/[%=\\x]/g, ""), "hex"));
 
 const controls: Readonly<Record<string, string>> = { b: "\b", f: "\f", n: "\n", r: "\r", t: "\t" };
 
@@ -18,7 +18,11 @@ const fromJson: Unescape = (text) =>
     code === undefined ? (controls[sign] ?? sign) : String.fromCharCode(Number.parseInt(code, 16)),
   );
 
-const fromUrl: Unescape = (text) => text.replace(/(?:%[0-9a-fA-F]{2})+/g, fromHexRun);
+/** The bytes of URLs, Python and YAML. PostgreSQL's `\x` before many digits is read as hex digits. */
+const fromBytes: Unescape = (text) => text.replace(/(?:(?:%|\\x(?![\da-f]{16}))[\da-fA-F]{2})+/g, fromHexRun);
+
+/** Calendars and vCards fold their lines in the middle of a word. */
+const fromFolds: Unescape = (text) => (text.includes("BEGIN:V") ? text.replace(/\r?\n[ \t]/g, "") : text);
 
 /** The names of signs that names and addresses have. Letters with an accent follow from `accents`. */
 // prettier-ignore
@@ -57,15 +61,26 @@ const fromMailWords: Unescape = (text) =>
       /b/i.test(kind) ? textOf(Buffer.from(word, "base64")) : fromQuotedPrintable(word.replaceAll("_", " ")),
   );
 
-/** `JSON.stringify` writes a Buffer as a list of numbers. It becomes Base64, which a search reads next. */
-const fromBuffers: Unescape = (text) =>
+/** Node.js, Java and Lambda's events of Kafka write bytes as a list of numbers. Only a Buffer is sure to be bytes, and so may count as binary. */
+const fromLists: Unescape = (text) =>
   text.replace(
-    /"Buffer",\s{0,80}"data":\s?\[([\d,\s]*)]/g,
-    (_, list: string) => `"Buffer","data":"${Buffer.from(list.split(",").map(Number)).toString("base64")}"`,
+    /("Buffer",\s{0,80}"data":\s?)?\[([-\d,\s]{15}[-\d,\s]*)]/g,
+    (all, buffer: string | undefined, list: string) => {
+      if (/\d{4}/.test(list)) return all;
+      const bytes = Buffer.from(list.split(",").map(Number));
+      return `${buffer ?? ""}"${bytes.toString(buffer === undefined ? "hex" : "base64")}"`;
+    },
   );
 
 /** The escapes that ordinary text hardly has by chance. */
-export const unescapes: readonly Unescape[] = [fromJson, fromUrl, fromReferences, fromMailWords, fromBuffers];
+export const unescapes: readonly Unescape[] = [
+  fromJson,
+  fromFolds,
+  fromBytes,
+  fromReferences,
+  fromMailWords,
+  fromLists,
+];
 
 /** Quoted-printable also changes texts that are not in it, such as `?key=abc`. So undo it last. */
 export const fromQuotedPrintable: Unescape = (text) =>

@@ -33,13 +33,14 @@ function readings(bytes: Uint8Array): readonly string[] {
 }
 
 /**
- * Matches a text in any case. A form writes a space as `+`, and a mail may break the line there. EDIFACT, CSV and SQL put a character
+ * Matches a text in any case. A form writes a space as `+`, and a mail may break the line there. EDIFACT, CSV, SQL and Markdown put a character
  * before some signs. `other` gives what else a character may be.
  */
 function patternOf(forms: readonly string[], other: (character: string) => string = () => ""): RegExp {
   const partOf = (part: string, at: number): string => {
     if (part.startsWith(" ")) return `[\\s+]{1,${part.length + 16}}`;
     const literal = other(part) === "" ? literalPattern(part) : `(?:${literalPattern(part)}|${other(part)})`;
+    if (at > 0 && "_.-".includes(part)) return `\\\\?${literal}`;
     return at > 0 && `'"+:?`.includes(part) ? `[?\\\\${part}]?${literal}` : literal;
   };
   return new RegExp([...new Set(forms)].map((form) => form.replace(/ +|[^]/gu, partOf)).join("|"), "iu");
@@ -77,7 +78,7 @@ export function textSearch(text: string): (body: SearchedBody) => SearchResult {
   function holds(value: string, depth: number, mayHaveRuns = true): boolean {
     if (pattern.test(value)) return true;
     if (!mayDecode(value, depth)) return false;
-    for (const unescape of /[\\%&=[]/.test(value) ? unescapes : []) {
+    for (const unescape of /[\\%&=[]|BEGIN:V/.test(value) ? unescapes : []) {
       const inner = unescape(value);
       if (inner !== value) return holds(inner, depth + 1, mayHaveRuns);
     }

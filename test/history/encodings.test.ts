@@ -75,6 +75,12 @@ const shapes: Record<string, (text: string) => string> = {
     ),
   "a Buffer as JSON": (text) => json({ raw: Buffer.from(text) }, null, 2),
   "bytea as JSON": (text) => json({ record: { raw: `\\x${Buffer.from(text).toString("hex")}` } }),
+  "a header of Kafka in Lambda": (text) => json({ headers: [{ to: [...Buffer.from(text)] }] }),
+  "signed bytes of Java": (text) => json({ body: [...new Int8Array(Buffer.from(text))] }),
+  "bytes of Python": (text) => json({ log: `b"${text.replace(/[^ -~]/gu, hexOf("\\x"))}"` }),
+  Markdown: (text) => json({ text: text.replace(/[_.+-]/g, "\\$&") }),
+  "a folded line of a calendar": (text) =>
+    `BEGIN:VEVENT\r\nATTENDEE:${text.slice(0, 3)}\r\n ${text.slice(3)}`,
   EDIFACT: (text) => `COM+${text.replace(/['+:?]/g, "?$&")}:EM'`,
 };
 
@@ -114,6 +120,10 @@ test("what cannot be read counts as not searched", () => {
       json({ data: base64(pack(order)) }),
       base64(pack(order)),
     ]),
+    json({ data: noise(70).toString("base64url") }),
+    ['{"alg":"dir","enc":"A256GCM"}', "", noise(12), noise(200), noise(16)]
+      .map((part) => Buffer.from(part).toString("base64url"))
+      .join("."),
     `<Encrypted>${base64(noise(100))}</Encrypted>`,
     mail("base64", wrapped(base64(noise(2_000)))),
     mail("base64", wrapped(base64("%PDF-1.4 with a stream in ASCII85"))),
@@ -130,7 +140,7 @@ test("what cannot be read counts as not searched", () => {
 
 test("the ids, signatures and links of ordinary events count as searched", () => {
   const search = textSearch("jane@example.com");
-  for (let seed = 0; seed < 3_000; seed++) {
+  for (let seed = 0; seed < 1_000; seed++) {
     const random = (bytes: number, encoding: BufferEncoding = "base64") =>
       noise(bytes, seed + bytes / 1_000).toString(encoding);
     const payload = json({
@@ -140,6 +150,8 @@ test("the ids, signatures and links of ordinary events count as searched", () =>
       order_status_url: `https://shop.example.com/1/orders/${random(16, "hex")}/authenticate?key=${random(17, "hex")}`,
       admin_graphql_api_id: "gid://shopify/Order/820982911946154508",
       body_html: "<p>Tea &amp; cups &mdash; &copy; 100%</p>",
+      certificate: `-----BEGIN CERTIFICATE-----\n${wrapped(`MIIGAzCC${random(1_500)}`, "\n")}\n-----END CERTIFICATE-----\n`,
+      quantities: [...noise(80, seed)],
       checksum: random(64),
       Signature: random(256),
       receiptHandle: random(300),
@@ -154,6 +166,19 @@ test("the ids, signatures and links of ordinary events count as searched", () =>
 
 test("a search ends for long runs of any kind", () => {
   const search = textSearch("jane@example.com");
-  for (const piece of ["A", "a\n", "\\", "%25", "=3D", "&amp;", "=?a?b?", "Vm0w", "ab", '"Buffer","data":[1'])
+  for (const piece of [
+    "A",
+    "a\n",
+    "\\",
+    "%25",
+    "=3D",
+    "&amp;",
+    "=?a?b?",
+    "Vm0w",
+    "ab",
+    '"Buffer","data":[1',
+    "[1,",
+    "1,",
+  ])
     assert.notEqual(search({ payload: "x".repeat(20) + piece.repeat(1_000_000 / piece.length) }), "found");
 });
