@@ -119,7 +119,7 @@ attention, 130 stopped at once by a second Ctrl-C.`;
 export async function runProgram(args: readonly string[], io: Io): Promise<ExitCode> {
   try {
     const call = callOf(args, io);
-    if (call !== undefined) refuseRepeatedChoices(call);
+    if (call !== undefined) refuseRepeatedChoices(io, call);
     const declared = call && (await declaredIn(call, io.env));
     if (call === undefined || declared === undefined) {
       if (

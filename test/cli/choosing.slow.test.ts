@@ -48,13 +48,21 @@ test("an option that chooses is refused if it has two values, and any other keep
     ["quarantine discard --why x --expected 1", "--key"],
     ["quarantine purge --decided-before 1d", "--consumer"],
     ["replay run fix.ts", "--type"],
-    ["run handler.ts", "--source"],
+    ["pause --why x", "--schema"],
     ["outbox list", "--effect-id"],
   ] as const) {
     const { code, stderr } = await inbox(...command.split(" "), flag, "a", `${flag}=b`);
     assert.deepEqual([code, stderr.includes(`${flag} is given more than once`)], [2, true], command);
   }
   assert.equal((await admin.listHistory()).rows.length, 3);
+  for (const command of ["migrate", "history list"]) {
+    const { code, stderr } = await inbox(...command.split(" "), "--schema", "other", "--schema", "inbox");
+    assert.deepEqual(
+      [code, /--schema is given more than once. Only the last/.test(stderr)],
+      [0, true],
+      command,
+    );
+  }
   const same = await inbox(
     "history",
     "list",

@@ -24,9 +24,21 @@ function chooses(command: Command, option: Option): boolean {
   return Object.hasOwn(choosingFields, name) || alsoChoosing.includes(name);
 }
 
-/** Throws `invalid-option` if an option that chooses was given different values. Of other options, the last value counts. */
-export function refuseRepeatedChoices({ command, given }: Call): void {
-  for (const [option, values] of given) if (chooses(command, option)) refuseRepeated(option.long!, values);
+/** A script may give these a default, and let its caller override it. */
+const places = ["--schema", "--source", "--file", "--messages"];
+
+/**
+ * Throws `invalid-option` if an option that chooses was given different values. Of other options, the last value counts. So it does of
+ * `places`, with a warning, unless the command records a decision.
+ */
+export function refuseRepeatedChoices(io: Io, { command, given }: Call): void {
+  const decides = command.options.some(({ long }) => long === "--why");
+  for (const [option, values] of given) {
+    const flag = option.long!;
+    if (!chooses(command, option) || new Set(values).size < 2) continue;
+    if (decides || !places.includes(flag)) refuseRepeated(flag, values);
+    io.say(`warning: ${flag} is given more than once. Only the last value counts.`);
+  }
 }
 
 /** Replaces each value that chooses messages, and has spaces or a line end around it, by its `meantValue`. */
