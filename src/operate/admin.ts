@@ -2,6 +2,7 @@ import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { InboxError } from "../errors.ts";
 import { createIdentityDigest } from "../message/identity.ts";
 import type { Identity, Message } from "../message/message.ts";
+import { noteAdmin } from "../store/built-work.ts";
 import type { Store } from "../store/store.ts";
 import { alreadyDecided, carryOut, decide, decideMany, entryMissing } from "../store/quarantine/decide.ts";
 import { findDecision, listDecisions, type Decider, type Decision } from "../store/quarantine/decision.ts";
@@ -241,6 +242,7 @@ export function adminWith(
   options: AdminOptions,
   checksOf: ((entry: QuarantineEntry) => Promise<RepairChecks>) | undefined,
 ): Admin {
+  noteAdmin();
   warnOfNames("createAdmin: ", options, {
     store: true,
     payloadSchema: true,

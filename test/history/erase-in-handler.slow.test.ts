@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { defineConsumer, type ErasedMatching, type MessageHandler } from "../../src/index.ts";
+import { createInbox, defineConsumer, type ErasedMatching, type MessageHandler } from "../../src/index.ts";
 import { message, quietly, shop } from "../consumer/support.ts";
+import { onTestEnd } from "../support/cleanup.ts";
 import { until } from "../support/wait.ts";
 import { ann, email, leftIn } from "./erase-support.ts";
 
@@ -22,8 +23,6 @@ for (const { history, way, key } of cases)
     const routes = { orders: { history: "7d", handler() {} }, requests: { history, handler } };
     const consumer = closing(defineConsumer({ ...options, routes }));
     await consumer.route("orders").process(about("order"));
-    // The inbox follows only the first calls of a handler by itself.
-    for (let n = 0; n < 210; n++) await consumer.route("requests").process(message(`before ${n}`));
     if (way === "process") await consumer.route("requests").process(about("redact", key));
     else {
       await consumer.route("requests").accept(about("redact", key));
@@ -40,6 +39,23 @@ for (const { history, way, key } of cases)
     assert.equal((await erase()).isComplete, true);
     assert.deepEqual(await leftIn(pool, email), []);
   });
+
+test("so does a handler of a lower-level worker, which the inbox follows by itself only in its first calls", async (t) => {
+  const { store, admin, options } = await shop(t);
+  const inbox = createInbox({ store, consumer: "shop", logger: options.logger });
+  let result: ErasedMatching | undefined;
+  await inbox.accept(Array.from({ length: 210 }, (_, n) => message(`before ${n}`)));
+  const work = inbox.work(async ({ id }, { tx }) => {
+    await tx.query("select");
+    if (id === "redact")
+      result = await admin.eraseMatching("shop", { text: email }, ann, { atMost: 9, discard: true });
+  });
+  onTestEnd(t, () => work.stop());
+  await until(async () => (await admin.countWaiting({ consumer: "shop" })) === 0);
+  await inbox.accept(about("redact"));
+  await until(() => result !== undefined);
+  assert.equal(result!.isComplete, true);
+});
 
 test("an own message that does not match leaves the erasure complete, and an erase by its id is refused", async (t) => {
   const { admin, options, closing } = await shop(t);

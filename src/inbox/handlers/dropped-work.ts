@@ -3,7 +3,7 @@ import type { Log } from "../../observe/log.ts";
 import type { Rules } from "../../options/rules.ts";
 import { placeOf } from "../../observe/place-of.ts";
 import { callingTurn } from "../../orm/handler-scope.ts";
-import { WorkWatch, type BuiltWork, type InHand } from "../../store/built-work.ts";
+import { mayErase, WorkWatch, type BuiltWork, type InHand } from "../../store/built-work.ts";
 import { watchPool } from "../../store/drivers/watch-pool.ts";
 import { shortText } from "../../store/statement.ts";
 import { unknownPlace, type Place } from "../../util/call-place.ts";
@@ -48,7 +48,7 @@ export class DroppedWork {
     // With an ORM or a key, the hooks are on anyway.
     const follows =
       rules.droppedWork === "refuse" ||
-      inHand !== undefined ||
+      (inHand !== undefined && mayErase()) ||
       orm !== undefined ||
       callingTurn() !== undefined ||
       this.#followed++ < callsToFollow;
