@@ -162,7 +162,7 @@ export class Alarm {
       this.#parts.log.repeated(
         "warn",
         "alert",
-        `An alert was not delivered, and will be tried again: ${errorToLog(error)}`,
+        `An alert was not delivered, and will be tried again: ${this.#parts.log.textOf(error)}`,
       );
       return false;
     }

@@ -11,8 +11,7 @@ import { problemResponse } from "../webhooks/answer/problem.ts";
 import { definitionOf, type Consumer } from "../consumer/define-consumer.ts";
 import type { ConsumerChanges } from "../consumer/definition.ts";
 import { ignore, invalidOption } from "../errors.ts";
-import { errorToLog } from "../message/error-text.ts";
-import { createLog, type Log } from "../observe/log.ts";
+import { createLog, textForAll, type Log } from "../observe/log.ts";
 import { trueOrFalse } from "../options/known-options.ts";
 import type { Service } from "../service/service.ts";
 import { delayAfter } from "../util/back-off.ts";
@@ -135,7 +134,7 @@ export class ConsumerService<Name extends string = string>
         await (signal.aborted ? service.stop() : service.finished);
         if (signal.aborted) return;
       } catch (error) {
-        why = errorToLog(error);
+        why = textForAll(error);
       }
       if (performance.now() - since > restarts.maxDelayMs) failures = 1;
       const ms = delayAfter(restarts, failures, Math.random);

@@ -5,8 +5,7 @@ import { invalidOption } from "../errors.ts";
 import { createInbox, type Inbox } from "../compat/inference/create-inbox.ts";
 import type { Health } from "../inbox/report/health.ts";
 import type { Run } from "../inbox/run/run.ts";
-import { errorToLog } from "../message/error-text.ts";
-import type { Logger } from "../observe/log.ts";
+import { textForAll, type Logger } from "../observe/log.ts";
 import { createOutbox, type Outbox, type OutboxOptions } from "../outbox/outbox.ts";
 import { watchForgottenOrm } from "./forgotten-orm.ts";
 import type { FoundHandler, InboxHandlerOptions } from "./inbox-handler.ts";
@@ -140,7 +139,7 @@ export class Inboxes implements OnApplicationBootstrap, OnModuleDestroy {
         if (performance.now() - since > restarts.maxDelayMs) failures = 1;
         const ms = delayAfter(restarts, failures, Math.random);
         this.#log.error(
-          `Consumer "${consumer}" has stopped, and starts again in ${Math.ceil(ms / 1_000)} s: ${errorToLog(error)}`,
+          `Consumer "${consumer}" has stopped, and starts again in ${Math.ceil(ms / 1_000)} s: ${textForAll(error)}`,
         );
         await setTimeout(ms, undefined, { signal }).catch(() => undefined);
         run = undefined;

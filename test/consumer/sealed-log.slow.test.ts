@@ -3,6 +3,7 @@ import test from "node:test";
 import { readKey } from "../../src/brokers/message-key.ts";
 import {
   again,
+  createInbox,
   defineConsumer,
   formats,
   refused,
@@ -28,12 +29,14 @@ const lines = [
   /"closed" is paused/,
   /afterCommit callback failed/,
   /key function threw/,
+  /run of lines.*has failed/,
+  /lines could not settle/,
   /could not be answered.*\[route decoding/,
 ];
 
 for (const seals of [false, true])
   test(`${seals ? "with" : "without"} payloadKeys, the log has ${seals ? "only the class and the code" : "the text"} of an error`, async (t) => {
-    const { options, closing, logged } = await shop(t);
+    const { options, closing, logged, pool } = await shop(t);
     const destinations = {
       refusing: { deliver: () => refused(bounce()) },
       throwing: { deliver: fail },
@@ -77,6 +80,18 @@ for (const seals of [false, true])
     await consumer.start(quietly);
     await consumer.route("orders").process(message("1"));
     await consumer.route("decoding").fetch(new Request("http://localhost/", { method: "POST", body: "x" }));
+    const store = postgres(pool, seals ? { payloadKeys } : {});
+    const [{ received }] = formats
+      .json({ producer: "shop", idPath: "/id" })
+      .read({ body: '{"id":"1"}' }) as unknown as [{ received: never }];
+    const failing = {
+      ...source,
+      name: "lines",
+      start: async (intake) =>
+        void intake.deliver([{ received, redelivered: false }]).then(() => intake.end(bounce())),
+      settle: async () => fail(),
+    } as Source;
+    createInbox({ store, consumer: "reader", logger: options.logger }).run(failing, () => {});
     await until(
       () => lines.filter((line) => !logged.some((one) => line.test(one))),
       (missing) => missing.length === 0,

@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { delayAfter, type Delays } from "../../util/back-off.ts";
 import { hasCode, ignore, type InboxError } from "../../errors.ts";
-import { errorToLog } from "../../message/error-text.ts";
 import { doesNotAnswer } from "../../store/many-schemas/silent-schemas.ts";
 import { isStoreAway } from "../../store/outage.ts";
 import type { Backlog } from "../../store/queue/backlog.ts";
@@ -265,7 +264,7 @@ export class OneSchema {
     // If the whole database is or was away, they wait in hand, as with one schema.
     if (this.#shared.host.isAway() || !(await answers(stores.home))) return this.#pause(firstPauseMs);
     if (isStoreAway(error) && !(await isAway(this.#shared, this.schema))) return this.#pause(firstPauseMs);
-    const why = errorToLog(error);
+    const why = log.textOf(error);
     log.repeated(
       "warn",
       `${this.schema} away`,

@@ -1,6 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { delayAfter, type Delays } from "../../util/back-off.ts";
-import { errorToLog } from "../../message/error-text.ts";
 import { publish } from "../../observe/events.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { storeAnswers } from "./store-away.ts";
@@ -30,7 +29,7 @@ export function createStoreWatch(
 
   async function probe(error: unknown): Promise<boolean> {
     publish("store", { consumer, state: "away", error });
-    settings.log.warn(`The database does not answer. Waiting for it: ${errorToLog(error)}`);
+    settings.log.warn(`The database does not answer. Waiting for it: ${settings.log.textOf(error)}`);
     // It may answer us and still refuse an ORM, which has connections of its own. Then the pauses go on growing.
     if (performance.now() - backAt > 1_000) failures = 0;
     while (!stop.aborted) {

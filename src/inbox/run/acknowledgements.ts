@@ -1,5 +1,4 @@
 import { InboxError } from "../../errors.ts";
-import { errorToLog } from "../../message/error-text.ts";
 import { publish } from "../../observe/events.ts";
 import type { Log } from "../../observe/log.ts";
 import { OutcomeCounter } from "../report/outcome-counts.ts";
@@ -68,7 +67,7 @@ export class Acknowledgements {
         publish("settled", { source: name, size: settlements.length });
       } catch (error) {
         // The broker delivers these again, and their claims show that they are done.
-        this.#log.repeated("warn", "settle", `${name} could not settle: ${errorToLog(error)}`);
+        this.#log.repeated("warn", "settle", `${name} could not settle: ${this.#log.textOf(error)}`);
       }
     }
     this.#sending = undefined;

@@ -1,4 +1,3 @@
-import { errorToLog } from "../../message/error-text.ts";
 import type { Log } from "../../observe/log.ts";
 
 /** The end of something that runs in the background. */
@@ -26,7 +25,7 @@ export function createEnding<T>(what: string, end: Promise<T>, log: Log): Ending
     logEnd();
     // A caller may ask for the promise right after the start.
     setImmediate(() => {
-      if (!asked) log.error(`${what} has failed, and nothing awaits its "finished": ${errorToLog(error)}`);
+      if (!asked) log.error(`${what} has failed, and nothing awaits its "finished": ${log.textOf(error)}`);
     });
   });
   return {

@@ -1,4 +1,3 @@
-import { errorToLog } from "../../message/error-text.ts";
 import { Wake } from "../../util/wake.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Delivery, Source } from "../source.ts";
@@ -93,7 +92,7 @@ export class SourcePause {
     try {
       await tell();
     } catch (error) {
-      context.settings.log.warn(`${source.name} could not ${what}: ${errorToLog(error)}`);
+      context.settings.log.warn(`${source.name} could not ${what}: ${context.settings.log.textOf(error)}`);
     }
   }
 }

@@ -1,6 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { hasCode, type InboxError } from "../../errors.ts";
-import { errorToLog } from "../../message/error-text.ts";
 import { isRejected, type Message } from "../../message/message.ts";
 import { needingDecision } from "../../message/needs-decision.ts";
 import { asReplayed } from "../../message/stored-webhook.ts";
@@ -47,7 +46,7 @@ export function chosenSource(given: Source, { choose, onChoice, onRefused }: Cho
       await source.settle(deliveries.map((delivery) => [delivery, { kind: "ack" }]));
     } catch (error) {
       // The broker delivers these again, and they are left out again.
-      intake.warn(`Messages that the replay leaves out were not acknowledged: ${errorToLog(error)}`);
+      intake.warn("Messages that the replay leaves out were not acknowledged", error);
     }
   }
 
