@@ -19,7 +19,10 @@ const fromJson: Unescape = (text) =>
   );
 
 /** The bytes of URLs, Python and YAML. PostgreSQL's `\x` before many digits is read as hex digits. */
-const fromBytes: Unescape = (text) => text.replace(/(?:(?:%|\\x(?![\da-f]{16}))[\da-fA-F]{2})+/g, fromHexRun);
+const fromBytes: Unescape = (text) =>
+  text.includes("%") || text.includes("\\x")
+    ? text.replace(/(?:(?:%|\\x(?![\da-f]{16}))[\da-fA-F]{2})+/g, fromHexRun)
+    : text;
 
 /** Calendars and vCards fold their lines in the middle of a word. */
 const fromFolds: Unescape = (text) => (text.includes("BEGIN:V") ? text.replace(/\r?\n[ \t]/g, "") : text);
@@ -63,14 +66,11 @@ const fromMailWords: Unescape = (text) =>
 
 /** Node.js, Java and Lambda's events of Kafka write bytes as a list of numbers. Only a Buffer is sure to be bytes, and so may count as binary. */
 const fromLists: Unescape = (text) =>
-  text.replace(
-    /("Buffer",\s{0,80}"data":\s?)?\[([-\d,\s]{15}[-\d,\s]*)]/g,
-    (all, buffer: string | undefined, list: string) => {
-      if (/\d{4}/.test(list)) return all;
-      const bytes = Buffer.from(list.split(",").map(Number));
-      return `${buffer ?? ""}"${bytes.toString(buffer === undefined ? "hex" : "base64")}"`;
-    },
-  );
+  text.replace(/\[([-\d,\s]{15}[-\d,\s]*)]/g, (all, list: string, at: number) => {
+    if (/\d{4}/.test(list)) return all;
+    const isBuffer = text.slice(Math.max(0, at - 100), at).includes('"Buffer",');
+    return `"${Buffer.from(list.split(",").map(Number)).toString(isBuffer ? "base64" : "hex")}"`;
+  });
 
 /** The escapes that ordinary text hardly has by chance. */
 export const unescapes: readonly Unescape[] = [

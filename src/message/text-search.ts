@@ -78,7 +78,7 @@ export function textSearch(text: string): (body: SearchedBody) => SearchResult {
   function holds(value: string, depth: number, mayHaveRuns = true): boolean {
     if (pattern.test(value)) return true;
     if (!mayDecode(value, depth)) return false;
-    for (const unescape of /[\\%&=[]|BEGIN:V/.test(value) ? unescapes : []) {
+    for (const unescape of /[\\%&=[]/.test(value) ? unescapes : []) {
       const inner = unescape(value);
       if (inner !== value) return holds(inner, depth + 1, mayHaveRuns);
     }

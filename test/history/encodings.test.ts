@@ -80,7 +80,7 @@ const shapes: Record<string, (text: string) => string> = {
   "bytes of Python": (text) => json({ log: `b"${text.replace(/[^ -~]/gu, hexOf("\\x"))}"` }),
   Markdown: (text) => json({ text: text.replace(/[_.+-]/g, "\\$&") }),
   "a folded line of a calendar": (text) =>
-    `BEGIN:VEVENT\r\nATTENDEE:${text.slice(0, 3)}\r\n ${text.slice(3)}`,
+    `BEGIN:VEVENT\r\nATTENDEE;RSVP=TRUE:${text.slice(0, 3)}\r\n ${text.slice(3)}`,
   EDIFACT: (text) => `COM+${text.replace(/['+:?]/g, "?$&")}:EM'`,
 };
 
