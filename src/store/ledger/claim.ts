@@ -5,7 +5,7 @@ import { inSchema } from "../in-schema.ts";
 import { exceptionList, stated, unclearAnswer } from "../stated-answer.ts";
 import type { Statement } from "../statement.ts";
 import type { ConsumerName } from "../store.ts";
-import { keyColumn } from "../transaction/key-locks.ts";
+import { allLocksColumn, keyColumn } from "../transaction/key-locks.ts";
 import { roleColumn } from "../transaction/own-role.ts";
 
 /** One message as the claim sees it. */
@@ -79,6 +79,7 @@ const claimOne = stated(
 
 const claimSql = `${claimMany.sql}, ${roleColumn}`;
 const claimOneSql = `${claimOne.sql}, ${keyColumn("$12")}, ${roleColumn}`;
+const claimOneOfLocksSql = `${claimOne.sql}, ${allLocksColumn("$12")}, ${roleColumn}`;
 
 /** Takes back claims of the transaction that made them, by `message_pkey`. */
 const unclaimSql = `
@@ -93,14 +94,14 @@ delete from inbox.message where digest = any ($1::text::uuid[]) and processed_at
 export interface ClaimLocks {
   /** How long it may wait for another transaction's claim of the same message, in milliseconds. */
   readonly claimLockTimeoutMs: number;
-  /** The claim of a single message also tries the lock of its key. */
+  /** The claim of a single message also tries the locks of its key. */
   readonly keys?: readonly string[] | undefined;
 }
 
 export function claimStatement(
   schema: string,
   { consumer, handlerVersion }: ConsumerName,
-  { claimLockTimeoutMs, keys }: ClaimLocks,
+  { claimLockTimeoutMs, keys = [] }: ClaimLocks,
   claims: readonly Claim[],
 ): Statement {
   const [one] = claims;
@@ -118,9 +119,9 @@ export function claimStatement(
       fingerprint.mode,
       sentAt?.toString(),
       origin,
-      keys?.length === 1 ? keys[0] : undefined,
+      keys.length > 1 ? textArray(keys) : keys[0],
     ];
-    return { text: inSchema(claimOneSql, schema), values };
+    return { text: inSchema(keys.length > 1 ? claimOneOfLocksSql : claimOneSql, schema), values };
   }
   return {
     text: inSchema(claimSql, schema),

@@ -317,9 +317,9 @@ export function laneTransaction(
 
   return {
     async claim(claims) {
-      const statement = claimStatement(schema, name, options, claims);
+      const statement = claimStatement(schema, name, locked ? { ...options, keys: [] } : options, claims);
       const claiming = first(opening(statement.text, statement.values));
-      if (!locked && (claims.length > 1 || keys.length > 1)) open();
+      if (!locked && claims.length > 1) open();
       const answer = await claiming;
       const claimed = claimedFrom(statement, answer.rows);
       opened(answer);
