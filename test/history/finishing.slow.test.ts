@@ -165,6 +165,16 @@ for (const [line, signal, tenants] of [
     assert.deepEqual(await findings(), []);
   });
 
+test("the doctor's command also finishes a replay at another rate, but not with an earlier end", async (t) => {
+  const { interrupt, findings, follow } = await project(t);
+  await interrupt("--compensate fix --history", "SIGKILL");
+  const command = (await findings())[0]!.commands[0]!.replace("--rate 10", "--rate 1000");
+  await follow(command.replace(/--until \S+/, "--until 2020-01-01"));
+  assert.equal((await findings())[0]?.code, "replay-unfinished");
+  await follow(command);
+  assert.deepEqual(await findings(), []);
+});
+
 test("a replay that someone gives up is no finding", async (t) => {
   const { interrupt, findings, follow } = await project(t);
   await interrupt("--compensate fix --history", "SIGKILL");

@@ -11,7 +11,10 @@ export interface LastRun extends Pick<ReplayRow, "policy" | "consumer" | "source
   readonly command: string | undefined;
 }
 
-/** By a scan of the replays, which are few, and by replay_consumer. A run shows a sign of life each second. */
+/**
+ * By a scan of the replays, which are few, and by replay_consumer. A run shows a sign of life each second. The command that finishes a run
+ * through the history states its end, which is then part of the source's name.
+ */
 const lastRunsSql = `
 select r.policy, r.consumer, r.source, r.command,
        coalesce(r.ended, case when r.seen_at < statement_timestamp() - interval '30 seconds' then 'killed' else 'running' end) as state,
@@ -21,7 +24,8 @@ select r.policy, r.consumer, r.source, r.command,
        end as "isGivenUp"
   from inbox.replay r
  where not exists (select from inbox.replay l
-                    where l.consumer = r.consumer and l.id > r.id and (l.source = r.source or l.command = r.command) offset 0)
+                    where l.consumer = r.consumer and l.id > r.id
+                      and r.source in (l.source, replace(l.source, ' until ' || substring(r.command from '.* --until ([^ ]+)'), '')) offset 0)
  order by r.id desc`;
 
 /** The last run of each replay, newest first. */
