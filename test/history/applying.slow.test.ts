@@ -154,7 +154,7 @@ test("in a large ledger it looks at a sample, and still tells of a small gap and
   await consumer.route("orders").process(order("kept"));
   assert.match(
     (await ignoredOf(consumer)).gaps.join(),
-    /has run without the option history, so the history may lack/,
+    /has run without the option history, so the history may lack what it handled\. It may have gone on after/,
   );
   await fill("shop");
   assert.match((await ignoredOf(consumer)).gaps.join(), /lacks at least \d{3,4} messages/);

@@ -87,8 +87,8 @@ async function gapsUnder(
   const isSample = period.lastDigest !== undefined;
   const unproved = isSample ? lackedTo : provedFrom;
   const reason = isSample
-    ? "so the history may lack what it handled"
-    : "and no ids are kept that show what it applied";
+    ? "so the history may lack what it handled. It may have gone on after"
+    : "and no ids are kept that show what it applied before";
   return [
     missing &&
       `It lacks ${isSample ? "at least " : ""}${missing} that ${name} has handled.` +
@@ -96,7 +96,7 @@ async function gapsUnder(
           ? ` Some may belong to another route that has run without a history: ${[...new Set(suspects.map(({ route }) => route))].join(", ")}.`
           : ""),
     unproved !== undefined && from < unproved
-      ? `A process of ${name} has run without the option history, ${reason} before ${iso(unproved + 1)}.`
+      ? `A process of ${name} has run without the option history, ${reason} ${iso(unproved + 1)}.`
       : undefined,
   ];
 }
