@@ -389,11 +389,15 @@ begin
                           where w.queue = queue_name and w.slot = l.slot and w.state = 'scheduled'
                             and w.due_at >= l.due_from and w.due_at <= started))
              -- By waiting_source. The backlog of a paused route is in every slot, and is no reason to search one.
+             -- Such a backlog holds the mark back, so the mark only helps if the first ready row is the worker's own.
              and (sources is null or is_destination
+                  or (select w.source = any (sources) from inbox.waiting w
+                       where w.queue = queue_name and w.state = 'ready' and (w.slot, w.position) >= (l.slot, l.ready_from) and w.slot <= l.slot
+                       order by w.slot, w.position limit 1)
                   or (select true from unnest(sources) as n (name) cross join lateral (
                         (select from inbox.waiting w
                           where w.queue = queue_name and w.source = n.name and w.slot = l.slot and w.state in ('ready', 'scheduled')
-                            and not starts_with(w.queue, '>') and w.due_at is null and w.position >= l.ready_from
+                            and not starts_with(w.queue, '>') and w.due_at is null
                           order by w.due_at, w.position limit 1)
                         union all
                         (select from inbox.waiting w
