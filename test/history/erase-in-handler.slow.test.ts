@@ -50,7 +50,7 @@ test("so does a handler of a lower-level worker, which the inbox follows by itse
     if (id === "redact")
       result = await admin.eraseMatching("shop", { text: email }, ann, { atMost: 9, discard: true });
   });
-  onTestEnd(t, () => work.stop());
+  onTestEnd(t, async () => void (await work.stop()));
   await until(async () => (await admin.countWaiting({ consumer: "shop" })) === 0);
   await inbox.accept(about("redact"));
   await until(() => result !== undefined);
