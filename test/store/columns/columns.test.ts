@@ -66,9 +66,9 @@ async function serve(t: TestContext, payloadKeys?: PayloadKeys) {
       routes: {
         orders: {
           history: "7d",
-          handler({ id, payload }, { outbox }) {
+          handler({ id, bytes }, { outbox }) {
             if (id === "fails") throw new Error(`no account for ${marker}`);
-            if (id === "repaired" && payload?.length !== 1) return quarantine(`no account for ${marker}`);
+            if (id === "repaired" && bytes?.length !== 1) return quarantine(`no account for ${marker}`);
             for (const destination of ["mail", "fax"] as const) outbox.send({ destination, ...body });
             return undefined;
           },
