@@ -1,4 +1,5 @@
-// Each column that can hold text or bytes. columns.test.ts fails if one is missing here, and puts the entries to the test.
+// Each column that can hold text or bytes. columns.test.ts fails if one is missing here, and checks with a running service
+// what is erased and encrypted. It does not check `hiddenBy`.
 
 /** What protects a column that can hold users' text. */
 export interface Protection {
