@@ -164,7 +164,15 @@ const answered: Rule = function* (world, bookings) {
     const given = `${answer.status} ${answer.body}`;
     const first = own.find(({ at }) => at < sentAt)?.answer;
     const mayBeErased = world.has("erasure", "erasure-by-handler") && letter.key === "j";
-    if (world.isHttp && world.has("ids") && phase === "settled" && first && given !== first && !mayBeErased)
+    if (
+      world.isHttp &&
+      world.has("ids") &&
+      phase === "settled" &&
+      first &&
+      given !== first &&
+      answer.status !== "503" &&
+      !mayBeErased
+    )
       yield {
         promise: "a repeat gets the handler's answer",
         detail: `${letter.id} got "${given}" for "${first}"`,

@@ -137,12 +137,13 @@ export class Operator {
   }
 
   /** Does what a finding says. */
-  async follow({ code, problem, commands, schema }: Found): Promise<void> {
+  async follow({ code, commands, schema }: Found): Promise<void> {
     const world = this.#world;
-    // After a jump of the clock, a source that is being read looks stalled until its next report.
-    if (code === "source-stalled" && !problem.includes("#")) return;
+
     const inSchema = world.has("many-schemas") ? ["--schema", schema] : [];
     for (const command of commands.filter((one) => one.includes("inbox ") && !needsPerson.test(one))) {
+      // After a jump of the clock, a source that is being read looks stalled until its next report.
+      if (code === "source-stalled" && !command.includes("#")) continue;
       if (this.#followed.has(command) && !command.includes("replay run")) continue;
       this.#followed.add(command);
       const ended = await runCommand(world, wordsOf(command));
