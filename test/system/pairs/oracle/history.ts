@@ -149,11 +149,15 @@ const answered: Rule = function* (world, bookings) {
     )
       yield { promise: "a refusal is not a 2xx", detail, about: delivery };
 
+    // The run for a letter's last duplicate does not make up for an earlier copy.
+    const dueAt =
+      journal.deliveriesOf(letter).find((one) => one.phase === "settled" && one !== delivery)?.sentAt ??
+      Infinity;
     if (
       world.has("idempotent") &&
       answer.isTaken &&
       isAlone(world, delivery) &&
-      !own.some(({ at }) => at > sentAt)
+      !own.some(({ at }) => at > sentAt && at < dueAt)
     )
       yield {
         promise: "each copy runs an idempotent handler",
