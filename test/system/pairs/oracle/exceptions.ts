@@ -51,4 +51,11 @@ export const exceptions: readonly Exception[] = [
     sentence: "With many schemas, a silent database holds a webhook for over a minute",
     applies: (world) => world.has("many-schemas"),
   },
+  {
+    promises: ["a correction reaches each message"],
+    guide: "docs/reference/limits.md",
+    sentence: "If a copy is applied after a correction has begun, the correction may leave that message out.",
+    applies: (world, deliveries) =>
+      world.has("idempotent") && deliveries.some(({ phase }) => phase !== "before" && phase !== "settled"),
+  },
 ];
