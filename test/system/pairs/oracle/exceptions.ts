@@ -48,7 +48,7 @@ export const exceptions: readonly Exception[] = [
   {
     promises: ["requests do not pile up"],
     guide: "docs/reference/limits.md",
-    sentence: "With many schemas, a silent database holds a webhook for over a minute",
+    sentence: "With many schemas, the default is 30 seconds instead of 5.",
     applies: (world) => world.has("many-schemas"),
   },
   {
