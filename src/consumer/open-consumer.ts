@@ -17,7 +17,7 @@ import { makesPool } from "./check-definition.ts";
 import type { AnyPool, ConsumerDefinition } from "./definition.ts";
 import { historyWindow, warnOfShortHistory } from "./history-window.ts";
 import { effectCheck, openDestinations } from "./open-destinations.ts";
-import { OpenRoute, type RouteParts } from "./open-route.ts";
+import { eventsOf, OpenRoute, type RouteParts } from "./open-route.ts";
 import { Closers, type Setup } from "./setup.ts";
 
 /** A consumer with its pool and its routes. Nothing runs, and no connection is open yet. */
@@ -96,6 +96,9 @@ async function makeParts(definition: ConsumerDefinition, setup: Setup): Promise<
     log,
     share: createShare(),
     hasNeighbours: named.length > 1,
+    eventsWithIds: Object.values(defined).flatMap((route) =>
+      ((route.protect ?? options.protect)?.kind ?? "ids") === "ids" ? (eventsOf(route) ?? []) : [],
+    ),
     checkEffect: effectCheck(definition),
     watch: new RouteWatch(named, log),
   };

@@ -23,6 +23,7 @@ import { routeOf, type ReadRoute } from "./bind-route.ts";
 import { named, pathOf, type AnyRoute } from "./check-definition.ts";
 import { historyWindow } from "./history-window.ts";
 import type { ForReceiver, ForSource, MakeSource } from "./route-definition.ts";
+import { senderIn } from "../message/senders/sender.ts";
 import type { Setup } from "./setup.ts";
 
 /** What the routes of an open consumer share. */
@@ -31,6 +32,14 @@ export interface RouteParts extends Pick<DeclaredRoute, "log" | "hasNeighbours" 
   readonly worker: Pick<RunOptions, "stopTimeoutMs" | "workerLeaseMs" | "stalledAfterMs" | "listen">;
   readonly setup: Setup;
   readonly share: Share;
+  /** The `eventsOf` its routes with `ids()`. */
+  readonly eventsWithIds: readonly string[];
+}
+
+/** Names the events that a route gets from its sender. */
+export function eventsOf({ webhook }: AnyRoute): string | undefined {
+  const chosen = webhook && senderIn(webhook);
+  return chosen && `${chosen.sender.name} ${chosen.format.settings}`;
 }
 
 const original = Symbol("original format");
@@ -103,6 +112,7 @@ export class OpenRoute {
       handler,
       log,
       hasNeighbours,
+      sharesIds: parts.eventsWithIds.includes(eventsOf(definition) ?? ""),
       checkEffect,
       watch,
     };

@@ -15,6 +15,8 @@ import type { InboxError } from "../errors.ts";
 
 /** What the waiting queue knows about a message. */
 export interface FromPending {
+  /** The digest of its id, if it is stored under another. See `siblingDigest`. */
+  readonly idDigest?: string | undefined;
   readonly grant: HeldSlot;
   readonly position: string;
   readonly attempts: number;
@@ -82,6 +84,9 @@ export interface Item extends Claim {
   /** Called once, with the outcome. */
   onSettled: (processed: Processed, item: Item) => void;
 }
+
+/** What the ids of its effects are made from. It is the same for a stored webhook and its repeat. */
+export const idDigestOf = ({ pending, digest }: Item): string => pending?.idDigest ?? digest;
 
 /** Messages that are tried in one transaction. All come the same way. */
 export type Batch = readonly Item[];

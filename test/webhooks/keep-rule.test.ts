@@ -26,8 +26,7 @@ const late = [holds, holds, "nothing, none yet"];
 
 const rows: Row[] = [
   ["a sender that repeats", ["late"], late],
-  ["a sender that repeats", [...own, "outside"], ["copy, error"]],
-  ["a sender that repeats", ["hindered"], ["copy, holds, error"]],
+  ["a sender that repeats", [...own, "outside", "hindered"], ["copy, error"]],
   ["a sender that repeats", ["paused"], [holds, holds, "copy, holds, error"]],
   ["a sender that repeats", ["broken"], [holds, holds, "copy, error"]],
   ["a sender that repeats", ["unreadable"], ["stored, accepted"]],

@@ -29,6 +29,7 @@ export async function vendorShop(
   t: TestContext,
   route: Partial<RouteDefinition> = {},
   more: Partial<ConsumerDefinition> = {},
+  ofB: Partial<RouteDefinition> = {},
 ) {
   const place = await shop(t, typeof more.schema === "function" ? ["a"] : []);
   const state: { trouble?: ((id: string) => unknown) | undefined } = {};
@@ -39,17 +40,15 @@ export async function vendorShop(
     ...route,
   });
   function replica() {
-    const routes = { a: routeOf("a"), b: routeOf("b") };
+    const routes = { a: routeOf("a"), b: { ...routeOf("b"), ...ofB } };
     const consumer = place.closing(defineConsumer({ ...place.options, ...more, routes } as never));
     const send = (id: number | string, { key = "k", to = "a", note = "" } = {}) =>
-      consumer
-        .route(to as never)
-        .fetch(
-          new Request("http://localhost/", {
-            method: "POST",
-            body: JSON.stringify({ id: `${id}`, key, note }),
-          }),
-        );
+      consumer.route(to as never).fetch(
+        new Request("http://localhost/", {
+          method: "POST",
+          body: JSON.stringify({ id: `${id}`, key, note }),
+        }),
+      );
     const status = async (...given: Parameters<typeof send>) => (await send(...given)).status;
     async function statuses(from: number, to: number, keyOf = (_: number) => "k") {
       const all: number[] = [];

@@ -147,3 +147,13 @@ for (const [name, route, tables] of [
     await one.statuses(5, 6);
     assert.deepEqual(await booked(6), entries(1, 6));
   });
+
+for (const [name, route] of Object.entries({ repeats: {}, "sends once": once }))
+  test(`many webhooks of a sender that ${name} do not block the one that they need`, async (t) => {
+    const { replica, state, booked, bookings } = await vendorShop(t, { ...route, lanes: 1 });
+    state.trouble = async (id) => (id === "20" || (await bookings()).includes("a20") ? undefined : fail());
+    const one = replica();
+    await one.start();
+    await one.statuses(1, 20);
+    assert.equal((await booked(1))[0], "a20");
+  });

@@ -1,7 +1,7 @@
 // The copy of a webhook takes nothing from its sender: neither an attempt nor an answer.
 import assert from "node:assert/strict";
 import test from "node:test";
-import { idempotent, PermanentError } from "../../src/index.ts";
+import { idempotent, PermanentError, sent, type MessageHandler } from "../../src/index.ts";
 import { gate, until } from "../support/wait.ts";
 import { by, fail, vendorShop } from "./kept-support.ts";
 
@@ -121,4 +121,60 @@ test("without ids, each route has its own copy of an event, which only its own r
   assert.deepEqual([await one.status(7, { to: "b" }), (await waiting()).length], [204, 1]);
   await retryNow().then(one.runDue);
   assert.deepEqual([await bookings(), await waiting()], [["b7", "a7"], []]);
+});
+
+test("refusals, returned or thrown, are no reason to answer an error with 202, also on another replica", async (t) => {
+  const { replica, state } = await vendorShop(t);
+  const one = replica();
+  await one.start();
+  state.trouble = () => Promise.reject(refuse() as never);
+  const statuses = await one.statuses(1, 7, String);
+  state.trouble = fail;
+  statuses.push(await one.status(8), await replica().status(9));
+  state.trouble = refuse;
+  assert.deepEqual(new Set([...statuses, await one.status(10)]), new Set([500]));
+});
+
+test("a caller who comes again after a lost connection gets the handler's refusal", async (t) => {
+  let calls = 0;
+  const handler: MessageHandler = async (_, { tx }) => {
+    if (calls++ === 0) await tx.query("select pg_terminate_backend(pg_backend_pid())");
+    return refuse();
+  };
+  const one = (await vendorShop(t, { handler })).replica();
+  await one.start();
+  assert.deepEqual(await one.statuses(1, 2), [503, 500]);
+});
+
+test("a route without ids leaves an event's id to a route that goes by it", async (t) => {
+  const { replica, pause, admin, booked } = await vendorShop(t, {}, {}, { protect: idempotent() });
+  await pause();
+  const one = replica();
+  await one.start();
+  assert.deepEqual([await one.status(1, { to: "b" }), await one.status(1)], [202, 202]);
+  await admin.resume("shop", by);
+  assert.deepEqual((await booked(2)).sort(), ["a1", "b1"]);
+});
+
+test("without ids, a repeat is stored although its id is in the closed ledger, and its effect has the same id", async (t) => {
+  let [calls, mails] = [0, 0];
+  const handler: MessageHandler = async (_, { outbox, tx }) => {
+    if (calls++ === 0) fail();
+    await tx.query("insert into booking (entry) values ('ran')");
+    outbox.send({ destination: "mail", json: {} });
+  };
+  const destinations = { mail: { deliver: () => sent(mails++) } };
+  const { replica, pause, admin, pool, bookings } = await vendorShop(
+    t,
+    { protect: idempotent(), handler },
+    { destinations },
+  );
+  assert.deepEqual([await replica().status(1), await replica().status(1)], [500, 204]);
+  await pool.query("select inbox.rotate(0, 0, now())");
+  assert.equal((await pool.query("select from inbox.message_closed")).rowCount, 1);
+  await pause();
+  assert.equal(await replica().status(1), 202);
+  await admin.resume("shop", by);
+  await replica().runDue();
+  assert.deepEqual([await bookings(), mails], [["ran", "ran"], 1]);
 });

@@ -22,11 +22,14 @@ export interface SeenFailure {
   readonly error: unknown;
   /** Whether its last attempt failed while nearly everything did, in any process. */
   readonly wasSpared: boolean;
+  /** Whether the handler has answered with a status from 300 to 499. */
+  readonly isRefusal?: boolean;
 }
 
 /** What a handler's breaker passes on to the next process. Times count from when it was saved. */
 interface HandlerLesson extends Lesson {
   readonly breaker: BreakerState;
+  readonly hasRefused?: true | undefined;
   readonly misfits?:
     { readonly digests: readonly string[]; readonly first: number; readonly last: number } | undefined;
 }
@@ -45,6 +48,8 @@ export class HandlerBreaker implements Learner {
   #appliedAt = -Infinity;
   #hasApplied = false;
   readonly #trustsPast: boolean;
+  /** Whether refusals are among the failures. They do not prove that the next caller may be told 202. */
+  hasRefused = false;
 
   /** `longestMs`: after so long, failures count although nothing is applied. */
   constructor(longestMs: number, now = (): number => performance.now(), trustsPast = true) {
@@ -79,6 +84,7 @@ export class HandlerBreaker implements Learner {
     this.#appliedAt = this.#now();
     this.#hasApplied = true;
     this.#breaker.succeeded(digest);
+    this.hasRefused &&= this.isOpen;
     if (this.#misfits.size === 0 || !this.#misfits.has(shortDigest(digest))) return;
     this.#misfits.clear();
     this.#misfitTimes.last = this.#appliedAt;
@@ -86,6 +92,7 @@ export class HandlerBreaker implements Learner {
 
   /** Returns true if this failure must not use up an attempt. */
   failed(failure: SeenFailure): boolean {
+    this.hasRefused ||= failure.isRefusal === true;
     this.#breaker.failed({ digest: failure.digest, inARow: this.#limitFor(failure) });
     if (!isMisfit(failure.error)) return this.isOpen;
     const now = this.#now();
@@ -104,14 +111,16 @@ export class HandlerBreaker implements Learner {
   lesson(now: number): HandlerLesson {
     const { first, last } = this.#misfitTimes;
     const misfits = { digests: toSave(this.#misfits), first: first - now, last: last - now };
-    return { breaker: this.#breaker.state(now), misfits: last === -Infinity ? undefined : misfits };
+    const lesson = { breaker: this.#breaker.state(now), misfits: last === -Infinity ? undefined : misfits };
+    return this.hasRefused ? { ...lesson, hasRefused: true } : lesson;
   }
 
   /** A lasting process would have probed in the meantime. So the time between two processes ends no evidence. */
-  learn({ breaker, misfits }: HandlerLesson, recalled: Recalled): void {
+  learn({ breaker, misfits, hasRefused }: HandlerLesson, recalled: Recalled): void {
     const { savedAt, replaces } = recalled;
     const now = this.#now();
     this.#breaker.learn(breaker, recalled);
+    this.hasRefused = hasRefused ?? (!replaces && this.hasRefused);
     if (replaces) this.#appliedAt = breaker.followsSuccess ? now : -Infinity;
     if (misfits === undefined) return;
     const times = { first: savedAt + misfits.first, last: savedAt + misfits.last };

@@ -1,12 +1,12 @@
 import { showValue } from "../../message/show-value.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import type { Failure } from "../failure/failure-policy.ts";
+import { isRefusal, type Failure } from "../failure/failure-policy.ts";
 
 /** Returns the failure as it is, or one that uses up no attempt if nearly every message of the source fails. */
 export function spareIfAllFail(context: LaneContext, item: Item, failure: Failure): Failure {
   const seen = { digest: item.digest, error: failure.error, wasSpared: item.pending?.wasSpared === true };
-  if (failure.counts) context.breakers.failed(item.source, seen);
+  if (failure.counts) context.breakers.failed(item.source, { ...seen, isRefusal: isRefusal(failure.error) });
   return judged(context, item, failure);
 }
 

@@ -3,6 +3,7 @@ import { randomUUID } from "node:crypto";
 import { notesOf } from "../../message/create-message.ts";
 import { scopeIn } from "../../message/id-scope.ts";
 import { identityDigest, siblingDigest } from "../../message/identity.ts";
+import type { Identity } from "../../message/message.ts";
 import { forgetAppliedNow } from "../../store/ledger/claim.ts";
 import { findPlaces } from "../../store/queue/webhook-copies.ts";
 import type { Item } from "../item.ts";
@@ -10,10 +11,20 @@ import type { LaneContext } from "../lane-context.ts";
 import { hasSecondId } from "./second-id.ts";
 
 /** Whether an item is a new webhook whose id does not say that it is the same as another. */
-export const needsOwnPlace = ({ settings: { protect } }: LaneContext, { pending, message }: Item): boolean =>
-  (protect.kind === "idempotent" || protect.kind === "versions") &&
-  pending === undefined &&
-  notesOf(message)?.webhook !== undefined;
+export const needsOwnPlace = (context: LaneContext, { pending, message }: Item): boolean =>
+  hasNoIds(context) && pending === undefined && notesOf(message)?.webhook !== undefined;
+
+const hasNoIds = ({ settings: { protect } }: LaneContext): boolean =>
+  protect.kind === "idempotent" || protect.kind === "versions";
+
+/** The digest of a stored message's id, if its own may be a sibling of that. */
+export function idDigestBehind(
+  context: LaneContext,
+  stored: Identity & Pick<Item, "digest">,
+): string | undefined {
+  const own = hasNoIds(context) ? identityDigest(context.name.consumer, stored) : undefined;
+  return own?.slice(0, 20) === stored.digest.slice(0, 20) ? own : undefined;
+}
 
 /** The digests under which a repeat looks for its copy: that of its id, and one of its route and payload. */
 export const placesOf = ({
@@ -52,11 +63,11 @@ export async function takeOwnPlace(
     scopeIn(first.mode) !== scopeIn(item.fingerprint.mode)
   )
     return false;
-  // The row of the id itself stays, because another route may go by ids.
-  if (own === undefined && first !== undefined && second?.isApplied === true)
-    await forgetAppliedNow(store, second);
+  // The row of the id itself stays, because another route may go by ids. If one is known to, the row is left to it.
+  const isFree = first === undefined && settings.route?.sharesIds !== true;
+  if (own === undefined && !isFree && second?.isApplied === true) await forgetAppliedNow(store, second);
   const other = second?.isApplied === false ? siblingDigest(digests[0], randomUUID()) : digests[1];
-  const digest = own?.digest ?? (first === undefined ? digests[0] : other);
+  const digest = own?.digest ?? (isFree ? digests[0] : other);
   if (digest !== item.digest) inFlight.keepPlace(item);
   Object.assign(item, { digest });
   return own === undefined;

@@ -21,7 +21,10 @@ export const answerCaller: FailurePolicy = {
     const failure = await spareIfAllFailAnywhere(context, item, thrown);
     const { retry } = context.settings;
     const { error } = failure;
-    addNotes(item.message, { failedWith: failure.code });
+    // If refusals have made the handler count as broken, that is no reason to answer 202.
+    addNotes(item.message, {
+      failedWith: (context.breakers.of(item.source).hasRefused ? thrown : failure).code,
+    });
     const count = failure.counts ? await countFailure(context, item, failure) : undefined;
     if (count === undefined) await noteUncounted(context, item, failure);
     const { attempts = 0, elapsedMs = 0 } = count ?? {};

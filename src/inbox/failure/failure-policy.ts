@@ -19,6 +19,11 @@ export interface Failure {
 /** The failure of a handler that has answered with a status from 300 to 499. Its caller may take any 2xx for a yes. */
 export class Refused extends InboxError {}
 
+/** Whether a handler has returned or thrown such a response. */
+export const isRefusal = (error: Error | undefined): boolean =>
+  error instanceof Refused ||
+  (error?.cause instanceof Response && error.cause.status > 299 && error.cause.status < 500);
+
 /** Says why an attempt has failed, for `waitAfter`. */
 export function causeOf({ code, counts }: { readonly code: string; readonly counts: boolean }): Cause {
   if (counts) return "own";

@@ -7,7 +7,7 @@ import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { settle } from "../settle.ts";
 import { leave, leaveFollowers } from "./blocked-keys.ts";
-import { causeOf, Refused, type Failure } from "./failure-policy.ts";
+import { causeOf, isRefusal, type Failure } from "./failure-policy.ts";
 import { headersOf, isStoredWebhook, orderAfter } from "./webhook-rules.ts";
 
 /** An item with its body, as the store keeps it. */
@@ -42,10 +42,10 @@ export async function putOff(context: LaneContext, item: Item, failure: Failure)
   const line = pending?.line;
   const isFaultless = line !== undefined && (cause === "broken" || cause === "outside");
   const isPassed =
-    isFaultless && (line.mayBePassed || error instanceof Refused || (line.wasPassed && cause === "outside"));
+    isFaultless && (line.mayBePassed || isRefusal(error) || (line.wasPassed && cause === "outside"));
   if (isFaultless && !isPassed) line.ofKey.isFailing = true;
-  // Each later webhook of its key causes a try, so these tries must not use up its days.
-  const tries = Math.max(1, (pending?.deferrals ?? 0) + (line?.isFollowed === true ? 0 : 1));
+  // Until it is passed, each later webhook of its key causes a try. These tries must not use up its days.
+  const tries = Math.max(1, (pending?.deferrals ?? 0) + (line?.isFollowed === true && !isPassed ? 0 : 1));
   const deferrals = cause === "outside" || isPassed ? tries : 0;
   const policies = limits.isPatient ? retry : { ...retry, webhookPatienceMs: 0, copyPatienceMs: 0 };
   const answer = await putOffMessage(context.store, context.name, {

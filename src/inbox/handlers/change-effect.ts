@@ -6,7 +6,7 @@ import type { ChangeIn, EffectAddress } from "../../store/effects/cancel.ts";
 import { sendStatement } from "../../store/effects/send.ts";
 import { InboxStatement } from "../../store/transaction/own-role.ts";
 import type { HandlerTx } from "../handler.ts";
-import type { Item } from "../item.ts";
+import { idDigestOf, type Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { asRequestedBefore, asSentBefore, type Requested } from "./effect-relatives.ts";
 import {
@@ -67,5 +67,5 @@ export async function changeEffect<Effect extends EffectAddress & Inheriting, An
 function causeOf(consumer: string, item: Item): ChangeIn["cause"] {
   const descent = descentOf(consumer);
   if (descent?.isCorrection === true) return undefined;
-  return { shared: identityDigest(`${descent?.name ?? consumer}@`, item), own: item.digest };
+  return { shared: identityDigest(`${descent?.name ?? consumer}@`, item), own: idDigestOf(item) };
 }

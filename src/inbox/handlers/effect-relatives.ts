@@ -5,7 +5,7 @@ import type { NamedEffect } from "../../store/effects/effect-results.ts";
 import type { NewEffect } from "../../store/effects/effect.ts";
 import { lockAmongVersions, markAsDeclared, requestedOf } from "../../store/effects/relatives.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
-import type { Item } from "../item.ts";
+import { idDigestOf, type Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { asFormerlyRequested } from "./former-names.ts";
 import { noteTakenWithoutTenant, withoutTenant, type Inheriting } from "./inherit-tenant.ts";
@@ -68,7 +68,7 @@ export async function asSentBefore<Effect extends NamedEffect & Inheriting>(
 }
 
 const isOfMessage = ({ id }: NamedEffect, item: Item | undefined): boolean =>
-  item !== undefined && id.startsWith(`${item.digest}-`);
+  item !== undefined && id.startsWith(`${idDigestOf(item)}-`);
 
 /**
  * Gives each effect the identity under which another version of the consumer, or the original of a correction, has requested it. Storing it
@@ -82,10 +82,12 @@ async function asRelativesRequested<Effect extends NamedEffect>(
   const { name, version, isCorrection } = descent;
 
   function asOf(relative: string, { effect, item }: Requested<Effect>): Effect {
-    const isDerived = item !== undefined && effect.id.startsWith(`${item.digest}-`);
+    const isDerived = item !== undefined && effect.id.startsWith(`${idDigestOf(item)}-`);
     // A correction's effects without an id are new ones, such as a refund.
     if (isDerived && isCorrection) return effect;
-    const id = isDerived ? identityDigest(relative, item) + effect.id.slice(item.digest.length) : effect.id;
+    const id = isDerived
+      ? identityDigest(relative, item) + effect.id.slice(idDigestOf(item).length)
+      : effect.id;
     const named = { ...effect, id, producer: effect.producer === consumer ? relative : effect.producer };
     return { ...named, digest: effectDigest(effect.destination, named) };
   }

@@ -4,7 +4,7 @@ import type { LaneTransaction } from "../../store/transaction/lane-transaction.t
 import { unexpectedRows, type BuiltStatement, type QueryResult } from "../../store/statement.ts";
 import { collectEffects, type CollectedEffects } from "./handler-outbox.ts";
 import type { BatchHandler, MessageHandler } from "../handler.ts";
-import { keyOf, type Batch, type Item } from "../item.ts";
+import { idDigestOf, keyOf, type Batch, type Item } from "../item.ts";
 import { historyOf } from "../keep-history.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { obstacles, type HandlerProfile } from "../sharing/handler-profile.ts";
@@ -94,7 +94,13 @@ export async function runHandlers(
     else if (items.length > 1) done = await runEach(context, stage, { items, messages, handler });
     else {
       const item = items[0]!;
-      const call = { handler, subject: messages[0]!, item, outbox: effects.open(0, item.digest), turn: 0 };
+      const call = {
+        handler,
+        subject: messages[0]!,
+        item,
+        outbox: effects.open(0, idDigestOf(item)),
+        turn: 0,
+      };
       done = { ran: items, results: [await asCaller(item, () => callHandler(context, stage, call))] };
     }
     // The handler may have caught the error of the statement that was refused.
@@ -153,7 +159,7 @@ async function runPlain(
   const results: unknown[] = [];
   for (const [turn, item] of items.entries()) {
     if (turn % 8 === 7 && performance.now() > endsAt) break;
-    const outbox = stage.effects.open(turn, item.digest);
+    const outbox = stage.effects.open(turn, idDigestOf(item));
     const call = { handler, subject: messages[turn]!, item, outbox, turn };
     const result = await asCaller(item, () => callHandler(context, stage, call));
     if (result === mustRunAlone) {
@@ -182,7 +188,7 @@ async function runEach(
   const run = (at: number): Promise<unknown> => {
     const item = items[at]!;
     const turn = ran.push(item) - 1;
-    const outbox = stage.effects.open(turn, item.digest);
+    const outbox = stage.effects.open(turn, idDigestOf(item));
     return asCaller(item, () =>
       callHandler(context, stage, { handler, subject: messages[at]!, item, outbox, turn }),
     );

@@ -17,6 +17,8 @@ export interface DeclaredRoute {
   readonly log: Log;
   /** Whether the consumer has other routes, whose messages may be next in the line of a key. */
   readonly hasNeighbours: boolean;
+  /** Whether a route with `ids()` has the same sender, and so may get the same events. */
+  readonly sharesIds?: boolean;
   readonly checkEffect: EffectCheck;
   /** The route's option of this name. */
   readonly ignore?: ((message: Message) => unknown) | undefined;

@@ -89,8 +89,10 @@ async function acceptById(context: LaneContext, batch: Batch): Promise<Batch> {
   for (const item of part)
     if (needsOwnPlace(context, item) && (await takeOwnPlace(context, item, "stored"))) apart.add(item);
   const notNew = await storing(store, name, claimLockTimeoutMs, part.map(withUnapplied));
-  // Another route or process has taken the place meanwhile.
-  const again = [...apart].filter((item) => notNew.some(({ digest }) => digest === item.digest));
+  // Another route or process has taken the place meanwhile. A late message would be late again.
+  const again = [...apart].filter((item) =>
+    notNew.some(({ digest, late }) => digest === item.digest && !late),
+  );
   const { fresh, known, doubtful } = judge(
     again.length === 0 ? part : part.filter((item) => !again.includes(item)),
     notNew,

@@ -12,6 +12,7 @@ import { SlotLeases, type HeldSlot } from "../../queue/slot-leases.ts";
 import { Wake } from "../../util/wake.ts";
 import { within } from "../../util/within.ts";
 import type { TakenMessage } from "../../store/queue/take.ts";
+import { idDigestBehind } from "../claim/own-place.ts";
 import { isStoreAway } from "../failure/classify-error.ts";
 import { leaveFollowers } from "../failure/blocked-keys.ts";
 import { putOff } from "../failure/put-off.ts";
@@ -278,6 +279,7 @@ export class QueueFeed {
       deferrals,
       wasSpared: taken.lastCode === "consumer-failing",
       line,
+      idDigest: idDigestBehind(context, taken),
     };
     return createItem(message, taken, { handler, onSettled, pending, suspect, source });
   }

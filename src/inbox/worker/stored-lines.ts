@@ -10,13 +10,13 @@ const mostAtOnce = 1_000;
  * Keeps a key's stored webhooks in the order in which they came, whichever of them is due first.
  *
  * If the first one fails, but not by itself, the later ones must not commit before it. Yet it may be the only bad one, and its key may be the
- * route's only one. So those in hand run on trial, and are rolled back. If one works and the first one then fails again, that one is passed.
+ * route's only one. So those in hand run on trial, and are rolled back. If one works, earlier ones that then fail again are passed.
  */
 export class StoredLines {
   readonly #context: LaneContext;
   readonly #sources: readonly string[];
-  /** The positions of webhooks that have worked on trial. */
-  readonly #proven = new Set<string>();
+  /** For each key, the position of the webhook that has worked on trial. */
+  readonly #proven = new Map<string, bigint>();
   #most = 1;
 
   constructor(context: LaneContext, sources: readonly string[]) {
@@ -45,29 +45,34 @@ export class StoredLines {
     const behind = new Set(earlier.behind);
     const later = new Map<string, InLine>();
     for (const { tenant, key, position, lastCode } of keyed.toReversed()) {
-      const next = later.get(`${tenant}\0${key}`);
+      const line = `${tenant}\0${key}`;
+      const next = later.get(line);
       const place: InLine = {
         ofKey: next?.ofKey ?? { isFailing: false },
         behind: !behind.has(position) ? undefined : earlier.called > 0 ? "called" : "blocked",
         isFollowed: next !== undefined,
-        hasWorked: this.#proven.has(position),
-        mayBePassed: next !== undefined && (next.hasWorked || next.mayBePassed),
+        hasWorked: false,
+        mayBePassed: BigInt(position) < (this.#proven.get(line) ?? 0n),
         wasPassed: lastCode === "webhook-failing",
       };
-      later.set(`${tenant}\0${key}`, place);
+      later.set(line, place);
       places.set(position, place);
     }
     return places;
   }
 
   /** A lane is done with a message, whatever became of it. */
-  done({ pending, processed }: Item): void {
+  done({ pending, processed, tenant, message }: Item): void {
     if (pending?.line === undefined) return;
     // Another process may have applied them.
     if (this.#proven.size >= mostAtOnce) this.#proven.clear();
+    const [line, position] = [`${tenant}\0${message.key}`, BigInt(pending.position)];
     if (processed !== undefined) {
-      this.#proven.delete(pending.position);
-      this.#most = processed.outcome === "applied" ? mostAtOnce : 1;
-    } else if (pending.line.hasWorked) this.#proven.add(pending.position);
+      if (this.#proven.get(line) === position) this.#proven.delete(line);
+      this.#most = processed.outcome === "applied" || this.#proven.has(line) ? mostAtOnce : 1;
+    } else if (pending.line.hasWorked) {
+      this.#proven.set(line, position);
+      this.#most = mostAtOnce;
+    }
   }
 }

@@ -62,12 +62,12 @@ export const meetCopy = (
 ): Promise<"reopened" | "awaited" | undefined> =>
   onlyValue(queryCommitted(store, "select inbox.meet_copy($1::text::uuid[]) as found", [hexArray(digests)]));
 
-/** By primary keys. */
+/** By the primary keys of both generations, and of `waiting`. */
 const placesSql = `
 select replace(m.digest::text, '-', '') as digest, m.processed_at is not null as "isApplied", w.source, w.fingerprint_mode as mode,
        encode(w.fingerprint, 'hex') as fingerprint, w.failed_deliveries is not null as "isCopy",
        w.due_at > statement_timestamp() as "isResting"
-  from inbox.message m
+  from inbox.ledger m
   left join lateral (select w.* from inbox.waiting w where w.position = m.position offset 0) w on true
  where m.digest = any ($1::text::uuid[])`;
 

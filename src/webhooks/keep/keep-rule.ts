@@ -2,8 +2,8 @@ import type { Cause } from "../../queue/wait-after.ts";
 import type { ReceiverSettings } from "../http-options.ts";
 
 /**
- * Why a verified webhook was not applied at once. A `Cause`: its handler has failed. `refused`: its handler has answered with a status from 300 to 499. `late`: it could not begin in time, or an earlier one with its key is stored.
- * `hindered`: the
+ * Why a verified webhook was not applied at once. A `Cause`: its handler has failed. `refused`: its handler has answered with a status from 300 to 499.
+ * `late`: it could not begin in time, or an earlier one with its key is stored. `hindered`: the
  * database or another transaction was in the way. `unreadable`: it has no message, and did not reach the quarantine.
  */
 export type Trouble = Cause | "refused" | "late" | "paused" | "hindered" | "unreadable";
@@ -45,9 +45,8 @@ export function keepRule(route: KeepSettings, { trouble, isQuestion, isServed, i
   const isLasting = trouble === "paused" || trouble === "broken";
   const holdsKey = isLasting || trouble === "hindered" || trouble === "outside";
   if (isLasting && route.keepsAll && isServed) return { as: "stored", holdsKey, answer: "accepted" };
-  // If the handler has run for this one, it gets to answer the next one too.
-  if (route.keepsCopy)
-    return { as: "copy", holdsKey: trouble === "paused" || trouble === "hindered", answer: "error" };
+  // This caller has got an error, so the handler gets to answer the next one. A hook's caller may take a 202 for a yes.
+  if (route.keepsCopy) return { as: "copy", holdsKey: trouble === "paused", answer: "error" };
   // Unless something is known to retry it now, the sender still sees a failure.
   return { as: "stored", holdsKey, answer: isWorking ? "accepted" : "error" };
 }

@@ -1,5 +1,5 @@
 import { codeOf, InboxError } from "../../errors.ts";
-import { causeOf, Refused } from "../../inbox/failure/failure-policy.ts";
+import { causeOf, isRefusal } from "../../inbox/failure/failure-policy.ts";
 import type { Processed } from "../../inbox/outcome.ts";
 import { notesOf } from "../../message/create-message.ts";
 import { errorToStore } from "../../message/error-text.ts";
@@ -16,7 +16,7 @@ const failedWith = (one: Received): string | undefined =>
 export function troubleOf(one: Received, { error, attempts }: Processed): Trouble {
   if (isRejected(one)) return "unreadable";
   if (codeOf(error) === "consumer-paused") return "paused";
-  if (error instanceof Refused) return "refused";
+  if (isRefusal(error)) return "refused";
   const code = failedWith(one);
   return code === undefined ? "hindered" : causeOf({ code, counts: attempts !== undefined });
 }

@@ -10,13 +10,7 @@ export interface KnownFailure {
   readonly fault: string;
 }
 
-export const knownFailures: readonly KnownFailure[] = [
-  {
-    promise: "each copy runs an idempotent handler",
-    with: ["accept", "idempotent"],
-    fault: "If accept has stored an id before, it answers duplicate, and the handler does not run again.",
-  },
-];
+export const knownFailures: readonly KnownFailure[] = [];
 
 /** Returns the failures that the list does not have, and those of the list that did not happen. */
 export function compareWithKnown(one: Case, failures: readonly Failure[], list: readonly KnownFailure[]) {

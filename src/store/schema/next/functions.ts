@@ -18,15 +18,15 @@ declare
 begin
   for n in 1..cardinality(keys) loop
     -- By waiting_key, which alone has this order. A parked key has its own line.
-    -- If the handler has failed for a copy, its sender was told so, and later webhooks get their own answers too.
+    -- If a copy has failed, its sender was told so, and later webhooks get their own answers too.
     select w.position into first from inbox.waiting w
      where w.queue = queue_name and w.source || '' = any (sources)
        and w.state in ('ready', 'scheduled') and not starts_with(w.queue, '>')
        and w.message_key = keys[n] and w.tenant = tenants[n] and w.holds_key::int = 0
        and (w.last_code is null
-            or (failed_too and w.last_code || '' = 'consumer-failing' and w.failed_deliveries is null)
-            or (failed_too and w.deferrals > 0 and w.last_code <> all ('{handler-deferred,webhook-failing,payload-key-missing}')
-                and (w.failed_deliveries is null or w.last_code <> all ('{handler-failed,consumer-failing}'))))
+            or (failed_too and w.failed_deliveries is null
+                and (w.last_code || '' = 'consumer-failing'
+                     or (w.deferrals > 0 and w.last_code <> all ('{handler-deferred,webhook-failing,payload-key-missing}')))))
      order by w.position + 0 limit 1;
     if first is not null then
       firsts := coalesce(firsts, array_fill(null::text, array[cardinality(keys)]));
@@ -526,12 +526,14 @@ declare
 begin
   for line in
     select w.tenant, w.message_key, array_agg(w.position) as hand, min(w.position + 0) as first, max(w.position + 0) as last,
-           max(w.last_failed_at) filter (where w.last_code = 'consumer-failing' or w.deferrals > 0) as faultless_at
+           max(w.last_failed_at) filter (where w.last_code = 'consumer-failing' or (w.deferrals > 0 and w.last_code <> 'webhook-failing'))
+             as faultless_at
       from inbox.waiting w where w.position = any (positions)
      group by w.tenant, w.message_key
   loop
     -- By waiting_key. Earlier ones that are ready are in hand. These go first: one that has not failed by itself, and a
     -- copy that no worker has tried. If a later one has failed through no fault of its own, then an earlier failure may have had the same cause.
+    -- One that was passed stays passed. Otherwise those that fail would call each other for ever.
     earlier := array(
       select w.position from inbox.waiting w
        where w.queue = queue_name and w.source || '' = any (sources) and w.state || '' = 'scheduled'
@@ -541,7 +543,7 @@ begin
          and w.last_code <> all ('{handler-deferred,payload-key-missing}')
          and (w.last_code || '' = 'consumer-failing'
               or (w.last_code <> 'webhook-failing' and (w.deferrals > 0 or w.attempts <= w.failed_deliveries))
-              or w.last_failed_at <= line.faultless_at)
+              or (w.deferrals = 0 and w.last_failed_at <= line.faultless_at))
        order by w.position + 0 limit most);
     continue when cardinality(earlier) = 0;
     behind := behind || array(select p from unnest(line.hand) p where p > earlier[1]);

@@ -157,7 +157,8 @@ const answered: Rule = function* (world, bookings) {
       world.has("idempotent") &&
       answer.isTaken &&
       isAlone(world, delivery) &&
-      !own.some(({ at }) => at > sentAt && at < dueAt)
+      // `accept` knows an id that it has stored before.
+      !own.some(({ at }) => (at > sentAt || world.has("accept")) && at < dueAt)
     )
       yield {
         promise: "each copy runs an idempotent handler",

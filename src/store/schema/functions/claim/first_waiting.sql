@@ -14,15 +14,15 @@ declare
 begin
   for n in 1..cardinality(keys) loop
     -- By waiting_key, which alone has this order. A parked key has its own line.
-    -- If the handler has failed for a copy, its sender was told so, and later webhooks get their own answers too.
+    -- If a copy has failed, its sender was told so, and later webhooks get their own answers too.
     select w.position into first from inbox.waiting w
      where w.queue = queue_name and w.source || '' = any (sources)
        and w.state in ('ready', 'scheduled') and not starts_with(w.queue, '>')
        and w.message_key = keys[n] and w.tenant = tenants[n] and w.holds_key::int = 0
        and (w.last_code is null
-            or (failed_too and w.last_code || '' = 'consumer-failing' and w.failed_deliveries is null)
-            or (failed_too and w.deferrals > 0 and w.last_code <> all ('{handler-deferred,webhook-failing,payload-key-missing}')
-                and (w.failed_deliveries is null or w.last_code <> all ('{handler-failed,consumer-failing}'))))
+            or (failed_too and w.failed_deliveries is null
+                and (w.last_code || '' = 'consumer-failing'
+                     or (w.deferrals > 0 and w.last_code <> all ('{handler-deferred,webhook-failing,payload-key-missing}')))))
      order by w.position + 0 limit 1;
     if first is not null then
       firsts := coalesce(firsts, array_fill(null::text, array[cardinality(keys)]));
