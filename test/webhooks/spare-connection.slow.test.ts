@@ -38,7 +38,7 @@ async function counted(t: TestContext, storeAfterMs: number, connectTimeoutMs?: 
     onTestEnd(t, free);
     return free;
   }
-  return { ...place, proxy, seen, consumer, send, fillPool };
+  return { ...place, proxy, seen, consumer, send, fillPool, ownPool: pool };
 }
 
 test("a burst of repeats opens no connection beside the pool", async (t) => {
@@ -77,4 +77,18 @@ test("webhooks are answered if the database goes silent while the spare connecti
   free();
   for (const n of [1, 2, 3, 4, 5, 6]) assert.ok((await send(n)) < 300);
   assert.equal((await booked(7)).length, 7);
+});
+
+test("a webhook is answered after one try to store it, and the second try still keeps it", async (t) => {
+  const { consumer, send, pool, ownPool } = await counted(t, 200, 4_000);
+  await consumer.start(quietly);
+  const connect = ownPool.connect.bind(ownPool);
+  let answerAgain = () => {};
+  const silence = new Promise<void>((resolve) => (answerAgain = resolve));
+  ownPool.connect = () => silence.then(() => connect());
+  const status = await send(1);
+  answerAgain();
+  await consumer.close();
+  const { rows } = await pool.query("select message_id from inbox.waiting");
+  assert.deepEqual([status, rows], [503, [{ message_id: "evt_1" }]]);
 });

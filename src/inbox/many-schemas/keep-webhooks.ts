@@ -39,8 +39,11 @@ export function keepingWebhooks({ stores, storing, home, detourOf }: KeepingPart
     const isKept =
       stores.isSilent(schema) || (await home.answers.waits(webhook, call.source!, name).catch(asError));
     // A second try would only double the wait.
-    if (isKept instanceof Error && isStoreAway(isKept))
-      return { outcome: "failed", settle: "retry", retryAfterMs: 1_000, error: isKept };
+    if (isKept instanceof Error && isStoreAway(isKept)) {
+      const failed = { outcome: "failed", settle: "retry", retryAfterMs: 1_000, error: isKept } as const;
+      addNotes(webhook, { storing: failed });
+      return failed;
+    }
     if (isKept !== true) {
       const kept = (await own.accept([webhook], call))[0]!;
       const locks = kept.outcome === "busy" ? await tableLocks(storing, schema).catch(ignore) : undefined;

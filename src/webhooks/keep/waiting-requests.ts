@@ -1,11 +1,11 @@
-import { ignore } from "../../errors.ts";
+import { hasCode, ignore } from "../../errors.ts";
 import { mayHaveBeenRequest, webhookSources } from "../../inbox/failure/webhook-rules.ts";
 import type { MessageHandler } from "../../inbox/handler.ts";
 import type { Processed } from "../../inbox/outcome.ts";
 import type { OfService, Rivals } from "../../inbox/routing/rivals.ts";
 import { storedName } from "../../inbox/routing/source-names.ts";
 import { isRunning, type Work, type WorkOptions } from "../../inbox/run/work.ts";
-import { addNotes } from "../../message/create-message.ts";
+import { addNotes, notesOf } from "../../message/create-message.ts";
 import { isRejected, type Message, type Received } from "../../message/message.ts";
 import { showValue } from "../../message/show-value.ts";
 import { storedRequestOf } from "../../message/stored-webhook.ts";
@@ -25,6 +25,10 @@ type Outcome = readonly [Received, Processed];
 
 // GitHub waits 10 seconds for an answer.
 const catchUpMs = 3_000;
+const secondTryMs = 500;
+
+const foundNoConnection = ([one]: Outcome): boolean =>
+  !isRejected(one) && hasCode(notesOf(one)?.storing?.error, "store-unavailable");
 
 /** Looks after the messages of a receiver that wait in the database: those that failed or could not begin in time, and those that an operator has retried. */
 export class WaitingRequests<Data> {
@@ -105,13 +109,21 @@ export class WaitingRequests<Data> {
       if (stored.length > 0 && !this.#isWorking()) await this.#catchUp(stored, request);
     }
     const failed = all.filter(([, { settle }]) => settle !== "ack");
-    const kept = failed.length > 0 ? await this.#keep(failed) : undefined;
+    const kept = failed.length > 0 ? await this.#keepInTime(failed) : undefined;
     return all.map(([one, processed]) => kept?.get(one) ?? processed);
   }
 
   /** Whether a worker for this receiver's messages runs in this process. */
   #isWorking(): boolean {
     return this.rivals?.hasWorker() ?? this.#workers.some(isRunning);
+  }
+
+  /** As `keep`. If storing has just found no connection, the second try goes on after the answer, unless the process may be frozen then. */
+  async #keepInTime(failed: readonly Outcome[]): Promise<ReadonlyMap<Received, Processed> | undefined> {
+    const mayGoOn = failed.every(foundNoConnection) && this.#isWorking();
+    const leave = mayGoOn ? this.#options.inbox.answers.inHand?.() : undefined;
+    const keeping = this.#keep(failed).finally(leave);
+    return leave === undefined || (await within(keeping, secondTryMs)) ? keeping : undefined;
   }
 
   /** Stores messages that failed. Resolves with the outcomes of those that their sender need not see as failed. */
