@@ -302,8 +302,18 @@ export const isStillRead = (words: readonly string[], said: string): boolean =>
 /** The doctor finds that the simulation's server does not wait for the disk. */
 export const isOurDisk = (code: string): boolean => code === "commits-lost";
 
-/** The doctor says that a sender must repeat requests. It cannot see the repeat if a kill has lost its count, or if an earlier release has taken it. */
-export const isRepeatUnseen = (code: string): boolean => code === "requests-turned-away";
+/**
+ * The doctor says that a sender must repeat requests. It cannot see the repeat if a kill has lost its count, or if an earlier release has taken it.
+ * A webhook must have been turned away, in a history with a pause or an outage. Only the way `http` has webhooks.
+ */
+export const isRepeatUnseen = (
+  { journal, pauses }: Pick<View, "journal" | "pauses">,
+  code: string,
+): boolean =>
+  code === "requests-turned-away" &&
+  [...journal.sent.values()].some(({ way, wasTurnedAway }) => way === "http" && wasTurnedAway) &&
+  (pauses.length > 0 ||
+    between(journal, ["cut", "stall", "freeze", "busy pool", "stop"], [0, undefined]).length > 0);
 
 /** The doctor finds the clock that the simulation has set back. */
 export const isOurClock = (code: string, { isInstalled }: { readonly isInstalled: boolean }): boolean =>

@@ -71,9 +71,18 @@ test("the product must report a quarantine, a pause, a failing message and a des
 });
 
 test("a healthy system must report nothing", () => {
-  assert.equal(falseAlarm(silence), undefined);
-  assert.match(falseAlarm(finding("consumer-stopped"))!.detail, /consumer-stopped/);
-  assert.match(falseAlarm(stuck({ consumer }))!.detail, /books is stuck/);
+  assert.equal(falseAlarm(madeUp(), silence), undefined);
+  assert.match(falseAlarm(madeUp(), finding("consumer-stopped"))!.detail, /consumer-stopped/);
+  assert.match(falseAlarm(madeUp(), stuck({ consumer }))!.detail, /books is stuck/);
+});
+
+test("the doctor may report turned-away requests only if a pause or an outage has turned a webhook away", () => {
+  const [history, reports] = [madeUp(), finding("requests-turned-away")];
+  const pauses = [{ firstProcess: 1, begunAt: 1, endedAt: 2 }];
+  assert.notEqual(falseAlarm({ ...history, pauses }, reports), undefined);
+  Object.assign(history.m1, { way: "http", wasTurnedAway: true });
+  assert.notEqual(falseAlarm(history, reports), undefined);
+  assert.equal(falseAlarm({ ...history, pauses }, reports), undefined);
 });
 
 /** A world that is never opened, so it needs no server. */

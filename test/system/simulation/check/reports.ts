@@ -52,8 +52,8 @@ export function unreported(view: View, { findings, stuck }: Reports): Missing {
 }
 
 /** Finds anything that the product reports although all is done. */
-export function falseAlarm({ findings, stuck }: Reports): Missing {
-  const finding = findings.find(({ code }) => !isOurDisk(code) && !isRepeatUnseen(code));
+export function falseAlarm(view: Pick<View, "journal" | "pauses">, { findings, stuck }: Reports): Missing {
+  const finding = findings.find(({ code }) => !isOurDisk(code) && !isRepeatUnseen(view, code));
   if (finding !== undefined)
     return { detail: `the doctor finds ${finding.code}: ${finding.problem.replaceAll(/\d+/g, "N")}` };
   const [one] = stuck;

@@ -13,6 +13,8 @@ export interface Sent {
   readonly sentAt: number;
   /** The processes that got it. */
   readonly deliveredTo: Set<number>;
+  /** Whether a request with it has got a 5xx status or no answer. */
+  wasTurnedAway?: boolean;
   /** Whether its sender has given up, until someone sends it again. */
   isAbandoned?: boolean;
   /** The failures that a sender which gives up got from a release that keeps every webhook. */

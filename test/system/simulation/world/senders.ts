@@ -70,6 +70,8 @@ async function callUntilTaken(world: World, message: Sent, turn: number): Promis
         ? request(member, message)
         : tryCounted(world, member, message, at));
       if (isSuccess(answer)) return journal.acknowledged(message.text, now(), at);
+      if (answer.status === "timeout" || answer.status === 0 || answer.status >= 500)
+        message.wasTurnedAway = true;
       if (--tries === 0) return void (message.isAbandoned = true);
     }
     await sleep(waitMs);

@@ -62,7 +62,7 @@ export async function leftOver(world: World): Promise<Missing> {
         detail: `${row.messageId} is still ${row.state} for ${row.consumer ?? row.destination}`,
       };
   }
-  const alarm = falseAlarm(await reportsOf(world, 1, true));
+  const alarm = falseAlarm(world, await reportsOf(world, 1, true));
   if (alarm !== undefined) return alarm;
   const answers = await Promise.all(world.fleet.members.map((member) => post(member, "/health")));
   const troubles = answers.map(({ status, body }) => (status === 200 ? body : `no answer`)).filter(Boolean);
