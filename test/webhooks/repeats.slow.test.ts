@@ -127,7 +127,8 @@ test("refusals, returned or thrown, are no reason to answer an error with 202, a
   const { replica, state } = await vendorShop(t);
   const one = replica();
   await one.start();
-  state.trouble = () => Promise.reject(refuse() as never);
+  // eslint-disable-next-line @typescript-eslint/prefer-promise-reject-errors -- Some frameworks throw responses.
+  state.trouble = () => Promise.reject(refuse());
   const statuses = await one.statuses(1, 7, String);
   state.trouble = fail;
   statuses.push(await one.status(8), await replica().status(9));
