@@ -1,4 +1,4 @@
-import { InboxError, type ErrorCode } from "../../errors.ts";
+import { causes, InboxError, type ErrorCode } from "../../errors.ts";
 import type { Cause } from "../../queue/wait-after.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -20,9 +20,10 @@ export interface Failure {
 export class Refused extends InboxError {}
 
 /** Whether a handler has returned or thrown such a response. */
-export const isRefusal = (error: Error | undefined): boolean =>
-  error instanceof Refused ||
-  (error?.cause instanceof Response && error.cause.status > 299 && error.cause.status < 500);
+export function isRefusal(error: Error | undefined): boolean {
+  const [, cause] = causes(error);
+  return error instanceof Refused || (cause instanceof Response && cause.status > 299 && cause.status < 500);
+}
 
 /** Says why an attempt has failed, for `waitAfter`. */
 export function causeOf({ code, counts }: { readonly code: string; readonly counts: boolean }): Cause {
