@@ -315,7 +315,7 @@ export function settingsFrom(
         ? route.log
         : createLog(
             options.logger,
-            (isSchemaStores(options.store) ? options.store.home : options.store).sealer.seals,
+            (isSchemaStores(options.store) ? options.store.home : options.store).sealer?.seals,
           ),
     limits,
   };

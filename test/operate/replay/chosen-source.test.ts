@@ -25,7 +25,7 @@ test("a replay goes on and ends after its source could not acknowledge what is l
   const seen: unknown[] = [];
   const intake: Pick<Intake, "deliver" | "warn" | "end"> = {
     deliver: async (deliveries) => void seen.push(...deliveries),
-    warn: (text) => void seen.push(text),
+    warn: (text, cause) => void seen.push(`${text}: ${(cause as Error).message}`),
     end: () => void seen.push("end"),
   };
   await chosenSource(source, {
