@@ -57,7 +57,7 @@ export const events = {
   },
   "failing-destination": {
     needs: ["effects"],
-    begin: async (world) => (world.isDestinationDown = true),
+    begin: async (world) => Object.assign(world, { isDestinationDown: true, failuresDue: 2 }),
     meanwhile: () => sleep(3_000),
     end: async (world) => (world.isDestinationDown = false),
   },

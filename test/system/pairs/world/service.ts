@@ -91,7 +91,9 @@ async function handle(world: World, release: Release, letter: Letter, context: C
 }
 
 /** A mail server that is down refuses some mails for good, and quotes the address. */
-function receive({ journal, isDestinationDown }: World, { id, marker, version }: Letter) {
+function receive(world: World, { id, marker, version }: Letter) {
+  const { journal } = world;
+  const isDestinationDown = world.failuresDue-- > 0 || world.isDestinationDown;
   journal.note(`the destination ${isDestinationDown ? "fails for" : "gets"} ${id}`);
   const error = new Error(`550 <${marker}>: Recipient address rejected`);
   if (isDestinationDown && version % 2 === 0) return refused(error);

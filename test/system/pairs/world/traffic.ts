@@ -66,7 +66,10 @@ export async function sendBefore(world: World): Promise<void> {
   const { journal } = world;
   const letters = [
     journal.write("a1", "a"),
-    ...(world.has("history-apply") ? [journal.write("refund", "a", "refund")] : []),
+    // With `versions()`, a later letter of its key would leave nothing to apply.
+    ...(world.has("history-apply")
+      ? [journal.write("refund", world.has("versions") ? "r" : "a", "refund")]
+      : []),
     journal.write("b1", "b", "flaky"),
     journal.write("a2", "a"),
     journal.write("j1", "j", "flaky", "jane"),
@@ -89,15 +92,19 @@ export async function sendDuring(world: World): Promise<void> {
   ]);
 }
 
-/** The next changes come at once. One other letter keeps failing. */
+/** The next changes come at once, and one more when the work on their key has begun again. One other letter keeps failing. */
 export async function sendAfter(world: World): Promise<void> {
   const { journal } = world;
+  const earlierRuns = journal.runs.length;
   const letters = [
     journal.write("a11", "a"),
     journal.write("b3", "b"),
     journal.write("stubborn", "s", "stubborn"),
   ];
   await sendAll(world, letters);
+  const hasBegun = () => journal.runs.slice(earlierRuns).some(({ letter }) => letter.key === "a");
+  for (let round = 0; round < 300 && !hasBegun(); round++) await sleep(10);
+  await send(world, journal.write("a12", "a"));
 }
 
 /** The senders come back. They have given up on every fourth letter, unless the broker or the caller's own code holds it. */

@@ -43,6 +43,8 @@ export class World {
   readonly inFlight = new Set<Promise<unknown>>();
   release: Release = { route: firstRoute, isBroken: false, takesRefunds: false };
   isDestinationDown = false;
+  /** How often the destination must still fail, even if the other event holds the effects back until it is up again. */
+  failuresDue = 0;
   /** Whether the cause is gone for which some letters keep failing. */
   isMended = false;
 
