@@ -102,7 +102,10 @@ async function course(world: World): Promise<void> {
 
   journal.enter("settled");
   await sendDuplicates(world);
-  await awaitWorker(world, () => true);
+  if (fleet.worker !== "nothing")
+    await oracle.eventually("nothing is lost", 400, async () =>
+      (await operator.waiting()).map(({ messageId }) => `${messageId} still waits`).sort(),
+    );
   await oracle.checkHistory();
   oracle.checkCost();
   oracle.erased.clear();
