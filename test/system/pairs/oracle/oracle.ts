@@ -171,6 +171,10 @@ export class Oracle {
     const bookings = await world.database.bookings();
     for (const rule of rules)
       for (const { promise, detail, about } of rule(world, bookings)) this.fail(promise, detail, about);
+    for (const { name, ids } of world.operator.corrections) {
+      const left = ids.filter((id) => !bookings.some((one) => one.by === name && one.id === id));
+      world.journal.fact(`letters that the correction "${name}" left out`, left.length);
+    }
     const missing = world.journal.letters.filter((letter) => !isDone(world, bookings, letter));
     world.journal.fact("letters that were never booked", missing.length === 0 ? "none" : "some");
   }

@@ -139,14 +139,14 @@ export class Operator {
   /** Does what a finding says. */
   async follow({ code, commands, schema }: Found): Promise<void> {
     const world = this.#world;
-
+    world.journal.fact("findings of the doctor", code);
     const inSchema = world.has("many-schemas") ? ["--schema", schema] : [];
     for (const command of commands.filter((one) => one.includes("inbox ") && !needsPerson.test(one))) {
       // After a jump of the clock, a source that is being read looks stalled until its next report.
       if (code === "source-stalled" && !command.includes("#")) continue;
       if (this.#followed.has(command) && !command.includes("replay run")) continue;
       this.#followed.add(command);
-      const ended = await runCommand(world, wordsOf(command));
+      const ended = await this.run(...wordsOf(command));
       if (ended.code !== 0 && ended.code !== 3)
         world.oracle.fail("a command works", `${command} exits with ${ended.code}: ${ended.output}`);
     }
