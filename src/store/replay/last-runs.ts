@@ -13,7 +13,7 @@ export interface LastRun extends Pick<ReplayRow, "policy" | "consumer" | "source
 
 /**
  * By a scan of the replays, which are few, and by replay_consumer. A run shows a sign of life each second. The command that finishes a run
- * through the history states its end, which is then part of the source's name.
+ * through the history states its end, which is then part of the source's name. That name ends with the route, which may have been renamed since.
  */
 const lastRunsSql = `
 select r.policy, r.consumer, r.source, r.command,
@@ -24,8 +24,11 @@ select r.policy, r.consumer, r.source, r.command,
        end as "isGivenUp"
   from inbox.replay r
  where not exists (select from inbox.replay l
+                     left join inbox.declared_route d
+                       on d.consumer in (r.consumer, r.of_consumer) and right(r.source, length(d.source) + 5) = ' for ' || d.source
                     where l.consumer = r.consumer and l.id > r.id
-                      and r.source in (l.source, replace(l.source, ' until ' || substring(r.command from '.* --until ([^ ]+)'), '')) offset 0)
+                      and array[r.source, left(r.source, -length(d.source)) || d.route]
+                          && array[l.source, replace(l.source, ' until ' || substring(r.command from '.* --until ([^ ]+)'), '')] offset 0)
  order by r.id desc`;
 
 /** The last run of each replay, newest first. */
