@@ -10,7 +10,7 @@ import {
   type Source,
 } from "transactional-inbox";
 import { eraseFromHandler } from "./erasures.ts";
-import { letterIn, type Letter, type Run } from "./journal.ts";
+import { letterIn, markerOf, type Letter, type Run } from "./journal.ts";
 import type { World } from "./world.ts";
 
 export const consumerName = "shop";
@@ -82,7 +82,9 @@ async function handle(world: World, release: Release, letter: Letter, context: C
   if (letter.trait === "erases") await eraseFromHandler(world, letter);
   try {
     const result = await world.handler.handle(run, tx, world);
-    if (world.has("effects")) outbox.send({ destination, json: letter });
+    // A handler that has erased a customer does not write that customer down again.
+    const json = letter.trait === "erases" ? { ...letter, marker: markerOf("john") } : letter;
+    if (world.has("effects")) outbox.send({ destination, json });
     return result;
   } catch (error) {
     if (/connection/i.test(String(error))) run.end = "cut off";
