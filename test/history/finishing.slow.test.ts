@@ -96,10 +96,9 @@ async function project(t: TestContext, tenants: readonly string[] = []) {
     join(cwd, "fix.ts"),
     'export default async ({ id }, { tx }) => void (await tx.query("insert into public.booking (entry) values ($1)", [id]));',
   );
-  const route = open(
-    { orders: { history: "7d", handler() {} } },
-    tenants.length > 0 ? (many as never) : {},
-  ).route("orders");
+  const route = open({ orders: { history: "7d", handler() {} } }, tenants.length > 0 ? many : {}).route(
+    "orders",
+  );
   const send = async (prefix: string): Promise<void> => {
     const ids = Array.from({ length: 40 }, (_, n) => `${prefix}${n}`);
     writeFileSync(join(cwd, `${prefix}.ndjson`), ids.map((id) => `{"id":"${id}"}\n`).join(""));

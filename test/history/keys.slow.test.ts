@@ -8,7 +8,10 @@ import { importReleased } from "../releases/build-release.ts";
 import { gate, inTime, until } from "../support/wait.ts";
 import { applied, correction, decider, order, rebuild, releases } from "./using.ts";
 
-const released = await importReleased("e3030e72", ["src/index.ts", "src/replay.ts"]);
+const released = (await importReleased("e3030e72", ["src/index.ts", "src/replay.ts"])) as {
+  defineConsumer: typeof defineConsumer;
+  replay: typeof replay;
+};
 
 /** Reads a balance and writes it back, so it loses a change that another handler of its key makes meanwhile. */
 const adds =
@@ -37,7 +40,8 @@ async function tills(t: TestContext, tenants: readonly string[] = []) {
     );
   let rounds = 0;
   type Live = ReturnType<typeof live>;
-  const total = async () => (await place.pool.query("select sum(cents)::int from public.till")).rows[0].sum;
+  const total = async () =>
+    (await place.pool.query<{ sum: number }>("select sum(cents)::int from public.till")).rows[0]!.sum;
 
   /** Runs `work` while the consumers get messages for the same keys. Resolves with the sum of all tills, without those messages. */
   async function beside(consumers: readonly Live[], work: () => Promise<unknown>, keys = 2): Promise<number> {
@@ -63,7 +67,7 @@ async function tills(t: TestContext, tenants: readonly string[] = []) {
   async function toCorrect(consumer: Live, count: number, keys = 2): Promise<RouteReplayOptions> {
     for (const message of orders("old", count, keys)) await consumer.route("orders").process(message);
     await sleep(2);
-    const until: Date = (await place.pool.query("select clock_timestamp() as at")).rows[0].at;
+    const until = (await place.pool.query<{ at: Date }>("select clock_timestamp() as at")).rows[0]!.at;
     const policy = { ...correction, of: consumer.name };
     return {
       consumer,
@@ -132,7 +136,7 @@ for (const [corrected, running] of [
 test("one correction that runs with both releases at once keeps its keys apart", async (t) => {
   const { live, beside, toCorrect } = await tills(t);
   const options = await toCorrect(live(defineConsumer), 100);
-  const old = { ...options, consumer: live(released.defineConsumer) };
+  const old: typeof options = { ...options, consumer: live(released.defineConsumer) };
   const both = () => Promise.all([replay(options).finished, released.replay(old).finished]);
   assert.equal(await beside([], both), 100_100);
 });
