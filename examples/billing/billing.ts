@@ -5,6 +5,7 @@ import { createTransport } from "nodemailer";
 import pg from "pg";
 import { byType, defineConsumer, formats, sent, type RouteContext } from "transactional-inbox";
 import { rabbitmq } from "transactional-inbox/rabbitmq";
+import { standardWebhooks, stripe } from "transactional-inbox/senders";
 import { z } from "zod";
 import { invoice } from "./tables.ts";
 
@@ -35,8 +36,7 @@ export default defineConsumer({
       ),
     },
     stripe: {
-      webhook: { verify: { scheme: "stripe", secret: env.STRIPE_SECRET! } },
-      format: "stripe",
+      webhook: stripe({ secret: env.STRIPE_SECRET }),
       handler: byType(
         {
           "invoice.paid": {
@@ -48,8 +48,7 @@ export default defineConsumer({
       ),
     },
     bank: {
-      webhook: { verify: { scheme: "standard-webhooks", secret: env.BANK_SECRET! } },
-      format: formats.standardWebhooks({ producer: "bank" }),
+      webhook: standardWebhooks({ secret: env.BANK_SECRET, producer: "bank" }),
       handler: byType(
         {
           "transfer.received": {

@@ -2,23 +2,28 @@
 import { createServer } from "node:http";
 import { Hono } from "hono";
 import pg from "pg";
-import { defineConsumer, sql } from "transactional-inbox";
+import { byType, defineConsumer, sql } from "transactional-inbox";
 import { toNodeListener } from "transactional-inbox/http";
+import { stripe } from "transactional-inbox/senders";
 
-type Paid = { data: { object: { id: string; amount_paid: number } } };
+// With the package stripe, use its type Stripe.Event, which has all events.
+type Paid = { type: "invoice.paid"; data: { object: { id: string; amount_paid: number } } };
 
 const billing = defineConsumer({
   name: "billing",
   pool: (url) => new pg.Pool({ connectionString: url }),
   routes: {
     stripe: {
-      webhook: { verify: { scheme: "stripe", secret: process.env.STRIPE_SECRET! } },
-      format: "stripe",
-      handler(message) {
-        if (message.type !== "invoice.paid") return;
-        const { id, amount_paid } = (message.json() as Paid).data.object;
-        return sql`update invoice set paid_cents = paid_cents + ${amount_paid} where id = ${id}`.expecting(1);
-      },
+      webhook: stripe<Paid>({ secret: process.env.STRIPE_SECRET }),
+      handler: byType(
+        {
+          "invoice.paid": ({ data: event }) => {
+            const { id, amount_paid: cents } = event.data.object;
+            return sql`update invoice set paid_cents = paid_cents + ${cents} where id = ${id}`.expecting(1);
+          },
+        },
+        { others: "ignore" },
+      ),
     },
   },
 });
@@ -31,7 +36,7 @@ function close() {
   return new Promise((closed) => server.close(closed));
 }
 
-// It also applies webhooks that an operator retries from quarantine. SIGTERM stops it in good order.
+// It also retries the webhooks that have failed. SIGTERM stops it in good order.
 const service = await billing.start({ port: false, drainMs: 2_000, close });
 app.post("/webhooks/stripe", (c) => service.fetch(c.req.raw));
 app.get("/health", (c) => service.fetch(c.req.raw));

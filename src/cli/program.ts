@@ -207,9 +207,11 @@ function quietly(command: Command, io: Io): void {
       },
       // Names alone leave room for what the commands do. Their arguments are in their own help.
       subcommandTerm: (inner) => inner.name(),
-      // An empty default says nothing.
       optionDescription(option) {
-        return Help.prototype.optionDescription.call(this, option).replace(/ \(default: (?:""|\[\])\)$/, "");
+        const text = Help.prototype.optionDescription.call(this, option);
+        if (option.flags.endsWith("<time>")) return `${text}; a date means 00:00 UTC`;
+        // An empty default says nothing.
+        return text.replace(/ \(default: (?:""|\[\])\)$/, "");
       },
     })
     .helpCommand(false);
