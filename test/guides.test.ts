@@ -41,3 +41,14 @@ test("no line of code in the core pages and the README has more than 88 characte
   );
   assert.deepEqual(long, []);
 });
+
+test("the routes that a newcomer copies keep failed webhooks, and use up no ids of other types", () => {
+  const examples = readdirSync(join(root, "examples"), { recursive: true, encoding: "utf8" })
+    .filter((path) => path.endsWith(".ts") && !/node_modules|generated|\.next/.test(path))
+    .map((path) => `examples/${path}`);
+  const withoutSender = /^( +)webhook: \{(?:\n[^]*?^\1\}|.*)/gm;
+  for (const path of ["README.md", ...corePages, ...examples]) {
+    for (const [webhook] of read(path).matchAll(withoutSender)) assert.match(webhook, /keepFailed/, path);
+    assert.doesNotMatch(read(path), /\.type !== .*\) return\b/, path);
+  }
+});

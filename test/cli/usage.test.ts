@@ -18,6 +18,13 @@ test("help has examples, goes to stdout and is no failure", async () => {
   assert.equal(stderr, "");
 });
 
+test("the help of a flag that takes a time says what a date means", async () => {
+  for (const command of ["history list", "history apply", "quarantine list", "replay run", "reconcile"]) {
+    const { stdout } = await runHere([...command.split(" "), "--help"]);
+    assert.match(stdout.replaceAll(/\s+/g, " "), /--until <time>[^<]*a date means 00:00 UTC/, command);
+  }
+});
+
 test("the version is the package's", async () => {
   const { version } = JSON.parse(readFileSync(packageFile, "utf8")) as { version: string };
   assert.deepEqual(await runInbox(["--version"]), { code: 0, stdout: `${version}\n`, stderr: "" });
