@@ -116,7 +116,7 @@ for (const kind of brokers) {
       /"p-3"/,
     );
 
-    await recipe(["advanced/pending.md", "inbox pause"]);
+    await recipe(["operations/pausing.md", "pause accounting"]);
     await until(
       () => run.health(),
       ({ paused }) => paused,
@@ -124,7 +124,7 @@ for (const kind of brokers) {
     await queue.send([paying("p-5", "a", 1_000)]);
     assert.match(await recipe(["quarantine.md", "inbox status"], {}, 3), /accounting +paused/);
     assert.equal(await balance(), 111);
-    await recipe(["advanced/pending.md", "inbox resume"]);
+    await recipe(["operations/pausing.md", "resume accounting"]);
     await until(async () => (await balance()) === 1_111);
 
     writeFileSync("sent.txt", "p-1\np-2\np-4\np-5\np-6\n");

@@ -15,6 +15,14 @@ export const examplesOf = (document: string): readonly string[] =>
     ([, text = ""]) => text,
   );
 
+/** The first code within a document's sentences that begins with `start`. */
+export function inlineCodeOf(document: string, start: string): string {
+  const parts = readFileSync(join(root, document), "utf8").split("`");
+  const code = parts.find((part) => part.startsWith(start));
+  if (code === undefined) throw new Error(`${document} has no code that begins with "${start}".`);
+  return code;
+}
+
 /** An account `a` with nothing on it, as the documents' examples expect. */
 export async function exampleDatabase(t: Scope): Promise<TestDatabase> {
   const database = await testDatabase(t);

@@ -4,13 +4,25 @@ import { confluentFor, confluentPackage, confluentRequire } from "../../support/
 import {
   exampleDatabase,
   examplesOf,
+  inlineCodeOf,
   stoppedAfter,
   runExample,
   runProgram,
 } from "../../support/run-example.ts";
 import { assertCommitted, testTopic } from "./support.ts";
 
-const [process_ = "", kafkajs = "", byOffset = ""] = examplesOf("docs/sources/kafka.md");
+const page = "docs/sources/kafka.md";
+const [process_ = ""] = examplesOf(page);
+
+// The page gives its two other programs as one changed line of the first.
+const kafkajs = `
+  import { Kafka } from "kafkajs";
+  import { kafkajs } from "transactional-inbox/kafka";
+  const brokers = process.env.KAFKA_BROKERS.split(",");
+  ${process_.replace(/import confluentKafka .*/, "").replace(/client: .*/, `${inlineCodeOf(page, "client:")},`)}`;
+const byOffset = `
+  import { offsets } from "transactional-inbox";
+  ${process_.replace(/format: .*/, `${inlineCodeOf(page, "protect:")},`).replace(/const service = .*/s, "")}`;
 const value = JSON.stringify({ account: "a", amount: 5 });
 
 test("the process of docs/sources/kafka.md applies a payment once, as it says", async (t) => {
@@ -36,19 +48,9 @@ test("the source of docs/sources/kafka.md with kafkajs applies a record, and wri
   if (at === undefined) return;
   const database = await exampleDatabase(t);
   await at.publish([{ id: "e1", value }]);
-  const rest = `
-    import pg from "pg";
-    import { defineConsumer, formats, sql } from "transactional-inbox";
-    const format = formats.header({ idHeader: "message-id", producer: "payments" });
-    const service = await defineConsumer({
-      name: "accounting",
-      pool: (url) => new pg.Pool({ connectionString: url }),
-      routes: { payments: { source, format, handler: () => sql\`update account set balance = balance + 5\` } },
-    }).start();
-    await service.finished;`;
   const env = { KAFKA_BROKERS: at.brokers.join(","), TOPIC: at.topic };
   const example = kafkajs.replace('groupId: "accounting"', `groupId: ${JSON.stringify(at.groupId)}`);
-  const { stdout, stderr } = await runProgram(t, database, "kafka", stoppedAfter(1, example + rest), env);
+  const { stdout, stderr } = await runProgram(t, database, "kafka", stoppedAfter(1, example), env);
   // kafkajs writes its log to the same place.
   assert.equal(stdout.trim().split("\n").at(-1), "applied");
   assert.equal(stderr, "");

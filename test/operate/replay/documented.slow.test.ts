@@ -10,13 +10,13 @@ import { runHere } from "../../cli/in-process.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { tenantDatabase } from "../../inbox/many-schemas/support.ts";
 import type { TestDatabase } from "../../support/postgres.ts";
-import { exampleDatabase, examplesOf, runExample } from "../../support/run-example.ts";
+import { exampleDatabase, examplesOf, inlineCodeOf, runExample } from "../../support/run-example.ts";
 import { postgres } from "../../../src/store/postgres.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 const page = "docs/operations/replay.md";
 const text = readFileSync(join(root, page), "utf8");
-const [accounting = "", fix = "", example = "", kafkaExample = ""] = examplesOf(page);
+const [accounting = "", fix = "", example = ""] = examplesOf(page);
 
 const payments = [1, 2, 3, 4, 5].map((n) => ({ id: `p-${n}`, account: "a", amount: n }));
 const lines = payments.map((one) => `${JSON.stringify(one)}\n`).join("");
@@ -99,7 +99,26 @@ test("the Kafka example of docs/operations/replay.md brings a projection up to d
   const database = await exampleDatabase(t);
   await database.pool.query("create table balances_v3 (account text primary key, payments int)");
   await database.pool.query("insert into balances_v3 values ('a', 0)");
-  const source = kafkaExample.replace("2030-01-01", "2001-01-01");
+  const source = `
+    import { Kafka } from "kafkajs";
+    import pg from "pg";
+    import { defineConsumer, formats, sql } from "transactional-inbox";
+    import { kafkajs } from "transactional-inbox/kafka";
+    import { replay, replayKafka } from "transactional-inbox/replay";
+    const payments = {
+      format: formats.header({ idHeader: "message-id", producer: "payments" }),
+      handler: ({ key }) => sql\`update balances_v3 set payments = payments + 1 where account = \${key}\`,
+    };
+    const pool = (url) => new pg.Pool({ connectionString: url });
+    const consumer = defineConsumer({ name: "balances@3", pool, routes: { payments } });
+    const config = { brokers: process.env.KAFKA_BROKERS.split(",") };
+    const [client, admin] = [kafkajs(Kafka, config), new Kafka(config).admin()];
+    const [topics, groupId] = [[process.env.TOPIC], "balances-3-replay"];
+    await admin.connect();
+    const policy = { kind: "projection", name: "balances", version: 3 };
+    const source = ${inlineCodeOf(page, "(route) => replayKafka")};
+    await replay({ consumer, route: "payments", policy, source, by: "ann", why: "version 3" }).finished;
+    await Promise.all([admin.disconnect(), consumer.close()]);`;
   await runExample(t, database, "replay", source, {
     KAFKA_BROKERS: at.brokers.join(","),
     TOPIC: at.topic,
