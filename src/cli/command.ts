@@ -7,7 +7,7 @@ import { adminWith, type Admin } from "../operate/admin.ts";
 import type { Driver } from "../store/drivers/driver.ts";
 import { postgres } from "../store/postgres.ts";
 import type { Decider } from "../store/quarantine/decision.ts";
-import { isSchemaStores, type SchemaStores } from "../store/many-schemas/schema-stores.ts";
+import { homeStore, isSchemaStores, type SchemaStores } from "../store/many-schemas/schema-stores.ts";
 import type { Store } from "../store/store.ts";
 import { tuning } from "../util/tuning.ts";
 import { withAnswerLimit } from "./database/answer-limit.ts";
@@ -115,7 +115,7 @@ export async function withStore<Result>(
     const { payloadKeys } = config;
     const common = {
       payloadKeys,
-      [ownRoutes]: parts && (isSchemaStores(parts.store) ? parts.store.home : parts.store).routes,
+      [ownRoutes]: parts && homeStore(parts.store).routes,
     };
     const stores = isSeveral(schema)
       ? postgres(pool, { ...common, schema: () => "inbox", schemas: schema })

@@ -20,7 +20,7 @@ export function strictOrder(
       try {
         return void owners.set(name, await takeLog(`kafka:${groupId}/${name}`));
       } catch (error) {
-        intake.warn(`${name} is not read until the database answers: ${errorToLog(error)}`);
+        intake.warn(`${name} is not read until the database answers: ${errorToLog(error)}`, error);
         await pauseAfterFailure(failures, signal);
       }
     }

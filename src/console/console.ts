@@ -6,7 +6,6 @@ import { EntryRoutes } from "../consumer/entry-route.ts";
 import type { OpenConsumer } from "../consumer/open-consumer.ts";
 import { invalidOption, InboxError } from "../errors.ts";
 import { checkNames } from "../options/known-options.ts";
-import { errorToLog } from "../message/error-text.ts";
 import { showValue } from "../message/show-value.ts";
 import { createLog, type Log, type Logger } from "../observe/log.ts";
 import { adminWith } from "../operate/admin.ts";
@@ -110,7 +109,8 @@ export function inboxConsole(
     throw invalidOption(
       "dryRun is for other consumers. A declared consumer's entries are tried with their routes.",
     );
-  const log = createLog(rest.logger ?? definitionOf(consumer).logger);
+  const { logger, payloadKeys } = definitionOf(consumer);
+  const log = createLog(rest.logger ?? logger, payloadKeys !== undefined);
   return async (request) => {
     try {
       // At each request, because the consumer may have been closed in between.
@@ -189,7 +189,7 @@ function consoleOf(
   const routes = declared && new EntryRoutes(declared.parts, store);
   const admin = adminWith({ store, redact, redactHeaders }, routes?.checksOf);
   const redaction = createRedaction({ redact, redactHeaders });
-  const log = declared?.log ?? createLog(options.logger);
+  const log = declared?.log ?? createLog(options.logger, store.sealer.seals);
 
   async function visitOf(request: Request, path: string, me: Operator): Promise<Visit> {
     const query = new URL(request.url).searchParams;
@@ -247,7 +247,7 @@ function consoleOf(
 }
 
 function failure(log: Log, error: unknown): Response {
-  log.repeated("error", "console", `The console could not show a page: ${errorToLog(error)}`);
+  log.repeated("error", "console", `The console could not show a page: ${log.textOf(error)}`);
   const away = error instanceof InboxError && error.retryable;
   // Without details, because anyone can send a request for which `who` fails.
   return text(away ? 503 : 500, "This page cannot be shown now. The log of the console says why.");

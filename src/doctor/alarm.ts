@@ -1,7 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { codeOf, invalidOption } from "../errors.ts";
-import { errorToLog } from "../message/error-text.ts";
 import { showValue } from "../message/show-value.ts";
 import type { Log } from "../observe/log.ts";
 import {
@@ -108,7 +107,11 @@ export class Alarm {
       .then(() => this.#look(notWithinMs, findings))
       .catch((error: unknown) => {
         if (!outages.has(codeOf(error)))
-          this.#parts.log.repeated("warn", "alarm", `Problems could not be looked for: ${errorToLog(error)}`);
+          this.#parts.log.repeated(
+            "warn",
+            "alarm",
+            `Problems could not be looked for: ${this.#parts.log.textOf(error)}`,
+          );
         return true;
       }));
   }

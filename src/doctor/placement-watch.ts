@@ -1,4 +1,3 @@
-import { errorToLog } from "../message/error-text.ts";
 import type { Log } from "../observe/log.ts";
 import type { StoreCore } from "../store/connection.ts";
 import { tablesApart } from "../store/doctor/citus-placement.ts";
@@ -53,7 +52,7 @@ export class PlacementWatch {
         this.#log.repeated(
           "warn",
           "citus",
-          `Could not read where Citus has the tables: ${errorToLog(error)}`,
+          `Could not read where Citus has the tables: ${this.#log.textOf(error)}`,
         );
     }
   }

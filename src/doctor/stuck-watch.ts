@@ -1,4 +1,3 @@
-import { errorToLog } from "../message/error-text.ts";
 import type { Log } from "../observe/log.ts";
 import type { StoreCore } from "../store/connection.ts";
 import { isOutage } from "../store/outage.ts";
@@ -37,7 +36,7 @@ export class StuckWatch {
     } catch (error) {
       // Others report a database that is away.
       if (!isOutage(error))
-        this.#log.repeated("warn", "stuck", `Could not look for what is stuck: ${errorToLog(error)}`);
+        this.#log.repeated("warn", "stuck", `Could not look for what is stuck: ${this.#log.textOf(error)}`);
     }
   }
 }

@@ -14,7 +14,7 @@ import { ormFrom, type Orm } from "../orm/orm.ts";
 import { retryPolicies, type RetryOptions, type RetryPolicies } from "../queue/retry.ts";
 import { checkStore } from "../store/check-store.ts";
 import type { BeginOptions, IsolationLevel } from "../store/transaction/lane-transaction.ts";
-import { isSchemaStores, type SchemaStores } from "../store/many-schemas/schema-stores.ts";
+import { homeStore, type SchemaStores } from "../store/many-schemas/schema-stores.ts";
 import type { Store } from "../store/store.ts";
 import { wholeNumber } from "../options/whole-number.ts";
 import { aroundFrom, type Around } from "./handlers/around.ts";
@@ -313,10 +313,7 @@ export function settingsFrom(
     log:
       route !== undefined && options.logger === route.log
         ? route.log
-        : createLog(
-            options.logger,
-            (isSchemaStores(options.store) ? options.store.home : options.store).sealer?.seals,
-          ),
+        : createLog(options.logger, homeStore(options.store).sealer.seals),
     limits,
   };
 }

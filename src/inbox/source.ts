@@ -104,7 +104,7 @@ export interface Intake {
    * the rest. Ask again after `settle` and `resume`. Negative if the run has too many, and 0 while the source is paused, also in `start`.
    */
   readonly room?: (() => number) | undefined;
-  /** Logs a warning: at once, then at most once a minute for the same text. `cause` follows it, but with `payloadKeys` only its class and code. */
+  /** Logs a warning: at once, then at most once a minute for the same text. With `payloadKeys`, the log has only the class and the code of `cause`. */
   warn(message: string, cause?: unknown): void;
   /**
    * Tells the run how long the broker keeps messages, so that ids are kept as long. Call it in `start`. Missing if

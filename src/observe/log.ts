@@ -20,7 +20,7 @@ export interface Logger {
 export interface Log extends Logger {
   /** Whether `debug` and `info` lines are logged. Check this before you build a line for each message. */
   readonly detailed: boolean;
-  /** Describes an error of code that has seen a message. Its text may quote the payload, so it is left out if payloads are encrypted. */
+  /** Describes an error. Its text may quote a payload, so only its class and code are given if payloads are encrypted. */
   textOf(error: unknown): string;
   /** Logs the first line of each `kind` at once, and then at most one a minute with a count. */
   repeated(level: "warn" | "error", kind: string, text: string): void;
@@ -72,6 +72,14 @@ export const textForAll = (error: unknown): string => (anySeals ? withoutText(er
 
 /** An error for a log that must not quote payloads. */
 export const withoutText = (error: unknown): string => `${namesOf(error)} (the text may quote a payload)`;
+
+/** The warning of a source, with its cause as `textOf` describes it: where the warning quotes that error, or else at the end. */
+export function withCause(warning: string, cause: unknown, textOf: Log["textOf"]): string {
+  if (cause === undefined) return warning;
+  const clause = (text: string): string => text.replace(/\.$/, "");
+  const parts = warning.split(clause(errorToLog(cause)));
+  return parts.length > 1 ? parts.join(clause(textOf(cause))) : `${clause(warning)}: ${textOf(cause)}`;
+}
 
 /**
  * Logs through `logger`. Without one, warnings and errors go to stderr. Throws `invalid-option` for anything else. `seals`: whether

@@ -21,7 +21,16 @@ function nameOf(link: unknown): string {
   const code = codeOf(link);
   if (link instanceof InboxError) return code;
   const name = link instanceof Error ? classOf(link) : typeof link;
-  return isCode(code) ? `${name} ${code}` : name;
+  const shown = isCode(code) ? code : brokerCodeOf(link);
+  return shown === undefined ? name : `${name} ${shown}`;
+}
+
+/** Kafka, AMQP and gRPC number their errors. amqplib has the number of a refused login only in its text. */
+function brokerCodeOf(link: unknown): string | undefined {
+  if (!(link instanceof Error)) return undefined;
+  const code: unknown = Object.getOwnPropertyDescriptor(link, "code")?.value;
+  if (typeof code === "number" && /^-?\d{1,3}$/.test(String(code))) return String(code);
+  return /^(?:Handshake terminated by server|Connection closed): (\d{3} \([A-Z-]+\))/.exec(link.message)?.[1];
 }
 
 /** Whether a code looks like one, and not like a word from a payload. */

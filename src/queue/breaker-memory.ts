@@ -1,5 +1,4 @@
 import { hasCode } from "../errors.ts";
-import { errorToLog } from "../message/error-text.ts";
 import type { Log } from "../observe/log.ts";
 import type { StoreCore } from "../store/connection.ts";
 import { isStoreAway } from "../store/outage.ts";
@@ -164,7 +163,7 @@ export class BreakerMemory {
       this.#isUrgent = false;
       this.#unread &&= mayPass(error) ? { error } : undefined;
       if (isStoreAway(error)) return;
-      const text = `Recent failures could not be shared with other processes: ${errorToLog(error)}`;
+      const text = `Recent failures could not be shared with other processes: ${this.#parts.log.textOf(error)}`;
       this.#parts.log.repeated("warn", "breaker", text);
     }
   }

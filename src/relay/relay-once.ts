@@ -126,7 +126,7 @@ export class RelayOnce {
     const { call, stopping, destinations, unopened, asked } = sending;
     const queues = Object.keys(destinations).map(destinationQueue);
     const logger = loggerOf?.(store.schema) ?? options.logger;
-    const log = createLog(logger);
+    const log = createLog(logger, store.sealer.seals);
     if (loggerOf !== undefined) await refuseIfAway(store);
     if (call.everyMs !== undefined) await noteSchedule(store, queues, { everyMs: call.everyMs });
     call.served({ store, log, alarm: alarmFrom(store, options.onProblem, log) });

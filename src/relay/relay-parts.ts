@@ -39,7 +39,7 @@ export function relayParts(
   if (names.length === 0) throw invalidOption("destinations must have at least one destination.");
   const leaseMs = wholeNumber("workerLeaseMs", options.workerLeaseMs, 10_000, 100, 86_400_000);
   const stopTimeoutMs = wholeNumber("stopTimeoutMs", options.stopTimeoutMs, 10_000, 0, 86_400_000);
-  const log = createLog(options.logger);
+  const log = createLog(options.logger, store.sealer.seals);
   const queues = names.map(destinationQueue);
   const watch = new StoreWatch(store, log, queues);
   const alarm = alarmFrom(store, options.onProblem, log);

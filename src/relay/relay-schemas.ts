@@ -1,5 +1,4 @@
 import { ignore, InboxError } from "../errors.ts";
-import { errorToLog } from "../message/error-text.ts";
 import { createLog, namedLogger } from "../observe/log.ts";
 import { Poller } from "../queue/poller.ts";
 import { cuttableStore, type CuttableStore } from "../store/cuttable-store.ts";
@@ -27,7 +26,7 @@ const lastAnswersMs = 2_000;
 
 /** Sends the effects of many schemas. One poller finds those that have any. */
 export function relaySchemas(limits: RelayLimits, options: RelayOptions, stores: SchemaStores): Relay {
-  const log = createLog(options.logger);
+  const log = createLog(options.logger, stores.home.sealer.seals);
   const reading = readingOf(options);
   const shared = Object.entries(options.destinations ?? {}).map(([name, given]) =>
     shareDestination(name, given, reading),
@@ -82,7 +81,7 @@ export function relaySchemas(limits: RelayLimits, options: RelayOptions, stores:
 
   function failed(schema: string, error: unknown): void {
     const known = relays.get(schema);
-    const text = `Could not look for effects in schema "${schema}": ${errorToLog(error)}`;
+    const text = `Could not look for effects in schema "${schema}": ${log.textOf(error)}`;
     if (known === undefined) {
       unseen.set(schema, text);
       return log.repeated("warn", "look", text);

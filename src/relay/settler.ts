@@ -1,6 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { causes, codeOf } from "../errors.ts";
-import { errorToLog } from "../message/error-text.ts";
 import { publish } from "../observe/events.ts";
 import type { SlotLeases } from "../queue/slot-leases.ts";
 import { settle, type Verdict } from "../store/effects/settle.ts";
@@ -96,7 +95,7 @@ export class Settler {
     const request = { destination, verdicts, done };
     const gone = await settle(context.store, request).catch((error: unknown) => {
       if (!isUnreadable(error)) throw error;
-      const text = `Details of answers were not stored: ${errorToLog(error)}`;
+      const text = `Details of answers were not stored: ${context.log.textOf(error)}`;
       context.log.repeated("error", "unreadable answer", text);
       return settle(context.store, { ...request, verdicts: verdicts.map(withoutDetails) });
     });

@@ -53,13 +53,13 @@ export class StoreWatch {
   /** Call it with the error of any statement. */
   readonly failed = (error: unknown): void => {
     if (!isStoreAway(error)) {
-      const text = `A statement of the relay failed, and is tried again: ${errorToLog(error)}`;
+      const text = `A statement of the relay failed, and is tried again: ${this.#log.textOf(error)}`;
       return this.#log.repeated("error", `statement ${codeOf(error)}`, text);
     }
     if (this.away) return;
     this.#outage = `The database does not answer: ${errorToLog(error)}`;
     publish("relay-store", { schema: this.#schema, state: "away", error });
-    this.#log.warn(`The database does not answer. The relay waits for it: ${errorToLog(error)}`);
+    this.#log.warn(`The database does not answer. The relay waits for it: ${this.#log.textOf(error)}`);
   };
 
   works(): void {

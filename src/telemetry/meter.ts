@@ -1,4 +1,3 @@
-import { errorToLog } from "../message/error-text.ts";
 import { countEvents } from "../observe/count-events.ts";
 import { createLog, type Log, type Logger } from "../observe/log.ts";
 import { metrics, type Metric } from "../observe/metrics.ts";
@@ -38,7 +37,7 @@ export class Meter {
   constructor({ store, logger }: MeterOptions, onValue?: OnValue) {
     if (store !== undefined) checkStore(store);
     this.#store = store;
-    this.#log = createLog(logger);
+    this.#log = createLog(logger, store?.sealer.seals);
     this.#tally = new Tally(onValue);
     this.#stop = countEvents(this.#tally);
     this.#stopSampling = store && sampleLockWaits(store, this.#tally);
@@ -64,7 +63,7 @@ export class Meter {
     this.#measuredAt = "now";
     this.#measuring = measureStore(store, this.#tally)
       .catch((error: unknown) =>
-        this.#log.repeated("warn", "metrics", `The database was not measured: ${errorToLog(error)}`),
+        this.#log.repeated("warn", "metrics", `The database was not measured: ${this.#log.textOf(error)}`),
       )
       .finally(() => (this.#measuredAt = performance.now()));
   }

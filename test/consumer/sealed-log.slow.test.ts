@@ -15,6 +15,8 @@ import { listReplays, noteReplay, startReplay } from "../../src/store/replay/run
 import { onTestEnd } from "../support/cleanup.ts";
 import { until } from "../support/wait.ts";
 import { message, quietly, shop } from "./support.ts";
+import { findQueueFacts } from "../../src/brokers/rabbitmq/queue-facts.ts";
+import { namesOf } from "../../src/observe/reason.ts";
 
 const key = Buffer.alloc(32, 1);
 const payloadKeys = { current: () => ({ id: "k1", key }), byId: () => key };
@@ -29,6 +31,7 @@ const lines = [
   /"closed" is paused/,
   /afterCommit callback failed/,
   /key function threw/,
+  /management API could not be asked/,
   /run of lines.*has failed/,
   /lines could not settle/,
   /could not be answered.*\[route decoding/,
@@ -47,6 +50,18 @@ for (const seals of [false, true])
       name: "queue",
       async start(intake) {
         readKey(fail, { message: {}, part: "", headers: {} }, intake.warn);
+        await findQueueFacts(
+          "orders",
+          {
+            queueFacts: {},
+            management: {
+              get url() {
+                return fail();
+              },
+            },
+          },
+          intake.warn,
+        );
       },
       async settle() {},
       async stop() {},
@@ -123,4 +138,23 @@ test("the error that has ended a replay is stored encrypted", async (t) => {
   await noteReplay(store, id, {}, { ended: "failed", error: "no account for jane" });
   assert.doesNotMatch(JSON.stringify((await pool.query("select * from inbox.replay")).rows), /jane/);
   assert.equal((await listReplays(store))[0]!.error, "no account for jane");
+});
+
+test("with payloadKeys, the log has only the code of an error that a trigger raises in the inbox's own statement", async (t) => {
+  const { options, closing, logged, pool } = await shop(t);
+  await pool.query(`create function audit() returns trigger language plpgsql as $$ begin raise 'not for jane'; end $$;
+                    create trigger audit before insert on inbox.declared_route execute function audit()`);
+  const consumer = closing(defineConsumer({ ...options, payloadKeys, routes: { orders: { handler() {} } } }));
+  await consumer.start(quietly);
+  await consumer.route("orders").process(message("1"));
+  await until(() => logged.some((line) => line.includes("could not be recorded")));
+  assert.match(logged.join("\n"), /could not be recorded.*DatabaseError P0001/);
+  assert.doesNotMatch(logged.join("\n"), /jane/);
+});
+
+test("a broker's refusal of a login can be told without its text", () => {
+  const ofAmqplib = new Error('Handshake terminated by server: 403 (ACCESS-REFUSED) with message "jane"');
+  assert.equal(namesOf(ofAmqplib), "Error 403 (ACCESS-REFUSED)");
+  assert.equal(namesOf(Object.assign(new Error("jane"), { code: -169 })), "Error -169");
+  assert.equal(namesOf(Object.assign(new Error("jane"), { code: 4242424242 })), "Error");
 });

@@ -12,8 +12,13 @@ import {
   type Protection,
 } from "../../src/index.ts";
 import { message, recordEffect, testInbox } from "./support.ts";
+import { createSealer } from "../../src/store/sealer.ts";
 
-const store = { connect: () => undefined, driver: { maxConnections: 10 } } as unknown as Store;
+const store = {
+  connect: () => undefined,
+  driver: { maxConnections: 10 },
+  sealer: createSealer(undefined),
+} as unknown as Store;
 
 const byVersion = versions({ entity: ({ key }) => key, version: () => 1 });
 

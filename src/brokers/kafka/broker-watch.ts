@@ -6,7 +6,7 @@ export interface BrokerWatchOptions {
   readonly timeoutMs: number;
   /** Asks a broker for the topics. Rejects with `source-failed` if one does not exist. */
   readonly ask: () => Promise<void>;
-  readonly warn: (message: string) => void;
+  readonly warn: (message: string, cause?: unknown) => void;
   readonly failed: (error: Error) => void;
 }
 
@@ -55,7 +55,7 @@ export function createBrokerWatch({ timeoutMs, ask, warn, failed }: BrokerWatchO
       if (stopped) return;
       if (!hasCode(error, "source-failed")) {
         why = `: ${errorToLog(error)}`;
-        return warn(`A broker does not answer${why}`);
+        return warn(`A broker does not answer${why}`, error);
       }
       alive();
       missingSince ??= performance.now();

@@ -1,5 +1,6 @@
 import { nameOf, type TopicPartition } from "./kafka-client.ts";
 import type { ConfluentConsumer } from "./confluent-shapes.ts";
+import { errorToLog } from "../../message/error-text.ts";
 
 /**
  * Pauses and resumes partitions. librdkafka keeps a partition paused when it is taken away and assigned again. Without
@@ -7,7 +8,7 @@ import type { ConfluentConsumer } from "./confluent-shapes.ts";
  */
 export class ConfluentPauses {
   readonly #consumer: ConfluentConsumer;
-  readonly #warn: (message: string) => void;
+  readonly #warn: (message: string, cause?: unknown) => void;
   readonly #resting = new Set<string>();
   readonly #paused = new Set<string>();
   readonly #given = new Set<string>();
@@ -15,7 +16,7 @@ export class ConfluentPauses {
   /** The partitions that are resumed before the others. */
   #first: ReadonlySet<string> | undefined;
 
-  constructor(consumer: ConfluentConsumer, warn: (message: string) => void) {
+  constructor(consumer: ConfluentConsumer, warn: (message: string, cause?: unknown) => void) {
     this.#consumer = consumer;
     this.#warn = warn;
   }
@@ -85,7 +86,7 @@ export class ConfluentPauses {
       if (toResume.length > 0) this.#consumer.resume(toResume);
       for (const partition of toResume) paused.delete(nameOf(partition));
     } catch (error) {
-      this.#warn(`Partitions could not be paused or resumed: ${(error as Error).message}`);
+      this.#warn(`Partitions could not be paused or resumed: ${errorToLog(error)}`, error);
     }
   }
 }

@@ -7,6 +7,7 @@ import {
   type ConfluentPartition,
 } from "./confluent-shapes.ts";
 import type { Turns } from "./confluent-turns.ts";
+import { errorToLog } from "../../message/error-text.ts";
 
 export interface ConfluentRebalanceParts {
   readonly consumer: ConfluentConsumer;
@@ -32,19 +33,19 @@ export class ConfluentRebalance {
   }
 
   /** The callback `rebalance_cb`. librdkafka waits until the partitions are assigned or unassigned. */
-  on({ code, message }: ConfluentError, partitions: readonly TopicPartition[]): void {
+  on(error: ConfluentError, partitions: readonly TopicPartition[]): void {
     const { consumer, events, turns, closing } = this.#parts;
     // The client can tell this only inside the callback. Asking it after it has disconnected crashes the process.
     const lost = !closing() && consumer.assignmentLost();
     const answer = async (): Promise<void> => {
-      if (code === assignPartitions) return this.#assign(partitions);
-      if (code === revokePartitions) return this.#revoke(partitions, lost);
-      events.warn(`The group could not rebalance: ${message}`);
+      if (error.code === assignPartitions) return this.#assign(partitions);
+      if (error.code === revokePartitions) return this.#revoke(partitions, lost);
+      events.warn(`The group could not rebalance: ${errorToLog(error)}`, error);
       return turns.between(() => void consumer.unassign());
     };
     // While it disconnects, librdkafka blocks until this is answered, so do not wait for earlier ones.
     this.#last = (closing() ? answer() : this.#last.then(answer)).catch((error: unknown) => {
-      if (!closing()) events.warn(`A rebalance failed: ${(error as Error).message}`);
+      if (!closing()) events.warn(`A rebalance failed: ${errorToLog(error)}`, error);
     });
   }
 
@@ -95,7 +96,7 @@ export class ConfluentRebalance {
       } catch (error) {
         // The client then finds the offsets itself, and the first record shows where it started.
         if (tries === committedTries) return asked.map((partition) => ({ ...partition, start: undefined }));
-        events.warn(`Committed offsets could not be read: ${(error as Error).message}`);
+        events.warn(`Committed offsets could not be read: ${errorToLog(error)}`, error);
       }
     }
   }

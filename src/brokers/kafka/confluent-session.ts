@@ -31,6 +31,7 @@ import {
   type TopicPartition,
   type Watermarks,
 } from "./kafka-client.ts";
+import { errorToLog } from "../../message/error-text.ts";
 
 const requestTimeoutMs = 5_000;
 const connectTimeoutMs = 15_000;
@@ -252,7 +253,7 @@ export class ConfluentSession implements KafkaSession {
 
   #report(error: ConfluentError): void {
     if (!finalErrors.has(error.code) && error.isFatal !== true) {
-      return this.#events.warn(`The Kafka client reports: ${error.message}`);
+      return this.#events.warn(`The Kafka client reports: ${errorToLog(error)}`, error);
     }
     this.#events.failed(gaveUp(error));
   }

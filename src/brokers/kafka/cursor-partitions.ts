@@ -145,7 +145,7 @@ export class CursorPartitions {
         return await action(session);
       } catch (error) {
         if (isFinal(error)) throw error;
-        this.#intake.warn(`${what}: ${errorToLog(error)}`);
+        this.#intake.warn(`${what}: ${errorToLog(error)}`, error);
         await new Promise((resolve) => setTimeout(resolve, retryMs));
       }
     }

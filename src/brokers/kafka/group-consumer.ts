@@ -41,7 +41,8 @@ export class GroupConsumer {
       intervalMs: settings.commitIntervalMs,
       owned: () => assignments.all(),
       send: (positions) => this.#commit(positions),
-      refused: (error) => intake.warn(`The broker did not accept a commit of offsets: ${errorToLog(error)}`),
+      refused: (error) =>
+        intake.warn(`The broker did not accept a commit of offsets: ${errorToLog(error)}`, error),
     });
     const assignments = new Assignments({
       run,
@@ -158,7 +159,7 @@ export class GroupConsumer {
       records: (records) => this.#receive(records),
       readTo: (position) => this.#readTo(position),
       alive: () => this.#watch.alive(),
-      warn: (text) => this.#run.intake.warn(text),
+      warn: (text, cause) => this.#run.intake.warn(text, cause),
       failed: (error) => this.#fail(error),
     };
   }

@@ -70,7 +70,7 @@ export interface ClientEvents {
   readTo(position: Position): void;
   /** A broker answered. */
   alive(): void;
-  warn(message: string): void;
+  warn(message: string, cause?: unknown): void;
   /** The client cannot continue. */
   failed(error: Error): void;
 }

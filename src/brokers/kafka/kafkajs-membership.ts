@@ -3,6 +3,7 @@ import type { Admin, Consumer } from "kafkajs";
 import { delayAfter, type Delays } from "../../util/back-off.ts";
 import { nameOf, type Assignment, type ClientEvents, type TopicPartition } from "./kafka-client.ts";
 import type { KafkajsWatermarks } from "./kafkajs-watermarks.ts";
+import { errorToLog } from "../../message/error-text.ts";
 
 /** A partition in the current generation of the group. */
 export interface KafkajsMember extends TopicPartition {
@@ -83,7 +84,7 @@ export class KafkajsMembership {
       if (this.#assigned.length > 0) await this.#begin(this.#assigned, isOver);
     } catch (error) {
       // The consumer crashed meanwhile. It joins again or reports an error.
-      if (!isOver()) events.warn(`The Kafka client reports: ${(error as Error).message}`);
+      if (!isOver()) events.warn(`The Kafka client reports: ${errorToLog(error)}`, error);
     }
   }
 
@@ -133,7 +134,7 @@ export class KafkajsMembership {
       } catch (error) {
         if (isOver()) break;
         if (isFinal(error)) throw error;
-        this.#parts.events.warn(`Committed offsets could not be read: ${(error as Error).message}`);
+        this.#parts.events.warn(`Committed offsets could not be read: ${errorToLog(error)}`, error);
         await sleep(delayAfter(delays, failures, Math.random));
       }
     }

@@ -22,6 +22,7 @@ import { createKafkajsSockets } from "./kafkajs-sockets.ts";
 import { askGroupOffsets, createKafkajsWatermarks } from "./kafkajs-watermarks.ts";
 import { topicConfigOf } from "./kept.ts";
 import { warnOfNames } from "../../options/known-options.ts";
+import { errorToLog } from "../../message/error-text.ts";
 
 /** The configuration for `new Kafka(...)`: `brokers`, `clientId`, `ssl`, `sasl`, … */
 export type KafkajsConfig = Readonly<Record<string, unknown>>;
@@ -130,7 +131,7 @@ async function open(given: Given, request: ClientRequest, events: ClientEvents):
       if (!isPassing(error)) return events.failed(gaveUp(error));
       setTimeout(run, restartMs);
     }
-    events.warn(`The Kafka client restarts: ${error.message}`);
+    events.warn(`The Kafka client restarts: ${errorToLog(error)}`, error);
     if (isLoading(error)) return;
     // Count restarts only while a broker answers. BrokerWatch limits the time without one.
     admin.listTopics().then((existing) => {
@@ -211,7 +212,8 @@ async function partitionsOfOthers(admin: Admin, topic: string, events: ClientEve
     return topics.find(({ name }) => name === topic)?.partitions.length ?? 0;
   } catch (error) {
     events.warn(
-      `Other members subscribe to ${topic}, and are given none of its partitions: ${(error as Error).message}`,
+      `Other members subscribe to ${topic}, and are given none of its partitions: ${errorToLog(error)}`,
+      error,
     );
     return 0;
   }

@@ -69,6 +69,7 @@ export async function reportKept(
           (client.topicConfig === undefined
             ? "To tell it, set `kept` in the options of the run."
             : "Allow this user DescribeConfigs on the topic, or set `kept` in the options of the run."),
+        error,
       );
     }
   }

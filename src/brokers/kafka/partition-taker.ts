@@ -46,6 +46,7 @@ export class PartitionTaker {
       } catch (error) {
         this.#run.intake.warn(
           `${showList(assignments.map(nameOf))}: not read until database and broker answer: ${errorToLog(error)}`,
+          error,
         );
         await sleep(retryMs);
       }
@@ -213,7 +214,10 @@ export class PartitionTaker {
       }
     } catch (error) {
       if (!this.#run.stopped)
-        intake.warn(`${name}: could not check that offset ${start} still exists: ${errorToLog(error)}`);
+        intake.warn(
+          `${name}: could not check that offset ${start} still exists: ${errorToLog(error)}`,
+          error,
+        );
     }
   }
 

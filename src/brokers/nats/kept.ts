@@ -53,6 +53,7 @@ export async function reportKept(jetstream: NatsJetStream, stream: string, intak
     intake.warn(
       `The source could not ask how long NATS keeps ${stream} (${errorToLog(error)}), so it cannot check whether ids are kept long ` +
         `enough. Allow this user requests to $JS.API.STREAM.INFO.${stream}, or set \`kept\` in the options of the run.`,
+      error,
     );
     return false;
   }

@@ -190,7 +190,7 @@ export class NatsSession {
         if (missingSince !== undefined && performance.now() - missingSince >= missingConsumerMs) {
           return this.#fail(`The consumer is gone and did not come back: ${text}`, error);
         }
-        intake.warn(`Messages cannot be pulled: ${text}. Retrying.`);
+        intake.warn(`Messages cannot be pulled: ${text}. Retrying.`, error);
         this.#consumer = undefined;
         // The second consumer may be gone. It is made again.
         if (this.#second !== undefined) this.#history = undefined;
@@ -256,6 +256,7 @@ export class NatsSession {
     this.#parts.intake.warn(
       `The database may lack messages ${from} to ${to} of ${this.#parts.settings.stream}, and they cannot be read again${why}. ` +
         `Allow this user to create consumers of the stream, and restart.`,
+      error,
     );
   }
 
@@ -353,6 +354,7 @@ export class NatsSession {
     this.#unconfirmed += failed.length;
     this.#parts.intake.warn(
       `The server did not confirm acknowledgements (${errorToLog(failed[0].reason)}). Their messages may come again, as duplicates.`,
+      failed[0].reason,
     );
   }
 }

@@ -11,14 +11,14 @@ const longestDeadlineSeconds = 600;
 export class Leases {
   readonly #subscriber: Subscriber;
   readonly #deadlineMs: number;
-  readonly #warn: (text: string) => void;
+  readonly #warn: (text: string, cause?: unknown) => void;
   /** The messages of the next acknowledgement, which starts when the current one has ended. */
   #done: HeldMessage[] = [];
   #acknowledging = Promise.resolve();
   #extending: Promise<void> | undefined;
   readonly #returning = new Set<Promise<void>>();
 
-  constructor(subscriber: Subscriber, deadlineMs: number, warn: (text: string) => void) {
+  constructor(subscriber: Subscriber, deadlineMs: number, warn: (text: string, cause?: unknown) => void) {
     this.#subscriber = subscriber;
     this.#deadlineMs = deadlineMs;
     this.#warn = warn;
@@ -80,7 +80,7 @@ export class Leases {
   ): Promise<void> {
     for (const chunk of chunksOf(messages, maxIds)) {
       await call(chunk).catch((error: unknown) =>
-        this.#warn(`Messages could not be ${what}: ${errorToLog(error)}`),
+        this.#warn(`Messages could not be ${what}: ${errorToLog(error)}`, error),
       );
     }
   }

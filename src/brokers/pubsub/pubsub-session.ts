@@ -198,7 +198,7 @@ export class PubsubSession {
     const text = `Cannot pull from ${subscriber.name}: ${failureText(error, "pubsub.subscriptions.consume")}.`;
     if (isWrongSetup(error) && (!this.#hasPulled || forMs >= wrongSetupMs))
       intake.end(new InboxError("source-failed", text, { cause: error }));
-    else if (times > 1) intake.warn(`${text} The source keeps trying.`);
+    else if (times > 1) intake.warn(`${text} The source keeps trying.`, error);
   }
 }
 

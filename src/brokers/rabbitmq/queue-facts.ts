@@ -32,14 +32,14 @@ const defaultDeliveryLimit = 20;
 export async function findQueueFacts(
   queue: string,
   { management, queueFacts }: Pick<RabbitmqSettings, "management" | "queueFacts">,
-  warn: (text: string) => void,
+  warn: (text: string, cause?: unknown) => void,
 ): Promise<QueueFacts> {
   if (management === undefined) return queueFacts;
   try {
     const known = Object.entries(queueFacts).filter(([, value]) => value !== undefined);
     return { ...(await askQueueFacts(management, queue)), ...Object.fromEntries(known) };
   } catch (error) {
-    warn(`The management API could not be asked about ${queue}: ${errorToLog(error)}`);
+    warn(`The management API could not be asked about ${queue}: ${errorToLog(error)}`, error);
     return queueFacts;
   }
 }

@@ -191,7 +191,7 @@ export class RabbitmqSession {
       },
       done: ({ arrivedAt, delayed }) => this.#window.done(delayed ? 0 : settings.now() - arrivedAt),
       lost: (tracker) => this.#forget(tracker),
-      warn: (text) => intake.warn(text),
+      warn: (text, cause) => intake.warn(text, cause),
       failed: (error) => intake.end(error),
     });
     return subscription;

@@ -21,7 +21,7 @@ export interface SubscriptionEvents {
   done(message: UnackedMessage): void;
   /** The channel of this tracker is gone. The broker delivers its unacknowledged messages again. */
   lost(tracker: AckTracker): void;
-  warn(text: string): void;
+  warn(text: string, cause?: unknown): void;
   /** The queue was deleted and did not come back. */
   failed(error: Error): void;
 }
@@ -184,7 +184,7 @@ export class QueueSubscription {
     void this.#closeChannel(subscribed.open);
     if (this.#stopping.signal.aborted) return;
     this.#lostChannels++;
-    this.#events.warn(lossText(errorToLog(reason), this.#lostChannels));
+    this.#events.warn(lossText(errorToLog(reason), this.#lostChannels), reason);
     const wasStable = this.#settings.now() - subscribed.since >= stableAfterMs;
     this.#failures = wasStable ? 1 : this.#failures + 1;
     this.#work = this.#subscribeAgain();
@@ -208,7 +208,7 @@ export class QueueSubscription {
           const message = `The queue was deleted and did not come back within ${missingQueueMs} ms: ${text}`;
           return this.#events.failed(new InboxError("source-failed", message, { cause: error }));
         }
-        this.#events.warn(`Cannot subscribe to the queue again: ${text}. Retrying.`);
+        this.#events.warn(`Cannot subscribe to the queue again: ${text}. Retrying.`, error);
       }
     }
   }

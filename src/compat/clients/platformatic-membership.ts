@@ -9,7 +9,7 @@ import {
 import type { Reading } from "./platformatic-reader.ts";
 import {
   isFinal,
-  textOf,
+  warningOf,
   type PlatformaticAssignment,
   type PlatformaticConsumer,
 } from "./platformatic-shapes.ts";
@@ -108,7 +108,7 @@ export function createPlatformaticMembership(options: PlatformaticMembershipOpti
           events.failed(error as Error);
           return [];
         }
-        if (!closing()) events.warn(`Committed offsets could not be read: ${textOf(error)}`);
+        if (!closing()) events.warn(...warningOf("Committed offsets could not be read", error));
         await new Promise((resolve) => setTimeout(resolve, delayAfter(delays, failures, Math.random)));
       }
     }

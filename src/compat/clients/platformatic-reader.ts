@@ -8,7 +8,7 @@ import {
 import { readRecords, type ReadRecords } from "./platformatic-records.ts";
 import {
   fetchedBeside,
-  textOf,
+  warningOf,
   type PlatformaticConsumer,
   type PlatformaticFetched,
   type PlatformaticMetadata,
@@ -183,7 +183,7 @@ export function createPlatformaticReader(options: PlatformaticReaderOptions): Pl
   }
 
   function warn(error: unknown): void {
-    if (!stopped()) events.warn(`The Kafka client says: ${textOf(error)}`);
+    if (!stopped()) events.warn(...warningOf("The Kafka client says", error));
   }
 
   async function take(

@@ -1,17 +1,18 @@
 import { delayAfter, type Delays } from "../../util/back-off.ts";
 import { InboxError } from "../../errors.ts";
-import {
-  type ClientEvents,
-  type ClientRequest,
-  type KafkaSession,
-  type TopicPartition,
-  type Watermarks,
+import type {
+  ClientEvents,
+  ClientRequest,
+  KafkaSession,
+  TopicPartition,
+  Watermarks,
 } from "../../brokers/kafka/kafka-client.ts";
 import { createPlatformaticMembership, type Joined } from "./platformatic-membership.ts";
 import { createPlatformaticReader } from "./platformatic-reader.ts";
 import {
   isFinal,
   textOf,
+  warningOf,
   type PlatformaticConsumer,
   type PlatformaticConsumerClass,
 } from "./platformatic-shapes.ts";
@@ -119,7 +120,7 @@ export async function open(
           events.failed(new InboxError("source-failed", text, { cause: error }));
           break;
         }
-        events.warn(`The group could not be joined: ${textOf(error)}`);
+        events.warn(...warningOf("The group could not be joined", error));
         await new Promise((resolve) => setTimeout(resolve, delayAfter(delays, failures, Math.random)));
       }
     }

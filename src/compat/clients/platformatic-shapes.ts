@@ -1,3 +1,4 @@
+import { errorToLog } from "../../message/error-text.ts";
 /** What of `@platformatic/kafka` is used: its class `Consumer`, of which only calls that leave the records to us. */
 export type PlatformaticConsumerClass = new (options: never) => object;
 
@@ -129,4 +130,10 @@ export function textOf(error: unknown): string {
     .map((failure) => (failure as { readonly message?: unknown }).message)
     .filter((text) => typeof text === "string");
   return [...new Set(texts)].slice(0, 3).join("; ") || String(error);
+}
+
+/** The arguments of `warn` for an error of the client. */
+export function warningOf(what: string, error: unknown): [message: string, cause: Error] {
+  const cause = Object.assign(new Error(textOf(error)), { code: [...failuresIn(error)].at(-1)?.code });
+  return [`${what}: ${errorToLog(cause)}`, cause];
 }

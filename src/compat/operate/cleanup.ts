@@ -2,7 +2,6 @@ import { randomUUID } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
 import { ignore } from "../../errors.ts";
 import { runCleanup, type Cleaned } from "../../inbox/maintenance/run-cleanup.ts";
-import { errorToLog } from "../../message/error-text.ts";
 import { createLog } from "../../observe/log.ts";
 import { rotate, type Rotated } from "../../operate/retention/rotate.ts";
 import { checkStore } from "../../store/check-store.ts";
@@ -62,7 +61,7 @@ export function createCleanup(options: CleanupOptions): Cleanup {
   for (const [consumer, ms] of Object.entries(windowsMs))
     wholeNumber(`windowsMs.${consumer}`, ms, Number.NaN, 1, longestWindowMs);
   const pace = paceOf(options);
-  const log = createLog();
+  const log = createLog(undefined, store.sealer.seals);
   const stopping = new AbortController();
   let health: CleanupHealth = { status: "idle", backlog: undefined };
   let declared = false;
@@ -101,7 +100,7 @@ export function createCleanup(options: CleanupOptions): Cleanup {
     while (!signal.aborted) {
       await once(pace.everyMs, signal).catch((error: unknown) => {
         health = { ...health, status: "failed" };
-        log.repeated("error", "", `Cleanup failed, and will be tried again: ${errorToLog(error)}`);
+        log.repeated("error", "", `Cleanup failed, and will be tried again: ${log.textOf(error)}`);
       });
       await pause(Math.min(pace.everyMs, pace.leaseMs), undefined, { signal }).catch(ignore);
     }

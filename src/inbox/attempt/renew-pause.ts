@@ -1,5 +1,4 @@
 import { hasCode } from "../../errors.ts";
-import { errorToLog } from "../../message/error-text.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import type { LaneContext } from "../lane-context.ts";
 
@@ -18,6 +17,10 @@ export const renewPause = ({ pause, store, settings }: LaneContext, tx: LaneTran
     const text = `The pause in schema "${schema}" cannot be read`;
     if (schema === store.schema && hasCode(cause, "55P03")) throw new PauseLocked(`${text}.`, { cause });
     // Trouble in the default schema must not stop the tenants whose schemas are healthy.
-    settings.log.repeated("warn", text, `${text}, so handlers go on without it: ${errorToLog(cause)}`);
+    settings.log.repeated(
+      "warn",
+      text,
+      `${text}, so handlers go on without it: ${settings.log.textOf(cause)}`,
+    );
     return undefined;
   });

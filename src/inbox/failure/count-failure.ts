@@ -1,5 +1,5 @@
 import { ignore } from "../../errors.ts";
-import { errorToLog, errorToStore } from "../../message/error-text.ts";
+import { errorToStore } from "../../message/error-text.ts";
 import { isStoreAway } from "../../store/outage.ts";
 import {
   forgetHeld,
@@ -72,4 +72,8 @@ export async function noteHeld(
 const warnIn =
   ({ settings }: LaneContext) =>
   (cause: unknown): void =>
-    settings.log.repeated("warn", "uncounted", `A failure could not be recorded: ${errorToLog(cause)}`);
+    settings.log.repeated(
+      "warn",
+      "uncounted",
+      `A failure could not be recorded: ${settings.log.textOf(cause)}`,
+    );

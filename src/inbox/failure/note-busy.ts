@@ -1,4 +1,3 @@
-import { errorToLog } from "../../message/error-text.ts";
 import { showValue } from "../../message/show-value.ts";
 import { recordAwaited, recordHeld, thinBusy } from "../../store/queue/attempts.ts";
 import { findKeyHolder, KeyHeld } from "../../store/transaction/key-locks.ts";
@@ -68,7 +67,11 @@ async function record(
       : recordHeld(store, name, { ...attempt, withinMs: lastsMs }));
     await thinBusy(store, name.consumer, item.digest);
   } catch (cause) {
-    settings.log.repeated("warn", "busy", `A busy message could not be recorded: ${errorToLog(cause)}`);
+    settings.log.repeated(
+      "warn",
+      "busy",
+      `A busy message could not be recorded: ${settings.log.textOf(cause)}`,
+    );
   }
 }
 

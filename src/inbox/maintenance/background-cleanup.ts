@@ -1,4 +1,3 @@
-import { errorToLog } from "../../message/error-text.ts";
 import type { Log } from "../../observe/log.ts";
 import type { StoreCore } from "../../store/connection.ts";
 import { isStoreAway } from "../../store/outage.ts";
@@ -55,7 +54,7 @@ export class BackgroundCleanup {
     } catch (error) {
       if (!failedBefore && !isStoreAway(error))
         log.error(
-          `Old ids could not be deleted. This is tried again every ten minutes: ${errorToLog(error)}`,
+          `Old ids could not be deleted. This is tried again every ten minutes: ${log.textOf(error)}`,
         );
     }
   }

@@ -1,5 +1,4 @@
 import { lostMessages } from "../../doctor/lost-messages.ts";
-import { errorToLog } from "../../message/error-text.ts";
 import { publish } from "../../observe/events.ts";
 import type { Log } from "../../observe/log.ts";
 import type { StoreCore } from "../../store/connection.ts";
@@ -45,7 +44,7 @@ export class FailoverWatch {
     } catch (error) {
       // The run or the caller tells of an outage.
       if (isStoreAway(error)) return false;
-      const text = `The use of consumer ${JSON.stringify(this.#consumer)} was not recorded: ${errorToLog(error)}`;
+      const text = `The use of consumer ${JSON.stringify(this.#consumer)} was not recorded: ${this.#log.textOf(error)}`;
       this.#log.repeated("warn", "use", text);
       return false;
     }

@@ -1,4 +1,3 @@
-import { errorToLog } from "../../message/error-text.ts";
 import type { IdWatch, UsualIds } from "../../observe/id-watch.ts";
 import type { Log } from "../../observe/log.ts";
 import type { StoreCore } from "../../store/connection.ts";
@@ -39,7 +38,7 @@ export class IdMemory {
       this.#stored = json;
     } catch (error) {
       if (isStoreAway(error)) return;
-      log.repeated("warn", "usual ids", `The usual rate of duplicates was not stored: ${errorToLog(error)}`);
+      log.repeated("warn", "usual ids", `The usual rate of duplicates was not stored: ${log.textOf(error)}`);
     }
   }
 }

@@ -1,4 +1,3 @@
-import { errorToLog } from "../../message/error-text.ts";
 import type { Log } from "../../observe/log.ts";
 import type { RefusalReason } from "../../message/refusal-reason.ts";
 import type { StoreCore } from "../../store/connection.ts";
@@ -84,7 +83,7 @@ export class RefusalWatch {
     } catch (error) {
       // Others report a database that is away.
       if (!isOutage(error))
-        log.repeated("warn", "refusals", `Could not look for routes that refuse: ${errorToLog(error)}`);
+        log.repeated("warn", "refusals", `Could not look for routes that refuse: ${log.textOf(error)}`);
     }
   }
 }

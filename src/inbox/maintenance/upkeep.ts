@@ -3,7 +3,6 @@ import { lockLookMs, LockWatch } from "../../doctor/lock-watch.ts";
 import { PlacementWatch } from "../../doctor/placement-watch.ts";
 import { stuckLookMs, StuckWatch } from "../../doctor/stuck-watch.ts";
 import { ignore } from "../../errors.ts";
-import { errorToLog } from "../../message/error-text.ts";
 import type { IdWatch } from "../../observe/id-watch.ts";
 import type { Log } from "../../observe/log.ts";
 import type { BreakerMemory } from "../../queue/breaker-memory.ts";
@@ -224,7 +223,7 @@ export class Upkeep {
       await recordFormerName(store, consumer, formerConsumer);
       this.#isRenameRecorded = true;
     } catch (error) {
-      log.repeated("warn", "rename", `formerConsumer is not recorded yet: ${errorToLog(error)}`);
+      log.repeated("warn", "rename", `formerConsumer is not recorded yet: ${log.textOf(error)}`);
     }
   }
 

@@ -1,7 +1,6 @@
 import { setMaxListeners } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { hasCode, ignore, type InboxError } from "../../errors.ts";
-import { errorToLog } from "../../message/error-text.ts";
 import type { Message } from "../../message/message.ts";
 import { Permits } from "../../util/permits.ts";
 import { notesOf } from "../../message/create-message.ts";
@@ -297,7 +296,7 @@ export class AllSchemas implements Worker {
       if (hasCode(error, "consumer-retired")) return this.#shared.onRetired(error as InboxError);
       // The worker of `home` reports that.
       if (this.#shared.host.isAway()) return;
-      const text = `Could not look for waiting messages in schema "${schema}": ${errorToLog(error)}`;
+      const text = `Could not look for waiting messages in schema "${schema}": ${this.context.settings.log.textOf(error)}`;
       const one = this.#schemas.get(schema);
       if (one !== undefined) one.lookError = text;
       this.context.settings.log.repeated("warn", "look", text);

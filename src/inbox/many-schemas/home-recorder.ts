@@ -1,4 +1,3 @@
-import { errorToLog } from "../../message/error-text.ts";
 import { recordAtHome } from "../../store/many-schemas/home.ts";
 import { inTime, longestAnswerMs } from "../../store/many-schemas/in-time.ts";
 import type { SchemaStores } from "../../store/many-schemas/schema-stores.ts";
@@ -24,7 +23,7 @@ export function homeRecorder(
       await recordAtHome({ home: inTime(home), pattern }, name.consumer, formerConsumer);
     } catch (error) {
       dueAt = performance.now() + againMs;
-      const text = `The consumer is not recorded in the schema "inbox" yet, which replays of its tenants need: ${errorToLog(error)}`;
+      const text = `The consumer is not recorded in the schema "inbox" yet, which replays of its tenants need: ${log.textOf(error)}`;
       log.repeated("warn", "home", text);
     }
   }

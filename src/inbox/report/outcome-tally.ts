@@ -1,5 +1,4 @@
 import { codeOf, hasCode } from "../../errors.ts";
-import { errorToLog } from "../../message/error-text.ts";
 import type { IdFault } from "../../observe/id-watch.ts";
 import type { Log } from "../../observe/log.ts";
 import type { StoreCore } from "../../store/connection.ts";
@@ -133,7 +132,7 @@ export class OutcomeTally {
       if (this.#failing || this.#isAway) return;
       this.#failing = true;
       log.warn(
-        `What consumer ${JSON.stringify(consumer)} did is missing in inbox status. This is tried again: ${errorToLog(error)}`,
+        `What consumer ${JSON.stringify(consumer)} did is missing in inbox status. This is tried again: ${log.textOf(error)}`,
       );
     }
   }
@@ -148,7 +147,7 @@ export class OutcomeTally {
         if (!hasCode(error, "42501")) throw error;
         this.#forbiddenAt = performance.now();
         log.warnOnce(
-          `What the routes of ${JSON.stringify(consumer)} take and refuse is missing in inbox status: ${errorToLog(error)}`,
+          `What the routes of ${JSON.stringify(consumer)} take and refuse is missing in inbox status: ${log.textOf(error)}`,
         );
       }
     }

@@ -1,4 +1,3 @@
-import { errorToLog } from "../../message/error-text.ts";
 import { showValue } from "../../message/show-value.ts";
 import type { Log } from "../../observe/log.ts";
 import { shortDigest } from "../../queue/breaker.ts";
@@ -128,7 +127,7 @@ export class RouteWatch {
     } catch (error) {
       notes.isReported = false;
       if (isStoreAway(error)) return;
-      const text = `The routes of ${showValue(consumer)} could not be recorded, so commands need --module to show them: ${errorToLog(error)}`;
+      const text = `The routes of ${showValue(consumer)} could not be recorded, so commands need --module to show them: ${this.#log.textOf(error)}`;
       this.#log.warnOnce(text);
     }
   }

@@ -1,5 +1,4 @@
 import { describeIdFault } from "../../doctor/id-checks.ts";
-import { errorToLog } from "../../message/error-text.ts";
 import { publish } from "../../observe/events.ts";
 import { IdWatch } from "../../observe/id-watch.ts";
 import type { Log } from "../../observe/log.ts";
@@ -39,7 +38,7 @@ export async function watchDuplicates(store: StoreCore, log: Log): Promise<void>
     log.repeated(
       "warn",
       "duplicates",
-      `The inbox could not find out whether a producer has stopped sending duplicates: ${errorToLog(error)}`,
+      `The inbox could not find out whether a producer has stopped sending duplicates: ${log.textOf(error)}`,
     );
   }
 }

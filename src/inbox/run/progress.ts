@@ -1,4 +1,3 @@
-import { errorToLog } from "../../message/error-text.ts";
 import { publish } from "../../observe/events.ts";
 import type { Log } from "../../observe/log.ts";
 import type { BacklogReport } from "../../store/sources/backlog.ts";
@@ -160,7 +159,7 @@ export function createProgress(parts: ProgressParts): Progress {
     try {
       return await answerWithin(source.backlog(), answerMs, "what waits in each partition");
     } catch (error) {
-      const text = `${source.name} does not tell what waits at the broker: ${errorToLog(error)}`;
+      const text = `${source.name} does not tell what waits at the broker: ${log.textOf(error)}`;
       if (!isStopping) log.repeated("warn", `backlog ${source.name}`, text);
       return undefined;
     }
@@ -199,7 +198,7 @@ export function createProgress(parts: ProgressParts): Progress {
         log.repeated(
           "warn",
           "progress",
-          `The progress of ${source.name} was not reported: ${errorToLog(error)}`,
+          `The progress of ${source.name} was not reported: ${log.textOf(error)}`,
         );
       })
       .finally(() => (reporting = undefined));

@@ -35,6 +35,7 @@ import type { CreateWorker, Worker, WorkerMode } from "../worker/worker.ts";
 import type { Router } from "../routing/router.ts";
 import type { Routing } from "../routing/routing.ts";
 import type { Share } from "../share.ts";
+import { withCause } from "../../observe/log.ts";
 
 const firstLookMs = 1_000;
 /** A run takes what it can begin within about this time. */
@@ -251,7 +252,7 @@ export class SourceRun implements Run {
   async #startSource(): Promise<void> {
     const { context, source, options } = this.#parts;
     const warn = (message: string, cause?: unknown): void => {
-      const text = cause === undefined ? message : `${message}: ${context.settings.log.textOf(cause)}`;
+      const text = withCause(message, cause, context.settings.log.textOf);
       context.settings.log.repeated("warn", text, `${source.name}: ${text}`);
     };
     const kept = (list: readonly Kept[]): void => {

@@ -1,5 +1,4 @@
 import { notesOf } from "../../message/create-message.ts";
-import { errorToLog } from "../../message/error-text.ts";
 import { acceptRecords, type AcceptedRecord } from "../../store/logs/accept-records.ts";
 import { accept, acceptHoldingKeys } from "../../store/queue/accept.ts";
 import { acceptUnapplied, type UnappliedMessage } from "../../store/queue/webhook-copies.ts";
@@ -102,7 +101,7 @@ async function acceptById(context: LaneContext, batch: Batch): Promise<Batch> {
   // This delivery is acknowledged, so a copy that a failed one has left need not wait for a repeat any more.
   if (stored.length > 0 && settings.route !== undefined && storing !== acceptUnapplied)
     await acceptUnapplied(store, name, claimLockTimeoutMs, stored).catch((error: unknown) => {
-      const text = `A message is stored already. It waits for its next attempt, because it could not be made due: ${errorToLog(error)}`;
+      const text = `A message is stored already. It waits for its next attempt, because it could not be made due: ${settings.log.textOf(error)}`;
       settings.log.repeated("warn", "copy not due", text);
     });
   answerKnown(context, known);

@@ -1,6 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { InboxError } from "../../errors.ts";
-import { errorToLog } from "../../message/error-text.ts";
 import { isStoreAway } from "../../store/outage.ts";
 import { dueSources } from "../../store/queue/due-sources.ts";
 import { lookAround } from "../../store/queue/look-around.ts";
@@ -124,7 +123,7 @@ export class ConsumerPoll {
       context.settings.log.repeated(
         "warn",
         "poll",
-        `Could not look for waiting messages: ${errorToLog(error)}`,
+        `Could not look for waiting messages: ${context.settings.log.textOf(error)}`,
       );
     for (const worker of workers) worker.wake();
   }

@@ -1,5 +1,4 @@
 import { hasCode, ignore, type InboxError } from "../../errors.ts";
-import { errorToLog } from "../../message/error-text.ts";
 import { CrashGuard } from "../../queue/crash-guard.ts";
 import { isStoreAway } from "../../store/outage.ts";
 import type { Hints } from "../../store/queue/hints.ts";
@@ -115,7 +114,7 @@ export class ConsumerWatch {
       return this.#workers.forEach((worker) => worker.retire(error as InboxError));
     // If the database is away, the lanes log that.
     if (isStoreAway(error)) return;
-    const text = `The worker's own row was not updated: ${errorToLog(error)}`;
+    const text = `The worker's own row was not updated: ${this.#context.settings.log.textOf(error)}`;
     this.#context.settings.log.repeated("warn", "worker", text);
   }
 }

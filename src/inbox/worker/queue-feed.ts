@@ -1,6 +1,5 @@
 import { ignore, InboxError } from "../../errors.ts";
 import { addNotes, receiveMessage, withOrigin } from "../../message/create-message.ts";
-import { errorToLog } from "../../message/error-text.ts";
 import type { Format } from "../../message/formats/format.ts";
 import { withStoredType } from "../../message/formats/stored-type.ts";
 import { isRejected } from "../../message/message.ts";
@@ -96,7 +95,7 @@ export class QueueFeed {
       maxSlots,
       onFree: () => this.#wake.wake(),
       onError: (error) =>
-        settings.log.repeated("warn", "leases", `Leases were not renewed: ${errorToLog(error)}`),
+        settings.log.repeated("warn", "leases", `Leases were not renewed: ${settings.log.textOf(error)}`),
     });
   }
 
@@ -167,7 +166,9 @@ export class QueueFeed {
       await this.#slots.take({ maxMessages: 0, maxBytes: 0, done });
     } catch (error) {
       // The leases run out. The next worker then takes this one for dead: it is careful, and loses nothing.
-      this.#parts.context.settings.log.warn(`Slots were not given back: ${errorToLog(error)}`);
+      this.#parts.context.settings.log.warn(
+        `Slots were not given back: ${this.#parts.context.settings.log.textOf(error)}`,
+      );
     }
   }
 
@@ -239,7 +240,12 @@ export class QueueFeed {
         if (!isStoreAway(error) || !(await within(context.waitForStore(error), briefOutageMs)))
           due.failed(error);
       } else if (isStoreAway(error)) await context.waitForStore(error);
-      else context.settings.log.repeated("warn", "take", `No messages were taken: ${errorToLog(error)}`);
+      else
+        context.settings.log.repeated(
+          "warn",
+          "take",
+          `No messages were taken: ${context.settings.log.textOf(error)}`,
+        );
       return false;
     }
   }
@@ -295,7 +301,7 @@ export class QueueFeed {
       if (code === "payload-damaged" || (await putOff(context, item, failure)).kind === "exhausted")
         await quarantineItem(context, item, { code, error, attempts: item.pending?.attempts ?? 0 });
     } catch (cause) {
-      const text = `A message was not postponed: ${errorToLog(cause)}`;
+      const text = `A message was not postponed: ${context.settings.log.textOf(cause)}`;
       context.settings.log.repeated("warn", "put off", text);
     } finally {
       this.done(item);

@@ -1,4 +1,3 @@
-import { errorToLog } from "../../message/error-text.ts";
 import type { TakenMessage } from "../../store/queue/take.ts";
 import { callEarlier } from "../../store/queue/webhook-lines.ts";
 import type { InLine, Item } from "../item.ts";
@@ -37,7 +36,7 @@ export class StoredLines {
         settings.log.repeated(
           "warn",
           "lines",
-          `Stored webhooks wait, because their order is not known: ${errorToLog(error)}`,
+          `Stored webhooks wait, because their order is not known: ${settings.log.textOf(error)}`,
         );
         return { called: 0, behind: positions };
       },

@@ -34,7 +34,7 @@ export function chosenSource(given: Source, { choose, onChoice, onRefused }: Cho
           onRefused?.(error as InboxError);
           break;
         }
-        intake.warn(`The ledger of the original consumer cannot be read: ${(error as Error).message}`);
+        intake.warn("The ledger of the original consumer cannot be read", error);
         await pause(retryMs, undefined, { signal: stopping.signal }).catch(() => undefined);
       }
     }

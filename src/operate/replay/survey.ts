@@ -2,7 +2,7 @@ import { isRejected, type Message } from "../../message/message.ts";
 import { InboxError } from "../../errors.ts";
 import { decodingSource } from "../../inbox/run/decoding-source.ts";
 import type { Delivery, Intake, Source } from "../../inbox/source.ts";
-import { textForAll } from "../../observe/log.ts";
+import { textForAll, withCause } from "../../observe/log.ts";
 
 /** Gets what a source delivers. */
 export interface SurveyVisitor {
@@ -43,8 +43,7 @@ export async function survey(given: Source, consumer: string, visitor: SurveyVis
       ...{ consumer, lanes: 1, maxInHand, maxInHandBytes: 64 * 1024 * 1024 },
       ...{ handlerTimeoutMs: 30_000, extendEveryMs: 10_000 },
     },
-    warn: (message, cause) =>
-      visitor.warn(cause === undefined ? message : `${message}: ${textForAll(cause)}`),
+    warn: (message, cause) => visitor.warn(withCause(message, cause, textForAll)),
     // One after another, even if the source does not wait.
     deliver: (deliveries) => (looked = looked.then(() => look(deliveries))),
     end: (error) => finish(error),

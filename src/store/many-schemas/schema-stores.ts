@@ -132,3 +132,6 @@ function nameOf(schemaOf: SchemaOf, subject: SchemaSubject): string {
 /** Whether a store is one for many schemas. */
 export const isSchemaStores = (store: unknown): store is SchemaStores =>
   typeof (store as Partial<SchemaStores> | null | undefined)?.schemaOf === "function";
+
+/** The store itself, or that of the schema `inbox` if there are many. */
+export const homeStore = (store: Store | SchemaStores): Store => (isSchemaStores(store) ? store.home : store);
