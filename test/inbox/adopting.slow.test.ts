@@ -1,18 +1,30 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
+import { runInThisContext } from "node:vm";
 import { transform } from "esbuild";
-import { doctor, sql, type Inbox, type MessageHandler, type MessageInput } from "../../src/index.ts";
+import {
+  doctor,
+  quarantine,
+  retryIn,
+  sql,
+  type Inbox,
+  type MessageHandler,
+  type MessageInput,
+} from "../../src/index.ts";
 import { listSource } from "./waiting/support.ts";
 import { compileErrors } from "../support/compile-examples.ts";
 import { examplesOf } from "../support/run-example.ts";
 import { message, testInbox, type TestInbox } from "./support.ts";
 
 const recipes = examplesOf("docs/operations/adopting.md");
-const { code } = await transform(recipes.join("\n"), { loader: "ts" });
-const { withOldTable, withOldConsumer, withOldProducer } = (await import(
-  `data:text/javascript,${encodeURIComponent(code)}`
-)) as {
+const { code } = await transform(recipes.join("\n").replaceAll(/^import .*|^export /gm, ""), {
+  loader: "ts",
+});
+const load = runInThisContext(
+  `(retryIn) => { ${code} return { withOldTable, withOldConsumer, withOldProducer }; }`,
+) as (given: typeof retryIn) => unknown;
+const { withOldTable, withOldConsumer, withOldProducer } = load(retryIn) as {
   withOldTable(handler: MessageHandler): MessageHandler;
   withOldConsumer(old: Inbox, handler: MessageHandler): MessageHandler;
   withOldProducer(inbox: Inbox, handler: MessageHandler): MessageHandler;
@@ -92,12 +104,21 @@ test("a consumer is renamed while old processes run, and messages wait under the
   await old.accept(messages.slice(20, 30));
   const bridge = withOldConsumer(inboxWith({}), handler);
   await Promise.all([run(renamed, messages, bridge), run(old, messages.slice(30, 70), handler)]);
-  await drain(renamed, bridge);
   await drain(old, handler);
+  await drain(renamed, bridge);
   assert.deepEqual([await effects(), await quarantined()], [eachOnce, []]);
   await run(old, messages, handler);
   assert.deepEqual(await effects(), eachOnce);
   assert.ok((await doctor(store)).every(({ code }) => code !== "likely-rename"));
+});
+
+test("a message whose key is held up under the old name is not stored there", async (t) => {
+  const { inbox: old, inboxWith, pool } = await testInbox(t);
+  await run(old, [message("first", { key: "k" })], () => quarantine("not now"));
+  const renamed = inboxWith({ consumer: "billing" });
+  const { settle } = await renamed.process(message("second", { key: "k" }), withOldConsumer(old, pay));
+  assert.equal(settle, "retry");
+  assert.equal((await pool.query("select from waiting where message_id = 'second'")).rowCount, 0);
 });
 
 test("a producer sends under its old and its new name at the same time", async (t) => {
