@@ -174,6 +174,8 @@ function capture(handle: PostgresJsReserved, options: CaptureOptions): Held {
   let lost: Error | null = null;
   let held = true;
   let spoiled = false;
+  let isProbed = false;
+  /** The process id that the other end announced. RDS Proxy announces none. */
   let pid: number | null = null;
   let backend: Backend | undefined;
   let listeners: ((error: Error) => void)[] = [];
@@ -199,17 +201,19 @@ function capture(handle: PostgresJsReserved, options: CaptureOptions): Held {
   );
   const usable = Promise.resolve(probe).then(
     (answer) => {
+      isProbed = true;
       pid = answer.state?.pid ?? null;
-      const said = answer[0] as { server?: string; pid?: string; locks?: string } | undefined;
+      const said = answer[0] as { server?: string; pid?: string; locks?: string; style?: string } | undefined;
       backend = {
         key: keyOf(probe),
         server: said?.server ?? "",
         pid: Number(said?.pid) === pid ? pid : undefined,
       };
-      if (raw !== null) seen.backends.set(raw, backend);
+      // Without a process id, nothing would show that version 3 has reconnected.
+      if (raw !== null && (pid !== null || "lease" in raw)) seen.backends.set(raw, backend);
       seen.locksEach = Number(said?.locks);
-      seen.dateStyle = (answer[0] as { style?: string } | undefined)?.style ?? "ISO";
-      if (raw !== null && pid !== null) return;
+      seen.dateStyle = said?.style ?? "ISO";
+      if (raw !== null) return;
       handle.release();
       throw invalidOption("This version of postgres is not known to the adapter: use postgres 3.4 or 4.");
     },
@@ -255,7 +259,7 @@ function capture(handle: PostgresJsReserved, options: CaptureOptions): Held {
       if (!held) return;
       if (lost || spoiled || unanswered.size > 0 || watch.status() !== "idle") return discard();
       held = false;
-      if (pid !== null) letGo();
+      if (isProbed) letGo();
       else void usable.then(letGo, ignore);
     },
     discard,
@@ -271,7 +275,7 @@ function capture(handle: PostgresJsReserved, options: CaptureOptions): Held {
   async function send(statement: PendingStatement): Promise<void> {
     if (!unanswered.has(statement)) return;
     // The probe counts as a neighbour while it is on the wire.
-    const alone = () => oneByOne || (unanswered.size === 1 && pid !== null);
+    const alone = () => oneByOne || (unanswered.size === 1 && isProbed);
     const wasAlone = alone();
     const { text, format } = statement;
     if (format !== undefined && statement.values?.includes(undefined) === true) options.onUndefined();
@@ -341,7 +345,7 @@ function capture(handle: PostgresJsReserved, options: CaptureOptions): Held {
   }
 
   function close(error: Error): void {
-    const onlyProbe = pid === null && unanswered.size === 0;
+    const onlyProbe = !isProbed && unanswered.size === 0;
     rejectAll(error);
     // If the write of the probe is cancelled, `postgres` never writes to this connection again, not even to reconnect.
     if (onlyProbe) setImmediate(terminate);
