@@ -1,6 +1,7 @@
 // Each text is a user's file. `@ts-expect-error` is an error itself if the next line compiles.
 import assert from "node:assert/strict";
 import test from "node:test";
+import { contractCode, installPrisma8 } from "./orm/prisma-8-client.ts";
 import { generatePrismaClient } from "./orm/prisma-client.ts";
 import { compileErrors, errorsOfEach } from "./support/compile-examples.ts";
 
@@ -57,6 +58,14 @@ test("a handler in its own file has the db of each ORM, and fits run, process, b
     handlerFile('import("pg").Pool', 'db.query("select 1")'),
   ];
   assert.deepEqual(compileErrors(files), []);
+});
+
+test("a handler in its own file has the db of Prisma 8", async () => {
+  const file = `${contractCode()}
+    import postgres from "@prisma/orm-postgres/runtime";
+    const prisma = postgres({ contract, url: "" });
+    ${handlerFile("typeof prisma", "db.orm.public.Account.all()")}`;
+  assert.deepEqual(compileErrors([file], await installPrisma8()), []);
 });
 
 const sender = `

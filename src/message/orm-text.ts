@@ -1,9 +1,14 @@
+import { codeOf } from "../errors.ts";
+
 /** What is left of Drizzle's error. Its cause says why. */
 export const failedQuery = "Failed query";
 
 /** Where the values begin in an error of TypeORM or MikroORM. */
 const entityValues =
   / matching: |(?<=^\w{1,200} not found) \(|\nentity: |(?<=^Trying to set \S{1,200} of type '\w{1,50}') to /;
+/** The errors in which Prisma 8 quotes a value, and where that value begins. */
+const prismaCodes = /^(?:RUNTIME\.(?:EN|DE)CODE_FAILED|ORM\.[A-Z_]+)$/;
+const prismaValue = /[,;] (?:got|(?:but )?received) |(?<=supplied|returned): /;
 /** Sequelize ends a plain `Error` with the object that it could not escape. */
 const invalidValue = /(?<=^Invalid value) (?:\S+ )?[{[][^]*[}\]]$/;
 /** The start of a statement as Knex builds it, also for MikroORM. */
@@ -17,6 +22,7 @@ const dash = " - ";
 export function withoutOrmValues(error: Error): string {
   const { name, message } = error;
   if (name.startsWith("PrismaClient")) return prismaReason(message);
+  if (prismaCodes.test(codeOf(error))) return message.split(prismaValue, 1).join("");
   // By members, because an application's errors can have the same names, and a bundler changes those of classes.
   if (("severity" in error && "length" in error) || "sqlState" in error) return driversReason(error);
   return "criteria" in error || "getEntity" in error ? message.split(entityValues, 1).join("") : message;

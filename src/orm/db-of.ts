@@ -5,7 +5,7 @@
  * type of your own object, so it is exactly your ORM's, in any version.
  */
 export type DbOf<Orm> = Orm extends { $transaction(work: (tx: infer Db) => any, options?: any): any }
-  ? Db // Prisma
+  ? Db // Prisma 7
   : Orm extends { getQueryInterface(): any; transaction(): Promise<infer Db> }
     ? Db // Sequelize
     : Orm extends { createQueryRunner(): any; readonly manager: infer Db }
@@ -15,7 +15,7 @@ export type DbOf<Orm> = Orm extends { $transaction(work: (tx: infer Db) => any, 
         : Orm extends { transaction(): { execute(work: (trx: infer Db) => any): any } }
           ? Db // Kysely
           : Orm extends { transaction(work: (tx: infer Db) => any): any }
-            ? Db // Drizzle, Knex
+            ? Db // Drizzle, Knex, Prisma 8
             : Orm extends { connect(done: (error: any, client: infer Client, release: any) => any): any }
               ? Pick<NonNullable<Client>, "query" & keyof NonNullable<Client>> // pg
               : Orm extends { reserve(): any; begin(options: string, work: (sql: infer Db) => any): any }

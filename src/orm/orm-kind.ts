@@ -64,6 +64,15 @@ export interface PoolUse {
   readonly demand: number;
 }
 
+/** The counters of a pool of `pg`. */
+export type PgCounts = {
+  readonly [name in "totalCount" | "idleCount" | "waitingCount"]?: number | undefined;
+};
+
+/** How many connections of a pool of `pg` are in use or waited for. */
+export const demandOf = ({ totalCount = 0, idleCount = 0, waitingCount = 0 }: PgCounts): number =>
+  totalCount - idleCount + waitingCount;
+
 /** An object and the name of its method that takes a statement. */
 export type Sender = readonly [owner: object, method: string];
 
@@ -105,10 +114,12 @@ export interface OrmKind<Orm = object, Db = object> {
   readonly usesContext?: boolean;
   /** Whether all calls in this transaction are known to have succeeded. Missing if `senderOf` leads to the client of `pg`. */
   untroubled?(db: Db): boolean;
-  /** Runs the ORM's transaction function, which begins and commits. */
-  transaction(orm: Orm, work: DbWork<Db>, connecting: Connecting): PromiseLike<unknown>;
+  /** Runs the ORM's transaction function, which begins and commits. Missing if `on` is there. */
+  transaction?(orm: Orm, work: DbWork<Db>, connecting: Connecting): PromiseLike<unknown>;
   /** Its pool, if that may also be the store's. */
   poolOf?(orm: Orm): object | undefined;
+  /** Without `poolOf`: whether it seems to use this pool, which is the store's. */
+  sharesPool?(pool: unknown): boolean;
   poolUse?(orm: Orm): PoolUse | undefined;
   /** Makes a `db` of its own for each handler of a transaction, whose `tx` is given too. Default: they share one. */
   forHandler?(db: Db, tx: Queries & HandlerWatch, shared: boolean): Db;

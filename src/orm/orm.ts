@@ -9,11 +9,12 @@ import type { Connecting, DbWork, OrmKind, PoolUse, Queries } from "./orm-kind.t
 import { pgPool } from "./pg-pool.ts";
 import { postgresJs } from "./postgres-js-on.ts";
 import { prisma } from "./prisma.ts";
+import { prisma8 } from "./prisma-8.ts";
 import { sequelize } from "./sequelize.ts";
 import { typeorm } from "./typeorm.ts";
 import { noticing, watchedTransaction, watchOrm, type WatchedWork } from "./watch-orm.ts";
 
-const kinds = [drizzle, kysely, knex, prisma, typeorm, sequelize, mikroOrm] as unknown as readonly OrmKind[];
+const kinds: readonly OrmKind[] = [drizzle, kysely, knex, prisma, prisma8, typeorm, sequelize, mikroOrm];
 const drivers = [pgPool, postgresJs] as unknown as readonly OrmKind[];
 
 /** Which ORM an object belongs to, as what opens transactions or as one transaction. */
@@ -23,7 +24,10 @@ export const kindOf = (given: unknown, among = kinds): OrmKind | undefined =>
     : undefined;
 
 /** The ORM that was given to `createInbox`. */
-export interface Orm extends Pick<OrmKind, "name" | "connectionOf"> {
+export interface Orm extends Pick<
+  OrmKind,
+  "name" | "connectionOf" | "sharesPool" | "isNested" | "untroubled"
+> {
   /**
    * Makes the `db` of a handler on the lane's own connection. Missing if the ORM must open the lane's transaction
    * itself.
@@ -41,10 +45,6 @@ export interface Orm extends Pick<OrmKind, "name" | "connectionOf"> {
   forHandler(db: object, tx: Queries & HandlerWatch): object;
   /** Calls a handler with its `db`, and tells its `tx` what it does through the ORM. */
   call(tx: HandlerWatch, db: object, handler: (db: object) => unknown): unknown;
-  /** Whether a nested transaction is open in a transaction that the ORM opened, so that it would not commit. */
-  isNested(db: object): boolean;
-  /** See `OrmKind.untroubled`. */
-  untroubled(db: object): boolean;
   /** Sends what the ORM has kept back of a handler's changes. */
   readonly flush?: ((db: object) => Promise<void>) | undefined;
 }
@@ -55,7 +55,7 @@ export function ormFrom(given: unknown, driver: string): Orm {
   if (kind === undefined || !kind.isOrm(given as object)) {
     throw invalidOption(
       kind === undefined
-        ? "orm takes your Drizzle, Kysely or Knex database, a PrismaClient, a TypeORM DataSource, a Sequelize, a MikroORM, a Pool of pg, or a client of postgres.js."
+        ? "orm takes your Drizzle, Kysely or Knex database, a client of Prisma 7 or 8, a TypeORM DataSource, a Sequelize, a MikroORM, a Pool of pg, or a client of postgres.js."
         : `orm takes the ${kind.name} object that opens transactions, and was given a transaction.`,
     );
   }
@@ -75,8 +75,7 @@ export function ormFrom(given: unknown, driver: string): Orm {
   /** The transactions that the ORM has opened, by their `db` and by those of their handlers. */
   const opened = new WeakMap<object, Opened>();
   return {
-    name: kind.name,
-    connectionOf: kind.connectionOf,
+    ...kind,
     configured: () => kind.configured?.(orm),
     on: kind.on && ((tx, afterCommit) => kind.onAtOnce?.(orm, tx) ?? on(tx, afterCommit)),
     transaction(work, connecting) {
@@ -101,8 +100,6 @@ export function ormFrom(given: unknown, driver: string): Orm {
       opened.set(own, transaction);
       return own;
     },
-    untroubled: (db) => kind.untroubled?.(db) === true,
-    isNested: (db) => kind.isNested?.(db) === true,
     flush: kind.flush && ((db) => kind.flush!(db, opened.get(db)!.db)),
   };
 }

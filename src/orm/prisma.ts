@@ -1,6 +1,6 @@
 import { followCalls } from "./follow-calls.ts";
 import type { Answered } from "./handler-scope.ts";
-import { callBefore, hasMethods, type DbWork, type OrmKind } from "./orm-kind.ts";
+import { callBefore, demandOf, hasMethods, type DbWork, type OrmKind, type PgCounts } from "./orm-kind.ts";
 import { loneCall, onlyCounts } from "../util/sql-text/statement-kind.ts";
 
 const scope: unique symbol = Symbol.for("prisma.client.transaction.scope_context") as never;
@@ -16,7 +16,7 @@ interface Transaction {
 interface AdapterFactory {
   readonly adapterName?: string;
   readonly config?: { readonly max?: number };
-  readonly externalPool?: Readonly<Record<"totalCount" | "idleCount" | "waitingCount", number>> | null;
+  readonly externalPool?: PgCounts | null;
 }
 
 interface Client {
@@ -87,7 +87,7 @@ function counted(calls: Calls | undefined): Answered | undefined {
 /** The inbox limits the time of each handler itself, so Prisma must not. */
 const longestTimeoutMs = 2_147_483_647;
 
-/** Prisma: `prisma.$transaction((tx) => …)`. */
+/** Prisma 7: `prisma.$transaction((tx) => …)`. */
 export const prisma: OrmKind<Client, Transaction> = {
   name: "Prisma",
   lazy: true,
@@ -156,9 +156,6 @@ export const prisma: OrmKind<Client, Transaction> = {
   poolUse(client) {
     const { adapterName, config, externalPool: pool } = client._engineConfig?.adapter ?? {};
     if (adapterName !== "@prisma/adapter-pg") return undefined;
-    return {
-      max: config?.max ?? 10,
-      demand: pool ? pool.totalCount - pool.idleCount + pool.waitingCount : 0,
-    };
+    return { max: config?.max ?? 10, demand: demandOf(pool ?? {}) };
   },
 };

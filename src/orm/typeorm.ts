@@ -1,4 +1,4 @@
-import { callBefore, hasMethods, type DbWork, type OrmKind } from "./orm-kind.ts";
+import { callBefore, demandOf, hasMethods, type DbWork, type OrmKind, type PgCounts } from "./orm-kind.ts";
 import { classOf, families } from "./watch-family.ts";
 
 interface QueryRunner {
@@ -17,7 +17,7 @@ interface EntityManager {
   readonly queryRunner?: QueryRunner | undefined;
 }
 
-interface Pool extends Readonly<Record<"totalCount" | "idleCount" | "waitingCount", number>> {
+interface Pool extends PgCounts {
   readonly options: { readonly max: number };
 }
 
@@ -50,8 +50,7 @@ export const typeorm: OrmKind<DataSource, EntityManager> = {
     );
   },
   poolOf: ({ driver }) => driver.master,
-  poolUse: ({ driver: { master: pool } }) =>
-    pool && { max: pool.options.max, demand: pool.totalCount - pool.idleCount + pool.waitingCount },
+  poolUse: ({ driver: { master: pool } }) => pool && { max: pool.options.max, demand: demandOf(pool) },
   senderOf: async ({ queryRunner }) => [await queryRunner!.connect(), "query"],
   isNested: ({ queryRunner }) => queryRunner!.transactionDepth > 1,
   transaction: (source, work) => source.transaction(work),

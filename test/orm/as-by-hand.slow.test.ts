@@ -18,6 +18,7 @@ import { message, testInbox } from "../inbox/support.ts";
 import { postgresJsClient } from "../store/drivers/subject.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";
+import { rawRows } from "./prisma-8-client.ts";
 import { prismaClient, type TestPrismaClient } from "./prisma-client.ts";
 import type { SubjectName } from "./subjects.ts";
 import { testOrm } from "./test-orm.ts";
@@ -27,6 +28,7 @@ const raw: Partial<Record<SubjectName, (orm: never, text: string) => PromiseLike
   Kysely: (db: Kysely<object>, text) => kyselySql.raw(text).execute(db),
   Knex: (db: Knex, text) => db.raw(text),
   Prisma: (db: TestPrismaClient, text) => db.$queryRawUnsafe(text),
+  "Prisma 8": rawRows,
   TypeORM: (db: DataSource, text) => db.query(text),
   Sequelize: (db: Sequelize, text) => db.query(text),
 };

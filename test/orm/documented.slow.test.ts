@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { compileErrors } from "../support/compile-examples.ts";
-import { exampleDatabase, examplesOf, runExample } from "../support/run-example.ts";
+import { compileErrors, errorsOfEach } from "../support/compile-examples.ts";
+import { exampleDatabase, examplesOf, runElsewhere, runExample } from "../support/run-example.ts";
+import { contractCode, installPrisma8 } from "./prisma-8-client.ts";
 import { generatePrismaClient } from "./prisma-client.ts";
 
 /** Puts the parts of a later example into the page's first program, in place of Prisma. */
@@ -20,7 +21,7 @@ const deliveredTwice = `
 
 test("the programs of docs/advanced/drivers.md compile under strict, and store an order once", async (t) => {
   const client = await generatePrismaClient();
-  const [first = "", ...others] = examplesOf("docs/advanced/drivers.md");
+  const [first = "", , ...others] = examplesOf("docs/advanced/drivers.md");
   const around = others.pop()!;
   const examples = [first, ...others.map((example) => completed(first, example))];
   assert.equal(examples.length, 7);
@@ -48,6 +49,26 @@ test("the programs of docs/advanced/drivers.md compile under strict, and store a
     assert.equal(output, "applied\nduplicate\n", program);
     assert.deepEqual((await pool.query("select id from orders")).rows, [{ id: "order-1" }]);
   }
+});
+
+test("the program with Prisma 8 in docs/advanced/drivers.md compiles under strict, and stores an order once", async (t) => {
+  const directory = await installPrisma8();
+  const [first = "", example = ""] = examplesOf("docs/advanced/drivers.md");
+  const programIn = (schema: string): string =>
+    completed(first, example)
+      .replace(/import \{ contract.*/, contractCode(schema))
+      .replace(".public.", `.${schema}.`);
+  const wrong = programIn("public").replace("create({ id })", "create({ id: 1 })");
+  assert.deepEqual(
+    errorsOfEach([programIn("public"), wrong], directory).map(({ length }) => length),
+    [0, 1],
+  );
+  const database = await exampleDatabase(t);
+  await database.pool.query("create table orders (id text primary key)");
+  const code = programIn(database.schema) + deliveredTwice;
+  const { stdout } = await runElsewhere(t, database, { name: "prisma-8", code, env: {}, directory });
+  assert.equal(stdout, "applied\nduplicate\n");
+  assert.deepEqual((await database.pool.query("select id from orders")).rows, [{ id: "order-1" }]);
 });
 
 test("the consumer with Prisma in docs/handlers.md compiles under strict, and books a payment once", async (t) => {

@@ -10,6 +10,7 @@ import type { EntityManager } from "typeorm";
 import { createAdmin, quarantine } from "../../src/index.ts";
 import { message } from "../inbox/support.ts";
 import { keepLog } from "../support/log.ts";
+import type { Prisma8Client } from "./prisma-8-client.ts";
 import { subjectNames } from "./subjects.ts";
 import { testOrm } from "./test-orm.ts";
 
@@ -48,6 +49,15 @@ const calls: Readonly<Record<string, Calls>> = {
       ],
     ],
   },
+  "Prisma 8": {
+    insert: (db: unknown, row, orm: Prisma8Client) => orm.modelsOf(db).Account.create(row),
+    refused: [
+      [
+        /must be a bigint/,
+        (db: unknown, orm: Prisma8Client) => orm.modelsOf(db).Total.create({ id: "a", cents: secret }),
+      ],
+    ],
+  },
   TypeORM: {
     insert: (db: EntityManager, row) => db.insert("account", row),
     refused: [
@@ -80,7 +90,7 @@ const calls: Readonly<Record<string, Calls>> = {
 for (const name of subjectNames)
   test(`errors of ${name} lead with their cause, make one group, and quote no values`, async (t) => {
     const { inboxWith, store, orm, pool } = await testOrm(t, name);
-    const { insert, refused = [] } = calls[name.split(" ")[0]!]!;
+    const { insert, refused = [] } = calls[name] ?? calls[name.split(" ")[0]!]!;
     const { logger, logged } = keepLog();
     const inbox = inboxWith({ store, orm, logger, retry: { maxAttempts: 1 } });
     const admin = createAdmin({ store });

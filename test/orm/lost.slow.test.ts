@@ -6,7 +6,7 @@ import { message } from "../inbox/support.ts";
 import { testOrm } from "./test-orm.ts";
 
 // These take the connection from their own pool. They also send COMMIT.
-for (const name of ["Prisma", "TypeORM", "Sequelize", "MikroORM"] as const) {
+for (const name of ["Prisma", "Prisma 8", "TypeORM", "Sequelize", "MikroORM"] as const) {
   test(`${name}: if its connection is lost, the next delivery shows what was committed`, async (t) => {
     let proxy!: FaultProxy;
     const { inbox, add, balance } = await testOrm(t, name, async (url) => {

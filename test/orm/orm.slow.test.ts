@@ -10,6 +10,7 @@ import { runOf } from "../inbox/memory-run.ts";
 import { createInbox, type HandlerContext, type Message } from "../../src/index.ts";
 import { userTransaction } from "../../src/store/drivers/user-transaction.ts";
 import { message, testInbox } from "../inbox/support.ts";
+import { rawRows, type Prisma8 } from "./prisma-8-client.ts";
 import type { TestPrismaTransaction } from "./prisma-client.ts";
 import { subjectNames, type SubjectName } from "./subjects.ts";
 import { testOrm } from "./test-orm.ts";
@@ -200,6 +201,7 @@ test("a query that a handler forgets to await is logged", async (t) => {
     "Drizzle on pg": (db: NodePgDatabase) => void db.execute("select 1"),
     Kysely: (db: KyselyTransaction<{ account: { id: string } }>) => void db.deleteFrom("account"),
     Knex: (db: Knex.Transaction) => void db("account").delete(),
+    "Prisma 8": (db: Prisma8) => void rawRows(db, "select 1"),
     Prisma: (db: TestPrismaTransaction) => void db.$queryRawUnsafe("select 1"),
   };
   for (const [name, forget] of Object.entries(calls)) {

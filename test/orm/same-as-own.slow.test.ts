@@ -12,6 +12,7 @@ import { httpReceiver } from "transactional-inbox/http";
 import { codeOf, hasCode, ignore } from "../../src/errors.ts";
 import { sql } from "../../src/index.ts";
 import { message } from "../inbox/support.ts";
+import { rawRows, type Prisma8 } from "./prisma-8-client.ts";
 import type { TestPrismaClient } from "./prisma-client.ts";
 import { subjectNames, type SubjectName } from "./subjects.ts";
 import { testOrm } from "./test-orm.ts";
@@ -65,6 +66,10 @@ const uses: Record<SubjectName, readonly Use[]> = {
     (db: TestPrismaClient) => db.$queryRawUnsafe(kinds),
     (db: TestPrismaClient) =>
       db.$transaction((inner) => inner.$queryRawUnsafe(tooMuch)).catch(() => db.$queryRawUnsafe(read)),
+  ],
+  "Prisma 8": [
+    (db: Prisma8) => rawRows(db, kinds),
+    (db: Prisma8) => db.transaction((inner) => rawRows(inner, tooMuch)).catch(() => rawRows(db, read)),
   ],
   TypeORM: [
     (db: TypeOrmManager) => db.query(kinds),
@@ -191,24 +196,25 @@ test("MikroORM's global em joins the transaction through around", async (t) => {
   assert.equal(await balance(), 1);
 });
 
-test("with Prisma, a request with an idempotency key is applied once", async (t) => {
-  const { inbox, add, balance } = await testOrm(t, "Prisma");
-  const receive = httpReceiver({
-    inbox,
-    identity: "idempotency-key",
-    verify: false,
-    principal: () => ({ producer: "alice" }),
-    handler: (_, { db }) => add(db, "a").then(ignore),
+for (const name of ["Prisma", "Prisma 8"] as const)
+  test(`with ${name}, a request with an idempotency key is applied once`, async (t) => {
+    const { inbox, add, balance } = await testOrm(t, name);
+    const receive = httpReceiver({
+      inbox,
+      identity: "idempotency-key",
+      verify: false,
+      principal: () => ({ producer: "alice" }),
+      handler: (_, { db }) => add(db, "a").then(ignore),
+    });
+    const request = {
+      method: "POST",
+      body: "{}",
+      headers: { "idempotency-key": '"k1"' },
+    };
+    for (let copy = 0; copy < 2; copy++)
+      assert.equal((await receive(new Request("http://localhost/", request))).status, 204);
+    assert.equal(await balance(), 1);
   });
-  const request = {
-    method: "POST",
-    body: "{}",
-    headers: { "idempotency-key": '"k1"' },
-  };
-  for (let copy = 0; copy < 2; copy++)
-    assert.equal((await receive(new Request("http://localhost/", request))).status, 204);
-  assert.equal(await balance(), 1);
-});
 
 test("Prisma works on its own pool, with its settings and types, also after a reconnect", async (t) => {
   const { inbox, orm, add, balance } = await testOrm(t, "Prisma", (url) => {
@@ -225,7 +231,7 @@ test("Prisma works on its own pool, with its settings and types, also after a re
   assert.equal(await balance(), 1);
 });
 
-for (const name of ["Prisma", "TypeORM", "Sequelize", "MikroORM"] as const) {
+for (const name of ["Prisma", "Prisma 8", "TypeORM", "Sequelize", "MikroORM"] as const) {
   test(`${name}: a COMMIT that the server refuses never counts as applied`, async (t) => {
     const { inbox, pool, add, balance } = await testOrm(t, name);
     await pool.query("create table once (n int unique deferrable initially deferred)");

@@ -11,6 +11,7 @@ import postgresJs from "postgres";
 import postgresJs4 from "postgres-4";
 import { DataTypes, Sequelize, type Transaction as SequelizeTransaction } from "sequelize";
 import { DataSource, EntitySchema, type EntityManager as TypeOrmManager } from "typeorm";
+import { prisma8Client, type Prisma8 } from "./prisma-8-client.ts";
 import { prismaClient, type TestPrismaTransaction } from "./prisma-client.ts";
 
 /** An ORM as a user has it, over the tables `account` and `transfer`. */
@@ -170,6 +171,20 @@ const subjects = {
         return [row?.id, row?.transfers[0]?.id];
       },
       close: () => client.$disconnect(),
+    };
+  },
+  async "Prisma 8"({ url, schema }): Promise<OpenOrm<Prisma8>> {
+    const client = await prisma8Client(schema, { url });
+    return {
+      orm: client,
+      outside: client,
+      transaction: (work) => client.transaction(work),
+      add: (tx, id) => client.add(tx, id),
+      async join(tx) {
+        const [row] = await client.modelsOf(tx).Account.where({ id: "a" }).include("transfers").all();
+        return [row?.id, row?.transfers[0]?.id];
+      },
+      close: () => client.close(),
     };
   },
   async TypeORM({ url, schema }): Promise<OpenOrm<TypeOrmManager>> {

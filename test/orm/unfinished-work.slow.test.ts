@@ -176,7 +176,7 @@ for (const name of subjectNames) {
         },
       );
 
-    if (name === "TypeORM" || name === "Prisma")
+    if (name === "TypeORM" || name.startsWith("Prisma"))
       await check("a handler that ends inside a nested transaction fails", async () => {
         const { error } = await inbox.process(message("open"), async (_message, { db }) => {
           const inside = gate();

@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { promisify } from "node:util";
 
@@ -11,11 +11,21 @@ export async function installPackages(
   const directory = resolve(import.meta.dirname, "../../.cache", name);
   const manifest = JSON.stringify({ private: true, type: "module", dependencies });
   const mark = join(directory, "installed");
-  if (existsSync(mark) && readFileSync(mark, "utf8") === manifest) return directory;
-  mkdirSync(directory, { recursive: true });
-  writeFileSync(join(directory, "package.json"), manifest);
-  const args = ["install", "--prefix", directory, "--no-audit", "--no-fund"];
-  await promisify(execFile)("npm", args, { cwd: directory, timeout: 300_000 });
-  writeFileSync(mark, manifest);
+  const isInstalled = (): boolean => existsSync(mark) && readFileSync(mark, "utf8") === manifest;
+  if (isInstalled()) return directory;
+  rmSync(directory, { recursive: true, force: true });
+  // Several test files may install at the same time.
+  const draft = `${directory}.${process.pid}`;
+  mkdirSync(draft, { recursive: true });
+  writeFileSync(join(draft, "package.json"), manifest);
+  const args = ["install", "--prefix", draft, "--no-audit", "--no-fund"];
+  await promisify(execFile)("npm", args, { cwd: draft, timeout: 300_000 });
+  writeFileSync(join(draft, "installed"), manifest);
+  try {
+    renameSync(draft, directory);
+  } catch (error) {
+    if (!isInstalled()) throw error;
+    rmSync(draft, { recursive: true });
+  }
   return directory;
 }

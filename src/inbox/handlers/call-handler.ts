@@ -116,7 +116,7 @@ export async function callHandler<Subject>(
   }
   if (running > 0) throw new Blame(floatingQuery(running), item);
   if (sealed.fault !== undefined) throw new Blame(sealed.fault, item);
-  if (tx.db !== undefined && orm?.isNested(tx.db) === true) throw new Blame(leftNested(), item);
+  if (tx.db !== undefined && orm?.isNested?.(tx.db) === true) throw new Blame(leftNested(), item);
   const returned = returnedStatements(value, item);
   context.usage.settled(sealed.used || outbox.asked > 0 || returned !== undefined, sealed.touched);
   // What a handler does through such an ORM is not seen here, so it never runs beside others.

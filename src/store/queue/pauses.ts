@@ -90,7 +90,8 @@ select ${pauseColumns},
 /** Reads the pause in the transaction of a handler. */
 export async function readPauseIn(connection: Connection, of: Paused): Promise<PauseSeen> {
   const [row] = await connection.rows<PauseSeen>(seenSql, pauseValues(of));
-  return { ...row!, ageMs: Number(row!.ageMs) };
+  // In a transaction of Prisma 8, each value is text.
+  return { ...row!, isOn: String(row!.isOn).startsWith("t"), ageMs: Number(row!.ageMs) };
 }
 
 /** The same, but a table that is missing, forbidden or locked gives its error, and leaves the transaction as it was. */

@@ -108,7 +108,7 @@ export async function openedTransaction(
       given.inUse?.add(closable);
     },
     healthy: () =>
-      (heard?.untroubled() ?? orm.untroubled(db)) ||
+      (heard?.untroubled() ?? orm.untroubled?.(db)) === true ||
       readId().then(
         () => true,
         () => false,
@@ -120,7 +120,7 @@ export async function openedTransaction(
       const failure = (await ended) as Error | undefined;
       if (heard !== undefined && heard.end() !== "COMMIT") throw notCommitted(heard, failure);
       // The server only answers COMMIT with ROLLBACK after a statement has failed.
-      if (heard === undefined && (failure !== undefined || !orm.untroubled(db)))
+      if (heard === undefined && (failure !== undefined || orm.untroubled?.(db) !== true))
         await askIfCommitted(failure);
       if (failure !== undefined) supervisor?.failedAfterCommit(failure);
     },

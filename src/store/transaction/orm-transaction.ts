@@ -7,7 +7,7 @@ import type { Driver, DriverConnection } from "../drivers/driver.ts";
 import { leaveGoneServers } from "../drivers/gone-server.ts";
 import { poolOver } from "../drivers/pg/orm-pool.ts";
 import { pgDriver } from "../drivers/pg/pg.ts";
-import type { Store } from "../store.ts";
+import type { LanePool, Store } from "../store.ts";
 import { openedTransaction, type Opened } from "./opened-transaction.ts";
 
 /** The same store, whose transactions use the ORM's pool if the ORM takes no connection from ours, or has settings of its own. */
@@ -70,16 +70,17 @@ function onPool(store: Store, driver: Driver): Store {
 /** The ORM begins and commits. */
 function openedBy(store: Store, orm: Orm): Store {
   let checked = false;
+  const own: LanePool = {
+    pool: orm.pool,
+    get maxConnections() {
+      return orm.poolUse()?.max;
+    },
+    demand: () => orm.poolUse()?.demand ?? 0,
+    locksEach: store.driver.locksEach,
+  };
   return {
     ...store,
-    lanePool: {
-      pool: orm.pool,
-      get maxConnections() {
-        return orm.poolUse()?.max;
-      },
-      demand: () => orm.poolUse()?.demand ?? 0,
-      locksEach: store.driver.locksEach,
-    },
+    lanePool: orm.sharesPool?.(store.driver.pool) === true ? store.driver : own,
     async begin(name, options) {
       const { connectTimeoutMs, shared = false } = options;
       // The store checks its schema when it connects.

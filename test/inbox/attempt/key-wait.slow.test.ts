@@ -6,6 +6,7 @@ import { PrismaPg } from "@prisma/adapter-pg";
 import { batch, createAdmin, postgres, sql, type Inbox, type MessageHandler } from "../../../src/index.ts";
 import { stuckChecks } from "../../../src/doctor/stuck-checks.ts";
 import { letTimePass } from "../../doctor/time-passes.ts";
+import { prisma8Client } from "../../orm/prisma-8-client.ts";
 import { prismaClient } from "../../orm/prisma-client.ts";
 import { postgresJsClient } from "../../store/drivers/subject.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
@@ -99,7 +100,7 @@ test("a message that has stepped aside does not exceed the option lanes when it 
 });
 
 for (const isolation of ["read committed", "repeatable read", "serializable"] as const)
-  for (const driver of ["pg", "postgres.js", "Prisma"])
+  for (const driver of ["pg", "postgres.js", "Prisma", "Prisma 8"])
     test(`at ${isolation} with ${driver}, a message gets a key that two busy processes want without end`, async (t) => {
       const kit = await testInbox(t);
       const { schema } = kit;
@@ -107,7 +108,9 @@ for (const isolation of ["read committed", "repeatable read", "serializable"] as
       const store = postgres(driver === "postgres.js" ? postgresJsClient(t, kit.url, { max: 2 }) : kit.pool, {
         schema,
       });
-      const orm = driver === "Prisma" ? await prismaClient(new PrismaPg(kit.pool)) : undefined;
+      let orm: object | undefined;
+      if (driver === "Prisma") orm = await prismaClient(new PrismaPg(kit.pool));
+      if (driver === "Prisma 8") orm = await prisma8Client(schema, { pg: kit.pool });
       const inbox = kit.inboxWith({ ...patient, store, isolation, orm });
       let [running, overlaps, isOver] = [0, 0, false];
       const slowly: MessageHandler = async () => {

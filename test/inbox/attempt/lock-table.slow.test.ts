@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PrismaPg } from "@prisma/adapter-pg";
 import { batch, postgres, sql } from "../../../src/index.ts";
+import { prisma8Client } from "../../orm/prisma-8-client.ts";
 import { prismaClient } from "../../orm/prisma-client.ts";
 import { postgresJsClient } from "../../store/drivers/subject.ts";
 import { ownServer } from "../../support/server.ts";
@@ -23,6 +24,7 @@ for (const [setting, mostKeys] of [
       pg: inboxWith({ consumer: "pg", store: postgres(pool, { schema }) }),
       "postgres.js": inboxWith({ consumer: "postgres-js", store: postgres(client, { schema }) }),
       Prisma: inboxWith({ consumer: "prisma", orm: await prismaClient(new PrismaPg(pool)) }),
+      "Prisma 8": inboxWith({ consumer: "prisma-8", orm: await prisma8Client(schema, { pg: pool }) }),
     };
     for (const [name, inbox] of Object.entries(inboxes)) {
       // It only opens a connection. The time of a real message would limit the size of the next transaction.

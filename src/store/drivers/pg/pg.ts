@@ -1,6 +1,7 @@
 import { longestTimerMs } from "../../../util/back-off.ts";
 import { ignore, InboxError } from "../../../errors.ts";
 import { errorToLog } from "../../../message/error-text.ts";
+import { demandOf } from "../../../orm/orm-kind.ts";
 import { within } from "../../../util/within.ts";
 import type { QueryResult } from "../../statement.ts";
 import type { Driver, DriverConnection } from "../driver.ts";
@@ -37,7 +38,7 @@ export function pgDriver(pool: PgPoolLike, options: PgDriverOptions = {}): Drive
   let warn: ((text: string) => void) | undefined;
   let locksEach: number | undefined;
   const hasHooks = hooksOf(pool);
-  const demand = (): number => (pool.totalCount ?? 0) - (pool.idleCount ?? 0) + (pool.waitingCount ?? 0);
+  const demand = (): number => demandOf(pool);
   const wanted = (): boolean => demand() > (pool.options?.max ?? 0) || pool.ending === true || hasHooks();
 
   return {
@@ -126,7 +127,7 @@ function survive(pool: PgPoolLike): void {
   if (pool.listeners?.("error").includes(ignoreLostIdleClient)) return;
   pool.on("error", ignoreLostIdleClient);
   pool.on("connect", (client) => {
-    client.on("error", ignoreLostClient);
+    client.on("error", ignore);
     client.on("notice", (notice) => {
       if (notice.code === "57P02") farewells.set(client, Object.assign(new Error(notice.message), notice));
     });
@@ -135,10 +136,6 @@ function survive(pool: PgPoolLike): void {
 
 /** Why the server ended a connection, if it said so in a notice: another session had crashed. */
 const farewells = new WeakMap<PgClientLike, Error>();
-
-function ignoreLostClient(): void {
-  // The `end` event follows, and the holder of the client gets it.
-}
 
 function ignoreLostIdleClient(): void {
   // The pool has removed the client already; the next connect makes a new one.

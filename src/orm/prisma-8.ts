@@ -1,0 +1,86 @@
+import { AsyncLocalStorage } from "node:async_hooks";
+import { EventEmitter } from "node:events";
+import { invalidOption } from "../errors.ts";
+import { onlyCounts } from "../util/sql-text/statement-kind.ts";
+import { callBefore, hasMethods, type DbWork, type OrmKind } from "./orm-kind.ts";
+import { textOf } from "./watch-orm.ts";
+
+interface Transaction {
+  readonly invalidated: boolean;
+  readonly raw: { sql(strings: readonly string[]): { affectedCount(): { build(): object } } };
+  query(plan: object): PromiseLike<unknown[]>;
+  execute(plan: object): Promise<{ readonly affectedRows: number }>;
+}
+
+/** What a connection's `transaction()` resolves with. Its members are not public, but nothing else leads to the client of `pg`. */
+interface Begun {
+  readonly driverTx?: { acquireClient?(): Promise<object> };
+  readonly stack?: { readonly top: object };
+  readonly entry?: object;
+}
+
+interface Runtime {
+  /** Not public. Gets the statements outside transactions. */
+  readonly driver?: object;
+  connection: (options?: object) => Promise<{ transaction: (options?: object) => Promise<Begun> }>;
+}
+
+interface Client {
+  readonly contract?: { readonly target: string };
+  runtime(): Runtime;
+  transaction(work: DbWork<Transaction>, options: { readonly timeout: null }): Promise<void>;
+}
+
+const opening = new AsyncLocalStorage<{ begun?: Begun }>();
+/** The transactions that the inbox has asked for. */
+const opened = new WeakMap<Transaction, Begun & { readonly client: object }>();
+
+const hasQueries = (given: object): boolean => hasMethods(given, "query", "execute", "toSql", "transaction");
+
+/** Runs statements in a transaction of the application. All values in the rows are text, because Prisma does not tell their types. */
+const throughPlans = (tx: Transaction): object => ({
+  async query(sql: string, params: readonly unknown[] = []) {
+    const plan = { ...tx.raw.sql([sql]).affectedCount().build(), sql, params };
+    // Prisma tells either the rows or their count.
+    if (onlyCounts(sql)) return { rows: [], rowCount: (await tx.execute(plan)).affectedRows };
+    const rows = await tx.query(plan);
+    return { rows, rowCount: rows.length };
+  },
+});
+
+/** Prisma 8: `prisma.transaction((tx) => …)`. */
+export const prisma8: OrmKind<Client, Transaction> = {
+  name: "Prisma",
+  lazy: true,
+  isOrm: (given) => hasQueries(given) && (given as Client).contract?.target === "postgres",
+  isTransaction: (given) => hasQueries(given) && "invalidated" in given,
+  connectionOf: (tx) => (tx.invalidated ? undefined : (opened.get(tx)?.client ?? throughPlans(tx))),
+  watch(prisma, { leaves, borrows, strays }) {
+    const runtime = prisma.runtime();
+    for (const name of ["query", "execute"])
+      callBefore(runtime.driver, name, ([request]) => {
+        borrows();
+        strays(textOf(request));
+      });
+    const connect = runtime.connection.bind(runtime);
+    runtime.connection = async (options) => {
+      leaves();
+      const connection = await connect(options);
+      const [noted, begin] = [opening.getStore(), connection.transaction.bind(connection)];
+      if (noted !== undefined) connection.transaction = async (how) => (noted.begun = await begin(how));
+      return connection;
+    };
+  },
+  // The inbox limits the time of each handler itself, so Prisma must not.
+  transaction: (prisma, work) => opening.run({}, () => prisma.transaction(work, { timeout: null })),
+  async senderOf(tx) {
+    const begun = opening.getStore()?.begun;
+    const client = await begun?.driverTx?.acquireClient?.();
+    if (client === undefined) throw invalidOption("The inbox does not know this version of Prisma. Use 8.0.");
+    opened.set(tx, { ...begun, client });
+    return [client, "query"];
+  },
+  isNested: (tx) => opened.get(tx)!.stack?.top !== opened.get(tx)!.entry,
+  // Prisma does not show its pool, but it listens to a pool that it is given.
+  sharesPool: (pool) => pool instanceof EventEmitter && pool.listenerCount("release") > 0,
+};
