@@ -11,14 +11,24 @@ export type Pair = readonly [Name, Name];
 
 const groups = Object.values(features).map((group) => Object.keys(group) as Name[]);
 const eventNames = Object.keys(events) as Name[];
-const entries = Object.assign({}, ...Object.values(features), events) as Record<Name, Entry>;
+export const entries = Object.assign({}, ...Object.values(features), events) as Record<Name, Entry>;
 const defaults: readonly Name[] = [...groups.map((group) => group[0]!), "nothing"];
 export const names: readonly Name[] = [...groups.flat(), ...eventNames];
 
 const groupOf = (name: string): readonly Name[] | undefined =>
   groups.find((group) => group.includes(name as Name));
 const inOrder = (some: readonly Name[]): Case => names.filter((name) => some.includes(name));
-const pairsIn = (some: Case): Pair[] => some.flatMap((a, at) => some.slice(at + 1).map((b): Pair => [a, b]));
+
+/** Each pair is one object, so that a set can hold it. */
+const pairTable = new Map(names.map((a) => [a, new Map(names.map((b) => [b, [a, b] as Pair]))]));
+const pairOf = (a: Name, b: Name): Pair => pairTable.get(a)!.get(b)!;
+
+function pairsIn(some: Case): readonly Pair[] {
+  const found: Pair[] = [];
+  for (const [at, a] of some.entries()) for (const b of some.slice(at + 1)) found.push(pairOf(a, b));
+  return found;
+}
+
 const either = <T>([a, b]: Pair, ask: (one: Entry, other: Name) => T | undefined): T | undefined =>
   ask(entries[a], b) ?? ask(entries[b], a);
 
@@ -44,9 +54,28 @@ export const pairs = {
   apart: allPairs.filter(whyApart),
 };
 
-/** How many of the possible pairs these cases have. */
+/** What holds an entry back in this case. */
+export const obstaclesOf = (name: Name, one: Case): readonly string[] =>
+  (entries[name].heldBackBy ?? []).filter((all) =>
+all.includes(",") ? all.split(",").every((part) => one.includes(part as Name)) : one.includes(all as Name),
+  );
+
+/**
+ * The pairs that a case covers. An entry that is held back meets only its one obstacle: the case lets it go on after that obstacle has ended.
+ * So `github,refuses,pause-route` covers a 403 after a pause, but not a 403 for GitHub.
+ */
+export function pairsMetIn(one: Case): readonly Pair[] {
+  const free = one.filter((name) => obstaclesOf(name, one).length === 0);
+  const held = one.filter((name) => !free.includes(name)).flatMap((name) => {
+    const [obstacle, ...others] = obstaclesOf(name, one) as Name[];
+    return others.length === 0 && free.includes(obstacle!) ? [pairOf(...(inOrder([name, obstacle!]) as Pair))] : [];
+  });
+  return [...pairsIn(free), ...held];
+}
+
+/** How many of the possible pairs these cases cover. */
 export const coveredBy = (cases: readonly Case[]): number =>
-  new Set(cases.filter((one) => !refusalOf(one)).flatMap((one) => pairsIn(one).map(String))).size;
+  new Set(cases.filter((one) => !refusalOf(one)).flatMap(pairsMetIn)).size;
 
 /** A case's name leaves out the defaults, except the way in. */
 export const nameOf = (one: Case): string =>
@@ -66,25 +95,21 @@ export function caseWith(given: readonly Name[]): Case {
 /** Chooses cases that together have all possible pairs, and one for each refusal. */
 export function casesOf(seed: number): readonly Case[] {
   const random = seededRandom(seed);
-  const open = new Map(pairs.possible.map((pair) => [String(pair), pair]));
+  const open = new Set(pairs.possible);
   const cases: Case[] = [];
-  const gain = (one: Case): number => pairsIn(one).filter((pair) => open.has(String(pair))).length;
   while (open.size > 0) {
     // Pairs of events are the rarest, because a case has only one.
     const left = [...open.values()];
     const ofEvents = left.filter(([first]) => first in events);
-    const tries = Array.from({ length: 4 }, () =>
-      grow(random.pick(ofEvents.length > 0 ? ofEvents : left), open, random),
-    );
-    const best = tries.reduce((one, other) => (gain(other) > gain(one) ? other : one));
-    for (const pair of pairsIn(best)) open.delete(String(pair));
-    cases.push(best);
+    const one = grow(random.pick(ofEvents.length > 0 ? ofEvents : left), open, random);
+    for (const pair of pairsMetIn(one)) open.delete(pair);
+    cases.push(one);
   }
   return [...cases, ...pairs.refused.map(caseWith)];
 }
 
-/** Completes a pair to a case. Each further entry adds as many open pairs as it can. */
-function grow(pair: Pair, open: ReadonlyMap<string, Pair>, random: Random): Case {
+/** Completes a pair to a case that covers it. Each further entry adds as many open pairs as it can. */
+function grow(pair: Pair, open: ReadonlySet<Pair>, random: Random): Case {
   const chosen: Name[] = [...pair];
   const missingEvents = pair.filter((name) => !(name in events)).map(() => eventNames);
   for (const choices of [
@@ -93,10 +118,9 @@ function grow(pair: Pair, open: ReadonlyMap<string, Pair>, random: Random): Case
   ]) {
     const scored = choices
       .filter((name) => !chosen.includes(name) && chosen.every((other) => canMeet([name, other])))
-      .map((name) => {
-        const adds = chosen.filter((other) => open.has(`${name},${other}`) || open.has(`${other},${name}`));
-        return { name, score: adds.length + random.next() };
-      });
+      .map((name) => ({ name, met: pairsMetIn(inOrder([...chosen, name])) }))
+      .filter(({ met }) => met.includes(pair))
+      .map(({ name, met }) => ({ name, score: met.filter((one) => open.has(one)).length + random.next() }));
     chosen.push(scored.reduce((one, other) => (other.score > one.score ? other : one)).name);
   }
   return inOrder(chosen);

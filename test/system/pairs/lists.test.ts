@@ -2,12 +2,20 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { casesOf, caseWith, coveredBy, nameOf, names, pairs, type Name } from "./cases.ts";
+import {
+  casesOf,
+  caseWith,
+  coveredBy,
+  entries,
+  nameOf,
+  names,
+  pairs,
+  pairsMetIn,
+  type Name,
+} from "./cases.ts";
 import { compareWithKnown, knownFailures, type KnownFailure } from "./known-failures.ts";
-import type { Entry } from "./lists/entry.ts";
-import { events } from "./lists/events.ts";
-import { features } from "./lists/features.ts";
 import { exceptions } from "./oracle/exceptions.ts";
+import { steadyDifferences } from "./report.ts";
 
 test("the cases of each seed have every possible pair, and a case's name makes it again", () => {
   for (const seed of [1, 2]) {
@@ -21,12 +29,21 @@ test("the cases of each seed have every possible pair, and a case's name makes i
   assert.notDeepEqual(casesOf(1), casesOf(2));
 });
 
+test("an entry that is held back is covered only with its obstacle", () => {
+  const partners = (...others: Name[]) =>
+    pairsMetIn(caseWith(["refuses", ...others]))
+      .filter((pair) => pair.includes("refuses"))
+      .map(String);
+  assert.ok(partners("github").includes("github,refuses"));
+  assert.deepEqual(partners("github", "pause-route"), ["refuses,pause-route"]);
+  assert.deepEqual(partners("github", "pause-route", "broken-release"), []);
+  assert.deepEqual(partners("accept", "function"), []);
+});
+
 test("each entry has its own name, and names only entries that exist", () => {
   assert.equal(new Set(names).size, names.length);
-  const entries = [...Object.values(features), events].flatMap((group) =>
-    Object.values<Entry>(group as Record<string, Entry>),
-  );
-  const named = entries.flatMap(({ needs = [], excludes, refusedWith }) => [
+  const named = Object.values(entries).flatMap(({ needs = [], heldBackBy = [], excludes, refusedWith }) => [
+    ...heldBackBy.flatMap((all) => all.split(",")),
     ...needs,
     ...Object.keys({ ...excludes, ...refusedWith }),
   ]);
@@ -51,6 +68,13 @@ test("a known failure must happen, and excuses only its own promise in its own c
   assert.deepEqual(compareWithKnown(listed, [lost], [known]), { unknown: [], mended: [] });
   assert.deepEqual(compareWithKnown(listed, [doubled], [known]), { unknown: [doubled], mended: [known] });
   assert.deepEqual(compareWithKnown(other, [lost], [known]), { unknown: [lost], mended: [] });
+});
+
+test("a difference counts only if each play has it, and is grouped by its kind", () => {
+  const facts = (a1: string, a2: string, a3: string) => ({ status: { a1: [a1], a2: [a2], a3: [a3] } });
+  const before = [facts("500", "500", "500"), facts("500", "500", "202")];
+  const now = [facts("202", "202", "202"), facts("202", "202", "202")];
+  assert.deepEqual(steadyDifferences(before, now), [{ kind: "status: 500 -> 202", ids: ["a1", "a2"] }]);
 });
 
 test("each known failure has a case in CI", () => {

@@ -17,8 +17,7 @@ import {
   type Name,
 } from "./cases.ts";
 import { compareWithKnown, knownFailures } from "./known-failures.ts";
-import type { Played } from "./play.ts";
-import { brokenPromises, differencesOf, kindsOfDifferences, type Result } from "./report.ts";
+import { brokenPromises, steadyDifferences, summary, type Result } from "./report.ts";
 import { openStage, type Stage } from "./stage.ts";
 
 interface Options {
@@ -78,15 +77,31 @@ if (options.list) {
 const cache = join(import.meta.dirname, "../../../.cache/pairs");
 mkdirSync(cache, { recursive: true });
 const directory = mkdtempSync(join(cache, "run-"));
-const settings = { max_connections: 1_000, shared_buffers: "512MB", jit: "off", autovacuum_naptime: "1h" };
+const settings = { max_connections: 1_000, shared_buffers: "512MB", jit: "off", autovacuum_naptime: "1h", full_page_writes: "off", max_wal_size: "4GB" };
 const server = await startTestServer(settings, "trust");
 const began = performance.now();
-const results: (Result & { before?: Played })[] = [];
+const results: Result[] = [];
 const stages: Stage[] = [];
 let failed = 0;
 
-/** Prints one case, and keeps its story if it has failed. */
-function judge(one: Case, played: Played, before: Played | undefined): void {
+/** With `--against`, a case that differs is played twice on each side. */
+async function play(names: Case): Promise<Result> {
+  const onBoth = () => Promise.all([stages[0]!.play(names), stages[1]?.play(names)]);
+  const [played, before] = await onBoth();
+  if (before === undefined) return { names, played };
+  if (steadyDifferences([before.facts], [played.facts]).length === 0) return { names, played, before };
+  const [again, beforeAgain] = await onBoth();
+  const differences = steadyDifferences([before.facts, beforeAgain!.facts], [played.facts, again.facts]);
+  return {
+    names,
+    played: again.failures.length > played.failures.length ? again : played,
+    before,
+    differences,
+  };
+}
+
+/** Prints one case, and keeps its story. */
+function judge({ names: one, played, before, differences = [] }: Result): void {
   const { unknown, mended } = compareWithKnown(one, played.failures, options.release ? [] : knownFailures);
   const hasFailed = unknown.length + mended.length > 0;
   const verdict = hasFailed ? "✖" : played.failures.length > 0 ? "known" : "ok";
@@ -95,11 +110,11 @@ function judge(one: Case, played: Played, before: Played | undefined): void {
   for (const { promise, detail } of unknown.filter(
     (failure, at) => at === unknown.findIndex(({ promise }) => promise === failure.promise),
   ))
-    console.log(`    ${promise}: ${detail.slice(0, 300).replaceAll("\n", " ")}`);
+    console.log(`    ${promise}: ${detail.slice(0, 500).replaceAll("\n", " ")}`);
   for (const { promise } of mended)
     console.log(`    "${promise}" holds, although known-failures.ts says that it fails.`);
-  if (before)
-    for (const difference of differencesOf(before, played)) console.log(`    differs: ${difference}`);
+  for (const { kind, ids } of differences)
+    console.log(`    differs: ${kind}${ids[0] && ` (${ids.join(" ")})`}`);
   writeFileSync(join(cache, `${options.release ?? "tree"}-${nameOf(one)}.log`), played.story.join("\n"));
   if (before) writeFileSync(join(cache, `${options.against}-${nameOf(one)}.log`), before.story.join("\n"));
   if (hasFailed) failed++;
@@ -111,9 +126,8 @@ try {
   const left = [...cases];
   const lane = async (): Promise<void> => {
     for (let one = left.shift(); one !== undefined; one = left.shift()) {
-      const [played, before] = await Promise.all([stages[0]!.play(one), stages[1]?.play(one)]);
-      results.push({ names: one, played, ...(before && { before }) });
-      judge(one, played, before);
+      results.push(await play(one));
+      judge(results.at(-1)!);
     }
   };
   await Promise.all(Array.from({ length: Math.min(options.parallel, cases.length) }, lane));
@@ -137,14 +151,12 @@ if (!options.only && !options.case) {
 }
 section(
   `Differences from ${options.against}:`,
-  kindsOfDifferences(results.flatMap(({ before, ...rest }) => (before ? [{ ...rest, before }] : []))),
+  summary(
+    results.flatMap(({ names, differences = [] }) => differences.map(({ kind }) => [kind, names] as const)),
+  ),
 );
-if (options.against)
-  section(
-    `Promises that ${options.against} breaks:`,
-    brokenPromises(results.map(({ names, before }) => ({ names, played: before! }))),
-  );
-section("Broken promises:", brokenPromises(results));
+section(`Promises that ${options.against} breaks:`, brokenPromises(results, "before"));
+section("Broken promises:", brokenPromises(results, "played"));
 const seconds = Math.round((performance.now() - began) / 1_000);
 console.log(
   `\n${cases.length} cases have covered ${coveredBy(cases)} of ${pairs.possible.length} pairs in ${seconds} s. ${failed} failed.`,

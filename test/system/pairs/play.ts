@@ -1,11 +1,14 @@
 // The course of every case.
 import { setTimeout as sleep } from "node:timers/promises";
-import { refusalOf } from "./cases.ts";
+import { entries, obstaclesOf, pairsMetIn, refusalOf } from "./cases.ts";
 import type { Event } from "./lists/entry.ts";
 import { events, type EventName } from "./lists/events.ts";
 import type { Failure } from "./oracle/promises.ts";
+import type { Facts } from "./world/journal.ts";
+import { noteRows } from "./world/rows.ts";
 import {
   sendAfter,
+  sendAgain,
   sendBefore,
   sendDuplicates,
   sendDuring,
@@ -16,7 +19,7 @@ import { World, worlds, type Job } from "./world/world.ts";
 
 export interface Played {
   readonly failures: readonly Failure[];
-  readonly facts: Readonly<Record<string, readonly string[]>>;
+  readonly facts: Facts;
   readonly story: readonly string[];
   readonly seconds: number;
 }
@@ -53,28 +56,50 @@ export async function play(job: Job): Promise<Played> {
   return played;
 }
 
-async function course(world: World): Promise<void> {
-  const { journal, oracle, fleet, operator } = world;
-  const chosen = world.job.names
-    .filter((name): name is EventName => name in events)
-    .map((name) => ({ name, ...(events[name] as Event) }));
-  await fleet.deploy({});
-  await sendBefore(world);
-  for (const event of chosen) await event.prepare?.(world);
-  await awaitWorker(world, (row) => row.dueAt === undefined || row.dueAt.getTime() < Date.now() + 5_000);
+type Chosen = Event & { readonly name: EventName };
+
+/** Plays both events at once. If one holds the other back, it ends first, and the other goes on with new traffic. */
+async function playEvents(world: World, chosen: readonly Chosen[]): Promise<void> {
+  const { journal, oracle, operator, job } = world;
+  async function act(some: readonly Chosen[], traffic: Promise<void>): Promise<void> {
+    for (const event of some) if (event.command) operator.inBackground(event.command(world));
+    await Promise.all([traffic, ...some.map(async (event) => event.meanwhile?.(world, traffic))]);
+  }
+  const obstacles = ({ name }: Chosen): readonly string[] => obstaclesOf(name, job.names);
+  const isHeld = (event: Chosen): boolean => obstacles(event).some((name) => name in events);
 
   for (const event of chosen) {
     journal.spans.push({ event: event.name, from: journal.note(`${event.name} begins`), to: Infinity });
     await event.begin?.(world);
   }
   journal.enter("during");
-  const traffic = sendDuring(world);
-  for (const event of chosen) if (event.command) operator.inBackground(event.command(world));
-  await Promise.all([traffic, ...chosen.map(async (event) => event.meanwhile?.(world, traffic))]);
-  for (const event of chosen.toReversed()) {
+  await act(chosen, sendDuring(world));
+  for (const event of isHeld(chosen.at(-1)!) ? chosen : chosen.toReversed()) {
+    if (isHeld(event) && event.command) await operator.awaitBackground();
+    if (isHeld(event)) await act([event], sendAgain(world));
+    if (obstacles(event).every((name) => name in events))
+      await oracle.eventually("each entry happens", 1_000, async () => {
+        if (event.hasHappened?.(world) ?? true) return [];
+        await act([event], sendOthers(world));
+        return [event.name];
+      });
     await event.end?.(world);
     journal.spans.find((span) => span.event === event.name)!.to = journal.note(`${event.name} has ended`);
   }
+}
+
+async function course(world: World): Promise<void> {
+  const { journal, oracle, fleet, operator } = world;
+  const chosen = world.job.names
+    .filter((name): name is EventName => name in events)
+    .map((name) => ({ name, ...(events[name] as Event) }));
+  await fleet.deploy({});
+  for (const event of chosen) await event.longAgo?.(world);
+  await sendBefore(world);
+  for (const event of chosen) await event.prepare?.(world);
+  await awaitWorker(world, (row) => row.dueAt === undefined || row.dueAt.getTime() < Date.now() + 5_000);
+  await oracle.checkSilence();
+  await playEvents(world, chosen);
 
   journal.enter("after");
   await sendAfter(world);
@@ -92,6 +117,8 @@ async function course(world: World): Promise<void> {
   );
   await operator.letPass(2);
   await oracle.checkStuckIsNamed();
+  for (const { name, leaves } of chosen) if (leaves) await operator.expectFinding(name, leaves);
+  await noteRows(world, "before the repeats");
 
   world.isMended = true;
   journal.enter("repeats");
@@ -100,14 +127,14 @@ async function course(world: World): Promise<void> {
   await followDoctor(world);
   await oracle.checkMarkers();
 
+  await oracle.awaitAnswers();
   journal.enter("settled");
   await sendDuplicates(world);
-  if (fleet.worker !== "nothing")
-    await oracle.eventually("nothing is lost", 400, async () =>
-      (await operator.waiting()).map(({ messageId }) => `${messageId} still waits`).sort(),
-    );
+  if (fleet.worker !== "nothing") await fleet.drain();
   await oracle.checkHistory();
-  oracle.checkCost();
+  for (const name of new Set(pairsMetIn(world.job.names).flat()))
+    if (entries[name].hasHappened?.(world) === false) oracle.fail("each entry happens", name);
+  await noteRows(world, "at the end");
   oracle.erased.clear();
   for (const event of chosen) await event.finally?.(world);
   await oracle.checkMarkers();

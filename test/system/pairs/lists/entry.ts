@@ -9,7 +9,17 @@ export interface Entry {
   readonly excludes?: Readonly<Record<string, string>>;
   /** The product refuses it beside these entries, with such an error. Each gets a case that shows the refusal. */
   readonly refusedWith?: Readonly<Record<string, RegExp>>;
+  /** It cannot happen while one of these lasts. Names with a comma between them hold it back only together. */
+  readonly heldBackBy?: readonly string[];
+  /** Whether it has really happened so far. An entry that always happens needs none. */
+  hasHappened?(world: World): boolean;
 }
+
+export const outages: readonly string[] = ["locked-schema", "read-only-database", "silent-database"];
+/** With these, no handler runs. */
+export const noRuns: readonly string[] = [...outages, "pause-consumer", "pause-route", "accept,function"];
+/** With these, no handler reaches its end. */
+export const noResults: readonly string[] = [...noRuns, "broken-release", "locked-table", "stop"];
 
 /** One way to write a part of the service. */
 export interface Feature extends Entry {
@@ -19,8 +29,10 @@ export interface Feature extends Entry {
 
 /** Something that happens to the service. The traffic goes on between `begin` and `end`. */
 export interface Event extends Entry {
-  /** Whether the inbox cannot write to its tables meanwhile. */
-  readonly isOutage?: boolean;
+  /** What the doctor must speak of, some minutes after the event. */
+  readonly leaves?: RegExp;
+  /** Runs before all traffic. */
+  longAgo?(world: World): Promise<unknown>;
   /** Runs before either event begins. */
   prepare?(world: World): Promise<unknown>;
   begin?(world: World): Promise<unknown>;

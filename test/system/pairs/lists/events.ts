@@ -1,11 +1,14 @@
-// The second list: what happens to the service. A case has two events. They begin in this order, and end in the reverse order.
+// The second list: what happens to the service. A case has two events. They begin in this order, and end in the reverse
+// order, unless the first holds the second back.
 import { setTimeout as sleep } from "node:timers/promises";
+import { checkCleaned, clean, leaveOldRows } from "../world/cleanup.ts";
+import { checkGrowth } from "../oracle/cost.ts";
 import { correct, killCorrection } from "../world/corrections.ts";
-import { erase, eraseAll } from "../world/erasures.ts";
-import { consumerName, consumerOf, destination } from "../world/service.ts";
-import { burst, prepareBurst, send } from "../world/traffic.ts";
+import { askForErasure, erase, eraseAll } from "../world/erasures.ts";
+import { destination } from "../world/service.ts";
+import { burst, prepareBurst, waitFor } from "../world/traffic.ts";
 import type { World } from "../world/world.ts";
-import type { Event } from "./entry.ts";
+import { noResults, noRuns, outages, type Event } from "./entry.ts";
 
 /** A pause reaches all processes within two seconds. */
 const pauseMs = 2_500;
@@ -14,35 +17,45 @@ const lockMs = 12_000;
 
 function pause(finding: string, part: (world: World) => readonly string[]): Event {
   return {
+    heldBackBy: outages,
     async begin(world) {
       await world.operator.must("pause", ...part(world), "--why", "a trial");
-      await world.operator.expectFinding("a pause", [finding]);
+      await world.operator.expectFinding("a pause", new RegExp(finding));
       await sleep(pauseMs);
     },
     end: (world) => world.operator.must("resume", ...part(world), "--why", "it is over"),
   };
 }
 
-const lock = (tables: (world: World) => Promise<readonly string[]>): Event => ({
-  begin: async (world) => world.database.lock(await tables(world)),
+const lock = (name: string, tables: (world: World) => Promise<readonly string[]>): Event => ({
+  begin: async (world) => world.database.lock(name, await tables(world)),
   meanwhile: () => sleep(lockMs),
-  end: (world) => world.database.unlock(),
+  end: (world) => world.database.unlock(name),
 });
 
+const hasRun = ({ journal }: World): boolean =>
+  journal.runs.some(({ phase, end }) => phase === "during" && end !== "broken");
+
 /** A correction needs applied letters, and `accept` only stores them. */
-async function needWorker(world: World): Promise<void> {
-  if (!world.has("accept") || world.fleet.worker !== "nothing") return;
-  const consumer = consumerOf(world).with({ url: world.database.url });
-  await consumer.runDue({ timeLimitMs: 60_000, everyMs: 1_000 }).finally(() => consumer.close());
-}
+const correcting: Event = {
+  needs: ["history"],
+  prepare: async (world) => world.has("accept") && world.fleet.drain(),
+};
 
 export const events = {
-  nothing: {},
-  "pause-consumer": pause("consumer-paused", () => [consumerName]),
+  nothing: { finally: checkGrowth },
+  "rename-consumer": { needs: ["ids"], end: (world) => world.fleet.deploy({ name: "store" }) },
+  "pause-consumer": pause("consumer-paused", ({ release }) => [release.name]),
   "pause-route": pause("part-paused", ({ release }) => ["--route", release.route]),
-  "pause-destination": { ...pause("part-paused", () => ["--destination", destination]), needs: ["effects"] },
-  rename: { end: (world) => world.fleet.deploy({ route: "purchases" }) },
+  "pause-destination": {
+    ...pause("part-paused", () => ["--destination", destination]),
+    needs: ["effects"],
+    heldBackBy: noResults,
+  },
+  "rename-route": { end: (world) => world.fleet.deploy({ route: "purchases" }) },
   "broken-release": {
+    heldBackBy: [...noRuns, "stop"],
+    hasHappened: ({ journal }) => journal.runs.some(({ end }) => end === "broken"),
     begin: (world) => world.fleet.deploy({ isBroken: true }),
     async end(world) {
       await world.fleet.stop();
@@ -51,48 +64,56 @@ export const events = {
     },
   },
   "history-apply": {
+    heldBackBy: outages,
     needs: ["history"],
     begin: (world) => world.fleet.deploy({ takesRefunds: true }),
     command: (world) => world.operator.untilDone("history", "apply", "--at-most", "9", "--why", "refunds"),
   },
   "failing-destination": {
     needs: ["effects"],
+    heldBackBy: [...noResults, "pause-destination", "function"],
+    hasHappened: ({ failuresDue }) => failuresDue < 2,
     begin: async (world) => Object.assign(world, { isDestinationDown: true, failuresDue: 2 }),
     meanwhile: () => sleep(3_000),
     end: async (world) => (world.isDestinationDown = false),
   },
-  burst: { prepare: prepareBurst, meanwhile: burst },
-  erasure: { command: erase, finally: eraseAll },
+  burst: { heldBackBy: [...outages, "stop"], prepare: prepareBurst, meanwhile: burst },
+  erasure: { heldBackBy: outages, command: erase, finally: eraseAll },
   "erasure-by-handler": {
-    meanwhile: (world) => send(world, world.journal.write("erase", "e", "erases", "jane")),
+    heldBackBy: noResults,
+    hasHappened: ({ journal }) =>
+      journal.runs.some(({ letter, end }) => letter.trait === "erases" && end !== "broken"),
+    meanwhile: askForErasure,
   },
-  cleanup: {
-    prepare: ({ operator }) =>
-      operator.must("retention", "set", "30d", "--consumer", consumerName, "--why", "to rotate"),
-    async command({ operator }) {
-      await operator.untilDone("retention", "clean", "--rotate");
-      await operator.untilDone("retention", "clean");
-    },
-  },
-  "killed-correction": { needs: ["history"], prepare: needWorker, begin: killCorrection },
-  correction: { needs: ["history"], prepare: needWorker, begin: correct },
+  cleanup: { heldBackBy: outages, longAgo: leaveOldRows, command: clean, finally: checkCleaned },
+  "killed-correction": { ...correcting, begin: killCorrection, leaves: /replay|correction/ },
+  correction: { ...correcting, begin: correct },
   stop: {
-    async meanwhile({ journal, fleet, operator }) {
-      const hasBegun = () => journal.runs.some(({ letter }) => letter.trait === "large");
-      for (let round = 0; round < 100 && !hasBegun(); round++) await sleep(10);
+    async meanwhile(world) {
+      const { journal, fleet, operator, job } = world;
+      const canRun =
+        !job.names.some((name) => [...noRuns, "broken-release"].includes(name)) && !world.onlyStores;
+      if (canRun) await waitFor(() => hasRun(world), 60_000);
+      await waitFor(() => journal.runs.some(({ letter }) => letter.trait === "large"), 1_000);
       operator.inBackground(fleet.stop());
     },
     end: (world) => world.fleet.deploy({}),
   },
-  "locked-table": lock(async () => ["public.booking"]),
-  "locked-schema": { ...lock((world) => world.database.tablesOf(world.schemas.at(-1)!)), isOutage: true },
+  "locked-table": {
+    ...lock("table", async () => ["public.booking"]),
+    heldBackBy: [...noRuns, "broken-release"],
+    hasHappened: hasRun,
+  },
+  "locked-schema": {
+    ...lock("schema", ({ database, schemas }) => database.tablesOf(schemas.slice(-1))),
+    heldBackBy: ["silent-database"],
+  },
   "read-only-database": {
-    isOutage: true,
+    heldBackBy: ["locked-schema", "silent-database"],
     begin: (world) => world.database.setReadOnly(true),
     end: (world) => world.database.setReadOnly(false),
   },
   "silent-database": {
-    isOutage: true,
     begin: async (world) => world.database.line.setSilent(true),
     meanwhile: (world, traffic) => traffic.then(() => world.oracle.awaitRefusals()),
     end: async (world) => world.database.line.setSilent(false),

@@ -3,6 +3,7 @@ import pg from "pg";
 import postgresJs from "postgres";
 import { idempotent, versions } from "transactional-inbox";
 import { letterIn, tenant } from "../world/journal.ts";
+import { payloadKey } from "../world/decrypt.ts";
 import type { Feature } from "./entry.ts";
 import { handlers, type Handler } from "./handlers.ts";
 import { ways, type Way } from "./ways.ts";
@@ -17,7 +18,7 @@ export interface Host extends Feature {
   readonly worker: "service" | "schedule" | "nothing";
 }
 
-const key = (id: string) => ({ id, key: Buffer.alloc(32, id) });
+const key = (id: string) => ({ id, key: payloadKey });
 const delayMs = 200;
 
 export const drivers = {

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { retryIn, sql, type HandlerTx } from "transactional-inbox";
 import type { Run } from "../world/journal.ts";
 import type { World } from "../world/world.ts";
-import type { Feature } from "./entry.ts";
+import { noResults, type Feature } from "./entry.ts";
 
 export interface Handler extends Feature {
   handle(run: Run, tx: HandlerTx, world: World): unknown;
@@ -38,25 +38,38 @@ async function respond(run: Run, tx: HandlerTx, status: number): Promise<Respons
   return new Response(body, { status });
 }
 
+const ended =
+  (how: string) =>
+  ({ journal }: World): boolean =>
+    journal.runs.some(({ end }) => end?.startsWith(how));
+
 export const handlers = {
-  statement: { handle: (run) => booking(run) },
-  "read-write": { handle: (run, tx) => readThenWrite(run, tx, () => sleep(20)) },
-  body: { handle: (run, tx) => respond(run, tx, 200) },
+  statement: { heldBackBy: noResults, handle: (run) => booking(run) },
+  "read-write": { heldBackBy: noResults, handle: (run, tx) => readThenWrite(run, tx, () => sleep(20)) },
+  body: { heldBackBy: noResults, handle: (run, tx) => respond(run, tx, 200) },
   refuses: {
-    handle(run, tx, { journal, way }) {
-      const refuses = journal.phase === "during";
+    heldBackBy: noResults,
+    hasHappened: ended("refused"),
+    handle(run, tx, world) {
+      const { journal, way } = world;
+      const isDue = journal.phase === "during" || (journal.phase !== "before" && !ended("refused")(world));
+      const refuses = isDue && ["a", "b"].includes(run.letter.key);
       if (refuses) run.end = way.hasSender ? "refused" : "refused for good";
       return respond(run, tx, refuses ? 403 : 200);
     },
   },
   delays: {
-    handle(run) {
-      if (!run.isFirst || run.letter.version % 3 !== 0) return booking(run);
+    heldBackBy: noResults,
+    hasHappened: ended("delayed"),
+    handle(run, _, { journal }) {
+      const hasWaited = journal.runsOf(run.letter).some(({ end }) => end === "delayed");
+      if (hasWaited || run.letter.trait !== "plain" || run.letter.version % 3 !== 0) return booking(run);
       run.end = "delayed";
       return retryIn(500);
     },
   },
   slow: {
+    heldBackBy: noResults,
     handle(run, tx) {
       const seconds = run.isFirst && run.letter.trait === "large" ? longSeconds : 0.2;
       return readThenWrite(run, tx, () => tx.query(sql`select pg_sleep(${seconds})`));

@@ -1,61 +1,130 @@
 // All that the oracle lets pass. Each exception quotes the sentence that allows it, and a test finds that sentence in the guide.
-import type { Event } from "../lists/entry.ts";
-import { events } from "../lists/events.ts";
-import type { Delivery } from "../world/journal.ts";
+import type { EventName } from "../lists/events.ts";
+import { markerOf, type Delivery, type Letter } from "../world/journal.ts";
 import type { World } from "../world/world.ts";
 import type { PromiseName } from "./promises.ts";
 
-export interface Exception {
-  readonly promises: readonly PromiseName[];
-  readonly guide: "docs/guarantees.md" | "docs/reference/limits.md";
-  readonly sentence: string;
-  /** `deliveries`: those that the failure is about. */
-  applies(world: World, deliveries: readonly Delivery[]): boolean;
+/** What a failure is about: one delivery of a letter, or all of them. */
+interface Subject {
+  readonly letter: Letter;
+  readonly deliveries: readonly Delivery[];
+  readonly passers: readonly Letter[];
 }
 
-/** 30% of the shortest timeout of the senders here. */
-const soonestStoredSeconds = 1.5;
+export interface Exception {
+  readonly promises: readonly PromiseName[];
+  readonly guide: string;
+  readonly sentence: string;
+  applies(world: World, subject: Subject): boolean;
+}
 
-const metOutage = ({ journal }: World, delivery: Delivery): boolean =>
-  journal.eventsAround(delivery).some((name) => (events[name] as Event).isOutage);
+const [guarantees, limits] = ["docs/guarantees.md", "docs/reference/limits.md"];
+const webhooks = "docs/sources/webhooks.md";
 
-/** While a tenant's schema is locked, the default schema takes writes. */
-const metNoWrites = (world: World, delivery: Delivery): boolean =>
-  metOutage(world, delivery) &&
-  (world.has("read-only-database", "silent-database") || !world.has("many-schemas"));
+const met = ({ journal }: World, delivery: Delivery, ...events: readonly EventName[]): boolean =>
+  journal.eventsAround(delivery).some((name) => events.includes(name));
+
+/** Whether the letter was first sent to a consumer that has been renamed since. */
+const isOfFormerName = ({ journal }: World, letter: Letter): boolean =>
+  journal.spans.some(
+    ({ event, to }) => event === "rename-consumer" && journal.deliveriesOf(letter)[0]!.sentAt < to,
+  );
 
 export const exceptions: readonly Exception[] = [
   {
     promises: ["nothing is lost"],
-    guide: "docs/guarantees.md",
+    guide: guarantees,
     sentence: "while PostgreSQL takes writes",
-    applies: (world, deliveries) =>
-      deliveries.every((one) => !one.answer?.isTaken && metNoWrites(world, one)),
+    applies: (world, { deliveries }) =>
+      deliveries.every(
+        (one) => !one.answer?.isTaken && met(world, one, "read-only-database", "silent-database"),
+      ),
   },
   {
     promises: ["work on a key does not overlap", "a key keeps its order"],
-    guide: "docs/guarantees.md",
+    guide: guarantees,
     sentence: "**Order between different keys**, or between messages without a key.",
     applies: (world) => world.has("idempotency-key"),
   },
   {
-    // A run in a shared transaction does not count if another message rolls it back.
-    promises: ["a refusal is not a 2xx"],
-    guide: "docs/reference/limits.md",
-    sentence: "If the handler cannot start in time, the webhook is [stored for later]",
-    applies: (world, [delivery]) => world.has("shared") && delivery!.waitedSeconds! >= soonestStoredSeconds,
-  },
-  {
     promises: ["requests do not pile up"],
-    guide: "docs/reference/limits.md",
+    guide: limits,
     sentence: "With many schemas, the default is 30 seconds instead of 5.",
-    applies: (world) => world.has("many-schemas"),
+    applies: (world) => world.has("many-schemas") && world.isHttp && world.fleet.worker !== "service",
   },
   {
     promises: ["a correction reaches each message"],
-    guide: "docs/reference/limits.md",
+    guide: limits,
     sentence: "If a copy is applied after a correction has begun, the correction may leave that message out.",
-    applies: (world, deliveries) =>
-      world.has("idempotent") && deliveries.some(({ phase }) => phase !== "before" && phase !== "settled"),
+    applies: (world, { letter }) =>
+      world.has("idempotent") &&
+      world.journal
+        .runsOf(letter)
+        .some(
+          ({ at, end, phase }) =>
+            at > world.operator.corrections[0]!.beganAt &&
+            phase !== "settled" &&
+            (!end || end === "refused for good"),
+        ),
+  },
+  {
+    promises: ["a correction reaches each message", "a repeat gets the handler's answer"],
+    guide: "docs/operations/erasing.md",
+    sentence: "it erases the payload, headers, key, type, response and errors",
+    applies: (world, { letter }) =>
+      world.has("erasure", "erasure-by-handler") && letter.marker === markerOf("jane"),
+  },
+  {
+    promises: ["a refusal is not a 2xx"],
+    guide: webhooks,
+    sentence: "answered with 3xx or 4xx, however many others have. | 500, and a copy | 202, stored |",
+    applies: (world, { deliveries: [one] }) => world.has("github") && one!.answer?.status === "202",
+  },
+  {
+    promises: ["each copy runs an idempotent handler"],
+    guide: "docs/advanced/protection.md",
+    sentence: "`accept` stores each id once.",
+    applies: (world, { deliveries: [one] }) => world.has("accept") && one!.answer?.status === "duplicate",
+  },
+  {
+    promises: ["each copy runs an idempotent handler"],
+    guide: webhooks,
+    sentence: "If the same process is still handling an earlier copy, the new request waits for that copy.",
+    applies: ({ journal }, { letter, deliveries: [one] }) =>
+      journal
+        .deliveriesOf(letter)
+        .some(({ sentAt, answeredAt }) => sentAt < one!.sentAt && one!.sentAt < answeredAt),
+  },
+  {
+    promises: ["a working handler is not cut off"],
+    guide: webhooks,
+    sentence: "The inbox ends a webhook's statement if it waits for a lock, or if its handler has timed out.",
+    applies: (world, { deliveries: [one] }) => met(world, one!, "locked-table", "locked-schema"),
+  },
+  {
+    promises: ["a repeat gets the handler's answer"],
+    guide: "docs/operations/adopting.md",
+    sentence: "So your handler runs only for a message that is new under both names.",
+    applies: (world, { letter, deliveries: [one] }) =>
+      isOfFormerName(world, letter) && one!.answer?.status === "204",
+  },
+  {
+    promises: ["a key keeps its order"],
+    guide: limits,
+    sentence: "a new message can pass those that still wait under the old name.",
+    applies: (world, { letter, passers }) =>
+      isOfFormerName(world, letter) &&
+      passers.every((one) => world.journal.runsOf(one).at(-1)!.consumer === world.release.name),
   },
 ];
+
+/** What the test's own server or a driver causes, and the product cannot prevent. */
+export const isOfTheStage = {
+  /** The server does not wait for the disk, and its clock jumps. */
+  finding: (code: string): boolean => ["commits-lost", "clock", "old-transaction"].includes(code),
+  /** After a jump of the clock, a source that is being read looks stalled until its next report. */
+  advice: ({ release }: World, command: string): boolean =>
+ new RegExp(`retention retire .*--consumer ${release.name}( |$)`).test(command),
+  /** No caller of postgres.js can catch the end of a connection that is still fetching its types. */
+  rejection: (error: unknown): boolean => String((error as { query?: string }).query).includes("typarray"),
+};

@@ -4,8 +4,8 @@ import { isAnswered } from "../world/traffic.ts";
 import type { World } from "../world/world.ts";
 import type { Failure } from "./promises.ts";
 
-/** A failure, and the letter or the delivery that it is about. */
-export type Breach = Failure & { readonly about?: Letter | Delivery };
+/** A failure, and the letter or the delivery that it is about. `passers`: the letters that have passed it. */
+export type Breach = Failure & { readonly about?: Letter | Delivery; readonly passers?: readonly Letter[] };
 type Rule = (world: World, bookings: readonly Booking[]) => Iterable<Breach>;
 
 const liveOf = (bookings: readonly Booking[], { id }: Letter): readonly Booking[] =>
@@ -72,23 +72,23 @@ const corrected: Rule = function* (world, bookings) {
   for (const { name, ids } of world.operator.corrections)
     for (const letter of world.journal.letters) {
       const { length } = bookings.filter(({ by, id }) => by === name && id === letter.id);
-      const mayBeErased = world.has("erasure", "erasure-by-handler") && letter.key === "j";
       const detail = `the correction "${name}" has booked ${letter.id} ${length} times`;
       if (length > 1) yield { promise: "nothing is applied twice", detail, about: letter };
-      if (length === 0 && ids.includes(letter.id) && !mayBeErased)
+      if (length === 0 && ids.includes(letter.id))
         yield { promise: "a correction reaches each message", detail, about: letter };
     }
 };
 
-const apart: Rule = function* (_, bookings) {
+const apart: Rule = function* ({ journal }, bookings) {
   for (const [at, { id, key, by, seen }] of bookings.entries()) {
     const earlier = bookings.slice(0, at).filter((one) => one.key === key);
     const detail = `${id} (${by}) saw ${seen} of the ${earlier.length} earlier bookings of its key`;
-    if (seen !== earlier.length) yield { promise: "work on a key does not overlap", detail };
+    const about = journal.letters.find((letter) => letter.id === id)!;
+    if (seen !== earlier.length) yield { promise: "work on a key does not overlap", detail, about };
   }
 };
 
-/** A letter that was acknowledged before another was sent is booked first, unless it may be passed. */
+/** A letter that was acknowledged before another was sent is booked first, unless it fails by itself. A refund takes its place when the operator applies it. */
 const inOrder: Rule = function* (world, bookings) {
   const { journal, way } = world;
   const failedByItself = (letter: Letter): boolean =>
@@ -110,18 +110,20 @@ const inOrder: Rule = function* (world, bookings) {
       (world.has("versions")
         ? other.version > letter.version
         : !mayBePassed(letter) && journal.deliveriesOf(other)[0]!.sentAt > takenAt);
-    if (!letters.slice(0, at).some(hasPassed)) continue;
+    const passers = letters.slice(0, at).filter(hasPassed);
+    if (passers.length === 0) continue;
     const order = letters.filter(({ key }) => key === letter.key).map(({ id }) => id);
     yield {
       promise: "a key keeps its order",
       detail: `${letter.id} was passed: ${order.join(" ")}`,
+      passers,
       about: letter,
     };
   }
 };
 
 const answered: Rule = function* (world, bookings) {
-  const { journal, way } = world;
+  const { journal } = world;
   for (const delivery of journal.deliveries) {
     const { letter, answer, sentAt, answeredAt, phase, request } = delivery;
     if (answer === undefined || letter.trait === "refund") continue;
@@ -141,25 +143,13 @@ const answered: Rule = function* (world, bookings) {
     const wasRefused = journal.runs.some(
       (run) => request && run.request === request && run.end?.startsWith("refused"),
     );
-    if (
-      wasRefused &&
-      answer.isTaken &&
-      isAlone(world, delivery) &&
-      !(way.hasSender && way.keeps === "stored")
-    )
-      yield { promise: "a refusal is not a 2xx", detail, about: delivery };
+    if (wasRefused && answer.isTaken) yield { promise: "a refusal is not a 2xx", detail, about: delivery };
 
     // The run for a letter's last duplicate does not make up for an earlier copy.
     const dueAt =
       journal.deliveriesOf(letter).find((one) => one.phase === "settled" && one !== delivery)?.sentAt ??
       Infinity;
-    if (
-      world.has("idempotent") &&
-      answer.isTaken &&
-      isAlone(world, delivery) &&
-      // `accept` knows an id that it has stored before.
-      !own.some(({ at }) => (at > sentAt || world.has("accept")) && at < dueAt)
-    )
+    if (world.has("idempotent") && answer.isTaken && !own.some(({ at }) => at > sentAt && at < dueAt))
       yield {
         promise: "each copy runs an idempotent handler",
         detail: `${detail}, and was not booked after that`,
@@ -168,16 +158,7 @@ const answered: Rule = function* (world, bookings) {
 
     const given = `${answer.status} ${answer.body}`;
     const first = own.find(({ at }) => at < sentAt)?.answer;
-    const mayBeErased = world.has("erasure", "erasure-by-handler") && letter.key === "j";
-    if (
-      world.isHttp &&
-      world.has("ids") &&
-      phase === "settled" &&
-      first &&
-      given !== first &&
-      answer.status !== "503" &&
-      !mayBeErased
-    )
+    if (world.isHttp && world.has("ids") && phase === "settled" && first && given !== first)
       yield {
         promise: "a repeat gets the handler's answer",
         detail: `${letter.id} got "${given}" for "${first}"`,
@@ -186,25 +167,18 @@ const answered: Rule = function* (world, bookings) {
   }
 };
 
-/** Copies that overlap may share one run of the handler, and its outcome. */
-const isAlone = ({ journal }: World, one: Delivery): boolean =>
-  journal
-    .deliveriesOf(one.letter)
-    .every((other) => other === one || other.answeredAt < one.sentAt || other.sentAt > one.answeredAt);
-
+/** A read-only or silent database ends all connections itself. */
 const undisturbed: Rule = function* (world) {
-  const meetsTrouble = world.has("locked-table", "locked-schema", "read-only-database", "silent-database");
-  for (const { letter, end, request } of world.journal.runs)
-    if (
-      end === "cut off" &&
-      !meetsTrouble &&
-      world.journal.deliveries.some((one) => request && one.request === request)
-    )
+  if (world.has("read-only-database", "silent-database")) return;
+  for (const { letter, end, request } of world.journal.runs) {
+    const about = world.journal.deliveries.find((one) => request && one.request === request);
+    if (end === "cut off" && about)
       yield {
         promise: "a working handler is not cut off",
         detail: `the session of ${letter.id} was ended`,
-        about: letter,
+        about,
       };
+  }
 };
 
 /** The rules for a case in which everything is settled. */

@@ -1,5 +1,6 @@
 // Judges a case by what a user can see. The rules that need only the journal and the bookings are in history.ts.
 import { setTimeout as sleep } from "node:timers/promises";
+import { readWithKey, readWithoutKey } from "../world/decrypt.ts";
 import { markerOf, unreachable } from "../world/journal.ts";
 import type { World } from "../world/world.ts";
 import { exceptions } from "./exceptions.ts";
@@ -20,12 +21,14 @@ export class Oracle {
     this.#world = world;
   }
 
-  fail(promise: PromiseName, detail: string, about?: Breach["about"]): void {
+  fail(promise: PromiseName, detail: string, about?: Breach["about"], passers: Breach["passers"] = []): void {
     const world = this.#world;
     const all = about === undefined ? [] : "letter" in about ? [about] : world.journal.deliveriesOf(about);
     const deliveries = all.filter(({ answer }) => answer !== unreachable);
+    const letter = all[0]?.letter;
     const exception = exceptions.find(
-      (one) => one.promises.includes(promise) && one.applies(world, deliveries),
+      (one) =>
+        letter && one.promises.includes(promise) && one.applies(world, { letter, deliveries, passers }),
     );
     world.journal.note(`${exception ? "allowed" : "FAILED"}: ${promise}: ${detail}`);
     if (exception === undefined) this.failures.push({ promise, detail });
@@ -66,21 +69,36 @@ export class Oracle {
         return this.fail(
           "requests do not pile up",
           `${delivery.letter.id} has waited for ${answerSeconds} seconds`,
+          delivery,
         );
     }
   }
 
+  /** The tables that have the text in some row. */
+  async tablesWith(marker: string, read = readWithKey): Promise<readonly string[]> {
+    const tables = await this.#world.database.dump(this.#world.schemas);
+    return tables.filter(({ text }) => read(text).includes(marker)).map(({ table }) => table);
+  }
+
+  /** Nothing has gone wrong yet, unless something is stored that no process will take. */
+  async checkSilence(): Promise<void> {
+    const { operator, fleet } = this.#world;
+    if (fleet.worker === "nothing" && (await operator.waiting()).length > 0) return;
+    for (const { code, problem } of await operator.findings())
+      this.fail("the doctor is silent if all is well", `${code}: ${problem}`);
+  }
+
   /** Searches the tables and the log for what must not be there. */
   async checkMarkers(): Promise<void> {
-    const { database, schemas, journal } = this.#world;
+    const { journal } = this.#world;
     for (const marker of [...this.erased]) {
-      const tables = await database.tablesWith(marker, schemas);
+      const tables = await this.tablesWith(marker);
       if (tables.length > 0 && this.erased.has(marker))
         this.fail("an erasure leaves nothing", `${marker} is in ${tables.join(", ")}`);
     }
     if (!this.#world.has("payload-keys")) return;
     const places = [
-      ...(await database.tablesWith(markerOf(), schemas)),
+      ...(await this.tablesWith(markerOf(), readWithoutKey)),
       ...journal.log.filter((line) => line.includes(markerOf())),
     ];
     if (places.length > 0) this.fail("nothing is in the clear", `a marker is in: ${places[0]}`);
@@ -108,11 +126,9 @@ export class Oracle {
     const { operator, fleet } = this.#world;
     const rows = [...(await operator.waiting()), ...(await operator.quarantined())];
     if (!rows.some(({ messageId }) => messageId === "stubborn")) return;
-    const codes = ["keeps-failing", "consumer-failing", "quarantine-open", "sender-must-retry"];
-    await operator.expectFinding(
-      "a letter that keeps failing",
-      fleet.worker === "nothing" ? [...codes, "consumer-stopped"] : codes,
-    );
+    const codes = "keeps-failing|consumer-failing|quarantine-open|sender-must-retry";
+    const expected = new RegExp(fleet.worker === "nothing" ? `${codes}|consumer-stopped` : codes);
+    await operator.expectFinding("a letter that keeps failing", expected);
   }
 
   /** The senders have repeated their letters to a handler that works. No operator has decided anything yet. */
@@ -129,7 +145,6 @@ export class Oracle {
       const isQuarantined = quarantined.some(({ messageId }) => messageId === letter.id);
       const isWaiting = waiting.some(({ messageId }) => messageId === letter.id);
       const taken = deliveries.find(({ answer }) => answer?.isTaken);
-      if (isQuarantined) journal.fact("in quarantine after the repeats", letter.trait);
       if (
         world.way.keeps === "copy" &&
         isQuarantined &&
@@ -150,32 +165,10 @@ export class Oracle {
     }
   }
 
-  /** Connections and statements may grow with the deliveries, and with the time for which processes poll. */
-  checkCost(): void {
-    const { journal, database } = this.#world;
-    const { connections, roundTrips } = database.line;
-    const {
-      deliveries: { length },
-      seconds,
-    } = journal;
-    const cost = `${connections} connections and ${roundTrips} round trips for ${length} deliveries in ${seconds.toFixed(0)} s`;
-    journal.note(`cost: ${cost}`);
-    // In an outage, each try may need a new connection.
-    const perDelivery = this.#world.has("locked-schema", "read-only-database", "silent-database") ? 3 : 0;
-    if (connections > 100 + perDelivery * length + seconds || roundTrips > 50 * length + 400 * seconds)
-      this.fail("the cost grows with the messages", cost);
-  }
-
   async checkHistory(): Promise<void> {
-    const world = this.#world;
-    const bookings = await world.database.bookings();
+    const bookings = await this.#world.database.bookings();
     for (const rule of rules)
-      for (const { promise, detail, about } of rule(world, bookings)) this.fail(promise, detail, about);
-    for (const { name, ids } of world.operator.corrections) {
-      const left = ids.filter((id) => !bookings.some((one) => one.by === name && one.id === id));
-      world.journal.fact(`letters that the correction "${name}" left out`, left.length);
-    }
-    const missing = world.journal.letters.filter((letter) => !isDone(world, bookings, letter));
-    world.journal.fact("letters that were never booked", missing.length === 0 ? "none" : "some");
+      for (const { promise, detail, about, passers } of rule(this.#world, bookings))
+        this.fail(promise, detail, about, passers);
   }
 }

@@ -19,11 +19,14 @@ export type PromiseName =
   | "nothing is in the clear"
   | "an erasure leaves nothing"
   | "a command works"
+  | "the cleanup deletes what is old"
+  | "the doctor is silent if all is well"
   | "the doctor names a problem"
   | "what is turned away is seen"
   | "the doctor's advice ends the problem"
   | "the cost grows with the messages"
   | "the product refuses what it must"
+  | "each entry happens"
   | "the case comes to its end";
 
 export interface Failure {

@@ -7,7 +7,7 @@ import { PassThrough } from "node:stream";
 import { pathToFileURL } from "node:url";
 import { processIo, type Streams } from "../../../../src/cli/io.ts";
 import { runProgram } from "../../../../src/cli/program.ts";
-import { consumerOf, type Release } from "./service.ts";
+import { consumerOf, firstRelease, type Release } from "./service.ts";
 import { World, worlds, type Job } from "./world.ts";
 
 export interface Ended {
@@ -19,10 +19,10 @@ export interface Ended {
 export function moduleFor(
   { job, release }: World,
   exported: "consumerFor" | "correctionFor",
-  ...more: string[]
+  name: string,
 ): string {
   const path = join(dirname(job.bundle), `${job.id}-${randomUUID()}.mjs`);
-  const values = [job, release, ...more].map((value) => JSON.stringify(value)).join();
+  const values = [job, release, name].map((value) => JSON.stringify(value)).join();
   writeFileSync(
     path,
     `import { ${exported} } from "${pathToFileURL(job.bundle).href}";\nexport default ${exported}(${values});\n`,
@@ -34,14 +34,16 @@ export function moduleFor(
 export const worldFor = (job: Job, release: Release): World =>
   worlds.get(job.id) ?? Object.assign(new World(job), { release });
 
-export const consumerFor = (job: Job, release: Release) => consumerOf(worldFor(job, release));
+export const consumerFor = (job: Job, release: Release, name: string) =>
+  consumerOf(worldFor(job, release), name);
 
 const envOf = ({ database }: World) => ({ DATABASE_URL: database.line.url, USER: "ann" });
 
+/** A consumer is renamed after the other event, so that event's commands are about the first name. */
 const withModule = (world: World, words: readonly string[]): readonly string[] =>
   words.some((word) => word.startsWith("--module"))
     ? words
-    : [...words, "--module", moduleFor(world, "consumerFor")];
+    : [...words, "--module", moduleFor(world, "consumerFor", firstRelease.name)];
 
 /** Runs a command in this process, which saves the start of another. */
 export async function runCommand(world: World, words: readonly string[]): Promise<Ended> {

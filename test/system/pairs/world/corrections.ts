@@ -11,8 +11,9 @@ import { worlds, type Job, type World } from "./world.ts";
 /** A correction that the operator has begun. */
 export interface Correction {
   readonly name: string;
-  /** The ids that were booked at its start. */
+  /** The ids that were booked at its start, and are not due for the cleanup. */
   readonly ids: readonly string[];
+  readonly beganAt: number;
   /** Its command, for today's release. */
   words(): readonly string[];
   hasBegun?: boolean;
@@ -41,12 +42,14 @@ export function correctionFor(job: Job, release: Release, name: string) {
 }
 
 async function begin(world: World, name: string): Promise<Correction> {
-  const ids = (await world.database.bookings()).filter(({ by }) => by === "live").map(({ id }) => id);
+  const ids = (await world.database.bookings())
+    .filter(({ by, id }) => by === "live" && !id.startsWith("old"))
+    .map(({ id }) => id);
   const words = () => [
     ...["replay", "run", moduleFor(world, "correctionFor", name), "--history", "--compensate", name],
     ...["--at-most", "999", "--why", "one cent was missing"],
   ];
-  world.operator.corrections.push({ name, ids, words });
+  world.operator.corrections.push({ name, ids, words, beganAt: world.journal.note(`${name} begins`) });
   return world.operator.corrections.at(-1)!;
 }
 

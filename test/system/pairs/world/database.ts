@@ -46,7 +46,7 @@ export class Database {
   readonly #server: string;
   readonly #name: string;
   readonly #pool: pg.Pool;
-  readonly #locks: pg.PoolClient[] = [];
+  readonly #locks = new Map<string, pg.PoolClient>();
 
   constructor(server: string, name: string) {
     this.#server = server;
@@ -64,47 +64,47 @@ export class Database {
 
   async drop(): Promise<void> {
     this.line.close();
-    for (const client of this.#locks) client.release(true);
+    for (const client of this.#locks.values()) client.release(true);
     await this.#pool.end();
     await onServer(this.#server, `drop database ${this.#name} with (force)`);
   }
 
+  async rows<Row extends object>(statement: string, ...values: unknown[]): Promise<readonly Row[]> {
+    return (await this.#pool.query<Row>(statement, values)).rows;
+  }
+
   /** In the order in which they were written. */
-  async bookings(): Promise<readonly Booking[]> {
-    return (await this.#pool.query<Booking>("select * from booking order by n")).rows;
+  bookings(): Promise<readonly Booking[]> {
+    return this.rows("select * from booking order by n");
   }
 
-  async tablesOf(...schemas: readonly string[]): Promise<readonly string[]> {
-    const list =
-      "select format('%I.%I', schemaname, tablename) as name from pg_tables where schemaname = any ($1)";
-    return (await this.#pool.query<{ name: string }>(list, [schemas])).rows.map(({ name }) => name);
+  async tablesOf(schemas: readonly string[], leastBytes = 0): Promise<readonly string[]> {
+    const list = `select oid::regclass::text as name from pg_class
+      where relkind = 'r' and relnamespace = any ($1::regnamespace[]) and pg_relation_size(oid) >= $2`;
+    return (await this.rows<{ name: string }>(list, schemas, leastBytes)).map(({ name }) => name);
   }
 
-  /** The tables that have the text in some row, as text or as bytes. */
-  async tablesWith(text: string, schemas: readonly string[]): Promise<readonly string[]> {
-    const found: string[] = [];
+  /** The rows of each table that has any, as text. */
+  async dump(schemas: readonly string[]): Promise<readonly { table: string; text: string }[]> {
+    const found = [];
     // One statement for all tables could deadlock with a rotation.
-    for (const table of await this.tablesOf(...schemas)) {
-      const search = `select from ${table} r where r::text like any ($1) limit 1`;
-      const { rowCount } = await this.#pool.query(search, [
-        [`%${text}%`, `%${Buffer.from(text).toString("hex")}%`],
-      ]);
-      if (rowCount === 1) found.push(table);
-    }
+    for (const table of await this.tablesOf(schemas, 1))
+      found.push({ table, text: JSON.stringify(await this.rows(`select r::text from ${table} r`)) });
     return found;
   }
 
   /** Takes all locks at once or none, so that no statement of the product ends in a deadlock with it. */
-  async lock(tables: readonly string[]): Promise<void> {
+  async lock(name: string, tables: readonly string[]): Promise<void> {
     const client = await this.#pool.connect();
-    this.#locks.push(client);
+    this.#locks.set(name, client);
     const tryToLock = `begin; set local lock_timeout = 20; lock table ${tables.join()}`;
     while (!(await client.query(tryToLock).catch(() => false)))
       await client.query("rollback; select pg_sleep(0.05)");
   }
 
-  async unlock(): Promise<void> {
-    const client = this.#locks.pop()!;
+  async unlock(name: string): Promise<void> {
+    const client = this.#locks.get(name)!;
+    this.#locks.delete(name);
     await client.query("commit").finally(() => client.release());
   }
 

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Route } from "transactional-inbox";
 import type { Host } from "../lists/features.ts";
 import { Broker } from "./broker.ts";
-import { consumerOf, type Release } from "./service.ts";
+import { consumerOf, firstRelease, type Release } from "./service.ts";
 import type { World } from "./world.ts";
 
 /** One instance of the service, with its own pool. */
@@ -31,7 +31,7 @@ export class Fleet {
 
   /** The replica whose turn it is, if one is running. */
   next(): Replica | undefined {
-    return this.#replicas[this.#turn++ % this.#replicas.length];
+    return this.#replicas[this.#turn++ % this.#world.host.replicas];
   }
 
   /** Stops all replicas, and starts those of a new release. */
@@ -39,7 +39,10 @@ export class Fleet {
     const world = this.#world;
     await this.stop();
     world.release = { ...world.release, ...changes };
-    while (this.#replicas.length < world.host.replicas) this.#replicas.push(await this.#start());
+    while (this.#replicas.length < world.host.replicas)
+      this.#replicas.push(await this.#start(world.release.name));
+    // The former consumer gets no traffic, and applies what waits under its name.
+    if (world.release.name !== firstRelease.name) this.#replicas.push(await this.#start(firstRelease.name));
     world.journal.note(`deployed ${JSON.stringify(world.release)}`);
   }
 
@@ -49,10 +52,23 @@ export class Fleet {
     await (this.#stopped = Promise.all([this.#stopped, ...stopping]));
   }
 
-  async #start(): Promise<Replica> {
+  /** Waits until all stored letters are applied. If nothing would apply them, it calls `runDue`. */
+  async drain(): Promise<void> {
+    const { oracle, operator } = this.#world;
+    await oracle.eventually("nothing is lost", 400, async () => {
+      if (this.worker === "nothing") await operator.consumer.runDue({ timeLimitMs: 60_000, everyMs: 1_000 });
+      return (await operator.waiting()).map(({ messageId }) => `${messageId} still waits`).sort();
+    });
+  }
+
+  async #start(name: string): Promise<Replica> {
     const world = this.#world;
     const broker = new Broker();
-    const declared = consumerOf(world, world.has("source") ? broker.source : undefined);
+    const declared = consumerOf(
+      world,
+      name,
+      world.has("source") && name === world.release.name ? broker.source : undefined,
+    );
     const consumer = declared.with({ url: world.database.line.url });
     const route = consumer.route(world.release.route);
     if (this.worker === "service") {

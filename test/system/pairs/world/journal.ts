@@ -13,8 +13,11 @@ export interface Letter {
   readonly seconds: number;
   /** Stands for personal data. Each error about the letter quotes it. */
   readonly marker: string;
-  /** `flaky` fails once, and `stubborn` until the phase `repeats`. A route ignores a `refund` at first. */
-  readonly trait: "plain" | "flaky" | "stubborn" | "large" | "refund" | "erases";
+  /**
+   * `flaky` fails once, and `stubborn` until the phase `repeats`. A route ignores a `refund` at first. The cleanup deletes what is `old`.
+   * `extra` letters are sent as needed, so their number varies.
+   */
+  readonly trait: "plain" | "flaky" | "stubborn" | "large" | "refund" | "erases" | "old" | "extra";
 }
 
 export interface Answer {
@@ -49,6 +52,8 @@ export interface Run {
   readonly at: number;
   /** `live`, or the name of a correction. */
   readonly by: string;
+  readonly phase: Phase;
+  readonly consumer: string;
   readonly isFirst: boolean;
   readonly request: Request | undefined;
   /** Missing if the handler did its work, or met an error of the database. */
@@ -62,6 +67,9 @@ export interface Booking extends Pick<Run, "at" | "by">, Pick<Letter, "id" | "ke
   /** How many bookings of its key the handler saw. */
   readonly seen: number;
 }
+
+/** What a user can see, for `--against`: by subject, and then by the letter's id, or by "" for the whole case. */
+export type Facts = Record<string, Record<string, readonly string[]>>;
 
 export const markerOf = (customer = ""): string => `private-${customer}`;
 
@@ -82,8 +90,7 @@ export class Journal {
   readonly log: string[] = [];
   /** All of it in words, for `--verbose`. */
   readonly story: string[] = [];
-  /** What a user can see, by subject, for `--against`. */
-  readonly facts: Record<string, string[]> = {};
+  readonly facts: Facts = {};
   phase: Phase = "before";
   readonly #began = performance.now();
   #count = 0;
@@ -98,8 +105,10 @@ export class Journal {
     return ++this.#count;
   }
 
-  fact(subject: string, value: string | number): void {
-    this.facts[subject] = [...new Set([...(this.facts[subject] ?? []), String(value)])].sort();
+  fact(subject: string, value: string | number, letter?: Letter): void {
+    if (letter?.trait === "extra") return;
+    const [values, id] = [(this.facts[subject] ??= {}), letter?.id ?? ""];
+    values[id] = [...new Set([...(values[id] ?? []), String(value)])].sort();
   }
 
   enter(phase: Phase): void {
@@ -111,6 +120,12 @@ export class Journal {
     const [version, seconds] = [this.letters.length + 1, Math.floor(Date.now() / 1_000)];
     this.letters.push({ id, key, version, seconds, marker: markerOf(customer), trait });
     return this.letters.at(-1)!;
+  }
+
+  /** Writes extra letters, each with its own key. */
+  writeExtra(prefix: string, length: number): readonly Letter[] {
+    const id = (): string => `${prefix}${this.letters.length}`;
+    return Array.from({ length }, () => this.write(id(), id(), "extra"));
   }
 
   deliveriesOf({ id }: Letter): readonly Delivery[] {

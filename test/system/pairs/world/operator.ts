@@ -1,17 +1,22 @@
 // Whoever is on call. They know only what the commands and the doctor tell them.
 import { setTimeout as sleep } from "node:timers/promises";
-import { createAdmin, doctor, type Consumer, type Finding } from "transactional-inbox";
-import { runCommand, type Ended } from "./commands.ts";
+import {
+  createAdmin,
+  createInbox,
+  doctor,
+  type Inbox,
+  type Consumer,
+  type Finding,
+} from "transactional-inbox";
+import { isOfTheStage } from "../oracle/exceptions.ts";
+import { moduleFor, runCommand, type Ended } from "./commands.ts";
 import type { Correction } from "./corrections.ts";
-import { consumerOf } from "./service.ts";
+import { consumerOf, firstRelease } from "./service.ts";
 import { repeat } from "./traffic.ts";
 import type { World } from "./world.ts";
 
 type Admin = ReturnType<typeof createAdmin>;
 type Found = Finding & { readonly schema: string };
-
-/** These are about the test's server, which does not wait for the disk, and whose clock jumps. */
-const ofTheStage = ["commits-lost", "clock", "old-transaction"];
 
 /** The console runs until it is stopped, SQL ends with a semicolon, and words in capitals are left to the operator. */
 const needsPerson = /inbox console|;$| [A-Z]{4,}\b/;
@@ -29,8 +34,9 @@ export class Operator {
   /** Commands that have said that they did not finish. */
   readonly #unfinished: (() => readonly string[])[] = [];
   readonly #followed = new Set<string>();
-  /** By the name of the route, because a module from before a rename would mislead. */
+  /** By the names of the consumer and the route, because a module from before a rename would mislead. */
   readonly #consumers = new Map<string, Consumer>();
+  #former: Promise<Inbox> | undefined;
 
   constructor(world: World) {
     this.#world = world;
@@ -40,12 +46,23 @@ export class Operator {
     for (const consumer of this.#consumers.values()) await consumer.close();
   }
 
-  #store(schema: string) {
+  get consumer(): Consumer {
     const world = this.#world;
-    const consumer =
-      this.#consumers.get(world.release.route) ?? consumerOf(world).with({ url: world.database.url });
-    this.#consumers.set(world.release.route, consumer);
-    return world.has("many-schemas") ? consumer.store(schema) : consumer.store();
+    const { name, route } = world.release;
+    if (!this.#consumers.has(name + route))
+      this.#consumers.set(name + route, consumerOf(world, name).with({ url: world.database.url }));
+    return this.#consumers.get(name + route)!;
+  }
+
+  #store(schema: string) {
+    return this.consumer.store(this.#world.has("many-schemas") ? schema : undefined);
+  }
+
+  /** A lower-level inbox with the consumer's name from before its rename. */
+  formerInbox(): Promise<Inbox> {
+    return (this.#former ??= this.#store(this.#world.schemas.at(-1)!).then((store) =>
+      createInbox({ store, consumer: firstRelease.name }),
+    ));
   }
 
   async admin(schema: string): Promise<Admin> {
@@ -85,6 +102,13 @@ export class Operator {
     if ((await this.run(...words)).code !== 0) this.later(() => words);
   }
 
+  /** Runs a command until it ends with 0. */
+  async insist(...words: readonly string[]): Promise<void> {
+    await this.#world.oracle.eventually("a command works", 2_000, async () =>
+      (await this.run(...words)).code === 0 ? [] : [`inbox ${words.join(" ")} does not end with 0`],
+    );
+  }
+
   later(words: () => readonly string[]): void {
     this.#unfinished.push(words);
   }
@@ -109,20 +133,18 @@ export class Operator {
     const found: Found[] = [];
     for (const schema of this.#world.schemas)
       for (const finding of await doctor(await this.#store(schema)))
-        if (!ofTheStage.includes(finding.code)) found.push({ ...finding, schema });
+        if (!isOfTheStage.finding(finding.code)) found.push({ ...finding, schema });
     this.#world.journal.note(
       `the doctor finds: ${found.map(({ code, problem }) => `${code}: ${problem}`).join(" ") || "nothing"}`,
     );
     return found;
   }
 
-  /** Asks the doctor until it has one of these findings. */
-  async expectFinding(about: string, codes: readonly string[]): Promise<void> {
+  /** Asks the doctor until the code or the advice of a finding fits. */
+  async expectFinding(about: string, expected: RegExp): Promise<void> {
     await this.#world.oracle.eventually("the doctor names a problem", 2_000, async () => {
-      const found = (await this.findings()).map(({ code }) => code);
-      return found.some((code) => codes.includes(code))
-        ? []
-        : [`about ${about}, it finds ${found.join() || "nothing"}`];
+      const said = (await this.findings()).map(({ code, fix }) => `${code}: ${fix}`).join(" ");
+      return expected.test(said) ? [] : [`about ${about}, it says: ${said || "nothing"}`];
     });
   }
 
@@ -139,11 +161,10 @@ export class Operator {
   /** Does what a finding says. */
   async follow({ code, commands, schema }: Found): Promise<void> {
     const world = this.#world;
-    world.journal.fact("findings of the doctor", code);
+    world.journal.fact(`finding ${code}`, "reported");
     const inSchema = world.has("many-schemas") ? ["--schema", schema] : [];
     for (const command of commands.filter((one) => one.includes("inbox ") && !needsPerson.test(one))) {
-      // After a jump of the clock, a source that is being read looks stalled until its next report.
-      if (code === "source-stalled" && !command.includes("#")) continue;
+      if (isOfTheStage.advice(world, command)) continue;
       if (this.#followed.has(command) && !command.includes("replay run")) continue;
       this.#followed.add(command);
       const ended = await this.run(...wordsOf(command));
@@ -160,9 +181,15 @@ export class Operator {
   }
 
   async #retryQuarantine(schema: string, inSchema: readonly string[]): Promise<void> {
-    const ids = (await (await this.admin(schema)).listQuarantine({ limit: 999 })).map(({ id }) => id);
-    if (ids.length > 0)
-      await runCommand(this.#world, ["quarantine", "retry", ...ids, "--why", "mended", ...inSchema]);
+    const world = this.#world;
+    const entries = await (await this.admin(schema)).listQuarantine({ limit: 999 });
+    for (const name of new Set([firstRelease.name, world.release.name])) {
+      const ids = entries
+        .filter(({ consumer }) => (consumer ?? world.release.name).startsWith(name))
+        .map(({ id }) => id);
+      const options = ["--why", "mended", "--module", moduleFor(world, "consumerFor", name), ...inSchema];
+      if (ids.length > 0) await this.run("quarantine", "retry", ...ids, ...options);
+    }
   }
 
   /** Sets the database's clock forward, in place of a wait. */

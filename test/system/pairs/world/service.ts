@@ -1,7 +1,7 @@
 // The consumer of a case, as its team would declare it.
 import {
   defineConsumer,
-  refused,
+  refused, retryIn,
   sent,
   type Consumer,
   type ConsumerDefinition,
@@ -13,24 +13,26 @@ import { eraseFromHandler } from "./erasures.ts";
 import { letterIn, markerOf, type Letter, type Run } from "./journal.ts";
 import type { World } from "./world.ts";
 
-export const consumerName = "shop";
 export const destination = "mail";
-export const firstRoute = "orders";
 
 /** What a deployment can change. */
 export interface Release {
+  readonly name: string;
   readonly route: string;
   readonly isBroken: boolean;
   readonly takesRefunds: boolean;
 }
 
+export const firstRelease: Release = { name: "shop", route: "orders", isBroken: false, takesRefunds: false };
+
 type Context = RouteContext<undefined, { mail: unknown }>;
 
 const define = defineConsumer as (definition: ConsumerDefinition) => Consumer;
 
-/** Declares the current release. A command's consumer has no `source`. */
-export function consumerOf(world: World, source?: Source): Consumer {
+/** Declares the current release, under its name or the former one. A command's consumer has no `source`. */
+export function consumerOf(world: World, name: string, source?: Source): Consumer {
   const { release, features, journal } = world;
+  const isRenamed = name !== firstRelease.name;
   const write = (...parts: unknown[]): void => {
     const line = parts.map((part) => (typeof part === "string" ? part : JSON.stringify(part))).join(" ");
     journal.log.push(line);
@@ -39,15 +41,24 @@ export function consumerOf(world: World, source?: Source): Consumer {
   const route = {
     ...Object.assign({}, ...features.map((feature) => feature.route)),
     ...(source && { source: () => source }),
-    formerNames: release.route === firstRoute ? [] : [firstRoute],
+    formerNames: release.route === firstRelease.route ? [] : [firstRelease.route],
     ...(world.has("history-apply") && {
       ignore: (message: Message) => letterIn(message).trait === "refund" && !release.takesRefunds,
     }),
-    handler: (message: Message, context: Context) => handle(world, release, letterIn(message), context),
+    async handler(message: Message, context: Context) {
+      // The recipe of docs/operations/adopting.md.
+      const old = isRenamed ? await world.operator.formerInbox() : undefined;
+      const claim = await old?.processInTransaction(context.tx, message, () => undefined);
+      if (claim?.outcome === "stored") return retryIn(1_000);
+      return claim && claim.outcome !== "applied"
+        ? undefined
+        : handle(world, { ...release, name }, letterIn(message), context);
+    },
   } as ConsumerDefinition["routes"][string];
   return define({
     ...(Object.assign({}, ...features.map((feature) => feature.consumer)) as object),
-    name: consumerName,
+    name,
+    ...(isRenamed && { formerConsumer: firstRelease.name, outbox: { producer: firstRelease.name } }),
     pool: (url: string) => world.driver.pool(url, world.has("small-pool") ? 3 : 10),
     logger: {
       debug: (...parts) => void journal.log.push(JSON.stringify(parts)),
@@ -70,6 +81,8 @@ async function handle(world: World, release: Release, letter: Letter, context: C
     letter,
     at: journal.note(`handler runs for ${letter.id}`),
     by: "live",
+    phase: journal.phase,
+    consumer: release.name,
     isFirst,
     request,
   };

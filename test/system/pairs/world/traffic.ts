@@ -11,8 +11,14 @@ const [burstLetters, burstCopies] = [40, 6];
 export const send = (world: World, letter: Letter): Promise<unknown> =>
   Promise.race([deliver(world, letter), sleep(nextLetterMs)]);
 
-async function deliver(world: World, letter: Letter): Promise<void> {
-  const { journal, way, fleet, inFlight } = world;
+/** Waits for a condition, or gives up in silence. */
+export async function waitFor(condition: () => boolean, limitMs: number): Promise<void> {
+  for (let waitedMs = 0; waitedMs < limitMs && !condition(); waitedMs += 20) await sleep(20);
+}
+
+/** Delivers a letter once, and waits for the answer. */
+export async function deliver(world: World, letter: Letter, way = world.way): Promise<void> {
+  const { journal, fleet, inFlight } = world;
   const { phase, seconds } = journal;
   const delivery = {
     letter,
@@ -33,7 +39,8 @@ async function deliver(world: World, letter: Letter): Promise<void> {
     waitedSeconds: journal.seconds - seconds,
     answeredAt: journal.note(`${letter.id} gets ${answer.status} ${answer.body?.slice(0, 200) ?? ""}`),
   });
-  journal.fact(`answers in the phase ${phase}`, answer.status);
+  if (journal.deliveriesOf(letter).find((one) => one.phase === phase) === delivery)
+    journal.fact(`status in the phase ${phase}`, answer.status, letter);
 }
 
 /** Sends the letters of each key one after the other, and the keys side by side. */
@@ -92,6 +99,14 @@ export async function sendDuring(world: World): Promise<void> {
   ]);
 }
 
+/** More changes, for an event that the other one has held back. */
+export async function sendAgain(world: World): Promise<void> {
+  await sendAll(
+    world,
+    [..."aabcdf"].map((key, n) => world.journal.write(`again${n}`, key)),
+  );
+}
+
 /** The next changes come at once, and one more when the work on their key has begun again. One other letter keeps failing. */
 export async function sendAfter(world: World): Promise<void> {
   const { journal } = world;
@@ -103,14 +118,14 @@ export async function sendAfter(world: World): Promise<void> {
   ];
   await sendAll(world, letters);
   const hasBegun = () => journal.runs.slice(earlierRuns).some(({ letter }) => letter.key === "a");
-  for (let round = 0; round < 300 && !hasBegun(); round++) await sleep(10);
+  await waitFor(hasBegun, 3_000);
   await send(world, journal.write("a12", "a"));
 }
 
-/** The senders come back. They have given up on every fourth letter, unless the broker or the caller's own code holds it. */
+/** The senders come back. They have given up on some letters, unless the broker or the caller's own code holds it. */
 export async function sendRepeats(world: World): Promise<void> {
-  const givesUp = ({ version, trait }: Letter): boolean =>
-    world.isHttp && trait === "plain" && version % 4 === 0;
+  const givesUp = ({ id }: Letter): boolean =>
+    world.isHttp && ["a5", "a9", "b3", "d1", "again1"].includes(id);
   await repeat(
     world,
     world.journal.letters.filter((letter) => !givesUp(letter)),
@@ -119,23 +134,19 @@ export async function sendRepeats(world: World): Promise<void> {
 
 /** Ordinary traffic goes on, with a letter for each replica. */
 export async function sendOthers(world: World): Promise<void> {
-  for (let n = 0; n < world.host.replicas; n++) {
-    const id = `other${world.journal.letters.length}`;
-    await deliver(world, world.journal.write(id, id));
-  }
+  await sendAll(world, world.journal.writeExtra("other", world.host.replicas));
 }
 
 /** Each letter that was answered comes once more. */
 export async function sendDuplicates(world: World): Promise<void> {
   const isRepeated = (letter: Letter): boolean =>
-    isAnswered(world, letter) && !/^(refund|erase|many)/.test(letter.id);
+    isAnswered(world, letter) && !["refund", "erases", "old", "extra"].includes(letter.trait);
   await sendAll(world, world.journal.letters.filter(isRepeated), deliver);
 }
 
 /** Sends the letters that `burst` repeats, each with its own key. */
 export async function prepareBurst(world: World): Promise<void> {
-  const letters = Array.from({ length: burstLetters }, (_, n) => world.journal.write(`many${n}`, `many${n}`));
-  await sendAll(world, letters, deliver);
+  await sendAll(world, world.journal.writeExtra("many", burstLetters), deliver);
 }
 
 /** Many letters come again at once, each several times. */

@@ -8,7 +8,7 @@ import { Database, schemasOf } from "./database.ts";
 import { Fleet } from "./fleet.ts";
 import { Journal } from "./journal.ts";
 import { Operator } from "./operator.ts";
-import { firstRoute, type Release } from "./service.ts";
+import { firstRelease, type Release } from "./service.ts";
 
 /** One case with one build of the product. */
 export interface Job {
@@ -41,7 +41,7 @@ export class World {
   readonly oracle = new Oracle(this);
   /** The deliveries that have no answer yet. */
   readonly inFlight = new Set<Promise<unknown>>();
-  release: Release = { route: firstRoute, isBroken: false, takesRefunds: false };
+  release: Release = firstRelease;
   isDestinationDown = false;
   /** How often the destination must still fail, even if the other event holds the effects back until it is up again. */
   failuresDue = 0;
@@ -64,6 +64,11 @@ export class World {
 
   get isHttp(): boolean {
     return this.way.route?.webhook !== undefined;
+  }
+
+  /** Whether letters are stored, and nothing applies them. */
+  get onlyStores(): boolean {
+    return this.has("accept") && this.fleet.worker === "nothing";
   }
 
   /** Whether the case has one of these features or events. */
