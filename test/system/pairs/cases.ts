@@ -12,7 +12,7 @@ export type Pair = readonly [Name, Name];
 const groups = Object.values(features).map((group) => Object.keys(group) as Name[]);
 const eventNames = Object.keys(events) as Name[];
 export const entries = Object.assign({}, ...Object.values(features), events) as Record<Name, Entry>;
-const defaults: readonly Name[] = [...groups.map((group) => group[0]!), "nothing"];
+const defaults: readonly Name[] = groups.map((group) => group[0]!);
 export const names: readonly Name[] = [...groups.flat(), ...eventNames];
 
 const groupOf = (name: string): readonly Name[] | undefined =>
@@ -57,7 +57,9 @@ export const pairs = {
 /** What holds an entry back in this case. */
 export const obstaclesOf = (name: Name, one: Case): readonly string[] =>
   (entries[name].heldBackBy ?? []).filter((all) =>
-all.includes(",") ? all.split(",").every((part) => one.includes(part as Name)) : one.includes(all as Name),
+    all.includes(",")
+      ? all.split(",").every((part) => one.includes(part as Name))
+      : one.includes(all as Name),
   );
 
 /**
@@ -66,10 +68,14 @@ all.includes(",") ? all.split(",").every((part) => one.includes(part as Name)) :
  */
 export function pairsMetIn(one: Case): readonly Pair[] {
   const free = one.filter((name) => obstaclesOf(name, one).length === 0);
-  const held = one.filter((name) => !free.includes(name)).flatMap((name) => {
-    const [obstacle, ...others] = obstaclesOf(name, one) as Name[];
-    return others.length === 0 && free.includes(obstacle!) ? [pairOf(...(inOrder([name, obstacle!]) as Pair))] : [];
-  });
+  const held = one
+    .filter((name) => !free.includes(name))
+    .flatMap((name) => {
+      const [obstacle, ...others] = obstaclesOf(name, one) as Name[];
+      return others.length === 0 && free.includes(obstacle!)
+        ? [pairOf(...(inOrder([name, obstacle!]) as Pair))]
+        : [];
+    });
   return [...pairsIn(free), ...held];
 }
 
@@ -85,8 +91,7 @@ export const nameOf = (one: Case): string =>
 export function caseWith(given: readonly Name[]): Case {
   const all = [...given, ...given.flatMap((name) => (entries[name].needs ?? []) as Name[])];
   const rest = groups.filter((group) => !group.some((name) => all.includes(name))).map((group) => group[0]!);
-  const hasTwoEvents = new Set(all.filter((name) => name in events)).size > 1;
-  const made = inOrder([...all, ...rest, ...(hasTwoEvents ? [] : ["nothing" as const])]);
+  const made = inOrder([...all, ...rest]);
   const clash = pairsIn(made).find((pair) => groupOf(pair[0])?.includes(pair[1]) || whyApart(pair));
   if (clash) throw new Error(`No case has both ${clash.join(" and ")}.`);
   return made;
@@ -108,6 +113,15 @@ export function casesOf(seed: number): readonly Case[] {
   return [...cases, ...pairs.refused.map(caseWith)];
 }
 
+const rarity = new Map(
+  names.map((name) => [
+    name,
+    (groupOf(name)?.length ?? 9) * (1 + (entries[name].heldBackBy?.length ?? 0) / 6),
+  ]),
+);
+/** Few cases can cover a pair whose entries have many alternatives or obstacles, so it goes first. */
+const weightOf = ([a, b]: Pair): number => rarity.get(a)! * rarity.get(b)!;
+
 /** Completes a pair to a case that covers it. Each further entry adds as many open pairs as it can. */
 function grow(pair: Pair, open: ReadonlySet<Pair>, random: Random): Case {
   const chosen: Name[] = [...pair];
@@ -120,7 +134,10 @@ function grow(pair: Pair, open: ReadonlySet<Pair>, random: Random): Case {
       .filter((name) => !chosen.includes(name) && chosen.every((other) => canMeet([name, other])))
       .map((name) => ({ name, met: pairsMetIn(inOrder([...chosen, name])) }))
       .filter(({ met }) => met.includes(pair))
-      .map(({ name, met }) => ({ name, score: met.filter((one) => open.has(one)).length + random.next() }));
+      .map(({ name, met }) => ({
+        name,
+        score: met.reduce((sum, one) => sum + (open.has(one) ? weightOf(one) : 0), random.next()),
+      }));
     chosen.push(scored.reduce((one, other) => (other.score > one.score ? other : one)).name);
   }
   return inOrder(chosen);

@@ -10,7 +10,13 @@ export interface KnownFailure {
   readonly fault: string;
 }
 
-export const knownFailures: readonly KnownFailure[] = [];
+export const knownFailures: readonly KnownFailure[] = (["correction", "killed-correction"] as const).map(
+  (event) => ({
+    promise: "the cleanup deletes what is old",
+    with: ["cleanup", event],
+    fault: "After a correction, a rotation waits for the correction's consumer, which nobody uses any more.",
+  }),
+);
 
 /** Returns the failures that the list does not have, and those of the list that did not happen. */
 export function compareWithKnown(one: Case, failures: readonly Failure[], list: readonly KnownFailure[]) {

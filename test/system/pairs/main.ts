@@ -77,7 +77,14 @@ if (options.list) {
 const cache = join(import.meta.dirname, "../../../.cache/pairs");
 mkdirSync(cache, { recursive: true });
 const directory = mkdtempSync(join(cache, "run-"));
-const settings = { max_connections: 1_000, shared_buffers: "512MB", jit: "off", autovacuum_naptime: "1h", full_page_writes: "off", max_wal_size: "4GB" };
+const settings = {
+  max_connections: 1_000,
+  shared_buffers: "512MB",
+  jit: "off",
+  autovacuum_naptime: "1h",
+  full_page_writes: "off",
+  max_wal_size: "1GB",
+};
 const server = await startTestServer(settings, "trust");
 const began = performance.now();
 const results: Result[] = [];

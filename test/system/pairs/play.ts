@@ -51,7 +51,7 @@ export async function play(job: Job): Promise<Played> {
     seconds: journal.seconds,
   });
   await Promise.race([Promise.allSettled([fleet.stop(), operator.close()]), sleep(10_000)]);
-  await database.drop();
+  await database.close();
   worlds.delete(job.id);
   return played;
 }
@@ -74,7 +74,7 @@ async function playEvents(world: World, chosen: readonly Chosen[]): Promise<void
   }
   journal.enter("during");
   await act(chosen, sendDuring(world));
-  for (const event of isHeld(chosen.at(-1)!) ? chosen : chosen.toReversed()) {
+  for (const event of chosen.slice(1).some(isHeld) ? chosen : chosen.toReversed()) {
     if (isHeld(event) && event.command) await operator.awaitBackground();
     if (isHeld(event)) await act([event], sendAgain(world));
     if (obstacles(event).every((name) => name in events))

@@ -14,6 +14,9 @@ function crash(error: unknown): never {
   process.exit(1);
 }
 
+/** The share of the last seconds in which this process was busy. */
+let busy = 0;
+
 /**
  * Resolves when this process has had time to spare for a moment. So a slow machine plays fewer cases at a time, and the product's own
  * time limits keep their meaning.
@@ -22,7 +25,9 @@ async function untilQuiet(): Promise<void> {
   for (;;) {
     const since = performance.eventLoopUtilization();
     await sleep(600);
-    if (worlds.size === 0 || performance.eventLoopUtilization(since).utilization < 0.6) return;
+    const { utilization } = performance.eventLoopUtilization(since);
+    busy += (utilization - busy) / 4;
+    if (worlds.size === 0 || Math.max(busy, utilization) < 0.65) return;
   }
 }
 

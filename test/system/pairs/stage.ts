@@ -54,7 +54,7 @@ export async function openStage(
   >();
   async function start(): Promise<ChildProcess> {
     const program = `import("${href}").then((player) => player.serve())`;
-    const child = spawn(process.execPath, ["-e", program], {
+    const child = spawn(process.execPath, ["--max-semi-space-size=64", "-e", program], {
       stdio: ["ignore", "inherit", "inherit", "ipc"],
       // Ctrl-C must not reach the commands that it runs. It ends when this process does.
       detached: true,

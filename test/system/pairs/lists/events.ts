@@ -43,8 +43,10 @@ const correcting: Event = {
 };
 
 export const events = {
-  nothing: { finally: checkGrowth },
-  "rename-consumer": { needs: ["ids"], end: (world) => world.fleet.deploy({ name: "store" }) },
+  "rename-consumer": {
+    needs: ["ids"],
+    end: (world) => world.operator.awaitBackground().then(() => world.fleet.deploy({ name: "store" })),
+  },
   "pause-consumer": pause("consumer-paused", ({ release }) => [release.name]),
   "pause-route": pause("part-paused", ({ release }) => ["--route", release.route]),
   "pause-destination": {
@@ -77,7 +79,7 @@ export const events = {
     meanwhile: () => sleep(3_000),
     end: async (world) => (world.isDestinationDown = false),
   },
-  burst: { heldBackBy: [...outages, "stop"], prepare: prepareBurst, meanwhile: burst },
+  burst: { heldBackBy: [...outages, "stop"], prepare: prepareBurst, meanwhile: burst, finally: checkGrowth },
   erasure: { heldBackBy: outages, command: erase, finally: eraseAll },
   "erasure-by-handler": {
     heldBackBy: noResults,

@@ -15,6 +15,8 @@ export interface Way extends Feature {
   readonly hasSender?: boolean;
   /** Whether later messages of a key wait even for one that fails by itself. */
   readonly parksKeys?: boolean;
+  /** The producer that its format gives each message, unless it is "bank". */
+  readonly producer?: string;
   deliver(replica: Replica, delivery: Delivery): Promise<Answer>;
 }
 
@@ -76,8 +78,14 @@ const answerOf = ({ outcome, settle }: Processed): Answer => ({
   saysApplied: outcome === "applied",
 });
 
+export const accepting =
+  (producer = "bank"): Way["deliver"] =>
+  async (replica, delivery) =>
+    answerOf(await replica.route.accept({ ...messageOf(delivery), producer }));
+
 export const ways = {
   stripe: {
+    producer: "stripe",
     keeps: "copy",
     repeats: true,
     hasSender: true,
@@ -98,6 +106,7 @@ export const ways = {
     ),
   },
   github: {
+    producer: "github",
     keeps: "stored",
     repeats: false,
     hasSender: true,
@@ -113,6 +122,7 @@ export const ways = {
     ),
   },
   sendgrid: {
+    producer: "sendgrid",
     keeps: "copy",
     repeats: true,
     hasSender: true,
@@ -169,6 +179,6 @@ export const ways = {
     keeps: "stored",
     repeats: true,
     parksKeys: true,
-    deliver: async (replica, delivery) => answerOf(await replica.route.accept(messageOf(delivery))),
+    deliver: accepting(),
   },
 } satisfies Record<string, Way>;

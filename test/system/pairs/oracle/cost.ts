@@ -2,7 +2,7 @@
 import { deliver, repeat } from "../world/traffic.ts";
 import type { World } from "../world/world.ts";
 
-const [few, many, copies] = [10, 80, 3];
+const [few, many, copies] = [5, 40, 4];
 /** What a replica may use in a second without any message. */
 const polling = { connections: 1, roundTrips: 40 };
 

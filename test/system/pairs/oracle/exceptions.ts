@@ -96,6 +96,16 @@ export const exceptions: readonly Exception[] = [
         .some(({ sentAt, answeredAt }) => sentAt < one!.sentAt && one!.sentAt < answeredAt),
   },
   {
+    promises: ["an answer is true"],
+    guide: webhooks,
+    sentence: "| It is in quarantine, is stored, or cannot be read. | 202 |",
+    // An earlier delivery has stored it, and has got the error.
+    applies: ({ way }, { deliveries: [first, ...repeats] }) =>
+      way.keeps === "stored" &&
+      !first!.answer?.isTaken &&
+      repeats.some(({ answer }) => answer?.status === "202"),
+  },
+  {
     promises: ["a working handler is not cut off"],
     guide: webhooks,
     sentence: "The inbox ends a webhook's statement if it waits for a lock, or if its handler has timed out.",
@@ -124,7 +134,7 @@ export const isOfTheStage = {
   finding: (code: string): boolean => ["commits-lost", "clock", "old-transaction"].includes(code),
   /** After a jump of the clock, a source that is being read looks stalled until its next report. */
   advice: ({ release }: World, command: string): boolean =>
- new RegExp(`retention retire .*--consumer ${release.name}( |$)`).test(command),
+    new RegExp(`retention retire .*--consumer ${release.name}( |$)`).test(command),
   /** No caller of postgres.js can catch the end of a connection that is still fetching its types. */
   rejection: (error: unknown): boolean => String((error as { query?: string }).query).includes("typarray"),
 };

@@ -1,5 +1,6 @@
 // The cleanup has ids to delete in both generations of the ledger, beside the young ids that it must keep.
-import { ways } from "../lists/ways.ts";
+import { setTimeout as sleep } from "node:timers/promises";
+import { accepting } from "../lists/ways.ts";
 import { firstRelease } from "./service.ts";
 import { deliver } from "./traffic.ts";
 import type { World } from "./world.ts";
@@ -25,24 +26,30 @@ export async function leaveOldRows(world: World): Promise<void> {
   const { operator, journal, database, fleet } = world;
   await operator.must("retention", "set", "30d", "--consumer", firstRelease.name, "--why", "to rotate");
   for (const id of ["old1", "old2"]) {
-    await deliver(world, journal.write(id, id, "old"), ways.accept);
+    await deliver(world, journal.write(id, id, "old"), accepting(world.way.producer));
     await fleet.drain();
     if (id === "old1") await operator.insist("retention", "clean", "--rotate");
   }
   if ((await oldRows(world)).length < 2)
     world.oracle.fail("each entry happens", "the cleanup has nothing to delete");
-  for (const schema of world.schemas) for (const [table, time] of Object.entries(times))
-    await database.rows(`update ${schema}.${table} set ${time} = ${time} - interval '70 days'`);
+  for (const schema of world.schemas)
+    for (const [table, time] of Object.entries(times))
+      await database.rows(`update ${schema}.${table} set ${time} = ${time} - interval '70 days'`);
 }
 
-export async function clean({ operator }: World): Promise<void> {
-  await operator.untilDone("retention", "clean");
-  await operator.untilDone("retention", "clean", "--rotate");
+/** Resolves with what is left. A rotation would keep `old2` for another 30 days, so it comes last. */
+async function cleanOnce(world: World): Promise<readonly string[]> {
+  const isLeft = async (row: string) => (await oldRows(world)).some((one) => one.startsWith(row));
+  if (await isLeft("old2")) await world.operator.run("retention", "clean");
+  if (!(await isLeft("old2")) && (await isLeft("old1")))
+    await world.operator.run("retention", "clean", "--rotate");
+  return oldRows(world);
 }
 
-/** A cleanup leaves the work to another that is running or was cut off, so it may take another call. */
+/** Cleans beside the traffic. The command may say that claims or another cleanup were in the way. */
+export async function clean(world: World): Promise<void> {
+  for (let round = 0; round < 3 && (await cleanOnce(world)).length > 0; round++) await sleep(2_000);
+}
+
 export const checkCleaned = (world: World): Promise<unknown> =>
-  world.oracle.eventually("the cleanup deletes what is old", 5_000, async () => {
-    if ((await oldRows(world)).length > 0) await clean(world);
-    return oldRows(world);
-  });
+  world.oracle.eventually("the cleanup deletes what is old", 10_000, () => cleanOnce(world));

@@ -39,9 +39,12 @@ export const consumerFor = (job: Job, release: Release, name: string) =>
 
 const envOf = ({ database }: World) => ({ DATABASE_URL: database.line.url, USER: "ann" });
 
-/** A consumer is renamed after the other event, so that event's commands are about the first name. */
+/**
+ * A consumer is renamed after the other event, so that event's commands are about the first name.
+ * With a module, `retire` would reach more schemas than the doctor has named.
+ */
 const withModule = (world: World, words: readonly string[]): readonly string[] =>
-  words.some((word) => word.startsWith("--module"))
+  words.some((word) => word.startsWith("--module") || word === "retire")
     ? words
     : [...words, "--module", moduleFor(world, "consumerFor", firstRelease.name)];
 

@@ -62,11 +62,11 @@ export class Database {
     await this.line.open();
   }
 
-  async drop(): Promise<void> {
+  /** The database goes with its server. Dropping it would take a checkpoint, and disturb the sessions of all other cases. */
+  async close(): Promise<void> {
     this.line.close();
     for (const client of this.#locks.values()) client.release(true);
     await this.#pool.end();
-    await onServer(this.#server, `drop database ${this.#name} with (force)`);
   }
 
   async rows<Row extends object>(statement: string, ...values: unknown[]): Promise<readonly Row[]> {

@@ -52,6 +52,11 @@ export class Fleet {
     await (this.#stopped = Promise.all([this.#stopped, ...stopping]));
   }
 
+  /** Stops the former consumer, as the last step of a rename. */
+  async stopFormer(): Promise<void> {
+    await this.#replicas.splice(this.#world.host.replicas)[0]?.stop();
+  }
+
   /** Waits until all stored letters are applied. If nothing would apply them, it calls `runDue`. */
   async drain(): Promise<void> {
     const { oracle, operator } = this.#world;

@@ -165,6 +165,11 @@ export class Operator {
     const inSchema = world.has("many-schemas") ? ["--schema", schema] : [];
     for (const command of commands.filter((one) => one.includes("inbox ") && !needsPerson.test(one))) {
       if (isOfTheStage.advice(world, command)) continue;
+      if (command.includes("retention retire") && !command.includes("#")) {
+        const open = [...(await this.waiting()), ...(await this.quarantined())];
+        if (open.some(({ consumer }) => consumer?.startsWith(firstRelease.name))) continue;
+        await world.fleet.stopFormer();
+      }
       if (this.#followed.has(command) && !command.includes("replay run")) continue;
       this.#followed.add(command);
       const ended = await this.run(...wordsOf(command));

@@ -1,7 +1,8 @@
 // The consumer of a case, as its team would declare it.
 import {
   defineConsumer,
-  refused, retryIn,
+  refused,
+  retryIn,
   sent,
   type Consumer,
   type ConsumerDefinition,

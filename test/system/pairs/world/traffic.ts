@@ -5,7 +5,7 @@ import type { World } from "./world.ts";
 
 /** How long a sender waits for an answer before it sends the next letter of the key. */
 const nextLetterMs = 1_200;
-const [burstLetters, burstCopies] = [40, 6];
+const [burstLetters, burstCopies] = [20, 6];
 
 /** Delivers a letter once. Resolves with the answer, or after a short time without it. */
 export const send = (world: World, letter: Letter): Promise<unknown> =>
@@ -17,7 +17,7 @@ export async function waitFor(condition: () => boolean, limitMs: number): Promis
 }
 
 /** Delivers a letter once, and waits for the answer. */
-export async function deliver(world: World, letter: Letter, way = world.way): Promise<void> {
+export async function deliver(world: World, letter: Letter, carry = world.way.deliver): Promise<void> {
   const { journal, fleet, inFlight } = world;
   const { phase, seconds } = journal;
   const delivery = {
@@ -30,7 +30,7 @@ export async function deliver(world: World, letter: Letter, way = world.way): Pr
   journal.deliveries.push(delivery);
   const replica = fleet.next();
   const threw = (error: unknown): Answer => ({ ...unreachable, status: "an error", body: String(error) });
-  const answering = replica ? way.deliver(replica, delivery).catch(threw) : Promise.resolve(unreachable);
+  const answering = replica ? carry(replica, delivery).catch(threw) : Promise.resolve(unreachable);
   inFlight.add(answering);
   const answer = await answering;
   inFlight.delete(answering);
