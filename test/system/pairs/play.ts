@@ -3,6 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { entries, obstaclesOf, pairsMetIn, refusalOf } from "./cases.ts";
 import type { Event } from "./lists/entry.ts";
 import { events, type EventName } from "./lists/events.ts";
+import { exceptions } from "./oracle/exceptions.ts";
 import type { Failure } from "./oracle/promises.ts";
 import type { Facts } from "./world/journal.ts";
 import { noteRows } from "./world/rows.ts";
@@ -168,7 +169,9 @@ async function followDoctor(world: World): Promise<void> {
     if (++round % 8 === 0 || (isLater && round % 2 === 1)) await operator.letPass(laterMinutes);
     return [
       ...unfinished,
-      ...findings.map(({ code, fix }) => `${code}: ${fix}`),
+      ...findings
+        .filter((finding) => !exceptions.some((one) => one.mayStay?.(world, finding)))
+        .map(({ code, fix }) => `${code}: ${fix}`),
       ...waiting
         .map(({ consumer, destination, messageId }) => `${messageId} waits for ${consumer ?? destination}`)
         .sort(),

@@ -1,4 +1,5 @@
 // All that the oracle lets pass. Each exception quotes the sentence that allows it, and a test finds that sentence in the guide.
+import type { Finding } from "transactional-inbox";
 import type { EventName } from "../lists/events.ts";
 import { markerOf, type Delivery, type Letter } from "../world/journal.ts";
 import type { World } from "../world/world.ts";
@@ -15,7 +16,9 @@ export interface Exception {
   readonly promises: readonly PromiseName[];
   readonly guide: string;
   readonly sentence: string;
-  applies(world: World, subject: Subject): boolean;
+  applies?(world: World, subject: Subject): boolean;
+  /** Whether this finding may stay after its advice was followed. */
+  mayStay?(world: World, finding: Finding): boolean;
 }
 
 const [guarantees, limits] = ["docs/guarantees.md", "docs/reference/limits.md"];
@@ -125,6 +128,14 @@ export const exceptions: readonly Exception[] = [
     applies: (world, { letter, passers }) =>
       isOfFormerName(world, letter) &&
       passers.every((one) => world.journal.runsOf(one).at(-1)!.consumer === world.release.name),
+  },
+  {
+    promises: ["the doctor's advice ends the problem"],
+    guide: "docs/operations/findings.md",
+    sentence: "and it has taken nothing since.",
+    // The repeats go to the consumer's new name.
+    mayStay: ({ release }, { code, problem }) =>
+      code === "requests-turned-away" && !problem.includes(`"${release.name}"`),
   },
 ];
 

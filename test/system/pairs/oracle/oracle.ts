@@ -28,7 +28,7 @@ export class Oracle {
     const letter = all[0]?.letter;
     const exception = exceptions.find(
       (one) =>
-        letter && one.promises.includes(promise) && one.applies(world, { letter, deliveries, passers }),
+        letter && one.promises.includes(promise) && one.applies?.(world, { letter, deliveries, passers }),
     );
     world.journal.note(`${exception ? "allowed" : "FAILED"}: ${promise}: ${detail}`);
     if (exception === undefined) this.failures.push({ promise, detail });
