@@ -26,8 +26,8 @@ export const knownFailures: readonly KnownFailure[] = [
   })),
   {
     promise: "requests do not pile up",
-    with: ["process", "many-schemas", "silent-database"],
-    fault: "A call waits twice for a connection, 30 seconds each time.",
+    with: ["many-schemas", "silent-database"],
+    fault: "A call or a request waits twice for a connection, 30 seconds each time.",
     race: /has waited/,
   },
 ];

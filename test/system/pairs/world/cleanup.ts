@@ -32,6 +32,12 @@ export async function leaveOldRows(world: World): Promise<void> {
   }
   if ((await oldRows(world)).length < 2)
     world.oracle.fail("each entry happens", "the cleanup has nothing to delete");
+  // A source's time counts from its first report, which would take up to a minute.
+  for (const schema of world.has("source") ? world.schemas : [])
+    await database.rows(`
+      insert into ${schema}.source (consumer, source, since, caught_up_at, advanced_at, every_ms)
+      values ('${firstRelease.name}', '${firstRelease.route}', now(), now(), now(), 15000)
+      on conflict (consumer, source) do update set since = now(), caught_up_at = now(), advanced_at = now()`);
   for (const schema of world.schemas)
     for (const [table, time] of Object.entries(times))
       await database.rows(`update ${schema}.${table} set ${time} = ${time} - interval '70 days'`);

@@ -21,15 +21,16 @@ export interface Correction {
 
 /**
  * The handler of a correction. It takes its time while the events go on, and fails for one letter until the cause is mended.
- * In a process of its own, it is killed at its third letter.
+ * In a process of its own, it is killed at its third letter, when it has had time to report its progress.
  */
 export function correctionFor(job: Job, release: Release, name: string) {
   const world = worldFor(job, release);
   let runs = 0;
-  return (message: Message, { tx }: { tx: HandlerTx }): Promise<void> => {
+  return async (message: Message, { tx }: { tx: HandlerTx }): Promise<void> => {
     const letter = letterIn(message);
     const at = world.journal.note(`${name} runs for ${letter.id}`);
-    if (!worlds.has(job.id) && ++runs === 3) process.kill(process.pid, "SIGKILL");
+    if (!worlds.has(job.id) && ++runs === 3)
+      await sleep(3_000).then(() => process.kill(process.pid, "SIGKILL"));
     if (name === "fix" && letter.id === "b1" && !world.isMended)
       throw new Error(`The account of ${letter.marker} is closed.`);
     return readThenWrite({ letter, at, by: name }, tx, async () => {
