@@ -148,6 +148,34 @@ for (const [name, route, tables] of [
     assert.deepEqual(await booked(6), entries(1, 6));
   });
 
+for (const [name, route] of Object.entries({ ids: {}, idempotent: { protect: idempotent() } }))
+  for (const host of ["start", "runDue"] as const)
+    test(`with ${name} and ${host}, webhooks that came while a tenant's schema was locked follow those that it had stored`, async (t) => {
+      const { replica, pool, state, bookings, booked } = await vendorShop(
+        t,
+        { ...once, ...route },
+        { schema: () => "tenant_a" },
+      );
+      const one = replica();
+      state.trouble = down;
+      await one.status(1);
+      state.trouble = undefined;
+      await pool.query("update tenant_a.waiting set state = 'scheduled', due_at = now() + '1 hour'");
+      const lock = await pool.connect();
+      try {
+        await lock.query("begin; lock table tenant_a.waiting");
+        await one.statuses(2, 3);
+        await one.status(2, { note: name === "ids" ? "" : "another event" });
+      } finally {
+        await lock.query("rollback").finally(() => lock.release());
+      }
+      assert.deepEqual(await bookings(), []);
+      await one[host]();
+      assert.equal((await booked(1))[0], "a1");
+      const expected = [...entries(1, 3), ...(name === "ids" ? [] : ["a2"])];
+      assert.deepEqual(await booked(expected.length), expected);
+    });
+
 for (const [name, route] of Object.entries({ repeats: {}, "sends once": once }))
   test(`many webhooks of a sender that ${name} do not block the one that they need`, async (t) => {
     const { replica, state, booked, bookings } = await vendorShop(t, { ...route, lanes: 1 });

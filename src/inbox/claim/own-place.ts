@@ -6,13 +6,16 @@ import { identityDigest, siblingDigest } from "../../message/identity.ts";
 import type { Identity } from "../../message/message.ts";
 import { forgetAppliedNow } from "../../store/ledger/claim.ts";
 import { findPlaces } from "../../store/queue/webhook-copies.ts";
+import { isMovedWebhook } from "../failure/webhook-rules.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { hasSecondId } from "./second-id.ts";
 
 /** Whether an item is a new webhook whose id does not say that it is the same as another. */
-export const needsOwnPlace = (context: LaneContext, { pending, message }: Item): boolean =>
-  hasNoIds(context) && pending === undefined && notesOf(message)?.webhook !== undefined;
+export const needsOwnPlace = (context: LaneContext, item: Item): boolean =>
+  hasNoIds(context) &&
+  item.pending === undefined &&
+  (notesOf(item.message)?.webhook !== undefined || isMovedWebhook(item));
 
 const hasNoIds = ({ settings: { protect } }: LaneContext): boolean =>
   protect.kind === "idempotent" || protect.kind === "versions";

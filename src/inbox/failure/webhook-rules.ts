@@ -39,6 +39,13 @@ export function headersOf({
 export const isPassedInQuarantine = (item: Item): boolean =>
   isStoredWebhook(item) && storedRequestOf(item.message)?.sentInOrder !== true;
 
+/** Whether a webhook is on its way from `home` to its tenant's schema. One that was sent in order parks its key, like a broker's message. */
+export function isMovedWebhook({ message, source, pending }: Item): boolean {
+  if (pending !== undefined || notesOf(message)?.taken === undefined) return false;
+  const request = storedRequestOf(message);
+  return request?.source === source && !request.sentInOrder;
+}
+
 /** What happens to later messages with the key if this one fails. A webhook may be waiting for one of them. */
 export function orderAfter({ order, retry }: InboxSettings, item: Item): Order {
   if (!isStoredWebhook(item)) return order;

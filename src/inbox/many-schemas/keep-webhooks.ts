@@ -1,7 +1,7 @@
 import { ignore } from "../../errors.ts";
 import { addNotes, notesOf } from "../../message/create-message.ts";
 import { isRejected, type Message, type Received } from "../../message/message.ts";
-import { tableLocks } from "../../store/locks.ts";
+import { tableLocks, type TableLock } from "../../store/locks.ts";
 import { detourName } from "../../store/many-schemas/detour-name.ts";
 import type { SchemaStores } from "../../store/many-schemas/schema-stores.ts";
 import type { Store } from "../../store/store.ts";
@@ -16,6 +16,8 @@ export const isWebhook = (one: Received): one is Message =>
 
 /** Long enough for a schema to count as silent. */
 const turnMs = 5_000;
+/** Storing may first look in these tables for another id of the webhook. That statement would wait for as long as their lock lasts. */
+const readFirst = ["message", "message_closed", "waiting"];
 
 export interface KeepingParts {
   readonly stores: SchemaStores;
@@ -44,10 +46,11 @@ export function keepingWebhooks({ stores, storing, home, detourOf }: KeepingPart
       addNotes(webhook, { storing: failed });
       return failed;
     }
-    if (isKept !== true) {
+    const locks = (): Promise<readonly TableLock[]> => tableLocks(storing, schema).catch(() => []);
+    if (isKept !== true && !(await locks()).some(({ table }) => readFirst.includes(table))) {
       const kept = (await own.accept([webhook], call))[0]!;
-      const locks = kept.outcome === "busy" ? await tableLocks(storing, schema).catch(ignore) : undefined;
-      if (kept.settle === "ack" || !(stores.isSilent(schema) || locks?.length)) return kept;
+      const isLocked = kept.outcome === "busy" && (await locks()).length > 0;
+      if (kept.settle === "ack" || !(stores.isSilent(schema) || isLocked)) return kept;
     }
     // No repeat can take the place of a copy there.
     addNotes(webhook, { unapplied: undefined });

@@ -6,6 +6,7 @@ import { openSlots } from "../../store/queue/slots.ts";
 import { refuseRetired } from "../../store/replay/retire-consumer.ts";
 import { within } from "../../util/within.ts";
 import { notBegun } from "../run/acknowledgements.ts";
+import { isMovedWebhook } from "../failure/webhook-rules.ts";
 import { InFlight } from "../in-flight.ts";
 import type { Item } from "../item.ts";
 import { withProtection, type LaneContext } from "../lane-context.ts";
@@ -144,7 +145,10 @@ export class SchemaWorker {
     if (this.isIdle) this.#movedAt = performance.now();
     this.#inHand.set(item, undefined);
     const onSettled = (processed: Processed): void => this.#settled(item, processed);
-    this.#worker.context.inFlight.enter({ ...item, onSettled }, (one) => this.#worker.submit(one));
+    this.#worker.context.inFlight.enter({ ...item, onSettled }, (one) =>
+      // The schema may have stored earlier webhooks of its key, and only its queue keeps that order.
+      isMovedWebhook(one) ? this.#worker.keep(one) : this.#worker.submit(one),
+    );
   }
 
   /** Handles what has been kept for the schema. Resolves when all of it is done. */
@@ -191,7 +195,9 @@ export class SchemaWorker {
       );
     const all = await Promise.all(messages.map(take));
     if (all.some((one) => one.settle !== "ack")) return false;
-    for (const one of all) onPendingSettled(one);
+    for (const one of all)
+      if (one.waitsFor === "worker") this.wake();
+      else onPendingSettled(one);
     return true;
   }
 

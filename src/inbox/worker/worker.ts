@@ -148,6 +148,8 @@ export interface OneWorker extends Worker {
   readonly asHost: Host;
   /** Whether it has nothing to do for the waiting queue now. */
   isIdle(): boolean;
+  /** Stores a message behind those that wait. */
+  keep(item: Item): void;
 }
 
 export type CreateWorker = (parts: WorkerParts) => Worker;
@@ -243,14 +245,7 @@ export function createWorker({
           onStored: wakers.wakeAll,
         })
       : undefined;
-  const acceptor: SourceAcceptor | undefined =
-    mode === "inline"
-      ? undefined
-      : createSourceAcceptor(
-          { ...running, store: servers.forStoring(outages) },
-          stopping.signal,
-          wakers.wakeAll,
-        );
+  let acceptor: SourceAcceptor | undefined;
 
   const ofPause: PauseParts = { context: running, stopping: stopping.signal, givesBack, stash, lanes, feed };
   const watched: Watched = {
@@ -287,6 +282,15 @@ export function createWorker({
     else paused.push(...batch.filter((item) => isOfSource(item) && item.processed === undefined));
     for (const item of batch) if (!left.includes(item)) feed.done(item);
     return left;
+  }
+
+  function keep(item: Item): void {
+    acceptor ??= createSourceAcceptor(
+      { ...running, store: servers.forStoring(outages) },
+      stopping.signal,
+      wakers.wakeAll,
+    );
+    acceptor.submit(item);
   }
 
   function retire(error: InboxError): void {
@@ -327,7 +331,8 @@ export function createWorker({
           () => watch.hint(),
         );
     },
-    submit: (item) => (acceptor ?? lanes).submit(item),
+    submit: (item) => (mode === "inline" ? lanes.submit(item) : keep(item)),
+    keep,
     wake: () => feed.wake(),
     pendingInHand: () => feed.inHand,
     trouble: () => ({

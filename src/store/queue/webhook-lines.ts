@@ -24,6 +24,8 @@ export function withLineColumn({ text, values = [] }: Statement, question: LineQ
     ({ schema }, i) =>
       `, ${inSchema("inbox.first_waiting", schema)}(${$(5 + i)}::text, ${given}) as line${i}`,
   );
+  // Webhooks move from the second place to the first. Asked in that order, one of the two shows them.
+  columns.reverse();
   const more = [textArray(sources), String(failedToo), textArray(tenants), textArray(keys)];
   return { text: text + columns.join(""), values: [...values, ...more, ...places.map(({ queue }) => queue)] };
 }

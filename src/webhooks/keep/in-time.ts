@@ -97,7 +97,7 @@ export class InTime<Data> {
       if (!open.overdue.signal.aborted || late.length === 0) return { outcomes };
       // One whose own time is over has looked already.
       const looking = open.isBehind && this.#look(first);
-      giveWay(open);
+      endWaits(open);
       if (looking) await looking;
       if (this.#mayStore()) return { outcomes, late: await this.#store(late) };
     } finally {
@@ -113,7 +113,7 @@ export class InTime<Data> {
     const open = { overdue: new AbortController(), lines, isBehind: false };
     const isBehind = lines.some((line) => [...line].at(-1)?.isBehind);
     for (const line of lines) line.add(open);
-    if (isBehind) giveWay(open);
+    if (isBehind) endWaits(open);
     return open;
   }
 
@@ -138,7 +138,7 @@ export class InTime<Data> {
     ];
     const line = questions.includes(first.type ?? "")
       ? undefined
-      : { failedToo: keepFailed || keepsCopy, giveWay: () => giveWay(open) };
+      : { failedToo: keepFailed || keepsCopy, giveWay: () => endWaits(open) };
     try {
       return await process({ source, [beginUntil]: Object.assign(open.overdue.signal, { line }) });
     } finally {
@@ -163,7 +163,7 @@ export class InTime<Data> {
 }
 
 /** Ends the wait of all requests that share a key with this one, the oldest first, so that they are stored in that order. */
-function giveWay(open: Open): void {
+function endWaits(open: Open): void {
   if (open.isBehind) return;
   for (const other of [...open.lines.flatMap((line) => [...line]), open]) {
     other.isBehind = true;
