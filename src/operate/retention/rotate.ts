@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { InboxError } from "../../errors.ts";
+import { listReplays } from "../../store/replay/runs.ts";
 import { listRetention, type RetentionRow } from "../../store/retention/list-retention.ts";
 import { consumersWithoutWindow, rotateLedger } from "../../store/retention/rotate-ledger.ts";
 import type { Store } from "../../store/store.ts";
@@ -28,16 +29,20 @@ const lockTimeoutMs = 1_500;
  * holds the ids of all consumers, so it throws `window-too-short` if one of them has no window. Needs the owner of the tables.
  */
 export async function rotate(store: Store, pace: Pace = usualPace): Promise<Rotated> {
-  const rows = await listRetention(store);
-  refuseEndless(rows, await consumersWithoutWindow(store));
-  const windowMs = Math.max(...rows.map((row) => row.windowMs ?? 0));
+  const all = await listRetention(store);
+  refuseEndless(all, await consumersWithoutWindow(store));
+  const windowMs = Math.max(...all.map((row) => row.windowMs ?? 0));
+  const rows: RetentionRow[] = [];
+  for (const row of all) if (!(await isFinishedCorrection(store, row))) rows.push(row);
   const held = rows.filter((row) => obstacleOf(row) !== undefined);
   const waitsFor = new Set(
     held.flatMap((row) => (row.waitsFor.filter(Boolean).length > 0 ? row.waitsFor : [row.consumer])),
   );
   // The first rotation deletes nothing, so it never waits. After that, nothing goes while a source makes no progress.
   const notAfter =
-    held.length > 0 ? new Date(0) : new Date(Math.min(...rows.map((row) => row.before!.getTime())));
+    held.length > 0
+      ? new Date(0)
+      : new Date(Math.min(Date.now(), ...rows.map((row) => row.before!.getTime())));
   const skewMs = Math.min(pace.skewMs, Math.floor(windowMs / 2));
   const ended = await rotateLedger(store, { windowMs, skewMs, notAfter, lockTimeoutMs });
   if (ended === "window too short")
@@ -52,6 +57,12 @@ export async function rotate(store: Store, pace: Pace = usualPace): Promise<Rota
     windowMs,
     waitsFor: [...waitsFor],
   };
+}
+
+/** Nothing uses such a name again, so its clock stands. What it has applied is remembered outside the ledger. */
+async function isFinishedCorrection(store: Store, { consumer }: RetentionRow): Promise<boolean> {
+  const [last] = await listReplays(store, { consumer, limit: 1 });
+  return last?.policy === "compensate" && last.ended === "done";
 }
 
 function refuseEndless(rows: readonly RetentionRow[], withoutWindow: readonly string[]): void {

@@ -4,6 +4,7 @@ import { codeOf } from "../../../src/errors.ts";
 import { createAdmin, quarantine, type Inbox, type MessageHandler } from "../../../src/index.ts";
 import { rejectMessage } from "../../../src/message/reject-message.ts";
 import { compareSuccessor, planReplay, type ReplayPolicy } from "../../../src/replay.ts";
+import { rotate } from "../../../src/retention.ts";
 import { moveHorizon } from "../../support/horizon.ts";
 import { until } from "../../support/wait.ts";
 import { effects, lineOf, messageOf, testReplay, why, type Payment } from "./support.ts";
@@ -124,6 +125,19 @@ for (const [name, policy] of Object.entries(policies))
     const { counts } = await run(policy, history);
     assert.deepEqual([amounts.toSorted((a, b) => a - b), counts.duplicates], [[5, 7_000, 120_000], 2]);
   });
+
+test("a finished correction does not hold up a rotation, and is not applied again after it", async (t) => {
+  const { inbox, run, amounts, store, pool, column } = await shop(t);
+  await inbox.processBatch(history.map(messageOf), () => []);
+  await run(policies["accounting#fees"], [good]);
+  await rotate(store);
+  await pool.query("update retention_guard set closed_at = now() - interval '31 days'");
+  await pool.query("update source set since = now() - interval '40 days' where consumer = 'accounting'");
+  const { ended, waitsFor } = await rotate(store);
+  assert.deepEqual([ended, waitsFor, await column("select digest from ledger")], ["rotated", [], []]);
+  await run(policies["accounting#fees"], [good]);
+  assert.deepEqual(amounts, [5]);
+});
 
 test("a message without a time is late if the live consumer of the replay's name may have applied it", async (t) => {
   const { inbox, inboxWith, run, age, amounts, handler, admin } = await shop(t);
