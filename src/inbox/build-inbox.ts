@@ -20,6 +20,7 @@ import { OpenCalls } from "./calls/open-calls.ts";
 import { lockNameOf } from "./attempt/key-turn.ts";
 import { CallLanes, type Entry } from "./calls/call-lanes.ts";
 import { isNested, LaneLimit, WantedKeys } from "./calls/lane-limit.ts";
+import { isStoreAway } from "./failure/classify-error.ts";
 import { noteBusy } from "./failure/note-busy.ts";
 import { keyHeld } from "./failure/not-at-fault.ts";
 import { NestedCall } from "./calls/nested-call.ts";
@@ -219,10 +220,8 @@ function makeInbox(
     checkHandler(handler);
     const limit = new BeginLimit(beginSignalOf(callOptions), entry.waitMs);
     const call = { handler, source: namedSource(callOptions) ?? routing.sourceOfCall(handler), limit };
-    return used(
-      calls.run(messages, limit, (message) => enter(message, call, entry)),
-      limit,
-    );
+    const answered = calls.run(messages, limit, (message) => enter(message, call, entry));
+    return answered.then((outcomes) => (limit.isOver ? outcomes : afterUpkeep(outcomes, false)));
   }
 
   /** Checks a message that a caller passes to `caller`. */
@@ -250,13 +249,14 @@ function makeInbox(
     };
   }
 
-  /** Before the caller goes on, because then it may end the pool. */
-  const used = async <T>(answer: Promise<T>, limit?: BeginLimit): Promise<T> => {
-    await answer;
-    // It may wait for a connection.
-    if (limit?.isOver !== true) await upkeep.called(breakers);
-    return answer;
-  };
+  /** Before the caller goes on, because then it may end the pool. The upkeep may wait for a connection, so not everyone waits for its end. */
+  async function afterUpkeep(outcomes: Processed[], isWebhook: boolean): Promise<Processed[]> {
+    const called = upkeep.called(breakers);
+    if (called === undefined) return outcomes;
+    const hasWaited = outcomes.some(({ outcome, error }) => outcome === "busy" || isStoreAway(error));
+    await (isWebhook || hasWaited ? within(called, isWebhook ? upkeepMs : afterWaitMs) : called);
+    return outcomes;
+  }
 
   const accept = (message: Received, callOptions: CallOptions | undefined): Promise<Processed> =>
     enter(
@@ -265,7 +265,6 @@ function makeInbox(
       { begin: acceptLanes.submit },
     );
 
-  /** The answer to a webhook does not wait for the upkeep, which may be waiting for the pool. */
   async function acceptAll(
     all: readonly Received[],
     callOptions: CallOptions | undefined,
@@ -273,9 +272,7 @@ function makeInbox(
     const outcomes = await Promise.all(all.map((one) => accept(one, callOptions)));
     const isWebhook = all.some((one) => !isRejected(one) && notesOf(one)?.webhook !== undefined);
     if (isWebhook) all.forEach((one, i) => addNotes(one, { storing: outcomes[i] }));
-    const called = upkeep.called(breakers);
-    await (isWebhook && called !== undefined ? within(called, upkeepMs) : called);
-    return outcomes;
+    return afterUpkeep(outcomes, isWebhook);
   }
 
   const inbox: Inbox = {
@@ -317,7 +314,7 @@ function makeInbox(
             list.map((message) => given(message, "accept")),
             callOptions,
           )
-        : used(accept(given(list, "accept"), callOptions))) as Inbox["accept"],
+        : acceptAll([given(list, "accept")], callOptions).then(([one]) => one)) as Inbox["accept"],
     acceptInTransaction: (async (tx: unknown, list: Given | readonly Given[], callOptions?: CallOptions) => {
       const messages = (isList(list) ? list : [list]).map((one) => given(one, "acceptInTransaction"));
       const results = await acceptInTransaction(
@@ -348,6 +345,7 @@ function makeInbox(
 type Call = Pick<Item, "handler" | "source"> & Pick<ItemOrigin, "limit">;
 
 const upkeepMs = 250;
+const afterWaitMs = 2_000;
 
 const neverCalled: Handler = () => undefined;
 

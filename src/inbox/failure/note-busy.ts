@@ -1,6 +1,7 @@
 import { showValue } from "../../message/show-value.ts";
 import { recordAwaited, recordHeld, thinBusy } from "../../store/queue/attempts.ts";
 import { findKeyHolder, KeyHeld } from "../../store/transaction/key-locks.ts";
+import { within } from "../../util/within.ts";
 import { allLocksOf } from "../attempt/key-turn.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -11,6 +12,8 @@ const firstNoteMs = 3_000;
 const noteEveryMs = 15_000;
 /** How long a record shows the message as waiting. Its process may die, or another one may apply it. */
 const lastsMs = 45_000;
+/** How long a caller waits for the record. A silent database may be the reason why its message is busy. */
+const recordMs = 3_000;
 const mostRemembered = 10_000;
 
 /** For each inbox, when the next record of each busy message is due. The oldest entry comes first. */
@@ -40,13 +43,13 @@ export function noteBusy(
   item: Item,
   error: Error,
   isAnswered = false,
-): Promise<void> | undefined {
+): Promise<unknown> | undefined {
   // A handler that gives way may never repeat its call.
   const isAwaited = isAnswered && canBeAwaited(context, item) && item.caller === undefined;
   const due = isAwaited
     ? isDue(context, `sender ${item.digest}`, 0)
     : isDue(context, item.digest, firstNoteMs);
-  return due ? record(context, item, { error, isAwaited }) : undefined;
+  return due ? within(record(context, item, { error, isAwaited }), recordMs) : undefined;
 }
 
 async function record(
