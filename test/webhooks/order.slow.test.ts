@@ -185,3 +185,21 @@ for (const [name, route] of Object.entries({ repeats: {}, "sends once": once }))
     await one.statuses(1, 20);
     assert.equal((await booked(1))[0], "a20");
   });
+
+test("a worker that only catches up for a repeat is no reason to accept another webhook", async (t) => {
+  const { replica, state, pool } = await vendorShop(t, once);
+  const [first, second] = [replica(), replica()];
+  state.trouble = down;
+  assert.deepEqual([await first.status(1, { key: "other" }), await first.status(2)], [500, 500]);
+  await pool.query(
+    "update inbox.waiting set state = 'scheduled', due_at = now() + '1 hour' where message_id = '2'",
+  );
+  const [begun, goOn] = [gate(), gate()];
+  state.trouble = (id) => (id === "1" ? (begun.open(), goOn.opened) : undefined);
+  const repeat = first.status(1, { key: "other" });
+  // On a busy machine, the repeat may be answered before its worker begins.
+  await Promise.race([begun.opened, repeat]);
+  const status = await second.status(3).finally(goOn.open);
+  await repeat;
+  assert.equal(status, 204);
+});

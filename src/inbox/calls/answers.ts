@@ -89,8 +89,8 @@ export function createAnswers({ store, name, identify, settings }: LaneContext, 
     async hasWorker(source) {
       const { reserved, running } = await readRoutes(storing, consumer);
       const name = storedName(source);
-      // A worker with `untilDrained` reserves nothing.
-      return reserved.includes(name) && running.some(({ owns }) => owns.includes(name));
+      // A lower-level worker with `untilDrained` reserves nothing.
+      return reserved.includes(name) && running.some(({ owns, isBrief }) => !isBrief && owns.includes(name));
     },
     isScheduled: async (_message, source) =>
       (await listSchedules(storing)).some(

@@ -25,12 +25,12 @@ class DeclaredRouter implements Router {
   readonly #place: Starting;
   readonly #route: DeclaredRoute;
 
-  constructor(place: Starting, route: DeclaredRoute, isRun: boolean) {
+  constructor(place: Starting & { readonly isLasting?: boolean }, route: DeclaredRoute, isRun: boolean) {
     this.#place = place;
     this.#route = route;
     this.isRun = isRun;
     this.hasNeighbours = route.hasNeighbours;
-    this.taker = { owns: route.names, takes: route.names };
+    this.taker = { owns: route.names, takes: route.names, isBrief: place.isLasting === false };
   }
 
   async start(): Promise<void> {

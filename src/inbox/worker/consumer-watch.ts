@@ -51,7 +51,7 @@ export class ConsumerWatch {
     const takers = [...this.#workers].map(({ router }) => router.taker);
     if (takers.length === 1) return takers[0]!;
     const names = [...new Set(takers.flatMap(({ owns }) => owns))].sort();
-    return { owns: names, takes: names };
+    return { owns: names, takes: names, isBrief: takers.every(({ isBrief }) => isBrief) };
   }
 
   /** Whether notifications of other processes arrive. */

@@ -22,6 +22,8 @@ export interface Taker {
   readonly takes: Sources;
   /** With `all`: the exceptions, which are reserved for a worker that is not running. */
   readonly leaves?: readonly string[];
+  /** Whether it ends with the messages that are stored now, so that nobody may count on it for later ones. */
+  readonly isBrief?: boolean;
 }
 
 /** Who handles the sources of a consumer. */
