@@ -11,13 +11,16 @@ export interface EncodedRuns {
   readonly hasOpaque: boolean;
 }
 
+/** XML turns the line ends in an attribute into spaces. So a space counts too, if it follows a full line of Base64. */
+const lineEnd = String.raw`(?:=?\r?\n| (?<=[\w+/]{60} )(?<![\da-fA-F]{16} ))[ \t]*`;
+
 /** Returns a function that decodes all runs of at least so many characters. A run may continue on the next line. */
 export function runReader(shortest: number): (text: string) => EncodedRuns | undefined {
-  const runs = new RegExp(`[\\w+/-]{${shortest}}[\\w+/-]*(?:=?\\r?\\n[ \\t]*[\\w+/-]+){0,500000}`, "g");
+  const runs = new RegExp(`[\\w+/-]{${shortest}}[\\w+/-]*(?:${lineEnd}[\\w+/-]+){0,500000}`, "g");
   return (text) => {
     let [base64, hex, hasOpaque] = ["", "", false];
     for (let found; (found = runs.exec(text)) !== null;) {
-      const run = found[0].includes("\n") ? found[0].replace(/[=\s]/g, "") : found[0];
+      const run = /\s/.test(found[0]) ? found[0].replace(/[=\s]/g, "") : found[0];
       const digits = /^(?:0?x)?([\da-f]{16,})$/i.exec(run)?.[1];
       if (digits === undefined) base64 += `${run}////`;
       else hex += `${digits}${digits.length % 2 === 0 ? "" : "f"}ff`;
@@ -48,6 +51,8 @@ const randoms = /(?:sign|sig\b|token|secret|key|hash|digest|hmac|mac\b|handle|cu
  */
 function leastBytes({ 0: run, index, input }: RegExpExecArray): number {
   const before = input.slice(Math.max(0, index - 80), index).trimEnd();
+  // SAML compresses its messages in a URL, without a header.
+  if (/SAML(?:Request|Response)=$/.test(before)) return 0;
   const after = input.slice(index + run.length, index + run.length + 80);
   if (!/(?:^|[">])$/.test(before) || !/^={0,2}\s*(?:["<]|$)/.test(after)) return 1_024;
   const carries = before === "" || carriers.test(before);

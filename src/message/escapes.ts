@@ -24,6 +24,12 @@ const fromBytes: Unescape = (text) =>
     ? text.replace(/(?:(?:%|\\x(?![\da-f]{16}))[\da-fA-F]{2})+/g, fromHexRun)
     : text;
 
+/** The bytes of C, Git, Protobuf's text and PostgreSQL's escaped `bytea`: `\303\251`. */
+const fromOctal: Unescape = (text) =>
+  text.replace(/(?:\\[0-3][0-7]{2})+/g, (run) =>
+    textOf(Buffer.from(run.match(/\d+/g)!.map((digits) => Number.parseInt(digits, 8)))),
+  );
+
 /** Calendars and vCards fold their lines in the middle of a word. */
 const fromFolds: Unescape = (text) => (text.includes("BEGIN:V") ? text.replace(/\r?\n[ \t]/g, "") : text);
 
@@ -72,13 +78,19 @@ const fromLists: Unescape = (text) =>
     return `"${Buffer.from(list.split(",").map(Number)).toString(isBuffer ? "base64" : "hex")}"`;
   });
 
+/** JSON writes a Uint8Array as `{"0":106,"1":97}`. This makes a list of it. */
+const fromIndexed: Unescape = (text) =>
+  text.replace(/\{\s*("0":[-\d\s",:]*)}/g, (_, members: string) => `[${members.replace(/"\d+":/g, "")}]`);
+
 /** The escapes that ordinary text hardly has by chance. */
 export const unescapes: readonly Unescape[] = [
   fromJson,
   fromFolds,
   fromBytes,
+  fromOctal,
   fromReferences,
   fromMailWords,
+  fromIndexed,
   fromLists,
 ];
 

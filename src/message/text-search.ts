@@ -62,7 +62,9 @@ export function textSearch(text: string): (body: SearchedBody) => SearchResult {
   if (typeof text !== "string" || text.trim() === "")
     throw invalidOption("The text to search for is empty. Give a text, such as an e-mail address.");
   const asBytes = (encoding: BufferEncoding): string => Buffer.from(text, encoding).toString("latin1");
-  const forms = [text, text.normalize("NFC"), text.normalize("NFD")];
+  // A phone types another apostrophe than a keyboard.
+  const typed = [text, text.replaceAll("'", "’"), text.replaceAll("’", "'")];
+  const forms = typed.flatMap((one) => [one, one.normalize("NFC"), one.normalize("NFD")]);
   const [pattern, doubtful] = [patternOf([...forms, asBytes("utf8")]), patternOf(forms, misread)];
   const inBytes = patternOf([text, asBytes("utf8"), asBytes("utf16le").replace(/\0$/, "")]);
   const readRuns = runReader(Math.min(16, Math.max(4, text.length)));
@@ -78,7 +80,7 @@ export function textSearch(text: string): (body: SearchedBody) => SearchResult {
   function holds(value: string, depth: number, mayHaveRuns = true): boolean {
     if (pattern.test(value)) return true;
     if (!mayDecode(value, depth)) return false;
-    for (const unescape of /[\\%&=[]/.test(value) ? unescapes : []) {
+    for (const unescape of /[\\%&=[]|"0":/.test(value) ? unescapes : []) {
       const inner = unescape(value);
       if (inner !== value) return holds(inner, depth + 1, mayHaveRuns);
     }

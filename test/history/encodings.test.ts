@@ -74,6 +74,16 @@ const shapes: Record<string, (text: string) => string> = {
       ),
     ),
   "a Buffer as JSON": (text) => json({ raw: Buffer.from(text) }, null, 2),
+  "a Uint8Array as JSON": (text) => json({ raw: new TextEncoder().encode(text) }, null, 2),
+  "Base64 whose line ends became spaces": (text) =>
+    `<Doc body="${wrapped(base64("x".repeat(50) + text), " ")}"/>`,
+  "octal escapes of bytea and Protobuf's text": (text) =>
+    json({
+      raw: text.replace(/[^ -~]/gu, (one) =>
+        [...Buffer.from(one)].map((byte) => `\\${byte.toString(8)}`).join(""),
+      ),
+    }),
+  "the apostrophe of a phone": (text) => json({ name: text.replace("'", "’") }),
   "bytea as JSON": (text) => json({ record: { raw: `\\x${Buffer.from(text).toString("hex")}` } }),
   "a header of Kafka in Lambda": (text) => json({ headers: [{ to: [...Buffer.from(text)] }] }),
   "signed bytes of Java": (text) => json({ body: [...new Int8Array(Buffer.from(text))] }),
@@ -120,6 +130,8 @@ test("what cannot be read counts as not searched", () => {
       json({ data: base64(pack(order)) }),
       base64(pack(order)),
     ]),
+    `https://example.com/sso?SAMLRequest=${encodeURIComponent(base64(deflateRawSync(order)))}&RelayState=1`,
+    json({ any: new Uint8Array(gzipSync(order)) }),
     json({ data: noise(70).toString("base64url") }),
     ['{"alg":"dir","enc":"A256GCM"}', "", noise(12), noise(200), noise(16)]
       .map((part) => Buffer.from(part).toString("base64url"))
