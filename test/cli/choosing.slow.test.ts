@@ -48,14 +48,14 @@ test("an option that chooses is refused if it has two values, and any other keep
     ["quarantine discard --why x --expected 1", "--key"],
     ["quarantine purge --decided-before 1d", "--consumer"],
     ["replay run fix.ts", "--type"],
-    ["pause --why x", "--schema"],
+
     ["outbox list", "--effect-id"],
   ] as const) {
     const { code, stderr } = await inbox(...command.split(" "), flag, "a", `${flag}=b`);
     assert.deepEqual([code, stderr.includes(`${flag} is given more than once`)], [2, true], command);
   }
   assert.equal((await admin.listHistory()).rows.length, 3);
-  for (const command of ["migrate", "history list"]) {
+  for (const command of ["migrate", "history list", "pause shop --why x"]) {
     const { code, stderr } = await inbox(...command.split(" "), "--schema", "other", "--schema", "inbox");
     assert.deepEqual(
       [code, /--schema is given more than once. Only the last/.test(stderr)],
@@ -172,4 +172,14 @@ test("the console's search finds an encoded text in quarantine", async (t) => {
     () => quarantine("no"),
   );
   assert.match((await page("search?q=jane@example.com")).headers.get("location")!, /id=encoded/);
+});
+
+test("of a repeated --schema only the last value counts, also if one of them names several", async (t) => {
+  const { inbox, admin } = await withMessages(t);
+  await inbox("migrate", "--schema", "other");
+  const erase = "erase --consumer shop --text plain@example.com --at-most 9 --why asked".split(" ");
+  await inbox(...erase, "--schema", "inbox,other", "--schema", "other");
+  assert.equal((await admin.listHistory()).rows.length, 3);
+  await inbox(...erase, "--schema", "other", "--schema", "inbox,other");
+  assert.equal((await admin.listHistory()).rows.length, 2);
 });

@@ -22,7 +22,7 @@ export const isSeveral = (schema: string): boolean => /[*,]/.test(schema);
  * Runs a command once for each schema if `--schema` names several, and goes on after a failure. The exit code is the worst one.
  */
 export async function runForEachSchema(args: readonly string[], io: Io, run: RunProgram): Promise<ExitCode> {
-  const at = args.findIndex((arg) => arg === "--schema" || arg.startsWith("--schema="));
+  const at = args.findLastIndex((arg) => arg === "--schema" || arg.startsWith("--schema="));
   const given = args[at]?.includes("=") ? args[at].slice("--schema=".length) : args[at + 1];
   const command = args.find((arg) => !arg.startsWith("-")) ?? "";
   if (at < 0 || given === undefined || !isSeveral(given) || together.includes(command)) return run(args, io);

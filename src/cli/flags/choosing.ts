@@ -29,14 +29,13 @@ const places = ["--schema", "--source", "--file", "--messages"];
 
 /**
  * Throws `invalid-option` if an option that chooses was given different values. Of other options, the last value counts. So it does of
- * `places`, with a warning, unless the command records a decision.
+ * `places`, with a warning.
  */
 export function refuseRepeatedChoices(io: Io, { command, given }: Call): void {
-  const decides = command.options.some(({ long }) => long === "--why");
   for (const [option, values] of given) {
     const flag = option.long!;
     if (!chooses(command, option) || new Set(values).size < 2) continue;
-    if (decides || !places.includes(flag)) refuseRepeated(flag, values);
+    if (!places.includes(flag)) refuseRepeated(flag, values);
     io.say(`warning: ${flag} is given more than once. Only the last value counts.`);
   }
 }
