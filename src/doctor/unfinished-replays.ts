@@ -49,6 +49,7 @@ export function unfinishedReplays(runs: readonly LastRun[], stuck: readonly Stuc
     why: "The replay has applied only a part of its messages, and does not go on by itself.",
     fix: [
       "Run the replay again. It skips the messages that it has applied.",
+      "If it was a mistake, give it up instead: see docs/operations/replay.md.",
       unfinished.some(({ state }) => state === "failed") &&
         'If it has failed, remove the cause first: "inbox replay list --json" shows the error.',
       unfinished.every(({ command }) => command !== undefined)

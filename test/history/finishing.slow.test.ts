@@ -143,6 +143,7 @@ async function project(t: TestContext, tenants: readonly string[] = []) {
 
 for (const [line, signal, tenants] of [
   ["--compensate fix --history", "SIGKILL", []],
+  ["--compensate fix --history --until 2999-01-01", "SIGKILL", []],
   ["--compensate fix --history", "SIGKILL", ["a", "b"]],
   ["--rebuild-as view --source old.ndjson", "SIGTERM", []],
 ] as const)
