@@ -10,6 +10,7 @@ import { problems } from "./problems.ts";
 import { selectionIn } from "./selection.ts";
 import { count } from "./show.ts";
 import { link, type Visit } from "./visit.ts";
+import { refuseRetryOfRepaired } from "../store/many-schemas/other-repairs.ts";
 
 /**
  * Decides about the entries that a form counted, and returns the address that shows the progress. If the form was wrong or the entries
@@ -43,6 +44,7 @@ export async function decideCounted(visit: Visit, form: URLSearchParams): Promis
   // The pages of earlier releases have no checksum.
   const checksum = form.get(`${number}-checksum`) ?? undefined;
   try {
+    if (kind === "retry") await refuseRetryOfRepaired(store, selection);
     const { id } = await decideMany(store, kind, selection, { ...decider, checksum }, expected);
     // If the rest fails here, workers and relays carry it out, and the page shows how far they are.
     if (!(await carryOut(store, id))) finishDecisions(store).catch(() => undefined);

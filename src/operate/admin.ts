@@ -65,6 +65,7 @@ import { setPause } from "./pause-consumer.ts";
 import { listPausedParts, type Pausable, type PausedPart } from "../store/queue/part-pauses.ts";
 import { withKnownNames, warnOfNames } from "../options/known-options.ts";
 import { routeStatus, type RouteStatus } from "../store/queue/route-status.ts";
+import { refuseRetryOfRepaired } from "../store/many-schemas/other-repairs.ts";
 
 export interface AdminOptions extends RedactionOptions {
   /** Where the inbox keeps its tables: `postgres(pool)`. */
@@ -328,9 +329,14 @@ export function adminWith(
     },
     entry: (id) => findEntry(store, id),
 
-    decide: async (kind, id, decider) => decide(store, kind, id, checkedDecider(decider)),
+    async decide(kind, id, decider) {
+      if (kind === "retry") await refuseRetryOfRepaired(store, { ids: [id] });
+      return decide(store, kind, id, checkedDecider(decider));
+    },
     async decideMany(kind, filter, { expected, ...decider }, { onProgress, signal } = {}) {
-      const { id } = await decideMany(store, kind, checkedFilter(filter), checkedDecider(decider), expected);
+      const chosen = checkedFilter(filter);
+      if (kind === "retry") await refuseRetryOfRepaired(store, chosen);
+      const { id } = await decideMany(store, kind, chosen, checkedDecider(decider), expected);
       for (let finished = false; !finished && signal?.aborted !== true;) {
         finished = await carryOut(store, id);
         onProgress?.(await findDecision(store, id));

@@ -4,7 +4,7 @@ import { hasCode, InboxError } from "../../errors.ts";
 import { computeFingerprint, type Fingerprint } from "../../message/fingerprint.ts";
 import { identityDigest } from "../../message/identity.ts";
 import { hexArray } from "../array.ts";
-import { onlyValue, type Connection, type StoreCore } from "../connection.ts";
+import { onlyValue, query, transaction, type Connection, type StoreCore } from "../connection.ts";
 import { otherNames } from "../former-names.ts";
 import { nameSchema } from "../in-schema.ts";
 import { detourIn, detourName } from "./detour-name.ts";
@@ -14,6 +14,9 @@ import { homeName } from "./schema-stores.ts";
 import { quoteSchema } from "../schema/schema-name.ts";
 import type { Body } from "../sealer.ts";
 import type { QuarantineRow } from "../quarantine/quarantine-row.ts";
+import { canBeDecided, filterValues, matchesRoute } from "../quarantine/quarantine-filter.ts";
+import { hasId, idsValue, type Selection } from "../quarantine/selection.ts";
+import { routeValue } from "../queue/route-names.ts";
 
 /** A schema, and the names under which it may hold the same conflict. */
 export interface Place {
@@ -86,15 +89,31 @@ export async function refuseOtherRepair(
       .rows<Fingerprint & { readonly id: string }>(nameSchema(repairsSql, quoteSchema(schema)), [digests])
       .catch((cause: unknown) => {
         if (!hasCode(cause, "55P03")) throw cause;
-        const text = `Entry ${entry.id} may have been repaired in the schema "${schema}", which is locked. Repair it when that schema answers.`;
+        const text = `Entry ${entry.id} may have been repaired in the schema "${schema}", which is locked. Try again when that schema answers.`;
         throw new InboxError("decision-needs", text, { cause });
       });
     const earlier = repairs.find(isSame);
     if (earlier !== undefined)
       throw new InboxError(
         "already-applied",
-        `This id and payload were repaired as entry ${earlier.id} in the schema "${schema}". Discard this copy: processing it would apply the message twice.`,
+        `This id and payload were repaired as entry ${earlier.id} in the schema "${schema}". Discard entry ${entry.id}: processing it would apply the message twice.`,
       );
   }
   void connection.rows("set local lock_timeout to default");
+}
+
+/** By quarantine_list, quarantine_group or the primary key. */
+const conflictsSql = (selection: Selection): string => `
+select q.id::text as id, q.queue as consumer, q.code, q.tenant, q.producer, q.message_id as "messageId"
+  from inbox.quarantine q
+ where q.code = 'payload-conflict' and ${canBeDecided} and ${hasId("$14")} and ${matchesRoute(selection, "$15")}`;
+
+/** `refuseOtherRepair` for each conflict that a retry would reach. These are few: their id must not be applied yet. */
+export async function refuseRetryOfRepaired(store: StoreCore, selection: Selection): Promise<void> {
+  const filter = filterValues(store, { ...selection, status: "open" });
+  const values = [...filter, "retry", idsValue(selection), await routeValue(store, selection.route)];
+  for (const entry of await query<QuarantineRow>(store, conflictsSql(selection), values)) {
+    const places = await placesOfCopies(store, entry);
+    if (places.length > 0) await transaction(store, (tx) => refuseOtherRepair(tx, entry, places));
+  }
 }

@@ -1,6 +1,13 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { createAdmin, createInbox, idempotent, postgres } from "../../../src/index.ts";
+import {
+  createAdmin,
+  createInbox,
+  idempotent,
+  postgres,
+  quarantine,
+  type MessageHandler,
+} from "../../../src/index.ts";
 import { keepLog } from "../../support/log.ts";
 import { until } from "../../support/wait.ts";
 import { lockTenant, payment, tenantDatabase } from "./support.ts";
@@ -9,13 +16,17 @@ const decider = { by: "ann", why: "another payment" };
 const first = payment("a", "p1");
 
 /** One conflict has an entry in the schema inbox, under `name`, and another one in its tenant's schema. */
-async function twoEntries(t: TestContext, name: string, laterPayload = "{}") {
+async function twoEntries(
+  t: TestContext,
+  name: string,
+  laterPayload = "{}",
+  handler: MessageHandler = () => undefined,
+) {
   const { pool } = await tenantDatabase(t, ["a", "b"]);
   const { logger } = keepLog();
   const store = postgres(pool, { schema: ({ tenant }) => `tenant_${tenant}`, schemas: "tenant_*" });
   const inbox = createInbox({ store, consumer: "accounting", logger });
-  for (const payload of [first.payload, laterPayload])
-    await inbox.process({ ...first, payload }, () => undefined);
+  for (const payload of [first.payload, laterPayload]) await inbox.process({ ...first, payload }, handler);
   await until(async () => (await pool.query("select from inbox.schema_pattern")).rowCount);
   const kept = createInbox({ store: postgres(pool), consumer: name, protect: idempotent(), logger });
   for (const payload of [first.payload, "{}"]) await kept.accept({ ...first, payload });
@@ -64,4 +75,19 @@ test("a conflict is not repaired while the schema that may have repaired it is l
   await unlock();
   await lockTenant(t, pool, "b");
   assert.ok(await repairIn("inbox", "p2"));
+});
+
+test("a conflict that was repaired in one schema cannot be retried in the other", async (t) => {
+  const { pool, repairIn } = await twoEntries(t, "accounting@tenant_a", "{}", () => quarantine("no account"));
+  await repairIn("inbox", "p2");
+  const admin = createAdmin({ store: postgres(pool, { schema: "tenant_a" }) });
+  const [conflict, original] = await admin.listQuarantine({ status: "open" });
+  const refusal = { code: "already-applied", message: /in the schema "inbox"/ };
+  await assert.rejects(admin.decide("retry", conflict!.id, decider), refusal);
+  await assert.rejects(
+    admin.decideMany("retry", { code: "payload-conflict" }, { ...decider, expected: 1 }),
+    refusal,
+  );
+  assert.ok(await admin.decide("retry", original!.id, decider));
+  assert.ok(await admin.decide("discard", conflict!.id, decider));
 });
