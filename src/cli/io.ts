@@ -38,6 +38,8 @@ export interface Io {
   readonly schemaList?: string;
   /** The declared consumer, if the command line names its module. */
   readonly declared?: DeclaredModule;
+  /** The value of `--config`. */
+  readonly configPath?: string | undefined;
   /** Sets the exit code. Without a call it is `fine`. */
   end(code: ExitCode): void;
   exitCode(): ExitCode;

@@ -120,6 +120,7 @@ export async function runProgram(args: readonly string[], io: Io): Promise<ExitC
   try {
     const call = callOf(args, io);
     if (call !== undefined) refuseRepeatedChoices(io, call);
+    const configPath = call?.values["config"];
     const declared = call && (await declaredIn(call, io.env));
     if (call === undefined || declared === undefined) {
       if (
@@ -128,10 +129,14 @@ export async function runProgram(args: readonly string[], io: Io): Promise<ExitC
         !["pause", "resume"].includes(call.words[0]!)
       )
         throw new UsageError("--route needs the module of a declared consumer.");
-      return await runForEachSchema(args, io, runOnce);
+      return await runForEachSchema(args, { ...io, configPath }, runOnce);
     }
     try {
-      return await runForEachSchema(withDeclaredFlags(call, declared), { ...io, declared }, runOnce);
+      return await runForEachSchema(
+        withDeclaredFlags(call, declared),
+        { ...io, declared, configPath },
+        runOnce,
+      );
     } finally {
       await declared.close();
     }

@@ -9,6 +9,7 @@ import { exitCodes, UsageError } from "../exit-codes.ts";
 import { loggerFor, type Io } from "../io.ts";
 import { withLockNotice } from "../database/lock-notice.ts";
 import { counted } from "../output/table.ts";
+import { withModule } from "../output/with-module.ts";
 
 const notes = `
 Changes nothing. Each finding says what is wrong, why it matters and what to do.
@@ -30,8 +31,12 @@ export const doctorCommand = (io: Io): Command =>
       const looked = withStoreInTime(io, options, async ({ store, description }) => {
         const findings = await withLockNotice(io, store, () => doctor(store));
         if (onProblem) await new Alarm({ store, onProblem, log: createLog(loggerFor(io)) }).look(0, findings);
-        if (options.json) io.print(JSON.stringify(findings));
-        else for (const finding of findings) io.print(textOf(finding));
+        const shown = findings.map((one) => ({
+          ...one,
+          commands: one.commands.map((line) => withModule(io, line)),
+        }));
+        if (options.json) io.print(JSON.stringify(shown));
+        else for (const finding of shown) io.print(textOf(finding));
         if (findings.length === 0) return io.say(`Nothing wrong with ${description}. Checked: ${checked}.`);
         io.say(`${counted(findings.length, "finding", "findings")} on ${description}.`);
         io.end(exitCodes.foundSomething);

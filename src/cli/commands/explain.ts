@@ -9,6 +9,7 @@ import { explanationLines } from "../output/explanation-lines.ts";
 import type { Io } from "../io.ts";
 import { addQueueOptions } from "../flags/quarantine-filter.ts";
 import { oldFields } from "../../compat/operate/explain.ts";
+import { adviser } from "../output/with-module.ts";
 
 interface Options extends StoreOptions {
   readonly consumer?: string;
@@ -58,7 +59,9 @@ export const explainCommand = (io: Io): Command =>
               }),
             );
         else if (known.length > 0)
-          io.print(known.map((one) => explanationLines(one, options.schema).join("\n")).join("\n\n"));
+          io.print(
+            known.map((one) => explanationLines(one, adviser(io, options.schema)).join("\n")).join("\n\n"),
+          );
         if (all.some((one) => one.historyDenied)) io.say(historyDenied);
         if (all.length >= mostFound)
           io.say("There may be more with this id. Add --tenant, --producer, --consumer or --destination.");

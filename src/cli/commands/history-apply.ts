@@ -1,6 +1,5 @@
 import { Option, type Command } from "commander";
 import { findIgnored, type ApplyCounts, type ApplyReport } from "../../consumer/apply-ignored.ts";
-import { printedCommand } from "../../message/printed-command.ts";
 import { homeName, isSchemaStores } from "../../store/many-schemas/schema-stores.ts";
 import { confirmCount, deciderOf, decisionCommand, type DecisionOptions } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
@@ -8,6 +7,7 @@ import { routeOption, time, wholeNumber } from "../flags/options.ts";
 import type { Io } from "../io.ts";
 import { counted, countsOf } from "../output/table.ts";
 import { unknownType } from "../../operate/show-history.ts";
+import { adviser, type Advise } from "../output/with-module.ts";
 
 interface Options extends DecisionOptions {
   readonly route?: string;
@@ -46,6 +46,7 @@ async function applyIgnored(io: Io, options: Options): Promise<void> {
   const { since: from = options.from, until, type, atMost, schema, json } = options;
   if (io.declared === undefined)
     throw new UsageError("Give the module of the consumer with --module. Its handler gets the messages.");
+  const advise = adviser(io, schema);
   const { name } = io.declared.route(options.route);
   const { consumer, parts } = await io.declared.connect(io, "existing");
   const many = isSchemaStores(parts.store) ? parts.store : undefined;
@@ -66,7 +67,7 @@ async function applyIgnored(io: Io, options: Options): Promise<void> {
     );
   if (wouldRun === 0 && countsLine(leftOut) === "")
     io.say(
-      `No ignored message fits. ${(await unknownType(place.store, { type }))?.join(" ") ?? `See their types: ${printedCommand(schema, "history list")} --outcome ignored`}`,
+      `No ignored message fits. ${(await unknownType(place.store, { type }))?.join(" ") ?? `See their types: ${advise("history list")} --outcome ignored`}`,
     );
   const fit = `${counted(wouldRun, "ignored message", "ignored messages")} would run`;
   if (options.dryRun || wouldRun === 0) {
@@ -88,7 +89,7 @@ async function applyIgnored(io: Io, options: Options): Promise<void> {
   io.say(
     `Decision ${report.decision}: ${[`${report.applied} applied`, countsLine(report)].filter(Boolean).join(", ")}.`,
   );
-  const advice = adviceFor(report, schema);
+  const advice = adviceFor(report, advise);
   for (const line of advice) io.say(line);
   if (advice.length > 0) io.end(exitCodes.foundSomething);
 }
@@ -106,7 +107,7 @@ const countsLine = (counts: ApplyCounts): string =>
     "held back behind a failed one": counts.heldBack,
   });
 
-const adviceFor = (report: ApplyReport, schema: string): readonly string[] =>
+const adviceFor = (report: ApplyReport, advise: Advise): readonly string[] =>
   [
     report.paused &&
       "The consumer or its route is paused, so the rest stays ignored. Resume it, and run this command again.",
@@ -115,6 +116,6 @@ const adviceFor = (report: ApplyReport, schema: string): readonly string[] =>
     report.waiting > 0 &&
       "Your service gets the waiting messages. If it still has the old handler, it ignores them again, so check later with --dry-run.",
     report.late > 0 &&
-      `A late message is older than the ids that are kept. Unless it was applied back then: ${printedCommand(schema, "quarantine retry")} --late`,
-    report.quarantined > 0 && `See: ${printedCommand(schema, "quarantine list")}`,
+      `A late message is older than the ids that are kept. Unless it was applied back then: ${advise("quarantine retry")} --late`,
+    report.quarantined > 0 && `See: ${advise("quarantine list")}`,
   ].filter((line) => line !== false);

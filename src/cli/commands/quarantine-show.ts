@@ -8,8 +8,8 @@ import { storeCommand, withStore, type StoreOptions } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { factLines } from "../output/table.ts";
-import { printedCommand } from "../../message/printed-command.ts";
 import { oldEntryJson } from "../../compat/commands/entry-json.ts";
+import { adviser, type Advise } from "../output/with-module.ts";
 
 /** `inbox quarantine show`: one entry with its body and the decision about it. */
 export const quarantineShowCommand = (io: Io): Command =>
@@ -20,11 +20,12 @@ export const quarantineShowCommand = (io: Io): Command =>
     )
     .action((id: string, options: StoreOptions & { readonly payload?: true }) =>
       withStore(io, options, async ({ admin, store }) => {
+        const advise = adviser(io, options.schema);
         const fail = (text: string): void => {
           io.say(`inbox: ${text}`);
           io.end(exitCodes.failed);
         };
-        const missing = `There is no entry ${printable(id)} in quarantine. See: ${printedCommand(options.schema, "quarantine list --status all")}`;
+        const missing = `There is no entry ${printable(id)} in quarantine. See: ${advise("quarantine list --status all")}`;
         if (options.payload) {
           const entry = await admin.entry(id);
           if (entry === undefined) return fail(missing);
@@ -39,28 +40,21 @@ export const quarantineShowCommand = (io: Io): Command =>
         const fate = await fateOf(store, id);
         io.print(linesOf(entry, fate && describeFate(entry, fate)).join("\n"));
         if (fate?.is === "copy")
-          io.say(
-            `Do not process it again. To discard it: ${printedCommand(options.schema, `quarantine discard ${id}`)} --why "..."`,
-          );
-        else if (fate?.is === "undecided" || fate?.is === "alike")
-          io.say(nextStep(entry, options.schema, io.declared?.path));
+          io.say(`Do not process it again. To discard it: ${advise(`quarantine discard ${id}`)} --why "..."`);
+        else if (fate?.is === "undecided" || fate?.is === "alike") io.say(nextStep(entry, advise));
       }),
     );
 
 /** The decision that most often helps. */
-function nextStep(
-  { id, code, consumer, messageId }: ShownEntry,
-  schema: string,
-  module: string | undefined,
-): string {
+function nextStep({ id, code, consumer, messageId }: ShownEntry, advise: Advise): string {
   const needsId = consumer !== undefined && (messageId === undefined || code === "payload-conflict");
   const needsPayload = code === "malformed" || code === "invalid-payload";
   const retry = code === "late" ? `retry ${id} --late` : `retry ${id}`;
   const change = needsPayload ? `repair ${id} --payload FILE` : needsId ? `repair ${id} --id ID` : retry;
   const again = code === "malformed" && messageId === undefined;
   if (again)
-    return `If the format is mended: ${printedCommand(schema, `quarantine ${retry}`, { module })} --why "...". Otherwise run: ${printedCommand(schema, `quarantine ${change}`, { module })} --why "...", or discard it.`;
-  return `To process it: ${printedCommand(schema, `quarantine ${change}`, { module })} --why "...". Otherwise discard it.`;
+    return `If the format is mended: ${advise(`quarantine ${retry}`)} --why "...". Otherwise run: ${advise(`quarantine ${change}`)} --why "...", or discard it.`;
+  return `To process it: ${advise(`quarantine ${change}`)} --why "...". Otherwise discard it.`;
 }
 
 const jsonOf = ({ body, repaired, ...rest }: ShownEntry): Record<string, unknown> => ({

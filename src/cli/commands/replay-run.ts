@@ -16,9 +16,9 @@ import { otherHandler, setupByFlags, setupByRoute } from "../input/replay-setup.
 import { defaultLanes } from "../input/run-source.ts";
 import { watchRun } from "../service/stop-signals.ts";
 import { cell, counted } from "../output/table.ts";
-import { printedCommand } from "../../message/printed-command.ts";
 import { shellWord } from "../../message/show-value.ts";
 import type { Logger } from "../../observe/log.ts";
+import { adviser } from "../output/with-module.ts";
 
 interface Options extends ReplayFlags, DecisionOptions {
   readonly rate: number;
@@ -200,9 +200,8 @@ async function finish(
   // A run that continues another one does not read again what that one has put into quarantine.
   const mayWait = counts.stored > 0 || hasRoutes(io) || result.resumes !== undefined;
   if (!isQuarantined && (!mayWait || !(await hasUnsettled(store, consumer)))) return;
-  io.say(
-    `See: ${printedCommand(schema, "quarantine list", { consumer })}, and ${printedCommand(schema, "waiting")}`,
-  );
+  const advise = adviser(io, schema);
+  io.say(`See: ${advise("quarantine list", { consumer })}, and ${advise("waiting")}`);
   if (ended === "done") io.say("After you retry or repair an entry, run the replay again to apply it.");
   io.end(exitCodes.foundSomething);
 }

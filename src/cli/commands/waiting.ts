@@ -7,7 +7,7 @@ import type { Io } from "../io.ts";
 import { wholeNumber } from "../flags/options.ts";
 import { addQueueOptions, routeFilter } from "../flags/quarantine-filter.ts";
 import { age, cell, counted, printRows, queueName, withRoute } from "../output/table.ts";
-import { printedCommand } from "../../message/printed-command.ts";
+import { adviser } from "../output/with-module.ts";
 
 interface Options extends WaitingFilter, StoreOptions {
   readonly retryNow?: true;
@@ -81,7 +81,7 @@ export const waitingCommand = (io: Io): Command =>
             `${counted(delayed, "keeps", "keep")} the delay that a program asked for. To end a delay, name one id, and its tenant or producer if several have that id.`,
           );
         if (retried > 0 || messageId === undefined) return;
-        io.say(`To see what became of it: ${printedCommand(options.schema, "explain", { "--": messageId })}`);
+        io.say(`To see what became of it: ${adviser(io, options.schema)("explain", { "--": messageId })}`);
         io.end(exitCodes.failed);
       }),
     );

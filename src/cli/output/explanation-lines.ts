@@ -6,6 +6,7 @@ import { unreadableTexts, type ShownHistory } from "../../operate/show-history.t
 import { bodyLine } from "./body-output.ts";
 import { cell, factLines, type Value } from "./table.ts";
 import { printedCommand } from "../../message/printed-command.ts";
+import type { Advise } from "./with-module.ts";
 
 const states: Readonly<Record<MessageState, string>> = {
   applied: "applied: the handler's changes are committed",
@@ -25,7 +26,10 @@ const states: Readonly<Record<MessageState, string>> = {
 };
 
 /** An explanation for people. */
-export function explanationLines(one: Explanation, schema = "inbox"): readonly string[] {
+export function explanationLines(
+  one: Explanation,
+  advise: Advise = printedCommand.bind(undefined, "inbox"),
+): readonly string[] {
   const { ledger, waiting } = one;
   return factLines([
     ["id", one.id],
@@ -41,7 +45,7 @@ export function explanationLines(one: Explanation, schema = "inbox"): readonly s
         : states[one.state],
     ],
     ["ignored copy", one.ignoredAt],
-    ["waits for", waitLine(one, schema)],
+    ["waits for", waitLine(one, advise)],
     ["next attempt", one.waitsFor === "schedule" ? waiting?.dueAt : undefined],
     ["key", waiting?.key],
     ["origin", ledger?.origin],
@@ -60,7 +64,7 @@ export function explanationLines(one: Explanation, schema = "inbox"): readonly s
       (effect) =>
         [
           effect.requestedBy === "message" ? "effect" : "effect of its transaction",
-          effectLine(effect, schema),
+          effectLine(effect, advise),
         ] as const,
     ),
     ...(one.history ?? []).flatMap(historyFacts),
@@ -94,14 +98,12 @@ function quarantineLine(row: QuarantineRow): string {
   return `entry ${id}${route === undefined ? "" : ` of the route ${route}`}, ${status}, ${code}: ${end}`;
 }
 
-function effectLine({ id, destination, state, openEntries: [entry] }: Explanation, schema: string): string {
+function effectLine({ id, destination, state, openEntries: [entry] }: Explanation, advise: Advise): string {
   const line = `${showValue(id, 200)} to ${showValue(destination)}: ${states[state]}`;
-  return entry === undefined
-    ? line
-    : `${line}: ${printedCommand(schema, "quarantine show", { "--": entry })}`;
+  return entry === undefined ? line : `${line}: ${advise("quarantine show", { "--": entry })}`;
 }
 
-function waitLine({ waitsFor, waiting, destination }: Explanation, schema: string): string | undefined {
+function waitLine({ waitsFor, waiting, destination }: Explanation, advise: Advise): string | undefined {
   if (waitsFor === undefined || waiting === undefined) return undefined;
   const { headId, headEntry, workerId, leasedUntil, running, slot } = waiting;
   const head = headId === undefined ? "an earlier message" : showValue(headId, 200);
@@ -120,6 +122,6 @@ function waitLine({ waitsFor, waiting, destination }: Explanation, schema: strin
     case "key":
       return `${head}, which has the same key`;
     case "decision":
-      return `a decision about ${head}, which has the same key: ${printedCommand(schema, "quarantine show", { "--": headEntry })}`;
+      return `a decision about ${head}, which has the same key: ${advise("quarantine show", { "--": headEntry })}`;
   }
 }

@@ -4,6 +4,7 @@ import { reasonOf } from "../../observe/reason.ts";
 import { UsageError } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { readTextFile } from "../input/read-input.ts";
+import { withModule } from "../output/with-module.ts";
 
 /** The value of `alertOption`. */
 export interface AlertOptions {
@@ -39,7 +40,7 @@ export function alertTo(
     throw new UsageError(
       "--alert, or INBOX_ALERT, must be a URL that begins with https:// or http://, without a user, or a file that holds one.",
     );
-  return (given) => post(url, given);
+  return (given) => post(url, { ...given, commands: given.commands.map((line) => withModule(io, line)) });
 }
 
 /** The error does not name the file, because it may be a mistyped URL. */

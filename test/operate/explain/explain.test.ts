@@ -273,7 +273,7 @@ test("the effects of other messages in a shared transaction are not shown as a m
     [`mail-${shared.id}`],
   );
   assert.ok(shared.effects.slice(1).every(({ destination }) => destination === "invoices"));
-  const labels = explanationLines(shared, "inbox").filter((line) => line.startsWith("effect"));
+  const labels = explanationLines(shared).filter((line) => line.startsWith("effect"));
   assert.deepEqual(
     labels.map((line) => line.startsWith("effect of its transaction")),
     shared.effects.map((_, i) => i > 0),
