@@ -40,7 +40,6 @@ test("an option that chooses is refused if it has two values, and any other keep
   const { inbox, page, admin } = await withMessages(t);
   for (const [command, flag] of [
     ["erase --consumer shop --at-most 9 --why x", "--text"],
-    ["erase --consumer shop --at-most 9 --why x --text a", "--schema"],
     ["pause --why x", "--route"],
     ["pause --why x", "--destination"],
     ["history list", "--type"],

@@ -7,6 +7,8 @@ import { createAdmin, createInbox, postgres, quarantine } from "../../src/index.
 import { decider, order, releases } from "../history/using.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { runInbox } from "./run-inbox.ts";
+import { quietly } from "../consumer/support.ts";
+import { until } from "../support/wait.ts";
 
 for (const tenants of [[], ["a"]])
   test(`printed commands run as they are, and hide what the module hides: ${tenants.length} tenants`, async (t) => {
@@ -22,9 +24,13 @@ for (const tenants of [[], ["a"]])
          ${tenants.length > 0 ? 'schema: () => "tenant_a", schemas: "tenant_*",' : ""} routes: { orders: { handler() {} } } });`,
     );
     const many = tenants.length > 0 ? { schema: () => "tenant_a", schemas: "tenant_*" } : {};
-    const route = open({ orders: { handler: () => quarantine("declined") } }, many).route("orders");
-    for (const id of ["1", "2"])
-      await route.process(order(id, { key: "k", payload: '{"card":"4242-4242"}' }));
+    const consumer = open({ orders: { handler: () => quarantine("declined") } }, many);
+    const route = consumer.route("orders");
+    await consumer.start(quietly);
+    await route.accept(order("1", { key: "k", payload: '{"card":"4242-4242"}' }));
+    await route.accept(order("2", { key: "k" }));
+    const own = createAdmin({ store: postgres(pool, { schema: tenants.length > 0 ? "tenant_a" : "inbox" }) });
+    await until(async () => (await own.explain({ id: "2" }))[0]?.waitsFor === "decision");
     await createInbox({ store: postgres(pool), consumer: "other" }).accept(order("3"));
     const admin = createAdmin({ store: postgres(pool) });
     for (const name of ["shop", "other"]) await admin.pause(name, decider);

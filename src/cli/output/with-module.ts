@@ -10,7 +10,9 @@ export function withModule({ declared, configPath }: Io, line: string): string {
   if (configPath !== undefined && configPath !== declared?.path && !/inbox (?:migrate|reconcile) /.test(line))
     flags.push(` --config ${shellWord(configPath)}`);
   // These show no payload, and refuse the module of another consumer.
-  const about = /inbox (?:resume (?!--)|(?:reconcile|retention retire .*) --consumer )(.*)/.exec(line)?.[1];
+  const about = /inbox (?:resume (?!--)|(?:reconcile|retention (?:retire|set) .*) --consumer )(.*)/.exec(
+    line,
+  )?.[1];
   if (declared !== undefined && (about?.startsWith(`${shellWord(declared.definition.name)} `) ?? true)) {
     flags.push(` --module ${shellWord(declared.path)}`);
     // With such a module, the console takes no schema, and other commands would run in all schemas.
