@@ -20,11 +20,7 @@ import type { Io } from "./io.ts";
 import { refuseIfLocked } from "./database/lock-notice.ts";
 import { serveMetrics } from "./service/metrics-server.ts";
 import { moduleOption, schemaOption } from "./flags/options.ts";
-import {
-  warnOfUnknownConsumers,
-  warnOfUnknownDestination,
-  warnOfUnknownRoute,
-} from "./flags/typed-values.ts";
+import { warnOfUnknown } from "./flags/typed-values.ts";
 import { ownRoutes } from "../store/queue/route-names.ts";
 
 /** A command with the options that all have. `notes` stand below its options, in lines of at most 80 characters. */
@@ -127,9 +123,8 @@ export async function withStore<Result>(
       stores?.home ?? postgres(pool, { ...common, schema, prepare: parts?.definition.prepare, ...limit });
     if (metrics !== undefined)
       server = await serveMetrics(io, metrics, stores === undefined ? store : undefined);
-    await warnOfUnknownConsumers(io, store, [options.consumer, options.of, options.successor]);
-    await warnOfUnknownDestination(io, store, options.destination);
-    await warnOfUnknownRoute(io, store, options.route);
+    const consumer = [options.consumer, options.of, options.successor];
+    await warnOfUnknown(io, store, { consumer, destination: [options.destination], route: [options.route] });
     const { redact, redactHeaders } = config;
     return await use({
       store,
@@ -196,4 +191,15 @@ export async function confirmCount(io: Io, { fit, count, verb, option, refused }
   const answer = await io.ask(`${fit}. To ${verb} ${count === 1 ? "it" : "them"}, type the number: `);
   if (answer === undefined) throw new UsageError(`${fit}. Confirm this with ${option} ${count}.`);
   if (answer.trim() !== String(count)) throw new UsageError(refused);
+}
+
+/** Throws a usage error if the count is above `--at-most`. Without that option, asks for the number. */
+export async function confirmAtMost(
+  io: Io,
+  atMost: number | undefined,
+  question: Omit<Count, "option">,
+): Promise<void> {
+  const { fit, count, refused } = question;
+  if (atMost === undefined) return confirmCount(io, { ...question, option: "--at-most" });
+  if (count > atMost) throw new UsageError(`${fit}, more than --at-most ${atMost}. ${refused}`);
 }

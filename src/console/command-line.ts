@@ -1,4 +1,4 @@
-import { commandParts } from "../message/printed-command.ts";
+import { commandParts, type CommandOptions } from "../message/printed-command.ts";
 import { html, type Html } from "./html.ts";
 import type { Visit } from "./visit.ts";
 
@@ -9,7 +9,7 @@ export type CommandLine = readonly string[];
 export function commandLine(
   { store }: Pick<Visit, "store">,
   words: readonly (string | undefined)[],
-  options: Readonly<Record<string, string | number | undefined>> = {},
+  options?: CommandOptions,
 ): CommandLine {
   return commandParts(store.schema, words, options);
 }

@@ -276,19 +276,13 @@ async function pageOf(visit: Visit, form: URLSearchParams | undefined): Promise<
     : page(visit);
 }
 
-const shown = (document: string, status = 200): Response =>
-  new Response(document, {
-    status,
-    headers: { ...safety, "content-type": "text/html; charset=utf-8", "cache-control": "no-store" },
-  });
-
-const text = (status: number, body: string): Response =>
-  new Response(`${body}\n`, {
-    status,
-    headers: { ...safety, "content-type": "text/plain; charset=utf-8", "cache-control": "no-store" },
-  });
-
-const asset = (body: string, type: string): Response =>
+const response = (body: string, type: string, { status = 200, cache = "no-store" }): Response =>
   new Response(body, {
-    headers: { ...safety, "content-type": `${type}; charset=utf-8`, "cache-control": "private, max-age=600" },
+    status,
+    headers: { ...safety, "content-type": `${type}; charset=utf-8`, "cache-control": cache },
   });
+
+const shown = (document: string, status = 200): Response => response(document, "text/html", { status });
+const text = (status: number, body: string): Response => response(`${body}\n`, "text/plain", { status });
+const asset = (body: string, type: string): Response =>
+  response(body, type, { cache: "private, max-age=600" });

@@ -42,18 +42,16 @@ ${applied ?? html`<section>${bar("Applied last")}${empty("No id of an applied me
 const routeBelow = ({ route }: { readonly route?: string | undefined }): Html | false =>
   route !== undefined && html`<small>${route}</small>`;
 
-function failingSection(visit: Visit, failing: readonly Failing[]): Html {
-  if (failing.length === 0)
-    return html`<section>${bar("Failing")}${empty("No failed message waits for another attempt.")}</section>`;
+function failingSection(visit: Visit, failing: readonly Failing[]): Html | false {
   const last = failing
     .toSorted((a, b) => b.lastFailedAt.getTime() - a.lastFailedAt.getTime())
     .slice(0, shown);
   return table({
-    kind: "list",
     heading: bar(
       `Failing${failing.length > shown ? `: the last ${shown} of ${count(failing.length, mostStuck)}` : ""}`,
     ),
     columns: { Message: "", Error: "words", "Waits for": "", "Failing for": "n", "Last failed": "n" },
+    none: empty("No failed message waits for another attempt."),
     rows: last.map((row) => ({
       cells: [
         html`<a href="${messagePath(visit, { ...row, id: row.messageId })}">${short(row.messageId, 60)}</a>${routeBelow(row)}`,
@@ -68,21 +66,17 @@ function failingSection(visit: Visit, failing: readonly Failing[]): Html {
 
 async function quarantineSection(visit: Visit, consumer: string): Promise<Html | false> {
   const rows = await visit.admin.listQuarantine({ consumer, limit: 5 });
-  return (
-    rows.length > 0 &&
-    table({
-      kind: "list",
-      heading: html`<div class="bar"><h2>Newest in quarantine</h2><a href="${link(visit, "entries", { consumer })}">Decide on them</a></div>`,
-      columns: { Message: "", Error: "words", "Last failed": "n" },
-      rows: rows.map((row) => ({
-        cells: [
-          html`${entryLink(visit, row)}${routeBelow(row)}`,
-          short(row.error),
-          time(row.lastFailedAt, visit.now, true),
-        ],
-      })),
-    })
-  );
+  return table({
+    heading: html`<div class="bar"><h2>Newest in quarantine</h2><a href="${link(visit, "entries", { consumer })}">Decide on them</a></div>`,
+    columns: { Message: "", Error: "words", "Last failed": "n" },
+    rows: rows.map((row) => ({
+      cells: [
+        html`${entryLink(visit, row)}${routeBelow(row)}`,
+        short(row.error),
+        time(row.lastFailedAt, visit.now, true),
+      ],
+    })),
+  });
 }
 
 async function appliedSection(visit: Visit, consumer: string): Promise<Html | undefined> {
@@ -93,7 +87,6 @@ async function appliedSection(visit: Visit, consumer: string): Promise<Html | un
   const rows = await lastApplied(store, consumer, shown);
   if (rows.length === 0) return undefined;
   return html`<section id="applied">${table({
-    kind: "list",
     heading,
     columns: { Message: "", Producer: "", Tenant: "", Handler: "", Applied: "n" },
     rows: rows.map((row) => ({

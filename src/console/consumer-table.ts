@@ -25,7 +25,7 @@ export async function consumerTable(
   visit: Visit,
   states: readonly ConsumerState[],
   { routes, paused }: { readonly routes: readonly RouteTraffic[]; readonly paused: readonly PausedPart[] },
-): Promise<Html> {
+): Promise<Html | false> {
   const { store, queues } = visit;
   const range = rangeOf(visit);
   const [history, sources] = await Promise.all([activityHistory(store, range), listSources(store)]);

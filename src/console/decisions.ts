@@ -25,24 +25,20 @@ export async function decisions(visit: Visit): Promise<Page> {
     title: "Decisions",
     tab: "decisions",
     body: html`<div class="title"><h1>Who decided what, and why</h1></div>
-${
-  made.length === 0
-    ? html`<section>${heading}${empty("Nobody has decided anything yet.")}</section>`
-    : table({
-        kind: "list",
-        heading,
-        columns: { Who: "", What: "", Why: "words", About: "words", Done: "n", When: "n" },
-        rows: made.map((one) => ({
-          cells: [
-            short(one.by, 60),
-            what(one),
-            short(one.why, 500),
-            html`<span class="dim">${short(subjectText(one))}</span>`,
-            doneText(one),
-            time(one.at, now),
-          ],
-        })),
-      })
-}`,
+${table({
+  heading,
+  columns: { Who: "", What: "", Why: "words", About: "words", Done: "n", When: "n" },
+  rows: made.map((one) => ({
+    cells: [
+      short(one.by, 60),
+      what(one),
+      short(one.why, 500),
+      html`<span class="dim">${short(subjectText(one))}</span>`,
+      doneText(one),
+      time(one.at, now),
+    ],
+  })),
+  none: empty("Nobody has decided anything yet."),
+})}`,
   };
 }

@@ -23,24 +23,21 @@ export function destinationTable(visit: Visit, paused: readonly PausedPart[]): H
       paused.some((one) => one.destination === destination),
     ),
   );
-  return (
-    rows.length > 0 &&
-    table({
-      kind: "even",
-      heading: bar("Destinations", commandLine(visit, ["status"])),
-      columns: {
-        Name: "",
-        "Last error": "",
-        Waiting: "n",
-        Later: "n",
-        Refused: "n",
-        "Last sent": "n",
-        "Oldest wait": "n",
-        Now: "",
-      },
-      rows,
-    })
-  );
+  return table({
+    kind: "even",
+    heading: bar("Destinations", commandLine(visit, ["status"])),
+    columns: {
+      Name: "",
+      "Last error": "",
+      Waiting: "n",
+      Later: "n",
+      Refused: "n",
+      "Last sent": "n",
+      "Oldest wait": "n",
+      Now: "",
+    },
+    rows,
+  });
 }
 
 function destinationRow(visit: Visit, row: QueueStatus, isPaused: boolean): Row {

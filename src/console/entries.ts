@@ -110,7 +110,6 @@ function list(visit: Visit, rows: readonly QuarantineRow[], isWhole: boolean): H
   const older = link(visit, "entries", { ...filter, after: rows.at(-1)?.id });
   return html`<form action="${link(visit, "entries")}" aria-label="Select entries">${hiddenFields(filter)}
 ${table({
-  kind: "list",
   heading: bar("Newest first", isWhole ? commandLine(visit, ["quarantine", "list"], filter) : undefined),
   columns: { Message: "", Error: "words", For: "", Key: "", "Last failed": "n" },
   rows: rows.map((row) => entryRow(visit, row, canSelect)),

@@ -19,15 +19,11 @@ export function failingTable(visit: Visit, rows: readonly Failing[]): Html | fal
       `${row.waitsFor} ${row.code} ${errorShape(row.code, row.error ?? "").shape} ${row.route} ${queueOf(row)}`,
   );
   const largest = [...causes.values()].sort((a, b) => b.length - a.length).slice(0, mostCauses);
-  return (
-    rows.length > 0 &&
-    table({
-      kind: "list",
-      heading: bar(`${count(rows.length, mostStuck)} failed, and not in quarantine`),
-      columns: { Error: "", Messages: "n", For: "", "Waits for": "", Oldest: "", Since: "n" },
-      rows: largest.map((same) => causeRow(visit, same)),
-    })
-  );
+  return table({
+    heading: bar(`${count(rows.length, mostStuck)} failed, and not in quarantine`),
+    columns: { Error: "", Messages: "n", For: "", "Waits for": "", Oldest: "", Since: "n" },
+    rows: largest.map((same) => causeRow(visit, same)),
+  });
 }
 
 function causeRow(visit: Visit, same: readonly Failing[]): Row {

@@ -34,7 +34,6 @@ export async function history(visit: Visit): Promise<Page> {
   const list =
     rows.length > 0
       ? table({
-          kind: "list",
           heading: bar("Newest first", commandLine(visit, ["history", "list"], flags)),
           columns: {
             Message: "",

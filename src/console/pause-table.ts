@@ -21,9 +21,7 @@ export function pauseTitle(pause: PausedPart): string {
 
 /** A line for each pause, if there are any. */
 export const pauseTable = (visit: Visit, pauses: readonly PausedPart[]): Html | false =>
-  pauses.length > 0 &&
   table({
-    kind: "list",
     heading: bar("Pauses"),
     columns: { What: "", Why: "words", By: "", When: "" },
     rows: pauses.map((pause) => ({

@@ -25,42 +25,34 @@ export async function retention(visit: Visit): Promise<Page> {
     tab: "retention",
     body: html`<div class="title"><h1>Old ids are ${late && "not "}deleted in time</h1><p class="dim">A message that comes again after its id was deleted is held for your decision.</p></div>
 ${failed.map((error) => refusal("The last cleanup failed.", error))}
-${
-  windows.length === 0
-    ? html`<section>${kept}${empty("No consumer has deleted ids yet.", "The first one appears after it has run for some minutes.")}</section>`
-    : table({
-        kind: "list",
-        heading: kept,
-        columns: { Consumer: "", Producer: "", "Kept for": "", "Old ids": "", "Late if sent before": "" },
-        rows: windows.map((row) => ({
-          cells: [
-            row.consumer,
-            row.producer ?? "all others",
-            row.windowMs === undefined ? "ever" : showDuration(row.windowMs),
-            oldIds(row),
-            row.horizon === undefined ? "–" : time(row.horizon, now),
-          ],
-        })),
-      })
-}
-${
-  sources.length > 0 &&
-  table({
-    kind: "list",
-    heading: bar("Where messages come from", commandLine(visit, ["status"])),
-    columns: { Consumer: "", Source: "", State: "", Lag: "n", Processes: "n" },
-    rows: sources.map(({ consumer, source, state, behindMs, workers }) => ({
-      cells: [
-        consumer,
-        source,
-        is(state === "stalled" ? "bad" : "good", state),
-        duration(behindMs),
-        String(workers),
-      ],
-    })),
-  })
-}
-${table({ kind: "list", heading: bar(`${showBytes(total)} on disk`), columns: { Tables: "", Size: "n" }, rows: tables.map((one) => ({ cells: [one.table, showBytes(one.bytes)] })) })}`,
+${table({
+  heading: kept,
+  columns: { Consumer: "", Producer: "", "Kept for": "", "Old ids": "", "Late if sent before": "" },
+  rows: windows.map((row) => ({
+    cells: [
+      row.consumer,
+      row.producer ?? "all others",
+      row.windowMs === undefined ? "ever" : showDuration(row.windowMs),
+      oldIds(row),
+      row.horizon === undefined ? "–" : time(row.horizon, now),
+    ],
+  })),
+  none: empty("No consumer has deleted ids yet.", "The first one appears after it has run for some minutes."),
+})}
+${table({
+  heading: bar("Where messages come from", commandLine(visit, ["status"])),
+  columns: { Consumer: "", Source: "", State: "", Lag: "n", Processes: "n" },
+  rows: sources.map(({ consumer, source, state, behindMs, workers }) => ({
+    cells: [
+      consumer,
+      source,
+      is(state === "stalled" ? "bad" : "good", state),
+      duration(behindMs),
+      String(workers),
+    ],
+  })),
+})}
+${table({ heading: bar(`${showBytes(total)} on disk`), columns: { Tables: "", Size: "n" }, rows: tables.map((one) => ({ cells: [one.table, showBytes(one.bytes)] })) })}`,
   };
 }
 

@@ -15,31 +15,27 @@ export async function routeTable(visit: Visit, consumer: string, current?: strin
   const states = routes.length > 0 ? await visit.admin.consumers() : [];
   const paused = routes.length > 0 ? await visit.admin.pausedParts() : [];
   const failing = states.find((now) => now.consumer === consumer)?.failingRoutes ?? [];
-  return (
-    routes.length > 0 &&
-    table({
-      kind: "list",
-      heading: bar(`Routes of ${consumer}`, commandLine(visit, ["status"])),
-      columns: {
-        Route: "",
-        "Last taken": "n",
-        "Taken in 24 h": "n",
-        "Refused in 24 h": "n",
-        "Now or later": "n",
-        "Behind another": "n",
-        Quarantine: "n",
-        "Oldest wait": "n",
-        Now: "",
-      },
-      rows: routes.map((row) => ({
-        ...routeRow(visit, row, {
-          isFailing: failing.includes(row.route),
-          isPaused: paused.some((one) => isSamePart(one, row)),
-        }),
-        current: row.route === current,
-      })),
-    })
-  );
+  return table({
+    heading: bar(`Routes of ${consumer}`, commandLine(visit, ["status"])),
+    columns: {
+      Route: "",
+      "Last taken": "n",
+      "Taken in 24 h": "n",
+      "Refused in 24 h": "n",
+      "Now or later": "n",
+      "Behind another": "n",
+      Quarantine: "n",
+      "Oldest wait": "n",
+      Now: "",
+    },
+    rows: routes.map((row) => ({
+      ...routeRow(visit, row, {
+        isFailing: failing.includes(row.route),
+        isPaused: paused.some((one) => isSamePart(one, row)),
+      }),
+      current: row.route === current,
+    })),
+  });
 }
 
 function routeRow(

@@ -23,7 +23,6 @@ export async function scheduled(visit: Visit): Promise<Page> {
       html`${at > 0 && " · "}<a href="${link(visit, "scheduled", { destination: row.destination })}"${row.destination === destination && html` aria-current="true"`}>${row.destination} (${count(row.scheduled, mostCounted)})</a>`,
   );
   const list = table({
-    kind: "list",
     heading: bar(
       `For ${destination}, the next one first`,
       commandLine(visit, ["waiting"], { destination, state: "scheduled" }),

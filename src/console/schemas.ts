@@ -51,18 +51,13 @@ export async function schemas(visit: Visit, stores: SchemaStores): Promise<strin
     body: html`<div class="title" data-live="title"><h1>${heading}</h1>
 <p class="dim">${left > 0 && `These are the first ${mostShown} of ${count(names.length)}. Search for a part of the name to see others.`}</p></div>
 <div data-live="pauses">${pauseTable(visit, pauses)}</div>
-${
-  shown.length === 0
-    ? html`<section>${bar("Schemas")}${empty("No schema has such a name.", "")}</section>`
-    : table({
-        kind: "even",
-        heading: bar("Schemas"),
-        columns: { Name: "", Failed: "n", Waiting: "n", "Oldest wait": "n", Now: "" },
-        rows: sights
-          .toSorted((a, b) => urgencyOf(b) - urgencyOf(a))
-          .map((sight) => rowOf(visit, stores, sight)),
-      })
-}`,
+${table({
+  kind: "even",
+  heading: bar("Schemas"),
+  columns: { Name: "", Failed: "n", Waiting: "n", "Oldest wait": "n", Now: "" },
+  rows: sights.toSorted((a, b) => urgencyOf(b) - urgencyOf(a)).map((sight) => rowOf(visit, stores, sight)),
+  none: empty("No schema has such a name.", ""),
+})}`,
   });
 }
 

@@ -53,7 +53,7 @@ export async function search(visit: Visit): Promise<Page | string> {
   return {
     title: text,
     body: html`<div class="title"><p class="dim">Search</p><h1>${rows.length === 0 ? "Nothing found for" : `${counted(rows.length, "result")} for`} ${short(text, 100)}</h1></div>
-${rows.length === 0 ? nothing : table({ kind: "list", heading: bar("Messages and effects"), columns: { Message: "", For: "", Tenant: "", Producer: "", State: "" }, rows })}
+${rows.length === 0 ? nothing : table({ heading: bar("Messages and effects"), columns: { Message: "", For: "", Tenant: "", Producer: "", State: "" }, rows })}
 ${gaps.map((gap) => html`<p>${gap}</p>`)}
 ${history?.next !== undefined && html`<p><a href="${link(visit, "history", { text })}">Search more of the history for this text</a>, or <a href="${link(visit, "history", { key: text })}">for this key</a>.</p>`}
 ${rows.length >= mostFound && html`<p>There may be more. To see those of one tenant, run <code>inbox explain</code> with <code>--tenant</code>.</p>`}

@@ -10,18 +10,28 @@ export interface Row {
 }
 
 export interface TableOptions {
-  /** How rows become cards on a phone: see the style. */
-  readonly kind: "even" | "groups" | "list";
+  /** How rows become cards on a phone: see the style. Default: `list`. */
+  readonly kind?: "even" | "groups" | "list";
   readonly heading: Html;
   /** The names of the columns, each with its class: `n` for numbers, `words` for long texts. */
   readonly columns: Readonly<Record<string, "" | "n" | "words">>;
   /** The column that names the row. Default: the first. */
   readonly header?: number;
   readonly rows: readonly Row[];
+  /** Stands below the heading if there are no rows. Default: the table is left out. */
+  readonly none?: Html;
 }
 
 /** A table with a heading. Zeros are dimmed, so what is not zero stands out. */
-export function table({ kind, heading, columns, header = 0, rows }: TableOptions): Html {
+export function table({
+  kind = "list",
+  heading,
+  columns,
+  header = 0,
+  rows,
+  none,
+}: TableOptions): Html | false {
+  if (rows.length === 0) return none !== undefined && html`<section>${heading}${none}</section>`;
   const named = Object.entries(columns);
   const cell = (part: Part, at: number): Html => {
     const [name, type] = named[at]!;

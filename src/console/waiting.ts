@@ -39,38 +39,30 @@ export async function waiting(visit: Visit): Promise<Page> {
     title: "Waiting",
     tab: "waiting",
     body: html`<div class="title"><h1>${heading(busy)}</h1><p class="dim">Messages wait for their handler, and effects for their destination. <a href="${link(visit, "scheduled", { destination })}">Scheduled effects</a></p></div>
-${
-  busy.length > 0 &&
-  table({
-    kind: "list",
-    heading: bar("By consumer and destination", commandLine(visit, ["status"])),
-    columns: { For: "", Now: "n", Later: "n", "Behind another": "n", Oldest: "n" },
-    rows: busy.map((row) => queueRow(visit, row, row === chosen)),
-  })
-}
+${table({
+  heading: bar("By consumer and destination", commandLine(visit, ["status"])),
+  columns: { For: "", Now: "n", Later: "n", "Behind another": "n", Oldest: "n" },
+  rows: busy.map((row) => queueRow(visit, row, row === chosen)),
+})}
 ${consumer !== undefined && (await routeTable(visit, consumer, route))}
 ${name !== undefined && rows.length === 0 && html`<section>${next}${empty("Nothing waits here.", "Messages are handled as they arrive.")}</section>`}
-${
-  rows.length > 0 &&
-  table({
-    kind: "list",
-    heading: next,
-    columns: {
-      Message: "",
-      ...(hasRoutes && { Route: "" }),
-      "Waits for": "",
-      Key: "",
-      "Last error": "words",
-      Waited: "n",
-    },
-    rows: rows.map((row) =>
-      waitingRow(visit, row, [
-        ...(hasRoutes ? [row.route ?? "–"] : []),
-        isPaused(row) ? endOfPause : (obstacleTo(row, now) ?? turnOf(visit, row, chosen)),
-      ]),
-    ),
-  })
-}`,
+${table({
+  heading: next,
+  columns: {
+    Message: "",
+    ...(hasRoutes && { Route: "" }),
+    "Waits for": "",
+    Key: "",
+    "Last error": "words",
+    Waited: "n",
+  },
+  rows: rows.map((row) =>
+    waitingRow(visit, row, [
+      ...(hasRoutes ? [row.route ?? "–"] : []),
+      isPaused(row) ? endOfPause : (obstacleTo(row, now) ?? turnOf(visit, row, chosen)),
+    ]),
+  ),
+})}`,
   };
 }
 

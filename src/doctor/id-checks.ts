@@ -84,11 +84,6 @@ const check =
     ifAny(rows.filter((row) => row.fault === fault).map(partOf), descriptions[fault]);
 
 /** What is wrong with the ids of producers. */
-export const idChecks = {
-  "ids-changing": check("ids-changing"),
-  "duplicates-stopped": check("duplicates-stopped"),
-  "ids-from-payload": check("ids-from-payload"),
-  "ids-from-offset": check("ids-from-offset"),
-  "ids-from-time": check("ids-from-time"),
-  "ids-missing": check("ids-missing"),
-} satisfies Record<IdFault, Check>;
+export const idChecks = Object.fromEntries(
+  idFaults.map((fault) => [fault, check(fault as IdFault)]),
+) as Record<IdFault, Check>;

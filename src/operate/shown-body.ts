@@ -38,14 +38,6 @@ export function showPayload(redaction: Redaction, payload: Uint8Array | null): S
 /** A payload without its redacted parts, for a comparison; `undefined` if it must not be shown. */
 export function comparable(redaction: Redaction, payload: Uint8Array | null): Uint8Array | null | undefined {
   const shown = showPayload(redaction, payload);
-  switch (shown.kind) {
-    case "none":
-      return null;
-    case "text":
-      return Buffer.from(shown.text);
-    case "bytes":
-      return payload;
-    case "hidden":
-      return undefined;
-  }
+  if (shown.kind === "hidden") return undefined;
+  return shown.kind === "text" ? Buffer.from(shown.text) : payload;
 }

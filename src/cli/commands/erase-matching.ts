@@ -1,8 +1,8 @@
 import { carryOutErase, checkSearch, planErase, type ErasedMatching } from "../../operate/erase-matching.ts";
 import type { EraseLeft } from "../../store/retention/erase-found.ts";
 import type { EraseSearch } from "../../store/retention/find-to-erase.ts";
-import { confirmCount, deciderOf, withStore, type DecisionOptions } from "../command.ts";
-import { exitCodes, UsageError } from "../exit-codes.ts";
+import { confirmAtMost, deciderOf, withStore, type DecisionOptions } from "../command.ts";
+import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { cell, counted, countsOf } from "../output/table.ts";
 
@@ -23,16 +23,8 @@ export async function eraseBySearch(io: Io, options: SearchOptions): Promise<voi
     const plan = await planErase(stores, consumer, { text, key, tenant });
     const { matched: count } = plan;
     const fit = counted(count, "message matches", "messages match");
-    if (count > (atMost ?? Infinity))
-      throw new UsageError(`${fit}, more than --at-most ${atMost}. Nothing was erased.`);
-    if (atMost === undefined && !dryRun)
-      await confirmCount(io, {
-        fit,
-        count,
-        verb: "erase",
-        option: "--at-most",
-        refused: "Nothing was erased.",
-      });
+    if (atMost !== undefined || !dryRun)
+      await confirmAtMost(io, atMost, { fit, count, verb: "erase", refused: "Nothing was erased." });
     const result = await carryOutErase(plan, decider, options);
     if (json) io.print(JSON.stringify(result));
     const { lacksHistoryRights: _, ...counts } = result.erased;

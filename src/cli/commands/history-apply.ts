@@ -1,7 +1,7 @@
 import { Option, type Command } from "commander";
 import { findIgnored, type ApplyCounts, type ApplyReport } from "../../consumer/apply-ignored.ts";
 import { homeName, isSchemaStores } from "../../store/many-schemas/schema-stores.ts";
-import { confirmCount, deciderOf, decisionCommand, type DecisionOptions } from "../command.ts";
+import { confirmAtMost, deciderOf, decisionCommand, type DecisionOptions } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
 import { routeOption, time, wholeNumber } from "../flags/options.ts";
 import type { Io } from "../io.ts";
@@ -75,15 +75,7 @@ async function applyIgnored(io: Io, options: Options): Promise<void> {
     else io.print([fit, countsLine(leftOut)].filter(Boolean).join(". Left out: ") + ".");
     return;
   }
-  if (atMost === undefined)
-    await confirmCount(io, {
-      fit,
-      count: wouldRun,
-      verb: "run",
-      option: "--at-most",
-      refused: "Nothing was run.",
-    });
-  else if (wouldRun > atMost) throw new UsageError(`${fit}, more than --at-most ${atMost}. Nothing was run.`);
+  await confirmAtMost(io, atMost, { fit, count: wouldRun, verb: "run", refused: "Nothing was run." });
   const report = await ignored.apply(await deciderOf(io, options), io.say);
   if (json) io.print(JSON.stringify(report));
   io.say(

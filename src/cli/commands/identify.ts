@@ -19,20 +19,16 @@ import {
   givenFormat,
   lacksProducer,
   producerMissing,
-  type IdentityOptions,
 } from "../flags/identity-options.ts";
 import type { Io } from "../io.ts";
 import { moduleOption, wholeNumber } from "../flags/options.ts";
 import { CommandInput, maxDocumentBytes } from "../input/read-input.ts";
+import type { RunSourceOptions } from "../input/run-source.ts";
 
-interface Options extends IdentityOptions {
+interface Options extends Omit<RunSourceOptions, "source"> {
   readonly fingerprint?: "bytes" | "json";
   readonly except?: readonly string[];
-  readonly maxFileBytes?: number;
-  readonly maxLineBytes?: number;
   readonly json?: true;
-  /** The tenant of a declared route. */
-  readonly tenant?: string | undefined;
 }
 
 const notes = `

@@ -17,7 +17,7 @@ import type { Io } from "../io.ts";
 import { duration, moduleOption, routeOption, schemaOption, time, wholeNumber } from "../flags/options.ts";
 import { variable } from "../loader/packages.ts";
 import { createPrinter, needsAttention } from "../output/reconcile-output.ts";
-import { warnOfUnknownConsumers } from "../flags/typed-values.ts";
+import { warnOfUnknown } from "../flags/typed-values.ts";
 import { readTextFile } from "../input/read-input.ts";
 
 interface Options extends StoreOptions {
@@ -111,7 +111,7 @@ export const reconcileCommand = (io: Io): Command =>
           );
           const sentPool = sentDatabase?.pool ?? pool;
           const sentStore = postgres(sentPool, { schema: options.otherSchema });
-          await warnOfUnknownConsumers(io, sentStore, [options.otherConsumer]);
+          await warnOfUnknown(io, sentStore, { consumer: [options.otherConsumer] });
           const sent = sourceOf(options, sentPool, spool?.path);
           const producers = producer === undefined ? undefined : [producer];
           const span = { since, until, marginMs };

@@ -6,7 +6,7 @@ import { homeName } from "../../store/many-schemas/schema-stores.ts";
 import { countQuarantine } from "../../store/quarantine/list-quarantine.ts";
 import { countWaiting } from "../../store/queue/list-waiting.ts";
 import type { Store } from "../../store/store.ts";
-import { confirmCount, deciderOf, decisionCommand, withStore, type DecisionOptions } from "../command.ts";
+import { confirmAtMost, deciderOf, decisionCommand, withStore, type DecisionOptions } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
 import { loggerFor, type Io } from "../io.ts";
 import { wholeNumber } from "../flags/options.ts";
@@ -165,18 +165,8 @@ function planWarnings(io: Io): { readonly onWarning: (text: string) => void; rea
 /** Asks for the number of messages, which people only know if they have read the plan. */
 async function confirm(io: Io, plan: ReplayPlan, atMost: number | undefined): Promise<void> {
   const fit = `${counted(plan.wouldRun, "message", "messages")} would run under ${cell(plan.consumer)}`;
-  if (atMost === undefined) {
-    for (const line of planLines(plan, hasRoutes(io))) io.say(line);
-    const question = {
-      fit,
-      count: plan.wouldRun,
-      verb: "run",
-      option: "--at-most",
-      refused: "Nothing was run.",
-    };
-    await confirmCount(io, question);
-  } else if (plan.wouldRun > atMost)
-    throw new UsageError(`${fit}, more than --at-most ${atMost}. Nothing was run.`);
+  if (atMost === undefined) for (const line of planLines(plan, hasRoutes(io))) io.say(line);
+  await confirmAtMost(io, atMost, { fit, count: plan.wouldRun, verb: "run", refused: "Nothing was run." });
 }
 
 async function finish(

@@ -4,7 +4,6 @@ import { findSchemas } from "../../store/many-schemas/find-schemas.ts";
 import { openPool } from "./database.ts";
 import { exitCodes, UsageError, type ExitCode } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
-import { reportError } from "../output/report-error.ts";
 
 type RunProgram = (args: readonly string[], io: Io) => Promise<ExitCode>;
 
@@ -28,18 +27,14 @@ export async function runForEachSchema(args: readonly string[], io: Io, run: Run
   if (at < 0 || given === undefined || !isSeveral(given) || together.includes(command)) return run(args, io);
   const before = args.slice(0, at);
   const after = args.slice(at + (args[at]!.includes("=") ? 1 : 2));
-  try {
-    if (oneOnly.includes(command)) throw new UsageError(`inbox ${command} works with one schema.`);
-    const schemas = await schemasIn(given, io);
-    // An erase without an id counts the matches of all schemas before it erases any. Only an erase by id has a producer.
-    if (command === "erase" && !args.some((arg) => /^--producer(=|$)/.test(arg)))
-      return await run([...before, "--schema", schemas[0]!, ...after], { ...io, manySchemas: schemas });
-    return await runEach(schemas, { ...io, schemaList: given }, (schema, own) =>
-      run([...before, "--schema", schema, ...after], own),
-    );
-  } catch (error) {
-    return reportError(error, io);
-  }
+  if (oneOnly.includes(command)) throw new UsageError(`inbox ${command} works with one schema.`);
+  const schemas = await schemasIn(given, io);
+  // An erase without an id counts the matches of all schemas before it erases any. Only an erase by id has a producer.
+  if (command === "erase" && !args.some((arg) => /^--producer(=|$)/.test(arg)))
+    return await run([...before, "--schema", schemas[0]!, ...after], { ...io, manySchemas: schemas });
+  return await runEach(schemas, { ...io, schemaList: given }, (schema, own) =>
+    run([...before, "--schema", schema, ...after], own),
+  );
 }
 
 /** The schemas that a list with patterns names, each once. */

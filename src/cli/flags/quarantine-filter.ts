@@ -3,6 +3,7 @@ import type { Admin } from "../../operate/admin.ts";
 import type { QuarantineFilter } from "../../store/quarantine/quarantine-filter.ts";
 import type { QuarantineRow } from "../../store/quarantine/quarantine-row.ts";
 import { time } from "./options.ts";
+import { quarantineFields } from "../../operate/admin-fields.ts";
 
 /** Adds `--consumer` and `--destination`, for commands that work on messages and on effects. */
 export const addQueueOptions = (command: Command): Command =>
@@ -31,11 +32,7 @@ export const addFilter = (command: Command): Command =>
 
 /** The filter among a command's options. */
 export function filterOf(options: QuarantineFilter): QuarantineFilter {
-  const { consumer, destination, route, code, group, producer, tenant, messageId } = options;
-  const { type, key, since, until, text, status } = options;
-  const queue = { consumer, destination, route };
-  const message = { producer, tenant, messageId, type, key };
-  return { ...queue, ...message, code, group, since, until, text, status };
+  return Object.fromEntries(Object.entries(options).filter(([name]) => name in quarantineFields));
 }
 
 /** The ids of all entries that match, oldest first. */

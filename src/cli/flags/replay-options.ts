@@ -14,7 +14,7 @@ import { time } from "./options.ts";
 import { connectKafka } from "../loader/packages.ts";
 import { addSourceOptions, planSource, type RunSourceOptions } from "../input/run-source.ts";
 import { replayStored, type StoredPart } from "../../compat/replay-stored.ts";
-import { warnOfUnknownConsumers } from "./typed-values.ts";
+import { warnOfUnknown } from "./typed-values.ts";
 
 /** The policy, and where the messages come from. */
 export interface ReplayFlags extends Omit<RunSourceOptions, "source">, StoreOptions {
@@ -137,7 +137,7 @@ export async function openReplaySource(
   const close = async (): Promise<void> => undefined;
   if (stored !== undefined) {
     const store = postgres(pool, { schema: storedSchema ?? flags.schema, payloadKeys: config.payloadKeys });
-    await warnOfUnknownConsumers(io, store, [stored]);
+    await warnOfUnknown(io, store, { consumer: [stored] });
     return { source: replayStored({ store, consumer: stored, quarantined, include: flags.include }), close };
   }
   if (topics === undefined) return { source: await fileSource(io, flags, source!), close };
@@ -156,10 +156,9 @@ async function fileSource(io: Io, flags: ReplayFlags, source: string): Promise<R
   if (source === "-")
     throw new UsageError("A replay reads its source more than once, so it cannot read stdin.");
   const plan = await planSource({ ...flags, source }, io.say);
-  const none = { load: async () => undefined, save: async () => undefined };
   return {
     name: `file:${resolve(source)}`,
-    open: ({ checkpoints, planning }) => plan.open(planning ? none : checkpoints, io.say).source,
+    open: ({ checkpoints }) => plan.open(checkpoints, io.say).source,
   };
 }
 

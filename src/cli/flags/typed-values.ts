@@ -9,54 +9,39 @@ import { duration } from "./options.ts";
 import { minutesWarning } from "../../util/duration.ts";
 import { readRouteNames } from "../../store/queue/route-names.ts";
 
+/** For each kind of name: how to find those that are in use, and what to say of another one. */
+const kinds = {
+  consumer: {
+    known: async (store: Store) => [
+      ...(await listRetention(store)).map(({ consumer }) => consumer),
+      ...(await knownConsumers(store)),
+    ],
+    text: "is known here. Known consumers",
+  },
+  destination: {
+    known: async (store: Store) => (await queueStatus(store, 1)).flatMap((row) => row.destination ?? []),
+    text: "is in use here. Destinations in use",
+  },
+  route: {
+    known: async (store: Store) => (await readRouteNames(store)).all.map(({ route }) => route),
+    text: "is known here, so this looks for a source with that name. Known routes",
+  },
+};
+
 /** Warns of each name that has not used the schema, if others have. It may be deployed later, so this is not an error. */
-export async function warnOfUnknownConsumers(
+export async function warnOfUnknown(
   io: Io,
   store: Store,
-  names: readonly (string | undefined)[],
+  names: Partial<Record<keyof typeof kinds, readonly (string | undefined)[]>>,
 ): Promise<void> {
-  const given = names.filter((name) => name !== undefined);
-  if (given.length === 0) return;
-  // If the tables cannot be read, the command fails next, and explains why.
-  const known = await consumersIn(store).catch(() => new Set<string>());
-  if (known.size === 0) return;
-  const others = showList([...known].map((name) => showValue(name)));
-  for (const name of given.filter((one) => !known.has(one)))
-    io.say(`warning: No consumer ${showValue(name)} is known here. Known consumers: ${others}.`);
-}
-
-async function consumersIn(store: Store): Promise<ReadonlySet<string>> {
-  const withIds = (await listRetention(store)).map(({ consumer }) => consumer);
-  return new Set([...withIds, ...(await knownConsumers(store))]);
-}
-
-/** Warns of a destination that has neither effects nor a relay, if others have. */
-export async function warnOfUnknownDestination(
-  io: Io,
-  store: Store,
-  name: string | undefined,
-): Promise<void> {
-  if (name === undefined) return;
-  // If the tables cannot be read, the command fails next, and explains why.
-  const known = (await queueStatus(store, 1).catch(() => [])).flatMap(({ destination }) => destination ?? []);
-  if (known.length === 0 || known.includes(name)) return;
-  const others = showList(known.map((one) => showValue(one)));
-  io.say(`warning: No destination ${showValue(name)} is in use here. Destinations in use: ${others}.`);
-}
-
-/** Warns of a route that no process has reported, if others have been. */
-export async function warnOfUnknownRoute(io: Io, store: Store, name: string | undefined): Promise<void> {
-  if (name === undefined) return;
-  // If the tables cannot be read, the command fails next, and explains why.
-  const known = await readRouteNames(store).then(
-    ({ all }) => all,
-    () => [],
-  );
-  if (known.length === 0 || known.some(({ route }) => route === name)) return;
-  const others = showList([...new Set(known.map(({ route }) => showValue(route)))]);
-  io.say(
-    `warning: No route ${showValue(name)} is known here, so this looks for a source with that name. Known routes: ${others}.`,
-  );
+  for (const kind of ["consumer", "destination", "route"] as const) {
+    const given = names[kind]?.filter((name) => name !== undefined) ?? [];
+    // If the tables cannot be read, the command fails next, and explains why.
+    const known = new Set(given.length === 0 ? [] : await kinds[kind].known(store).catch(() => []));
+    const others = showList([...known].map((name) => showValue(name)));
+    for (const name of given.filter((one) => known.size > 0 && !known.has(one)))
+      io.say(`warning: No ${kind} ${showValue(name)} ${kinds[kind].text}: ${others}.`);
+  }
 }
 
 /** Warns of a duration that may have been meant in months. */

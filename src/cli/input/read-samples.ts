@@ -12,6 +12,7 @@ import { UsageError } from "../exit-codes.ts";
 import { counted } from "../output/table.ts";
 import { restoreExported } from "../../message/formats/exported.ts";
 import { CommandInput } from "./read-input.ts";
+import { jsonSyntaxError } from "../../message/json-syntax.ts";
 
 const mostMessages = 200;
 const mostErrors = 5;
@@ -73,18 +74,10 @@ const payloadsIn = (bytes: Buffer): readonly (readonly Received[])[] =>
     .split(/\r?\n/)
     .map((payload, at) => {
       if (payload.trim() === "") return [];
-      if (isJson(payload)) return [receiveMessage({ producer: "sample", id: `line-${at + 1}`, payload })];
+      if (jsonSyntaxError(payload) === undefined)
+        return [receiveMessage({ producer: "sample", id: `line-${at + 1}`, payload })];
       return [rejectMessage({ code: "malformed", text: "it is not JSON.", bytes: null })];
     });
-
-function isJson(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
-}
 
 const faultsOf = (all: readonly Received[], where: string): readonly string[] =>
   all.flatMap((one) => (isRejected(one) ? [`${where} is not a message: ${one.rejected.text}`] : []));

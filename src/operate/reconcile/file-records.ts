@@ -8,6 +8,7 @@ import { objectFields, type ListRecord, type SentColumns } from "./list-record.t
 import { refused } from "./sent-fields.ts";
 import { exactIds, jsonLines, likelyIds, lineRecords } from "./sent-lines.ts";
 import { findTable, seemsIdHeader, tableRecords } from "./sent-table.ts";
+import { inGroups } from "../../util/in-groups.ts";
 
 const chunkBytes = 256 * 1024;
 const maxArrayBytes = 64 * 1024 * 1024;
@@ -35,12 +36,12 @@ export async function recordsIn(
   const lines = withoutByteOrderMark(head.toString()).split(/\r\n|\n|\r/, firstLines);
   const filled = lines.filter((line) => line.trim() !== "");
   const beginning = filled.join("").trim();
-  if (/^\[\s*(?:[{"]|\]$)/.test(beginning)) return inBatches(arrayRecords(file, columns));
+  if (/^\[\s*(?:[{"]|\]$)/.test(beginning)) return inGroups(arrayRecords(file, columns), batchSize);
   const seemsJson = /\.(ndjson|jsonl|json)$/i.test(file.path) || /^\{\s*"/.test(beginning);
   if (format === undefined ? seemsJson : format === "ndjson")
     return lineRecords(textChunks(file), jsonLines(columns));
   const table = await findTable(lines, columns);
-  if (table !== undefined) return inBatches(tableRecords(textChunks(file), table, columns));
+  if (table !== undefined) return inGroups(tableRecords(textChunks(file), table, columns), batchSize);
   // Ids that formats join with bars may hold commas.
   const isRow = (line: string): boolean => /[,;\t]/.test(line) && !line.includes("|");
   const hasRows = /\.[ct]sv$/i.test(file.path)
@@ -89,10 +90,4 @@ async function* arrayRecords(file: OpenFile, columns: SentColumns): AsyncGenerat
       place: `item ${at + 1}`,
       fields: typeof item === "string" ? { id: item } : objectFields(item, columns),
     };
-}
-
-async function* inBatches(records: AsyncIterable<ListRecord>): AsyncGenerator<readonly ListRecord[]> {
-  const batch: ListRecord[] = [];
-  for await (const record of records) if (batch.push(record) === batchSize) yield batch.splice(0);
-  yield batch;
 }
