@@ -148,6 +148,7 @@ export class Oracle {
       if (
         world.way.keeps === "copy" &&
         isQuarantined &&
+        !isWaiting &&
         taken === deliveries[1] &&
         taken?.phase === "repeats"
       )

@@ -13,6 +13,7 @@ export class Broker {
       for (const [delivery, { kind }] of settlements)
         this.#open.get(delivery)!({ status: kind, isTaken: kind === "ack", saysApplied: false });
     },
+    lag: async () => 0,
     stop: async () => void (this.#intake = undefined),
     close: async () => undefined,
   };

@@ -32,7 +32,7 @@ export async function leaveOldRows(world: World): Promise<void> {
   }
   if ((await oldRows(world)).length < 2)
     world.oracle.fail("each entry happens", "the cleanup has nothing to delete");
-  // A source's time counts from its first report, which would take up to a minute.
+  // A source's time counts from its first report, which may not have come yet.
   for (const schema of world.has("source") ? world.schemas : [])
     await database.rows(`
       insert into ${schema}.source (consumer, source, since, caught_up_at, advanced_at, every_ms)
