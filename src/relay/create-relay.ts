@@ -60,11 +60,8 @@ const optionNames: OptionNames<RelayOptions> = {
 };
 
 /** Makes a relay. Throws `invalid-option` for wrong options. Opens no connection yet. */
-export const createRelay = (options: RelayOptions): Relay =>
-  createRelayWith(tuned(options, rulesOf(options).relayIdlesQuietly ? declaredLimits : relayLimits), options);
-
-/** `createRelay` with other limits, for tests. */
-export function createRelayWith(limits: RelayLimits, options: RelayOptions): Relay {
+export function createRelay(options: RelayOptions): Relay {
+  const limits = tuned(options, rulesOf(options).relayIdlesQuietly ? declaredLimits : relayLimits);
   checkNames("", options, optionNames);
   const { store } = options;
   if (isSchemaStores(store)) return relaySchemas(limits, options, store);

@@ -1,4 +1,4 @@
-/** The key under which options carry other values for constants. Deprecated options are passed on like this. */
+/** The key under which options carry other values for constants. Deprecated options are passed on like this, and so are the limits of tests. */
 export const tuning = Symbol("tuning");
 
 /** Returns the usual values, except those that the options replace. */

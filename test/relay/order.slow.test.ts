@@ -5,9 +5,9 @@ import { again, sent, type Answer } from "../../src/relay/answer.ts";
 import { answerOfError } from "../../src/relay/failure.ts";
 import type { Destination } from "../../src/relay/destination.ts";
 import type { Effect } from "../../src/relay/effect.ts";
-import { createRelayWith, type Relay } from "../../src/relay/create-relay.ts";
-import { relayLimits } from "../../src/relay/limits.ts";
+import { createRelay, type Relay } from "../../src/relay/create-relay.ts";
 import { bundle, testOutbox } from "../outbox/support.ts";
+import { withTuning } from "../support/tuning.ts";
 import { effect, networkError, until } from "./support.ts";
 
 interface Plan {
@@ -98,9 +98,8 @@ test("whatever fails, however many relays share the work: all arrives, a key in 
             }),
       };
       const start = async (): Promise<Relay> => {
-        const relay = createRelayWith(
-          { ...relayLimits, pauseAfter: 1_000 },
-          { store: place.store, destinations: { there } },
+        const relay = createRelay(
+          withTuning({ store: place.store, destinations: { there } }, { pauseAfter: 1_000 }),
         );
         await relay.start();
         return relay;

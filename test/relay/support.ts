@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { EffectInput } from "../../src/outbox/effect.ts";
-import { createRelayWith, type Relay, type RelayOptions } from "../../src/relay/create-relay.ts";
+import { createRelay, type Relay, type RelayOptions } from "../../src/relay/create-relay.ts";
 import { relayLimits, type RelayLimits } from "../../src/relay/limits.ts";
 import { settle, type Verdict } from "../../src/store/effects/settle.ts";
 import { destinationQueue } from "../../src/store/queue/queue-name.ts";
@@ -11,6 +11,7 @@ import type { Store } from "../../src/store/store.ts";
 import type { TestOutbox } from "../outbox/support.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";
+import { withTuning } from "../support/tuning.ts";
 
 export { gate, until } from "../support/wait.ts";
 
@@ -97,9 +98,11 @@ export async function startRelay(
   { limits, ...options }: TestRelayOptions = {},
 ): Promise<Relay> {
   const { logger } = keepLog();
-  const relay = createRelayWith(
-    { ...relayLimits, ...limits },
-    { store, destinations, logger, stopTimeoutMs: 2_000, ...options },
+  const relay = createRelay(
+    withTuning(
+      { store, destinations, logger, stopTimeoutMs: 2_000, ...options },
+      { ...relayLimits, ...limits },
+    ),
   );
   onTestEnd(t, () => relay.stop());
   await relay.start();

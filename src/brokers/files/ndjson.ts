@@ -55,10 +55,7 @@ const usualLimits: NdjsonLimits = {
  * message with its position. The source ends when everything is settled. Throws `invalid-option`. `start` rejects with
  * `source-failed` if the file cannot be read.
  */
-export const ndjson = (options: NdjsonOptions): NdjsonSource => createNdjsonSource(options);
-
-/** The same, with limits that a test can change. */
-export function createNdjsonSource(options: NdjsonOptions, limits: Partial<NdjsonLimits> = {}): NdjsonSource {
+export function ndjson(options: NdjsonOptions): NdjsonSource {
   const { from, identity, tenant, checkpoints, onNotice = () => undefined } = options;
   warnOfNames("ndjson: ", options, {
     from: true,
@@ -94,7 +91,7 @@ export function createNdjsonSource(options: NdjsonOptions, limits: Partial<Ndjso
         intake,
         resume,
         maxLineBytes,
-        limits: { ...tuned(options, usualLimits), ...limits },
+        limits: tuned(options, usualLimits),
         saving: store && { store, key, marks, onFailure: onNotice },
       });
       session.start();

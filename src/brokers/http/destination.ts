@@ -70,11 +70,6 @@ export function httpDestination(options: HttpDestinationOptions): Destination {
     tls: true,
     judge: true,
   });
-  return createHttpDestination(options, tuned(options, { now: Date.now }).now);
-}
-
-/** The same, with a clock, in milliseconds since 1970, that a test can replace. */
-export function createHttpDestination(options: HttpDestinationOptions, now: () => number): Destination {
   const {
     url,
     method = "POST",
@@ -84,7 +79,7 @@ export function createHttpDestination(options: HttpDestinationOptions, now: () =
     tls,
     allowPrivateAddresses = false,
   } = options;
-  const { maxRedirects } = tuned(options, limits);
+  const { maxRedirects, now } = tuned(options, { ...limits, now: Date.now });
   if (options.recipientOf !== undefined && typeof options.recipientOf !== "function")
     throw invalidOption("recipientOf must be a function.");
   const keys = [secret].flat().map(signingKey);

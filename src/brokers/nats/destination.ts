@@ -39,14 +39,7 @@ export function natsDestination<Headers extends NatsHeaders>(
     subject: true,
     stream: true,
   });
-  return createNatsDestination(options, tuned(options, { answerTimeoutMs: 10_000 }).answerTimeoutMs);
-}
-
-/** The same, with the time for an answer of the server, in milliseconds, which a test can change. */
-export function createNatsDestination<Headers extends NatsHeaders>(
-  options: NatsDestinationOptions<Headers>,
-  answerTimeoutMs: number,
-): Destination {
+  const { answerTimeoutMs } = tuned(options, { answerTimeoutMs: 10_000 });
   const { jetstream, headers, subject, stream } = options;
   if (typeof jetstream?.publish !== "function") {
     throw invalidOption("jetstream must be jetstream(connection) of @nats-io/jetstream.");

@@ -41,11 +41,7 @@ export function nats(options: NatsOptions): NatsSource {
     key: true,
   });
   refuseInvisible("tenant", options.tenant);
-  return createNatsSource(options, tuned(options, { missingConsumerMs: 60_000 }).missingConsumerMs);
-}
-
-/** The same, with the time that a consumer may be missing, in milliseconds, which a test can change. */
-export function createNatsSource(options: NatsOptions, missingConsumerMs: number): NatsSource {
+  const { missingConsumerMs } = tuned(options, { missingConsumerMs: 60_000 });
   const settings = natsSettings(options);
   const items = createItemReader(settings.format);
   noteSystem(settings.stream, "nats");

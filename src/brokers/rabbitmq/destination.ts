@@ -43,14 +43,7 @@ export function rabbitmqDestination(options: RabbitmqDestinationOptions): Destin
     routingKey: true,
     uriSource: true,
   });
-  return createRabbitmqDestination(options, tuned(options, { connectTimeoutMs: 10_000 }).connectTimeoutMs);
-}
-
-/** The same, with a time to connect that a test can change. */
-export function createRabbitmqDestination(
-  options: RabbitmqDestinationOptions,
-  connectTimeoutMs: number,
-): Destination {
+  const { connectTimeoutMs } = tuned(options, { connectTimeoutMs: 10_000 });
   const { client, queue, exchange, routingKey = "" } = options;
   checkClient(client);
   if ((queue === undefined) === (exchange === undefined)) {

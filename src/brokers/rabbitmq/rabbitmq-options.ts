@@ -66,10 +66,7 @@ const usualTiming: RabbitmqTiming = {
 const longestGoodbyeMs = 5_000;
 
 /** Checks the options. Throws `invalid-option`. */
-export function rabbitmqSettings(
-  options: RabbitmqOptions,
-  timing: Partial<RabbitmqTiming>,
-): RabbitmqSettings {
+export function rabbitmqSettings(options: RabbitmqOptions): RabbitmqSettings {
   const { client, queue, key, prefetch, management, queueFacts = {} } = options;
   checkClient(client);
   if (typeof queue !== "string" || queue === "" || Buffer.byteLength(queue) > 255) {
@@ -88,7 +85,7 @@ export function rabbitmqSettings(
   });
   const { acknowledgementTimeoutMs: timeoutMs } = queueFacts;
   wholeNumber("queueFacts.acknowledgementTimeoutMs", timeoutMs, 1, 1, Number.MAX_SAFE_INTEGER);
-  const times = { ...tuned(options, usualTiming), ...timing };
+  const times = tuned(options, usualTiming);
   const goodbyeMs = Math.min(times.answerTimeoutMs, longestGoodbyeMs);
   return { ...options, ...times, goodbyeMs, queueFacts, format: sourceFormat("rabbitmq", options) };
 }

@@ -3,7 +3,7 @@ import { noteSystem } from "../../observe/messaging-system.ts";
 import { createItemReader } from "../read-items.ts";
 import { findQueueFacts } from "./queue-facts.ts";
 import { RabbitmqSession, streamRefused } from "./rabbitmq-session.ts";
-import { rabbitmqSettings, type RabbitmqOptions, type RabbitmqTiming } from "./rabbitmq-options.ts";
+import { rabbitmqSettings, type RabbitmqOptions } from "./rabbitmq-options.ts";
 import { warnOfNames } from "../../options/known-options.ts";
 import { refuseInvisible } from "../../message/check-name.ts";
 
@@ -47,15 +47,7 @@ export function rabbitmq(options: RabbitmqOptions): RabbitmqSource {
     queueFacts: true,
   });
   refuseInvisible("tenant", options.tenant);
-  return createRabbitmqSource(options);
-}
-
-/** The same, with times that a test can change. */
-export function createRabbitmqSource(
-  options: RabbitmqOptions,
-  timing: Partial<RabbitmqTiming> = {},
-): RabbitmqSource {
-  const settings = rabbitmqSettings(options, timing);
+  const settings = rabbitmqSettings(options);
   const { queue } = settings;
   const items = createItemReader(settings.format);
   noteSystem(settings.queue, "rabbitmq");

@@ -40,14 +40,7 @@ const mostEntries = 10;
  */
 export function sqsDestination(options: SqsDestinationOptions): Destination {
   warnOfNames("sqsDestination: ", options, { ...destinationNames, client: true, queueUrl: true });
-  return createSqsDestination(options, tuned(options, { requests: 8, requestBytes: 262_144 }));
-}
-
-/** The same, with limits that a test can change. */
-export function createSqsDestination(
-  options: SqsDestinationOptions,
-  { requests, requestBytes }: SendLimits,
-): Destination {
+  const { requests, requestBytes } = tuned<SendLimits>(options, { requests: 8, requestBytes: 262_144 });
   const { client, queueUrl } = options;
   const fifo = isFifoName(checkQueue(client, queueUrl));
   let connecting: Promise<SqsApi> | undefined;

@@ -33,11 +33,7 @@ export function sqs(options: SqsSourceOptions): SqsSource {
     tenant: true,
   });
   refuseInvisible("tenant", options.tenant);
-  return createSqsSource(options, () => performance.now());
-}
-
-/** The same, with a monotonic clock, in milliseconds, that a test can replace. */
-export function createSqsSource(options: SqsSourceOptions, now: () => number): SqsSource {
+  const { now } = tuned(options, { now: () => performance.now() });
   const settings = sqsSettings(options);
   const name = `sqs:${settings.queueName}`;
   const items = createItemReader(alsoInsideSns(settings.format));

@@ -5,14 +5,11 @@ import { json } from "../../../src/message/formats/json.ts";
 import { isRejected, type Received } from "../../../src/message/message.ts";
 import type { CheckpointStore } from "../../../src/brokers/files/checkpoint.ts";
 import type { NdjsonLimits } from "../../../src/brokers/files/ndjson-session.ts";
-import {
-  createNdjsonSource,
-  type NdjsonOptions,
-  type NdjsonSource,
-} from "../../../src/brokers/files/ndjson.ts";
+import { ndjson, type NdjsonOptions, type NdjsonSource } from "../../../src/brokers/files/ndjson.ts";
 import type { Delivery, Settlement } from "../../../src/inbox/source.ts";
 import { onTestEnd, type Scope } from "../../support/cleanup.ts";
 import { testIntake } from "../../support/intake.ts";
+import { withTuning } from "../../support/tuning.ts";
 
 /** What a runner would do with a delivery; `undefined`: nothing yet. */
 export type Answer = (delivery: Delivery, nth: number) => Settlement | undefined;
@@ -52,9 +49,8 @@ export async function work(
   beforeDeliver: () => Promise<void> = async () => undefined,
 ): Promise<Worked> {
   const notices: string[] = [];
-  const source = createNdjsonSource(
-    { identity: plain, onNotice: (text) => notices.push(text), ...options },
-    limits,
+  const source = ndjson(
+    withTuning({ identity: plain, onNotice: (text) => notices.push(text), ...options }, limits),
   );
   const deliveries: Delivery[] = [];
   const waiting: { count: number; resolve: () => void }[] = [];

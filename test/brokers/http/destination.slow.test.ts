@@ -9,17 +9,14 @@ import { isAgain, isRefused, isSent, kindOf, type Again, type Answer } from "../
 import { binaryEvent, eventSource } from "../../../src/relay/cloud-event.ts";
 import type { Destination } from "../../../src/relay/destination.ts";
 import { effectOf } from "../../../src/relay/effect.ts";
-import {
-  createHttpDestination,
-  httpDestination,
-  type HttpDestinationOptions,
-} from "../../../src/brokers/http/destination.ts";
+import { httpDestination, type HttpDestinationOptions } from "../../../src/brokers/http/destination.ts";
 import { isPrivateAddress } from "../../../src/brokers/http/private-address.ts";
 import { isRejected } from "../../../src/message/message.ts";
 import type { TakenMessage } from "../../../src/store/queue/take.ts";
 import { onTestEnd, type Scope } from "../../support/cleanup.ts";
 import { testOutbox } from "../../outbox/support.ts";
 import { effect, startRelay, taken, until } from "../../relay/support.ts";
+import { withTuning } from "../../support/tuning.ts";
 
 const secret = `whsec_${Buffer.alloc(24, 5).toString("base64")}`;
 
@@ -68,7 +65,7 @@ function client(
   t: Scope,
   { now = Date.now, ...options }: HttpDestinationOptions & { readonly now?: () => number },
 ): (more?: Partial<TakenMessage>) => Promise<Answer> {
-  const destination: Destination = createHttpDestination(options, now);
+  const destination: Destination = httpDestination(withTuning(options, { now }));
   onTestEnd(t, () => destination.close?.());
   return async (more) => {
     const { signal } = new AbortController();

@@ -3,14 +3,11 @@ import test, { type TestContext } from "node:test";
 import { jetstream, jetstreamManager } from "@nats-io/jetstream";
 import { connect, headers } from "@nats-io/transport-node";
 import { isAgain, isRefused, isSent, type Answer } from "../../../src/relay/answer.ts";
-import {
-  createNatsDestination,
-  natsDestination,
-  type NatsDestinationOptions,
-} from "../../../src/brokers/nats/destination.ts";
+import { natsDestination, type NatsDestinationOptions } from "../../../src/brokers/nats/destination.ts";
 import { effectOf } from "../../../src/relay/effect.ts";
 import { nats } from "../../../src/brokers/nats/nats.ts";
 import { ownService, service } from "../../support/services/service.ts";
+import { withTuning } from "../../support/tuning.ts";
 import { streamAt, testStream, type TestStream } from "./support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { faultProxy } from "../../support/fault-proxy.ts";
@@ -21,9 +18,11 @@ import { effectCount, roundTrip } from "../round-trip.ts";
 type Options = Partial<Pick<NatsDestinationOptions, "subject" | "stream">>;
 
 const destinationOf = (at: TestStream, options: Options = {}, answerTimeoutMs = 10_000) =>
-  createNatsDestination(
-    { jetstream: at.jetstream, headers, subject: `${at.stream}.new`, ...options },
-    answerTimeoutMs,
+  natsDestination(
+    withTuning(
+      { jetstream: at.jetstream, headers, subject: `${at.stream}.new`, ...options },
+      { answerTimeoutMs },
+    ),
   );
 
 const deliverer =
@@ -113,7 +112,9 @@ test("a connection that goes while an answer is on its way: recorded as ambiguou
   const client = jetstream(connection);
   const options = { subject: `${at.stream}.new`, retry: { delayMs: 10 } };
   await startRelay(t, place, {
-    there: createNatsDestination({ jetstream: client, headers, ...options }, 3_000),
+    there: natsDestination(
+      withTuning({ jetstream: client, headers, ...options }, { answerTimeoutMs: 3_000 }),
+    ),
   });
   proxy.dropReplyTo("lost-answer");
   await place.commit((tx) =>

@@ -5,12 +5,13 @@ import type { TestContext } from "node:test";
 import type { FormatChoice } from "../../../src/message/formats/formats.ts";
 import { isRejected } from "../../../src/message/message.ts";
 import type { NatsOptions, NatsSource } from "../../../src/brokers/nats/nats.ts";
-import { createNatsSource } from "../../../src/brokers/nats/source.ts";
+import { nats } from "../../../src/brokers/nats/source.ts";
 import type { Delivery, Intake, RunFacts, Settlement } from "../../../src/inbox/source.ts";
 import type { NatsFacts } from "../../support/services/service.ts";
 import { service } from "../../support/services/service.ts";
 import { onTestEnd, type Scope } from "../../support/cleanup.ts";
 import { testIntake } from "../../support/intake.ts";
+import { withTuning } from "../../support/tuning.ts";
 
 /** A stream and a durable consumer of one test. */
 export interface TestStream {
@@ -99,15 +100,17 @@ export async function drive(
   facts: Partial<RunFacts> = {},
 ): Promise<Driven> {
   const { stream, consumer, jetstream } = at;
-  const source = createNatsSource(
-    {
-      stream,
-      consumer,
-      jetstream,
-      ...(identity === undefined ? { producer: "shop" } : { identity }),
-      ...options,
-    },
-    missingConsumerMs,
+  const source = nats(
+    withTuning(
+      {
+        stream,
+        consumer,
+        jetstream,
+        ...(identity === undefined ? { producer: "shop" } : { identity }),
+        ...options,
+      },
+      { missingConsumerMs },
+    ),
   );
   const arrived: Delivery[] = [];
   const warnings: string[] = [];

@@ -4,7 +4,6 @@ import test from "node:test";
 import { isAgain, isRefused, isSent, type Answer } from "../../../src/relay/answer.ts";
 import { effectOf } from "../../../src/relay/effect.ts";
 import {
-  createRabbitmqDestination,
   rabbitmqDestination,
   type RabbitmqDestinationOptions,
 } from "../../../src/brokers/rabbitmq/destination.ts";
@@ -12,6 +11,7 @@ import { rabbitmq } from "../../../src/brokers/rabbitmq/rabbitmq.ts";
 import { onTestEnd, type Scope } from "../../support/cleanup.ts";
 import { faultProxy } from "../../support/fault-proxy.ts";
 import { ownService } from "../../support/services/service.ts";
+import { withTuning } from "../../support/tuning.ts";
 import { classic, clientOf, queueAt, testQueue } from "./support.ts";
 import { testOutbox } from "../../outbox/support.ts";
 import { effect, startRelay, taken, until } from "../../relay/support.ts";
@@ -23,7 +23,7 @@ function deliverer(
   options: RabbitmqDestinationOptions,
   connectTimeoutMs = 10_000,
 ): (more?: Parameters<typeof taken>[0]) => Promise<Answer> {
-  const destination = createRabbitmqDestination(options, connectTimeoutMs);
+  const destination = rabbitmqDestination(withTuning(options, { connectTimeoutMs }));
   onTestEnd(t, () => destination.close?.());
   return async (more) =>
     destination.deliver!(effectOf("there", taken(more)), { signal: new AbortController().signal });

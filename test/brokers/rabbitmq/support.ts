@@ -6,10 +6,11 @@ import { isRejected } from "../../../src/message/message.ts";
 import type { Delivery, Intake, RunFacts, Settlement } from "../../../src/inbox/source.ts";
 import type { RabbitmqClient, RabbitmqSource } from "../../../src/brokers/rabbitmq/rabbitmq.ts";
 import type { RabbitmqOptions, RabbitmqTiming } from "../../../src/brokers/rabbitmq/rabbitmq-options.ts";
-import { createRabbitmqSource } from "../../../src/brokers/rabbitmq/source.ts";
+import { rabbitmq } from "../../../src/brokers/rabbitmq/source.ts";
 import { service } from "../../support/services/service.ts";
 import { onTestEnd, type Scope } from "../../support/cleanup.ts";
 import { testIntake } from "../../support/intake.ts";
+import { withTuning } from "../../support/tuning.ts";
 
 export { until } from "../../support/wait.ts";
 
@@ -92,13 +93,15 @@ export async function drive(
   { identity, timing, room, ...options }: DriveOptions,
   facts: Partial<RunFacts> = {},
 ): Promise<Driven> {
-  const source = createRabbitmqSource(
-    {
-      queueFacts: classic,
-      ...(identity === undefined ? { producer: "shop" } : { identity }),
-      ...options,
-    },
-    timing,
+  const source = rabbitmq(
+    withTuning(
+      {
+        queueFacts: classic,
+        ...(identity === undefined ? { producer: "shop" } : { identity }),
+        ...options,
+      },
+      timing,
+    ),
   );
   const arrived: Delivery[] = [];
   const warnings: string[] = [];

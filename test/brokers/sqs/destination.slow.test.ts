@@ -3,13 +3,13 @@ import test from "node:test";
 import fc from "fast-check";
 import { isAgain, isRefused, isSent, type Answer } from "../../../src/relay/answer.ts";
 import {
-  createSqsDestination,
   sqsDestination,
   type SendLimits,
   type SqsDestinationOptions,
 } from "../../../src/brokers/sqs/destination.ts";
 import { effectOf } from "../../../src/relay/effect.ts";
 import { sqs } from "../../../src/brokers/sqs/sqs.ts";
+import { withTuning } from "../../support/tuning.ts";
 import { testQueue } from "./support.ts";
 import { taken } from "../../relay/support.ts";
 import { roundTrip } from "../round-trip.ts";
@@ -21,7 +21,7 @@ const deliver = (
   list: readonly Given[],
   limits: Partial<SendLimits> = {},
 ): Promise<readonly (Answer | undefined)[]> =>
-  createSqsDestination(options, { requests: 8, requestBytes: 262_144, ...limits }).deliverBatch!(
+  sqsDestination(withTuning(options, limits)).deliverBatch!(
     list.map((more, i) => effectOf("there", taken({ digest: String(i).padStart(32, "0"), ...more }))),
     { signal: new AbortController().signal },
   );

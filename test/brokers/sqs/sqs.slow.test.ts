@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { formats, type InboxError, type MessageHandler } from "../../../src/index.ts";
 import { isRejected, type Message } from "../../../src/message/message.ts";
-import { createSqsSource } from "../../../src/brokers/sqs/source.ts";
 import type { SqsClient } from "../../../src/brokers/sqs/sqs-api.ts";
 import { sqs } from "../../../src/brokers/sqs/sqs.ts";
 import { gate, recordEffect, testInbox } from "../../inbox/support.ts";
 import { sampleJson } from "../../message/samples.ts";
+import { withTuning } from "../../support/tuning.ts";
 import { faultyClient, serviceError } from "./faulty-client.ts";
 import { idOf, inHand } from "./hand.ts";
 import { body, clientOf, testQueue } from "./support.ts";
@@ -304,10 +304,7 @@ test("a queue that is gone is asked for a minute, as a new one may not be seen a
   const client = faultyClient(queue.client);
   let now = 0;
   const options = { client, queueUrl: queue.queueUrl, identity };
-  const hand = await inHand(
-    t,
-    createSqsSource(options, () => now),
-  );
+  const hand = await inHand(t, sqs(withTuning(options, { now: () => now })));
   let failures = 0;
   let over = false;
   void hand.ended.then(() => (over = true));
