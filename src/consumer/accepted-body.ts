@@ -6,6 +6,7 @@ import { property } from "../message/property.ts";
 import { showValue } from "../message/show-value.ts";
 import { decodeUtf8 } from "../message/utf8.ts";
 import type { AskedEffect } from "../store/effects/effect.ts";
+import { parseJson } from "../util/parse-json.ts";
 
 export type Issues = readonly StandardSchemaV1.Issue[];
 
@@ -39,12 +40,8 @@ export function issuesOf(schema: StandardSchemaV1, destination: string, json: un
 
 /** Reads a stored body. An effect that was requested with `payload`, or without a body, may have no JSON. */
 export function jsonIn(payload: Payload): unknown {
-  try {
-    const text = payload === null || typeof payload === "string" ? payload : decodeUtf8(payload);
-    return JSON.parse(text ?? "");
-  } catch {
-    return undefined;
-  }
+  const text = payload === null || typeof payload === "string" ? payload : decodeUtf8(payload);
+  return parseJson(text ?? "");
 }
 
 /** Checks the JSON of a body that the schema has accepted. Returns the text to store, such as `accepted [["due"]]`. Never throws. */

@@ -1,9 +1,8 @@
 // An ignored message has not used up its id. So it goes to its route as the sender's repeat would, and the claim lets only one of them through.
 import { codeOf, invalidOption } from "../errors.ts";
 import type { Processed } from "../inbox/outcome.ts";
-import { copyIdentityOf } from "../message/copy-name.ts";
+import { eventOf } from "../message/copy-name.ts";
 import { notesOf } from "../message/create-message.ts";
-import { secondIdOf } from "../message/id-scope.ts";
 import { identityDigest } from "../message/identity.ts";
 import type { Message } from "../message/message.ts";
 import { hasPayload } from "../message/same-payload.ts";
@@ -156,17 +155,7 @@ async function* choose(
   counts: ApplyCounts,
 ): AsyncGenerator<Message> {
   const seen = new DigestSet();
-  const isFirst = (message: Message): boolean =>
-    seen.add(
-      identityDigest(
-        "",
-        copyIdentityOf(message) ?? {
-          tenant: message.tenant,
-          producer: message.producer,
-          id: secondIdOf(message) ?? message.id,
-        },
-      ),
-    );
+  const isFirst = (message: Message): boolean => seen.add(identityDigest("", eventOf(message)));
   for await (const all of historyMessages(history, filter)) {
     const group = all.filter(
       (kept): kept is KeptMessage & { message: Message } => kept.message !== undefined,

@@ -24,7 +24,6 @@ import { Closers, type Setup } from "./setup.ts";
 export interface OpenConsumer {
   readonly definition: ConsumerDefinition;
   readonly pool: AnyPool;
-  readonly orm: unknown;
   readonly store: Store | SchemaStores;
   readonly log: Log;
   readonly routes: ReadonlyMap<string, OpenRoute>;
@@ -114,7 +113,6 @@ async function makeParts(definition: ConsumerDefinition, setup: Setup): Promise<
   return {
     definition,
     pool,
-    orm,
     store,
     log,
     routes,

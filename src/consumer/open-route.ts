@@ -181,8 +181,8 @@ export class OpenRoute {
   }
 
   /** Handles the messages of a source, and the route's stored messages. Throws `invalid-option`. */
-  run(source: Source, options: RunOptions = {}): Run {
-    return this.#checked(() => this.inbox.run(source, this.handler, { ...this.#ofRun, ...options }));
+  run(source: Source): Run {
+    return this.#checked(() => this.inbox.run(source, this.handler, this.#ofRun));
   }
 
   #checkProviders(): void {

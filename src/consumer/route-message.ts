@@ -12,7 +12,8 @@ import type { OpenRoute } from "./open-route.ts";
 
 type Reading = Pick<OpenRoute, "format" | "definition">;
 
-type Parts = {
+/** The parts that a route finds in a message. */
+export type Parts = {
   readonly [Part in "tenant" | "producer" | "id" | "key" | "type" | "time"]?: Message[Part] | undefined;
 };
 

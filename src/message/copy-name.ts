@@ -1,6 +1,7 @@
 // The name that all copies of a message have in common, if their ids may differ. See `takeFirstIds`.
 import { addNotes, notesOf } from "./create-message.ts";
 import type { Format, ReadItem } from "./formats/format.ts";
+import { secondIdOf } from "./id-scope.ts";
 import { isRejected, type Identity, type Message } from "./message.ts";
 
 /** Returns the identity under which the id of a message's first copy is noted. `undefined` if all its copies have one id. */
@@ -21,3 +22,11 @@ export function copiesWithin(route: string, format: Format): Format {
   if (Object.getPrototypeOf(format) !== Object.prototype) return format;
   return { ...format, read: (delivery, most) => format.read(delivery, most).map(within) };
 }
+
+/** Returns what a message has in common with its copies, and not with other events that have its id. */
+export const eventOf = (message: Message): Identity =>
+  copyIdentityOf(message) ?? {
+    tenant: message.tenant,
+    producer: message.producer,
+    id: secondIdOf(message) ?? message.id,
+  };

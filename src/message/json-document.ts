@@ -1,3 +1,4 @@
+import { parseJson } from "../util/parse-json.ts";
 import { jsonParts } from "./json-parts.ts";
 import { decodeUtf8, withoutByteOrderMark } from "./utf8.ts";
 
@@ -29,12 +30,8 @@ export function readJson(body: Uint8Array | string | null): JsonDocument | strin
   // Also refuses deep nesting, on which JSON.parse would spend seconds.
   const members = jsonParts(text, 0);
   if (typeof members === "string") return members;
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
-    return "it is not JSON";
-  }
+  const value = parseJson(text);
+  if (value === undefined) return "it is not JSON";
   const find = (keys: readonly string[]): string | undefined | typeof twice => {
     let found = text;
     for (const key of keys) {
@@ -66,4 +63,10 @@ export function readJson(body: Uint8Array | string | null): JsonDocument | strin
       return Array.from(parts.values(), ({ start, end }) => found.slice(start, end));
     },
   };
+}
+
+/** Returns the object or array in a body, or `undefined` if `readJson` cannot read it. */
+export function jsonOf(body: Uint8Array | string | null): unknown {
+  const document = readJson(body);
+  return typeof document === "string" ? undefined : document.value;
 }

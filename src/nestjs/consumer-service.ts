@@ -6,8 +6,8 @@ import type {
 } from "@nestjs/common";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { setTimeout } from "node:timers/promises";
+import { stoppingResponse } from "../service/entrance.ts";
 import { toNodeListener } from "../webhooks/hosts/node-listener.ts";
-import { problemResponse } from "../webhooks/answer/problem.ts";
 import { definitionOf, type Consumer } from "../consumer/define-consumer.ts";
 import type { ConsumerChanges } from "../consumer/definition.ts";
 import { ignore, invalidOption } from "../errors.ts";
@@ -62,13 +62,7 @@ export class ConsumerService<Name extends string = string>
   webhook(route: Name, request: IncomingMessage, response: ServerResponse): void {
     const { fetch } = this.consumer.route(route);
     toNodeListener(async (arrived) => {
-      if (this.#stopping.signal.aborted)
-        return problemResponse({
-          status: 503,
-          code: "try-again",
-          title: "The service is stopping.",
-          retryAfterMs: 1_000,
-        });
+      if (this.#stopping.signal.aborted) return stoppingResponse();
       const answer = fetch(arrived);
       this.#requests.add(answer);
       return answer.finally(() => this.#requests.delete(answer));

@@ -1,4 +1,4 @@
-import { InboxError } from "../errors.ts";
+import { invalidOption } from "../errors.ts";
 import { showValue } from "../message/show-value.ts";
 import { createLog, type Log, type Logger } from "../observe/log.ts";
 import { rulesOf, type Rules } from "../options/rules.ts";
@@ -61,16 +61,12 @@ export function destinationSettings(
   const destination: Destination = typeof given === "function" ? { deliver } : given;
   const batches = typeof destination?.deliverBatch === "function";
   if (!batches && typeof destination?.deliver !== "function")
-    throw new InboxError(
-      "invalid-option",
+    throw invalidOption(
       `destinations: ${showValue(name)} must be a function, or have deliver or deliverBatch.`,
     );
   const { concurrency, maxBatch, timeoutMs, retry = {}, afterRefusal = "wait", rateLimit } = destination;
   if (afterRefusal !== "wait" && afterRefusal !== "go-on")
-    throw new InboxError(
-      "invalid-option",
-      `afterRefusal must be wait or go-on; got ${showValue(afterRefusal)}.`,
-    );
+    throw invalidOption(`afterRefusal must be wait or go-on; got ${showValue(afterRefusal)}.`);
   return {
     name,
     destination,

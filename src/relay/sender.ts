@@ -1,5 +1,6 @@
 import { publish } from "../observe/events.ts";
 import type { Gate } from "../queue/gate.ts";
+import { groupBy } from "../util/group-by.ts";
 import { within } from "../util/within.ts";
 import { again, isAnswer, isSent, type Answer } from "./answer.ts";
 import { confirmed } from "./confirmed.ts";
@@ -232,19 +233,5 @@ function checkedAnswers(answers: readonly (Answer | undefined)[]): readonly (Ans
 }
 
 /** Puts effects with the same tenant and key together, in their order. Each effect without a key is alone. */
-function chainsOf(effects: readonly TakenEffect[]): readonly Work[] {
-  const byOrder = new Map<string, TakenEffect[]>();
-  const chains: TakenEffect[][] = [];
-  for (const taken of effects) {
-    const order = orderOf(taken);
-    const chain = taken.key === undefined ? undefined : byOrder.get(order);
-    if (chain !== undefined) {
-      chain.push(taken);
-      continue;
-    }
-    const started = [taken];
-    chains.push(started);
-    if (taken.key !== undefined) byOrder.set(order, started);
-  }
-  return chains;
-}
+const chainsOf = (effects: readonly TakenEffect[]): Iterable<Work> =>
+  groupBy(effects, (taken) => (taken.key === undefined ? taken : orderOf(taken))).values();

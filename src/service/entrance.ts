@@ -52,13 +52,7 @@ export class Entrance {
     const receiver = this.#receivers.get(pathname);
     if (receiver === undefined)
       return problemResponse({ status: 404, code: "not-found", title: "No receiver has this path." });
-    if (this.#isClosed)
-      return problemResponse({
-        status: 503,
-        code: "try-again",
-        title: "The service is stopping.",
-        retryAfterMs: 1_000,
-      });
+    if (this.#isClosed) return stoppingResponse();
     const answer =
       request instanceof ServedRequest && !takesServed(receiver)
         ? receiver(toRequest(request.incoming))
@@ -109,3 +103,7 @@ export class Entrance {
     );
   }
 }
+
+/** Answers a request that comes while the service stops. */
+export const stoppingResponse = (): Response =>
+  problemResponse({ status: 503, code: "try-again", title: "The service is stopping.", retryAfterMs: 1_000 });

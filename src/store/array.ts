@@ -31,15 +31,11 @@ const escaped = /["\\]/g;
 
 /** A `text[]` with nulls. */
 export const nullableTextArray = (values: readonly (string | null | undefined)[]): string =>
-  values.length === 0
-    ? "{}"
-    : `{${values.map((value) => (typeof value === "string" ? `"${value.replace(escaped, "\\$&")}"` : "NULL")).join(",")}}`;
+  `{${values.map((value) => (typeof value === "string" ? `"${value.replace(escaped, "\\$&")}"` : "NULL")).join(",")}}`;
 
 /** A `bytea[]` of bodies. */
 export const bodyArray = (bodies: readonly (Uint8Array | null)[]): string =>
-  bodies.length === 0
-    ? "{}"
-    : `{${bodies.map((body) => (body === null ? "NULL" : `"\\\\x${hexOf(body)}"`)).join(",")}}`;
+  `{${bodies.map((body) => (body === null ? "NULL" : `"\\\\x${hexOf(body)}"`)).join(",")}}`;
 
 const hexOf = (bytes: Uint8Array): string =>
   Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("hex");

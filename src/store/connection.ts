@@ -123,33 +123,26 @@ const begin = "begin isolation level read committed";
  */
 export const noJit = "set local jit = off /* store */";
 
+/** Makes a `query` that first changes a setting of the planner, and adds `mark` to its statement. */
+const queryAfter =
+  (setting: string, mark = ""): typeof query =>
+  (store, sql, values) =>
+    transaction(store, (connection) => {
+      void connection.rows(setting);
+      return connection.rows(sql + mark, values);
+    });
+
 /**
  * Runs one statement that finds its rows by indexes. Left alone, PostgreSQL reads a whole table if it expects to meet the first rows soon,
  * and then there may be none.
  */
-export const queryByIndex = <Row>(
-  store: StoreCore,
-  sql: string,
-  values?: readonly unknown[],
-): Promise<Row[]> =>
-  transaction(store, (connection) => {
-    void connection.rows("set local enable_seqscan = off");
-    return connection.rows<Row>(sql + byIndexMark, values);
-  });
+export const queryByIndex = queryAfter("set local enable_seqscan = off", byIndexMark);
 
 /**
  * Runs one statement whose `order by` selects an index. On a table that it takes for empty, PostgreSQL could read all of another index
  * instead, and sort the rows.
  */
-export const queryWithoutSort = <Row>(
-  store: StoreCore,
-  sql: string,
-  values?: readonly unknown[],
-): Promise<Row[]> =>
-  transaction(store, (connection) => {
-    void connection.rows("select set_config('enable_sort', 'off', true)");
-    return connection.rows<Row>(sql, values);
-  });
+export const queryWithoutSort = queryAfter("select set_config('enable_sort', 'off', true)");
 
 /**
  * Runs `work` in a transaction. Resolves with its answer once that is committed. If the answer is `undone(value)`, the

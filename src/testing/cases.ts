@@ -1,4 +1,5 @@
 import type { MessageInput } from "../message/message.ts";
+import { groupBy } from "../util/group-by.ts";
 import type { Play } from "./play.ts";
 
 /** Something that happens to messages in production. Afterwards all tables must hold what they hold when each message comes once. */
@@ -14,13 +15,16 @@ export interface CaseKind {
 /** Each message once, one after another. */
 export const inTurn = (play: Play): Promise<void> => play.deliver([play.messages]);
 
+async function crashAtEach(play: Play, when: "before" | "after"): Promise<void> {
+  for (const message of play.messages) {
+    await play.crash(message, when);
+    await play.deliver([[message]]);
+  }
+}
+
 /** Messages with the same key stay in order. A message without a key has no order. */
 function byKey(messages: readonly MessageInput[]): readonly (readonly MessageInput[])[] {
-  const lists = new Map<string, MessageInput[]>();
-  for (const message of messages) {
-    const name = message.key === undefined ? `id ${message.id}` : `key ${message.key}`;
-    lists.set(name, [...(lists.get(name) ?? []), message]);
-  }
+  const lists = groupBy(messages, ({ id, key }) => (key === undefined ? `id ${id}` : `key ${key}`));
   return [...lists.values()];
 }
 
@@ -49,23 +53,13 @@ export const cases = {
   },
   "crash-before-commit": {
     name: "a crash before the commit loses nothing and repeats nothing",
-    async play(play) {
-      for (const message of play.messages) {
-        await play.crash(message, "before");
-        await play.deliver([[message]]);
-      }
-    },
+    play: (play) => crashAtEach(play, "before"),
     problem: "After a crash before the commit, the next delivery does not put everything right.",
     fix: "Write only through what the handler receives, such as tx, and keep nothing in memory.",
   },
   "crash-after-commit": {
     name: "a crash between the commit and the acknowledgement repeats nothing",
-    async play(play) {
-      for (const message of play.messages) {
-        await play.crash(message, "after");
-        await play.deliver([[message]]);
-      }
-    },
+    play: (play) => crashAtEach(play, "after"),
     problem:
       "After a crash between the commit and the acknowledgement, the next delivery changes the tables again.",
     fix: useIds,

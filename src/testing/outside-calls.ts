@@ -1,5 +1,6 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
+import type { ClientRequest } from "node:http";
 import { Socket } from "node:net";
 import type { Handler } from "../inbox/handler.ts";
 
@@ -36,16 +37,8 @@ export function createOutsideCalls(): OutsideCalls {
     noteRequest(request.method, `${String(request.origin)}${request.path}`);
   };
   const onRequest = (event: unknown): void => {
-    const { request } = event as {
-      request: {
-        method: string;
-        protocol: string;
-        host: string;
-        path: string;
-        getHeader(name: string): string | undefined;
-      };
-    };
-    const host = request.getHeader("host") ?? request.host;
+    const { request } = event as { readonly request: ClientRequest };
+    const host = String(request.getHeader("host") ?? request.host);
     noteRequest(request.method, `${request.protocol}//${host}${request.path}`);
   };
   const noteRequest = (method: string | undefined, text: string): void => {

@@ -1,6 +1,7 @@
 import { decodeUtf8 } from "../message/utf8.ts";
 import { query, type StoreCore } from "../store/connection.ts";
 import { storedBody, type BodyRow } from "../store/sealer.ts";
+import { parseJson } from "../util/parse-json.ts";
 
 /** An effect that was committed and has not been sent, as plain data. */
 export interface RequestedEffect {
@@ -62,15 +63,7 @@ async function effectOf({ sealer }: StoreCore, row: EffectRow): Promise<Requeste
     type,
     headers: { ...headers },
     payload: text ?? payload,
-    json: parsed(text ?? ""),
+    json: parseJson(text ?? ""),
     dueAt: dueMs === undefined ? undefined : new Date(Number(dueMs)),
   };
-}
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

@@ -1,3 +1,4 @@
+import type { Parts } from "../consumer/route-message.ts";
 import { createMessage } from "../message/create-message.ts";
 import type { Message, MessageInput } from "../message/message.ts";
 
@@ -8,9 +9,7 @@ export interface SampleMessage extends Partial<Omit<MessageInput, "payload">> {
 }
 
 /** Returns the parts that a route finds in a message. */
-export type PartsIn = (message: Message) => {
-  readonly [Part in "tenant" | "producer" | "id" | "key" | "type" | "time"]?: Message[Part] | undefined;
-};
+export type PartsIn = (message: Message) => Parts;
 
 /** Makes the messages of a certification. A part that a sample leaves out comes from the route's format. Throws for an invalid sample. */
 export function samplesFrom(given: readonly SampleMessage[], partsIn?: PartsIn): readonly MessageInput[] {

@@ -1,4 +1,5 @@
 import { createHash, hash } from "node:crypto";
+import { parseJson } from "../../util/parse-json.ts";
 import type { Input } from "./input.ts";
 import type { Format } from "../../message/formats/format.ts";
 
@@ -117,13 +118,8 @@ export const printCheckpoint = (checkpoint: Checkpoint): string =>
 
 /** Reads a saved checkpoint. Returns `undefined` for any other text. */
 export function parseCheckpoint(text: string): Checkpoint | undefined {
-  let parsed: Partial<Record<keyof Checkpoint | "format", unknown>> | null;
-  try {
-    parsed = JSON.parse(text) as typeof parsed;
-  } catch {
-    return undefined;
-  }
-  if (typeof parsed !== "object" || parsed === null || parsed.format !== 1) return undefined;
+  const parsed = parseJson(text) as Partial<Record<keyof Checkpoint | "format", unknown>> | null | undefined;
+  if (parsed?.format !== 1) return undefined;
   const { offset, handedTo, openLine, content } = parsed;
   if (!isOffset(offset) || !isOffset(handedTo) || typeof content !== "string") return undefined;
   if (openLine !== undefined && !isOffset(openLine)) return undefined;

@@ -30,9 +30,16 @@ const positionHeader = "ndjson-position";
 /** Makes a reader of lines. A line that cannot be read becomes a rejected message with its position. Throws `invalid-option`. */
 export function createLineReader(options: ReadLineOptions): LineReader {
   const { identity, tenant, fileName, maxLineBytes } = options;
-  const { read, ignored } = formatReader(identity, fileName, tenant);
+  const format = toFormat(identity);
+  const items = createItemReader(forCaptures(format));
+  const read = (bytes: Buffer): readonly Received[] =>
+    // A shortcut for structured events, which takes half the time. In a captured message, the quotes would be escaped.
+    (identity === "cloudevents" ? structuredEvent(bytes, tenant) : undefined) ??
+    capturedDeliveries(bytes, fileName, format).flatMap((delivery) =>
+      items.read({ ...delivery, tenant }, bytes),
+    );
   return {
-    ignored,
+    ignored: items.ignored,
     read(line) {
       const position = `${fileName}:${line.start}:${line.length}`;
       const all =
@@ -61,20 +68,6 @@ export function createLineReader(options: ReadLineOptions): LineReader {
 }
 
 const openBrace = 0x7b;
-
-function formatReader(identity: FormatChoice, channel: string, tenant: string | undefined) {
-  const format = toFormat(identity);
-  const items = createItemReader(forCaptures(format));
-  return {
-    read: (bytes: Buffer): readonly Received[] =>
-      // A shortcut for structured events, which takes half the time. In a captured message, the quotes would be escaped.
-      (identity === "cloudevents" ? structuredEvent(bytes, tenant) : undefined) ??
-      capturedDeliveries(bytes, channel, format).flatMap((delivery) =>
-        items.read({ ...delivery, tenant }, bytes),
-      ),
-    ignored: items.ignored,
-  };
-}
 
 function structuredEvent(bytes: Buffer, tenant: string | undefined): readonly Received[] | undefined {
   if (bytes[0] !== openBrace || !bytes.includes('"specversion"')) return undefined;

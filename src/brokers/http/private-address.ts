@@ -1,5 +1,5 @@
-import { lookup as dnsLookup, type LookupAddress, type LookupOptions } from "node:dns";
-import { BlockList, isIPv4, isIPv6 } from "node:net";
+import { lookup as dnsLookup } from "node:dns";
+import { BlockList, isIPv4, isIPv6, type LookupFunction } from "node:net";
 
 /** The URL leads to this machine, a private network, or the services of a cloud provider. */
 export class PrivateAddressError extends Error {
@@ -32,17 +32,11 @@ export function isPrivateAddress(address: string): boolean {
   return !isIPv6(plain) || !global6.check(plain, "ipv6") || special6.check(plain, "ipv6");
 }
 
-type LookupCallback = (
-  error: NodeJS.ErrnoException | null,
-  address: string | LookupAddress[],
-  family?: number,
-) => void;
-
 /**
  * Resolves a name for a connection, and fails if it leads to a private address. Checking it earlier would not help: the next
  * lookup may give another address.
  */
-export function publicLookup(hostname: string, options: LookupOptions, callback: LookupCallback): void {
+export const publicLookup: LookupFunction = (hostname, options, callback) => {
   dnsLookup(hostname, { ...options, all: true }, (error, addresses) => {
     if (error !== null) return callback(error, []);
     const found = addresses.find(({ address }) => isPrivateAddress(address));
@@ -56,4 +50,4 @@ export function publicLookup(hostname: string, options: LookupOptions, callback:
     if (options.all === true || first === undefined) return callback(null, addresses);
     callback(null, first.address, first.family);
   });
-}
+};

@@ -1,5 +1,5 @@
 import { createHmac } from "node:crypto";
-import { InboxError } from "../../errors.ts";
+import { invalidOption } from "../../errors.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { binaryEvent, encodedAttribute, percentEncoded } from "../../relay/cloud-event.ts";
 import { wireId } from "../../relay/wire-id.ts";
@@ -46,8 +46,7 @@ const headerText = (value: string): string =>
 export function signingKey(secret: string): Buffer {
   const key = typeof secret === "string" ? sharedKeyOf(secret.trim()) : undefined;
   if (key !== undefined && key.length >= 16) return key;
-  throw new InboxError(
-    "invalid-option",
+  throw invalidOption(
     "secret must be a secret of Standard Webhooks: whsec_ and at least 16 bytes in base64.",
   );
 }

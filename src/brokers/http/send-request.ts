@@ -50,13 +50,12 @@ const keptBytes = 16_384;
 
 export function httpClient({ connections, tls }: HttpClientOptions): HttpClient {
   const settings = { keepAlive: true, maxSockets: connections, scheduling: "fifo" as const };
-  const lookup = publicLookup as never;
   // Requests to public addresses only must not use a connection whose address was not checked.
   const agents = {
     any: { "http:": new HttpAgent(settings), "https:": new HttpsAgent({ ...settings, ...tls }) },
     public: {
-      "http:": new HttpAgent({ ...settings, lookup }),
-      "https:": new HttpsAgent({ ...settings, ...tls, lookup }),
+      "http:": new HttpAgent({ ...settings, lookup: publicLookup }),
+      "https:": new HttpsAgent({ ...settings, ...tls, lookup: publicLookup }),
     },
   };
 

@@ -1,3 +1,5 @@
+import type { KafkaRecord, TopicPartition } from "./kafka-client.ts";
+
 /** The configuration of librdkafka: `bootstrap.servers`, `security.protocol`, `partition.assignment.strategy`, … */
 export type ConfluentConfig = Readonly<Record<string, unknown>>;
 
@@ -9,20 +11,12 @@ export interface ConfluentModule {
   readonly AdminClient?: unknown;
 }
 
-export interface ConfluentPartition {
-  readonly topic: string;
-  readonly partition: number;
+export interface ConfluentPartition extends TopicPartition {
   readonly offset?: number | null | undefined;
 }
 
-export interface ConfluentMessage {
-  readonly topic: string;
-  readonly partition: number;
+export interface ConfluentMessage extends Omit<KafkaRecord, "offset"> {
   readonly offset: number;
-  readonly key?: unknown;
-  readonly value: Uint8Array | null;
-  readonly headers?: unknown;
-  readonly timestamp?: unknown;
 }
 
 export interface ConfluentError extends Error {

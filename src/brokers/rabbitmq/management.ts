@@ -1,4 +1,4 @@
-import { InboxError } from "../../errors.ts";
+import { InboxError, invalidOption } from "../../errors.ts";
 import { property, propertyText } from "../../message/property.ts";
 import { tuned } from "../../util/tuning.ts";
 import { warnOfNames } from "../../options/known-options.ts";
@@ -35,8 +35,7 @@ export function checkManagement(management: Management): void {
   const url = typeof text === "string" && URL.canParse(text) ? new URL(text) : undefined;
   if (url !== undefined && /^https?:$/.test(url.protocol) && url.username === "" && url.password === "")
     return;
-  throw new InboxError(
-    "invalid-option",
+  throw invalidOption(
     "management.url must be an http or https URL without credentials; put them into management.username and management.password.",
   );
 }

@@ -1,4 +1,5 @@
 import { property, propertyText } from "../../message/property.ts";
+import { parseJson } from "../../util/parse-json.ts";
 import type { SqsApi } from "./sqs-api.ts";
 
 /** The attributes of a queue that say how long SQS keeps its messages. `undefined`: SQS did not say. */
@@ -30,12 +31,7 @@ const millisecondsIn = (seconds: string | undefined): number | undefined =>
   seconds !== undefined && /^\d+$/.test(seconds) ? Number(seconds) * 1_000 : undefined;
 
 function parseRedrivePolicy(text: string): RedrivePolicy {
-  let policy: unknown;
-  try {
-    policy = JSON.parse(text);
-  } catch {
-    policy = undefined;
-  }
+  const policy = parseJson(text);
   const arn = propertyText(policy, "deadLetterTargetArn");
   // SQS writes the number as a text if it was given as one.
   const count = Number(property(policy, "maxReceiveCount"));

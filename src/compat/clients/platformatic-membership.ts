@@ -21,9 +21,7 @@ export interface Member {
   readonly generationId: number;
 }
 
-export interface Joined {
-  readonly memberId: string | null;
-  readonly generationId: number;
+export interface Joined extends Member {
   readonly assignments: readonly PlatformaticAssignment[] | null;
 }
 

@@ -4,6 +4,7 @@ import {
   type SendFailure,
 } from "../../brokers/kafka/kafka-producer.ts";
 import { answerWithin } from "../../util/within.ts";
+import { failuresIn } from "./platformatic-shapes.ts";
 import type { PlatformaticConfig, PlatformaticProducerClass } from "./platformatic.ts";
 
 interface Producer {
@@ -22,6 +23,8 @@ interface Producer {
 }
 
 const sendTimeoutMs = 25_000;
+/** How deep the nested errors of a failed send are read. */
+const mostLevels = 9;
 
 /** Makes a producer that connects when it is asked to. */
 export function createProducer(
@@ -93,29 +96,13 @@ export function createProducer(
 
 const notConnected = (): Error => Object.assign(new Error("The producer is closed."), { code: -195 });
 
-interface Link {
-  readonly code?: unknown;
-  readonly apiCode?: unknown;
-  readonly message?: unknown;
-  readonly errors?: unknown;
-  readonly cause?: unknown;
-}
-
 /** The client nests errors in lists, and has the protocol's code in `apiCode`. */
 function failureOf(error: unknown): SendFailure {
-  for (const { apiCode, code, message } of linksIn(error, 0)) {
+  for (const { apiCode, code, message } of failuresIn(error, mostLevels)) {
     if (code === "PLT_KFK_USER" && String(message).startsWith("Unknown topic "))
       return { error, kind: "no-topic" };
     const { kind } = commonFailure({ code: apiCode ?? code });
     if (kind !== "unclear") return { error, kind };
   }
   return { error, kind: "unclear" };
-}
-
-function* linksIn(error: unknown, depth: number): Generator<Link> {
-  if (typeof error !== "object" || error === null || depth > 8) return;
-  const link = error as Link;
-  yield link;
-  if (Array.isArray(link.errors)) for (const inner of link.errors) yield* linksIn(inner, depth + 1);
-  yield* linksIn(link.cause, depth + 1);
 }

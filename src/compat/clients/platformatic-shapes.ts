@@ -1,4 +1,6 @@
 import { errorToLog } from "../../message/error-text.ts";
+import type { Position } from "../../brokers/kafka/kafka-client.ts";
+
 /** What of `@platformatic/kafka` is used: its class `Consumer`, of which only calls that leave the records to us. */
 export type PlatformaticConsumerClass = new (options: never) => object;
 
@@ -16,12 +18,7 @@ export interface PlatformaticConsumer {
   clearMetadata(): void;
   fetch(options: object): Promise<PlatformaticFetched>;
   commit(options: {
-    readonly offsets: readonly {
-      readonly topic: string;
-      readonly partition: number;
-      readonly offset: bigint;
-      readonly leaderEpoch: number;
-    }[];
+    readonly offsets: readonly (Position & { readonly leaderEpoch: number })[];
   }): Promise<unknown>;
   listOffsets(options: {
     readonly topics: string[];
@@ -88,7 +85,8 @@ export interface PlatformaticRecord {
 /** An error of the client, or what it names as its cause. */
 interface Failure {
   readonly code?: unknown;
-  readonly apiId?: unknown;
+  readonly apiCode?: unknown;
+  readonly message?: unknown;
   readonly canRetry?: unknown;
   readonly needsRejoin?: unknown;
   readonly errors?: unknown;
@@ -97,12 +95,12 @@ interface Failure {
 }
 
 /** The error and all that it holds. */
-function* failuresIn(error: unknown): Generator<Failure> {
-  if (typeof error !== "object" || error === null) return;
+export function* failuresIn(error: unknown, levels = Infinity): Generator<Failure> {
+  if (typeof error !== "object" || error === null || levels === 0) return;
   const failure = error as Failure;
   yield failure;
-  if (Array.isArray(failure.errors)) for (const inner of failure.errors) yield* failuresIn(inner);
-  yield* failuresIn(failure.cause);
+  if (Array.isArray(failure.errors)) for (const inner of failure.errors) yield* failuresIn(inner, levels - 1);
+  yield* failuresIn(failure.cause, levels - 1);
 }
 
 /** The broker refuses, and would again: no access, or a group that works in another way. */
@@ -127,7 +125,7 @@ export function fetchedBeside(error: unknown): PlatformaticFetched | undefined {
 export function textOf(error: unknown): string {
   const texts = [...failuresIn(error)]
     .filter(({ errors, cause }) => errors === undefined && cause === undefined)
-    .map((failure) => (failure as { readonly message?: unknown }).message)
+    .map(({ message }) => message)
     .filter((text) => typeof text === "string");
   return [...new Set(texts)].slice(0, 3).join("; ") || String(error);
 }

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { readJson } from "../../message/json-document.ts";
+import { jsonOf } from "../../message/json-document.ts";
 import { property } from "../../message/property.ts";
 import { isError } from "../../util/is-error.ts";
 import { saysNo } from "../../webhooks/verify/says-no.ts";
@@ -67,11 +67,6 @@ function objectsIn(body: Uint8Array): readonly object[] {
       if (partsLeft-- > 0) values.push(jsonOf(part) ?? jsonOf(Buffer.from(part, "base64")));
   }
   return values.filter(isObject);
-}
-
-function jsonOf(source: Uint8Array | string): unknown {
-  const document = readJson(source);
-  return typeof document === "string" ? undefined : document.value;
 }
 
 const isObject = (value: unknown): value is object => typeof value === "object" && value !== null;

@@ -13,6 +13,7 @@ import { isLongerThan, isStorableText } from "../../message/text-rules.ts";
 import type { Body, StoredBody } from "../../store/sealer.ts";
 import type { Identity } from "../../message/message.ts";
 import type { QuarantineEntry } from "../../store/quarantine/find-entry.ts";
+import { parseJson } from "../../util/parse-json.ts";
 import { refusedLine, type NumberedLine } from "./chunk-lines.ts";
 import { exportVersion } from "./export-entries.ts";
 
@@ -54,7 +55,7 @@ export function readExportedLine(line: NumberedLine): ImportedEntry | "decided" 
   if (consumer.startsWith(">")) throw refuse("consumer must not begin with >.");
   const identity = identityIn(value, consumer, refuse);
   const sealed = value["sealed"] === undefined ? undefined : sealedIn(value["sealed"], refuse);
-  const payload = sealed === undefined ? base64In(value, "payload", refuse) : null;
+  const payload = sealed === undefined ? payloadIn(value, refuse) : null;
   const headers = sealed === undefined ? headersIn(value["headers"], refuse) : {};
   const fingerprint = fingerprintIn(value, refuse);
   if (sealed === undefined && computeFingerprint(fingerprint.mode, payload).digest !== fingerprint.digest) {
@@ -88,12 +89,8 @@ type Refuse = (reason: string) => Error;
 type JsonObject = Readonly<Record<string, unknown>>;
 
 function jsonObject(text: string, refuse: Refuse): JsonObject {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
-    throw refuse("it is not JSON.");
-  }
+  const value = parseJson(text);
+  if (value === undefined) throw refuse("it is not JSON.");
   if (typeof value === "object" && value !== null && !Array.isArray(value)) return value as JsonObject;
   throw refuse("it is not a JSON object.");
 }
@@ -137,11 +134,7 @@ function fieldsOf(value: JsonObject, refuse: Refuse): Fields {
 }
 
 function identityIn(value: JsonObject, consumer: string, refuse: Refuse): ImportedEntry["identity"] {
-  const {
-    tenant,
-    producer,
-    messageId: id,
-  } = value as { tenant?: unknown; producer?: unknown; messageId?: unknown };
+  const { tenant, producer, messageId: id } = value;
   if (tenant === undefined && producer === undefined && id === undefined) return undefined;
   const fault = checkIdentity({ tenant, producer, id });
   if (fault !== undefined) throw refuse(`its identity is not valid. ${fault.text}`);
@@ -149,15 +142,15 @@ function identityIn(value: JsonObject, consumer: string, refuse: Refuse): Import
   return { ...identity, digest: identityDigest(consumer, identity) };
 }
 
-function base64In(value: JsonObject, name: string, refuse: Refuse): Uint8Array | null {
-  const given = value[name];
+function payloadIn(value: JsonObject, refuse: Refuse): Uint8Array | null {
+  const given = value["payload"];
   if (given === null) return null;
   // Buffer.from passes over what is not base64; what does not come back the same was changed.
   if (typeof given === "string") {
     const bytes = Buffer.from(given, "base64");
     if (bytes.toString("base64") === given) return bytes;
   }
-  throw refuse(`${name} must be base64 or null, not ${showValue(given)}.`);
+  throw refuse(`payload must be base64 or null, not ${showValue(given)}.`);
 }
 
 function headersIn(given: unknown, refuse: Refuse): Readonly<Record<string, string>> {
@@ -176,7 +169,7 @@ function sealedIn(given: unknown, refuse: Refuse): StoredBody {
   const field = fieldsOf(value, (reason) => refuse(`sealed.${reason}`));
   const headers = field.text("headers", Number.POSITIVE_INFINITY);
   if (!/^sealed:[A-Za-z0-9+/]*={0,2}$/.test(headers)) throw refuse("sealed.headers are not sealed.");
-  return { keyId: field.text("keyId", 512), headers, payload: base64In(value, "payload", refuse) };
+  return { keyId: field.text("keyId", 512), headers, payload: payloadIn(value, refuse) };
 }
 
 function fingerprintIn(value: JsonObject, refuse: Refuse): Fingerprint {

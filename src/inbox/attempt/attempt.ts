@@ -18,7 +18,7 @@ import type { Way } from "../sharing/sharing.ts";
 import { runAfterCommit } from "../handlers/after-commit.ts";
 import { claimingFor, type Claimed } from "../claim/claiming.ts";
 import { Blame, blameOf } from "../failure/blame.ts";
-import { createInterrupt } from "../handlers/interrupt.ts";
+import { Interrupt } from "../handlers/interrupt.ts";
 import {
   firstFailed,
   runHandlers,
@@ -268,7 +268,7 @@ async function handle(
   claimed: Claimed,
 ): Promise<Work> {
   const { open, behind, later } = claimed;
-  const interrupt = createInterrupt(context, tx, open);
+  const interrupt = new Interrupt(context, tx, open);
   if (turn !== undefined) turn.interrupt = (error) => interrupt.end(error);
   try {
     const aside = behind.size > 0 || (later !== undefined && later.size > 0);

@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { formerIdentityOf } from "../../message/former-identity.ts";
 import { createIdentityDigest } from "../../message/identity.ts";
 import type { Identity, Message, Received } from "../../message/message.ts";
@@ -108,8 +108,6 @@ export function createAnswers({ store, name, identify, settings }: LaneContext, 
 
 /** A number for an advisory lock. The prefix keeps it apart from the application's own locks. */
 const lockOf = (parts: readonly string[]): string =>
-  createHash("sha256")
-    .update(JSON.stringify(["transactional-inbox request", ...parts]))
-    .digest()
+  hash("sha256", JSON.stringify(["transactional-inbox request", ...parts]), "buffer")
     .readBigInt64BE()
     .toString();

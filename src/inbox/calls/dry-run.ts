@@ -4,7 +4,7 @@ import { errorToStore, withoutSecrets } from "../../message/error-text.ts";
 import { isRejected } from "../../message/message.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import { blameOf } from "../failure/blame.ts";
-import { createInterrupt } from "../handlers/interrupt.ts";
+import { Interrupt } from "../handlers/interrupt.ts";
 import { readPayloads } from "../attempt/read-payloads.ts";
 import { firstFailed, runHandlers, type Stage } from "../handlers/run-handlers.ts";
 import { classifyError, isStoreAway, type ErrorClass } from "../failure/classify-error.ts";
@@ -132,7 +132,7 @@ async function dryRunOnce(
 ): Promise<DryRun | "again"> {
   const { transaction } = context.settings;
   const tx = await context.store.begin(context.name, { ...transaction, workLockTimeoutMs: lockTimeoutMs });
-  const interrupt = createInterrupt(context, tx, [item]);
+  const interrupt = new Interrupt(context, tx, [item]);
   const recording = recordTransaction(tx, options.values === true);
   const { statements, effects } = recording;
   const end = (answer: DryRunAnswer): DryRun => ({ answer, statements, effects });

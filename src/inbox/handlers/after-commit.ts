@@ -2,6 +2,7 @@ import { InboxError } from "../../errors.ts";
 import { showValue } from "../../message/show-value.ts";
 import { inTurn, outsideHandlers } from "../../orm/handler-scope.ts";
 import { markWaiter } from "../../util/awaited.ts";
+import { groupBy } from "../../util/group-by.ts";
 import { KeyTurn } from "../attempt/key-turn.ts";
 import { CallbackScope } from "../calls/nested-call.ts";
 import { keyOf, type Item } from "../item.ts";
@@ -64,11 +65,7 @@ async function runByKey(
   callbacks: readonly CommitCallback[],
   { turn, over }: { readonly turn: KeyTurn; readonly over: Promise<void> },
 ): Promise<void> {
-  const byKey = new Map<string | Item, CommitCallback[]>();
-  for (const callback of callbacks) {
-    const key = keyOf(callback.item!) ?? callback.item!;
-    if (byKey.get(key)?.push(callback) === undefined) byKey.set(key, [callback]);
-  }
+  const byKey = groupBy(callbacks, ({ item }) => keyOf(item!) ?? item!);
   const lists = [...byKey.values()];
   const parts = turn.divide(
     context,

@@ -2,6 +2,7 @@ import { ignore, InboxError } from "../../errors.ts";
 import type { Message } from "../../message/message.ts";
 import type { WorkWatch } from "../../store/built-work.ts";
 import type { BuiltStatement } from "../../store/statement.ts";
+import { isThenable } from "../../util/is-thenable.ts";
 import { within } from "../../util/within.ts";
 import { shortWaitMs } from "../attempt/key-turn.ts";
 import { obstacles } from "../sharing/handler-profile.ts";
@@ -230,6 +231,3 @@ const swallowedError = (cause: unknown): InboxError =>
     "The handler caught the error of a statement, but that error had aborted the transaction. Use a savepoint, or do not catch it.",
     { cause },
   );
-
-const isThenable = (value: unknown): value is PromiseLike<unknown> =>
-  typeof value === "object" && value !== null && "then" in value && typeof value.then === "function";

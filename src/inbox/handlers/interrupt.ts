@@ -6,35 +6,17 @@ import type { LaneContext } from "../lane-context.ts";
 /** How long a transaction that a stop has interrupted may take to roll back. Its connection is then closed. */
 export const rollbackMs = 1_000;
 
-/** Stops waiting for handlers whose work cannot be committed any more. */
-export interface Interrupt {
-  /** For the handlers: aborted when waiting ends. It is made when it is first asked for. */
-  signal(): AbortSignal;
-  /**
-   * Resolves as the handler does, or rejects as soon as its work cannot be committed. Gives each handler its
-   * full time: the time starts again for all of them.
-   */
-  race<T>(handler: PromiseLike<T>): Promise<T>;
-  /** Stops waiting now. */
-  end(error: Error): void;
-  /** The error of the connection, once it is lost. */
-  lost(): Error | undefined;
-  close(): void;
-}
-
 /**
- * Watches one transaction: its connection, the leases of its messages, the time of each handler, and the stop
+ * Stops waiting for handlers whose work cannot be committed any more.
+ * It watches one transaction: its connection, the leases of its messages, the time of each handler, and the stop
  * of the process. A handler cannot be stopped from outside, so it gets a signal and its `tx` is sealed.
  */
-export const createInterrupt = (context: LaneContext, tx: LaneTransaction, batch: Batch): Interrupt =>
-  new Watch(context, tx, batch);
-
-class Watch implements Interrupt {
+export class Interrupt {
   readonly #timeoutMs: number;
   /** Of all handlers so far. Those of settled handlers do nothing. */
   readonly #rejects: ((error: Error) => void)[] = [];
   /** The lists of `watchesOf` that it is in. */
-  readonly #lists: Set<Watch>[] = [];
+  readonly #lists: Set<Interrupt>[] = [];
   #controller: AbortController | undefined;
   #ended: Error | undefined;
   #lost: Error | undefined;
@@ -47,12 +29,17 @@ class Watch implements Interrupt {
     if (signal !== undefined) this.#follow(signal, stopping);
   }
 
+  /** For the handlers: aborted when waiting ends. It is made when it is first asked for. */
   signal(): AbortSignal {
     this.#controller ??= new AbortController();
     if (this.#ended !== undefined) this.#controller.abort(this.#ended);
     return this.#controller.signal;
   }
 
+  /**
+   * Resolves as the handler does, or rejects as soon as its work cannot be committed. Gives each handler its
+   * full time: the time starts again for all of them.
+   */
   race<T>(handler: PromiseLike<T>): Promise<T> {
     if (this.#timer !== undefined) this.#timer.refresh();
     else this.#timer = setTimeout(() => this.end(tookTooLong(this.#timeoutMs)), this.#timeoutMs);
@@ -63,6 +50,7 @@ class Watch implements Interrupt {
     });
   }
 
+  /** The error of the connection, once it is lost. */
   lost(): Error | undefined {
     return this.#lost;
   }
@@ -72,6 +60,7 @@ class Watch implements Interrupt {
     for (const list of this.#lists) list.delete(this);
   }
 
+  /** Stops waiting now. */
   end(error: Error): void {
     this.#ended ??= error;
     this.#controller?.abort(error);
@@ -80,12 +69,12 @@ class Watch implements Interrupt {
 
   #follow(signal: AbortSignal, reason: () => Error): void {
     if (signal.aborted) return this.end(reason());
-    const list = watchesOf.get(signal) ?? Watch.#listen(signal, reason);
+    const list = watchesOf.get(signal) ?? Interrupt.#listen(signal, reason);
     if (!list.has(this)) this.#lists.push(list.add(this));
   }
 
-  static #listen(signal: AbortSignal, reason: () => Error): Set<Watch> {
-    const list = new Set<Watch>();
+  static #listen(signal: AbortSignal, reason: () => Error): Set<Interrupt> {
+    const list = new Set<Interrupt>();
     watchesOf.set(signal, list);
     signal.addEventListener("abort", () => list.forEach((watch) => watch.end(reason())), { once: true });
     return list;
@@ -93,7 +82,7 @@ class Watch implements Interrupt {
 }
 
 /** A signal has one listener for all transactions, because adding and removing listeners is slow. */
-const watchesOf = new WeakMap<AbortSignal, Set<Watch>>();
+const watchesOf = new WeakMap<AbortSignal, Set<Interrupt>>();
 
 const tookTooLong = (ms: number): Error =>
   new InboxError("handler-timeout", `The handler took longer than ${ms} ms.`);

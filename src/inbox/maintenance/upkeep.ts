@@ -3,11 +3,8 @@ import { lockLookMs, LockWatch } from "../../doctor/lock-watch.ts";
 import { PlacementWatch } from "../../doctor/placement-watch.ts";
 import { stuckLookMs, StuckWatch } from "../../doctor/stuck-watch.ts";
 import { ignore } from "../../errors.ts";
-import type { IdWatch } from "../../observe/id-watch.ts";
-import type { Log } from "../../observe/log.ts";
 import type { BreakerMemory } from "../../queue/breaker-memory.ts";
 import type { ScheduledCall } from "../../queue/scheduled-call.ts";
-import type { StoreCore } from "../../store/connection.ts";
 import { recordFormerName } from "../../store/former-names.ts";
 import type { LostTime } from "../../store/retention/report-use.ts";
 import { within } from "../../util/within.ts";
@@ -17,7 +14,7 @@ import { BackgroundCleanup } from "./background-cleanup.ts";
 import type { CleanupHealth } from "./cleanup.ts";
 import type { Pace } from "./effort.ts";
 import { FailoverWatch } from "./failover-watch.ts";
-import { IdMemory } from "./id-memory.ts";
+import { IdMemory, type IdMemoryParts } from "./id-memory.ts";
 import { countsWaitMs, RefusalWatch } from "./refusal-watch.ts";
 import { RetentionWindow } from "./retention-window.ts";
 
@@ -26,18 +23,14 @@ interface Breakers {
   readonly memory: BreakerMemory;
 }
 
-export interface UpkeepParts {
-  readonly store: StoreCore;
-  readonly consumer: string;
+export interface UpkeepParts extends IdMemoryParts {
   readonly formerConsumer: string | undefined;
   /** How long ids are kept at least, in milliseconds. `Infinity`: forever. */
   readonly retentionMs: number;
   readonly pace: Pace;
   /** How often callers look whether another database server has taken over, in milliseconds. */
   readonly lookEveryMs: number;
-  readonly log: Log;
   readonly tally: OutcomeTally;
-  readonly ids: IdWatch;
   /** Tells someone about problems. */
   readonly alarm: Alarm | undefined;
 }

@@ -1,27 +1,21 @@
 import { isRejected, type RejectedMessage } from "../../message/message.ts";
 import { markEnd, takeLog } from "../../store/logs/take-log.ts";
-import { notBegun, type Acknowledgements } from "./acknowledgements.ts";
+import { notBegun } from "./acknowledgements.ts";
 import { quarantineReceived } from "../failure/quarantine-received.ts";
 import type { Handler } from "../handler.ts";
-import type { InHand } from "./in-hand.ts";
 import type { Item } from "../item.ts";
-import type { LaneContext } from "../lane-context.ts";
 import { newItem } from "../new-item.ts";
 import type { Processed } from "../outcome.ts";
 import { settle } from "../settle.ts";
 import type { Appetite } from "./appetite.ts";
-import { SourcePause } from "./source-pause.ts";
-import type { Delivery, Intake, Source } from "../source.ts";
+import { SourcePause, type SourcePauseParts } from "./source-pause.ts";
+import type { Delivery, Intake } from "../source.ts";
 import { ownLog } from "../../store/logs/own-log.ts";
 
-export interface RunIntakeParts {
-  readonly context: LaneContext;
+export interface RunIntakeParts extends Omit<SourcePauseParts, "release"> {
   readonly handler: Handler;
-  readonly source: Source;
-  readonly inHand: InHand;
   /** `undefined`: the run takes as much as fits in hand. */
   readonly appetite: Appetite | undefined;
-  readonly acknowledgements: Acknowledgements;
   /** Puts a message into its lane. */
   readonly begin: (item: Item) => void;
   /** Called when a delivery goes back to the broker. */

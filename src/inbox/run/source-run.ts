@@ -17,11 +17,9 @@ import { Acknowledgements } from "./acknowledgements.ts";
 import { Appetite } from "./appetite.ts";
 import { decodingSource } from "./decoding-source.ts";
 import { createEnding, type Ending } from "./ending.ts";
-import type { Handler } from "../handler.ts";
 import { healthOf } from "../report/health.ts";
 import { InHand } from "./in-hand.ts";
 import type { Item } from "../item.ts";
-import type { LaneContext } from "../lane-context.ts";
 import { noteLogs } from "./note-logs.ts";
 import { OutcomeCounter } from "../report/outcome-counts.ts";
 import { askLag, createProgress, type Progress } from "./progress.ts";
@@ -30,27 +28,19 @@ import type { Run, RunHealth, RunOptions, RunStats } from "./run.ts";
 import { StallWatch } from "./stall-watch.ts";
 import { withStart } from "./started.ts";
 import type { Kept, Source } from "../source.ts";
-import type { Wakers } from "../worker/wakers.ts";
-import type { CreateWorker, Worker, WorkerMode } from "../worker/worker.ts";
+import type { Worker, WorkerMode } from "../worker/worker.ts";
 import type { Router } from "../routing/router.ts";
-import type { Routing } from "../routing/routing.ts";
-import type { Share } from "../share.ts";
 import { withCause } from "../../observe/log.ts";
+import type { WorkParts } from "./work.ts";
 
 const firstLookMs = 1_000;
 /** A run takes what it can begin within about this time. */
 const soonMs = 2_000;
 
-export interface RunParts {
-  readonly context: LaneContext;
+export interface RunParts extends Omit<WorkParts, "options"> {
   readonly source: Source;
-  readonly handler: Handler;
   readonly mode: WorkerMode;
   readonly options: RunOptions;
-  readonly wakers: Wakers;
-  readonly share: Share;
-  readonly routing: Routing;
-  readonly createWorker: CreateWorker;
 }
 
 /** Runs a source: starts it, takes its deliveries until it ends or `stop` is called, and finishes what is in hand. */

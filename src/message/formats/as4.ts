@@ -1,5 +1,6 @@
 import { promisify } from "node:util";
 import { gunzip, gunzipSync, type ZlibOptions } from "node:zlib";
+import { percentDecoded } from "../../util/percent-decoded.ts";
 import type { Fault } from "../check-message.ts";
 import { storeText, type FormatNotes } from "../create-message.ts";
 import { warnOfNames } from "../../options/known-options.ts";
@@ -203,7 +204,8 @@ function* readAttachments(
   const byId = new Map(parts.map((part) => [part.headers.get("content-id"), part]));
   let left = maxPayloadBytes;
   for (const info of attached) {
-    const id = `<${contentId(info.href!)}>`;
+    const name = info.href!.slice("cid:".length);
+    const id = `<${percentDecoded(name) ?? name}>`;
     const part = byId.get(id);
     if (part === undefined) {
       const text = "The AS4 message names a payload part that it does not carry, or names one twice.";
@@ -231,14 +233,6 @@ function joinContents(contents: readonly Content[]): Uint8Array | string {
       base64: Buffer.from(content).toString("base64"),
     })),
   );
-}
-
-function contentId(href: string): string {
-  try {
-    return decodeURIComponent(href.slice("cid:".length));
-  } catch {
-    return href.slice("cid:".length);
-  }
 }
 
 const propertyOf = (info: PartInfo, name: string): string =>

@@ -1,9 +1,10 @@
+import { parseJson } from "../../util/parse-json.ts";
 import type { Fault } from "../check-message.ts";
 import { decodeUtf8, withoutByteOrderMark } from "../utf8.ts";
 import { readJson } from "../json-document.ts";
 import { jsonSequence } from "../json-parts.ts";
 import { maxMessagesPerDelivery } from "../limits.ts";
-import { property } from "../property.ts";
+import { property, propertyText } from "../property.ts";
 import { fault, refused, type Format, type RawDelivery } from "./format.ts";
 import { formatNames, type FormatName } from "./formats.ts";
 import { kcatDelivery, lambdaDeliveries } from "./tool-captures.ts";
@@ -42,11 +43,11 @@ export function capturedDeliveries(
       ? tooMany(body, channel)
       : parts.flatMap((part) => readPart(part, areItems));
   const readPart = (part: string, isItem = false): readonly RawDelivery[] =>
-    deliveriesOf(part, parse(part)?.value, isItem) ?? [{ body: part, channel }];
-  const document = parse(text);
-  if (document !== undefined) return deliveriesOf(text, document.value) ?? whole;
+    deliveriesOf(part, parseJson(part), isItem) ?? [{ body: part, channel }];
+  const document = parseJson(text);
+  if (document !== undefined) return deliveriesOf(text, document) ?? whole;
   const lines = text.split(/\r?\n/).filter((line) => line.trim() !== "");
-  const parts = parse(lines[0]!) === undefined ? documentsIn(text) : lines;
+  const parts = parseJson(lines[0]!) === undefined ? documentsIn(text) : lines;
   return parts === undefined ? whole : readParts(parts, text);
 }
 
@@ -123,7 +124,7 @@ const listNames = ["deliveries", "messages", "Messages"] as const;
 /** The JSON documents that follow each other in a text, up to one over the limit. `undefined` unless all of them are valid. */
 export function documentsIn(text: string): readonly string[] | undefined {
   const parts = jsonSequence(text, maxMessagesPerDelivery + 1);
-  return parts?.every((part) => parse(part) !== undefined) ? parts : undefined;
+  return parts?.every((part) => parseJson(part) !== undefined) ? parts : undefined;
 }
 
 /** The objects of an array, or of a list from Stripe's API, as they are written. CloudEvents have batches of their own. */
@@ -135,14 +136,6 @@ function listItems(written: string, value: unknown): readonly string[] | undefin
     return undefined;
   const document = readJson(written);
   return typeof document === "string" ? undefined : document.items(keys, maxMessagesPerDelivery + 1);
-}
-
-function parse(text: string): { readonly value: unknown } | undefined {
-  try {
-    return { value: JSON.parse(text) };
-  } catch {
-    return undefined;
-  }
 }
 
 /** Returns the deliveries of a capture, or `undefined` for another document. */
@@ -192,13 +185,8 @@ function bodyOf(item: unknown): RawDelivery["body"] | undefined {
   return undefined;
 }
 
-function textOf(item: unknown, names: readonly string[]): string | undefined {
-  for (const name of names) {
-    const value = property(item, name);
-    if (typeof value === "string") return value;
-  }
-  return undefined;
-}
+const textOf = (item: unknown, names: readonly string[]): string | undefined =>
+  names.map((name) => propertyText(item, name)).find((text) => text !== undefined);
 
 /** Turns the JSON form of a Buffer back into bytes, a few levels deep. */
 function revive(value: unknown, depth = 0): unknown {

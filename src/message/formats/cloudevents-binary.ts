@@ -1,3 +1,4 @@
+import { percentDecoded } from "../../util/percent-decoded.ts";
 import type { Fault } from "../check-message.ts";
 import { parseRfc3339 } from "../rfc3339.ts";
 import { wrongAttribute } from "./cloudevents.ts";
@@ -119,16 +120,9 @@ function faultOf(attributes: Attributes, date: Date | undefined): Fault | undefi
   return wrong === undefined ? undefined : fault("malformed", `The CloudEvent cannot be read: ${wrong}.`);
 }
 
-interface Attributes {
+interface Attributes extends Record<(typeof known)[number], string | undefined> {
   count: number;
   fault: Fault | undefined;
-  id: string | undefined;
-  source: string | undefined;
-  type: string | undefined;
-  specversion: string | undefined;
-  subject: string | undefined;
-  partitionkey: string | undefined;
-  time: string | undefined;
 }
 
 const known = ["id", "source", "type", "specversion", "subject", "partitionkey", "time"] as const;
@@ -152,9 +146,5 @@ function attributeText(value: unknown, name: string, encoded: boolean): string |
 function decodeHttpValue(text: string): string {
   const quoted = text.length >= 2 && text.startsWith('"') && text.endsWith('"');
   const inner = quoted ? text.slice(1, -1).replace(/\\(.)/g, "$1") : text;
-  try {
-    return inner.includes("%") ? decodeURIComponent(inner) : inner;
-  } catch {
-    return inner;
-  }
+  return inner.includes("%") ? (percentDecoded(inner) ?? inner) : inner;
 }

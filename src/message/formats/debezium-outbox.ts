@@ -1,4 +1,5 @@
 import { oneOf, warnOfNames } from "../../options/known-options.ts";
+import { parseJson } from "../../util/parse-json.ts";
 import { producerReader, type NamedProducer } from "./producer.ts";
 import { ignored, isFault, readAs, refused, type Format, type RawDelivery, type Why } from "./format.ts";
 import { headerTexts, headerValue, keyText, optionalHeader, type IdRule } from "./header-value.ts";
@@ -71,12 +72,6 @@ function unwrap(body: RawDelivery["body"]): RawDelivery["body"] {
 /** The JSON object or array inside a JSON string. */
 function jsonInString(text: string): string | undefined {
   if (!/^\s*"/.test(text)) return undefined;
-  try {
-    const inner = JSON.parse(text) as string;
-    if (!/^\s*[[{]/.test(inner)) return undefined;
-    JSON.parse(inner);
-    return inner;
-  } catch {
-    return undefined;
-  }
+  const inner = (parseJson(text) ?? "") as string;
+  return /^\s*[[{]/.test(inner) && parseJson(inner) !== undefined ? inner : undefined;
 }

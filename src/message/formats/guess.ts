@@ -3,6 +3,7 @@ import type { RawDelivery } from "./format.ts";
 import type { DocumentFormatName, FormatName } from "./formats.ts";
 import { eachHeader } from "./header-value.ts";
 import { property } from "../property.ts";
+import { headerNames } from "./no-id.ts";
 import { snsNotification } from "./sns-envelope.ts";
 import { unwrapSchema } from "./debezium-schema.ts";
 import { decodeUtf8 } from "../utf8.ts";
@@ -48,8 +49,7 @@ const signs: readonly (readonly [RegExp, FormatName])[] = [
 ];
 
 function byHeaders({ headers, channel }: RawDelivery): Guess | undefined {
-  const names: string[] = [];
-  eachHeader(headers, (name) => void names.push(name));
+  const names = headerNames(headers);
   for (const [pattern, format] of signs) {
     const name = names.find((candidate) => pattern.test(candidate));
     if (name !== undefined) return { name: format, because: `it has the header ${name.slice(0, 40)}` };

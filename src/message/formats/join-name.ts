@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 
 /**
  * Joins parts with `|`, so that different parts never give the same name: `|` and `%` inside them are percent-encoded.
@@ -11,8 +11,6 @@ const escapePart = (part: string): string => part.replaceAll("%", "%25").replace
 export function joinNameWithin(parts: readonly string[], limit: number): string {
   const name = joinName(parts);
   if (Buffer.byteLength(name) <= limit) return name;
-  const last = createHash("sha256")
-    .update(parts.at(-1) ?? "")
-    .digest("hex");
+  const last = hash("sha256", parts.at(-1) ?? "");
   return joinName([...parts.slice(0, -1), `sha256:${last}`]);
 }

@@ -1,3 +1,4 @@
+import { percentDecoded } from "../../util/percent-decoded.ts";
 import type { RawDelivery } from "./format.ts";
 import { eachHeader, keyText } from "./header-value.ts";
 
@@ -12,19 +13,11 @@ export function partitionKey({ key, headers }: RawDelivery): string | undefined 
   eachHeader(headers, (name, value) => {
     if (name.length < shortest || !attribute.test(name)) return;
     const text = keyText(Array.isArray(value) ? value[0] : value);
-    found ??= text === undefined || !name.startsWith("ce-") ? text : decoded(text);
+    // NATS carries attributes in percent-encoding.
+    found ??= text === undefined || !name.startsWith("ce-") ? text : (percentDecoded(text) ?? text);
   });
   return found;
 }
 
 const attribute = /^(?:ce[-_]|cloudEvents[:_])partitionkey$/i;
 const shortest = "ce-partitionkey".length;
-
-/** NATS carries attributes in percent-encoding. */
-function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
-}

@@ -1,4 +1,5 @@
 import { warnOfNames } from "../../options/known-options.ts";
+import { percentDecoded } from "../../util/percent-decoded.ts";
 import { withFormerIdentity } from "../former-identity.ts";
 import { readJson } from "../json-document.ts";
 import { maxIdBytes, maxMessagesPerDelivery } from "../limits.ts";
@@ -90,13 +91,7 @@ function readRecord(delivery: RawDelivery, text: string): readonly ReadItem[] {
 }
 
 /** Decodes the object key. Some S3-compatible storages do not encode it. */
-function decodeKey(key: string): string {
-  try {
-    return decodeURIComponent(key.replaceAll("+", " "));
-  } catch {
-    return key;
-  }
-}
+const decodeKey = (key: string): string => percentDecoded(key.replaceAll("+", " ")) ?? key;
 
 // A regular expression for trailing zeros would take quadratic time.
 function withoutZeros(sequencer: string): string {

@@ -114,7 +114,7 @@ function readInterchange(file: Uint8Array, start: number): Read {
     prepared: `${isa[9]}:${isa[10]}`,
   };
   const groups: Group[] = [];
-  let open: { start: number; type: string; reference: string } | undefined;
+  let open: Omit<Group, "end"> | undefined;
   let problem = parties[0] && parties[2] ? undefined : "its ISA names no sender or no receiver";
   let at = skipWhiteSpace(file, fixed.end);
   while (at < file.length && !startsWith(file, at, "ISA")) {

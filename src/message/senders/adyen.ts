@@ -1,7 +1,7 @@
 import type { RawDelivery } from "../formats/format.ts";
 import { headerTexts } from "../formats/header-value.ts";
 import type { IdScope } from "../id-scope.ts";
-import { readJson } from "../json-document.ts";
+import { jsonOf } from "../json-document.ts";
 import { property, propertyText } from "../property.ts";
 import { readTime } from "../read-time.ts";
 import { unsignedHeader } from "../stored-webhook.ts";
@@ -29,11 +29,6 @@ const signedNames = [
 
 const signedValues = (item: Item): readonly Value[] =>
   signedNames.map((name) => item[name]).toSpliced(4, 0, item.amount?.value, item.amount?.currency);
-
-function jsonOf(body: Uint8Array | string | null): unknown {
-  const document = readJson(body);
-  return typeof document === "string" ? undefined : document.value;
-}
 
 /** Returns no item unless each is an object, and no signed field is an object or a list. */
 function itemsOf(request: unknown): readonly Item[] {

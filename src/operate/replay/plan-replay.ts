@@ -1,8 +1,7 @@
 import { InboxError } from "../../errors.ts";
-import { copyIdentityOf } from "../../message/copy-name.ts";
-import { secondIdOf } from "../../message/id-scope.ts";
+import { eventOf } from "../../message/copy-name.ts";
 import { createIdentityDigest } from "../../message/identity.ts";
-import type { Identity, Message } from "../../message/message.ts";
+import type { Message } from "../../message/message.ts";
 import { earliestTime, sentAt } from "../../message/sent-at.ts";
 import {
   countApplied,
@@ -143,14 +142,6 @@ export async function planReplay(options: ReplayPlanOptions, basis: ReplayBasis)
   const found = { ...own, skipped, unreadable, copies, original: of === undefined ? undefined : original };
   return { policy, consumer, of, effects, source: source.name, ...found };
 }
-
-/** Returns what a message has in common with its copies, and not with other events that have its id. */
-const eventOf = (message: Message): Identity =>
-  copyIdentityOf(message) ?? {
-    tenant: message.tenant,
-    producer: message.producer,
-    id: secondIdOf(message) ?? message.id,
-  };
 
 type Counts<T> = {
   -readonly [Field in keyof T]: T[Field] extends ByVersion ? Record<string, number> : T[Field];

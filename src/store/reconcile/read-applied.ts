@@ -1,3 +1,4 @@
+import type { Identity } from "../../message/message.ts";
 import { textArray } from "../array.ts";
 import { query, type StoreCore } from "../connection.ts";
 import { noJitSql } from "../drivers/driver.ts";
@@ -16,11 +17,8 @@ export interface AppliedFilter {
   readonly until: Date;
 }
 
-export interface AppliedRow {
+export interface AppliedRow extends Identity {
   readonly digest: string;
-  readonly tenant: string;
-  readonly producer: string;
-  readonly id: string;
   readonly appliedAt: Date;
 }
 
