@@ -1,3 +1,4 @@
+import { parseJson } from "../util/parse-json.ts";
 import { maxJsonDepth } from "./limits.ts";
 
 // Finds parts of a JSON text that `JSON.parse` accepts, without validating it.
@@ -54,16 +55,12 @@ export function jsonSequence(text: string, most: number): readonly string[] | un
   return values;
 }
 
-function unquote(quoted: string): string | undefined {
-  if (!quoted.includes("\\")) return quoted.slice(1, -1);
-  try {
-    return JSON.parse(quoted) as string;
-  } catch {
-    return undefined;
-  }
-}
+/** Returns the value of a JSON string, or `undefined` if it has a wrong escape. */
+export const unquote = (quoted: string): string | undefined =>
+  quoted.includes("\\") ? (parseJson(quoted) as string | undefined) : quoted.slice(1, -1);
 
-function skipSpace(text: string, from: number): number {
+/** Returns the position of the first character from `from` on that is not white space. */
+export function skipSpace(text: string, from: number): number {
   let at = from;
   let code = text.charCodeAt(at);
   while (code === 0x20 || code === 0x0a || code === 0x0d || code === 0x09) code = text.charCodeAt(++at);
@@ -82,7 +79,7 @@ function skipString(text: string, from: number): number {
 }
 
 /** The end of the value that begins at `from`; `undefined` if it nests too deeply. */
-function skipValue(text: string, from: number): number | undefined {
+export function skipValue(text: string, from: number): number | undefined {
   let depth = 0;
   let at = from;
   while (at < text.length) {
