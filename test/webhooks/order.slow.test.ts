@@ -203,3 +203,19 @@ test("a worker that only catches up for a repeat is no reason to accept another 
   await repeat;
   assert.equal(status, 204);
 });
+
+test("with many schemas, a burst on one key is stored in order and in few transactions", async (t) => {
+  const { replica, pause, pool } = await vendorShop(t, {}, { schema: () => "tenant_a" });
+  await pause();
+  const one = replica();
+  await one.start();
+  await Promise.all(Array.from({ length: 100 }, (_, i) => one.status(i + 1)));
+  const { rows } = await pool.query<{ entry: string; tx: string }>(
+    "select 'a' || message_id as entry, xmin::text as tx from tenant_a.waiting order by position",
+  );
+  assert.deepEqual(
+    rows.map(({ entry }) => entry),
+    entries(1, 100),
+  );
+  assert.ok(new Set(rows.map(({ tx }) => tx)).size < 50);
+});
