@@ -24,6 +24,7 @@ interface Prepared {
 
 interface Database {
   readonly _: { readonly session: Session };
+  transaction(work: DbWork<Database>): Promise<void>;
 }
 
 const isDatabase = (given: object): boolean =>
@@ -79,6 +80,7 @@ export const drizzle: OrmKind<Database, Database> = {
     callBefore(session, "prepareQuery", calls.borrows);
     callBefore(session, "transaction", calls.leaves);
   },
+  transaction: (db, work) => db.transaction(work),
 };
 
 /** The sessions of Drizzle's drivers whose clients are made from `pg`. */

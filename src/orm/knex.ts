@@ -86,4 +86,5 @@ export const knex: OrmKind<Knex, Knex> = {
       families.strays(families.has(self) ? self : connection, sql, connection);
     });
   },
+  transaction: (db, work) => db.transaction(work),
 };

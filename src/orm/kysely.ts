@@ -87,6 +87,7 @@ export const kysely: OrmKind<Kysely, Kysely> = {
     families.callBefore(classOf(executor), "provideConnection", watchConnection);
     callBefore(executor, "provideConnection", calls.borrows);
   },
+  transaction: (db, work) => db.transaction().execute(work),
 };
 
 /** Makes the connection that an executor is about to provide report its statements. */

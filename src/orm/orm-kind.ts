@@ -114,8 +114,8 @@ export interface OrmKind<Orm = object, Db = object> {
   readonly usesContext?: boolean;
   /** Whether all calls in this transaction are known to have succeeded. Missing if `senderOf` leads to the client of `pg`. */
   untroubled?(db: Db): boolean;
-  /** Runs the ORM's transaction function, which begins and commits. Missing if `on` is there. */
-  transaction?(orm: Orm, work: DbWork<Db>, connecting: Connecting): PromiseLike<unknown>;
+  /** Runs the ORM's transaction function, which begins and commits. */
+  transaction(orm: Orm, work: DbWork<Db>, connecting: Connecting): PromiseLike<unknown>;
   /** Its pool, if that may also be the store's. */
   poolOf?(orm: Orm): object | undefined;
   /** Without `poolOf`: whether it seems to use this pool, which is the store's. */

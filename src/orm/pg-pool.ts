@@ -29,4 +29,5 @@ export const pgPool: OrmKind<object, PgClientLike> = {
       borrows();
       strays(textOf(query));
     }),
+  transaction: () => Promise.reject(new Error("The inbox opens the transactions of pg.")),
 };

@@ -138,4 +138,5 @@ export const postgresJs: OrmKind<PostgresJs, PostgresJs> = {
   onAtOnce: postgresJsOn,
   // The client is a function, so its calls cannot be watched.
   watch: ignore,
+  transaction: () => Promise.reject(new Error("The inbox opens the transactions of postgres.js.")),
 };

@@ -79,7 +79,7 @@ export async function watchedTransaction(
     await work(db, connection);
   };
   try {
-    await outsideHandlers(() => kind.transaction!(orm, watchedWork, connecting));
+    await outsideHandlers(() => kind.transaction(orm, watchedWork, connecting));
   } finally {
     // The ORM may have given it to the next transaction already.
     if (connection !== undefined && inTransaction.get(connection) === own) inTransaction.delete(connection);
