@@ -112,7 +112,8 @@ export const exceptions: readonly Exception[] = [
     promises: ["a working handler is not cut off"],
     guide: webhooks,
     sentence: "The inbox ends a webhook's statement if it waits for a lock, or if its handler has timed out.",
-    applies: (world, { deliveries: [one] }) => met(world, one!, "locked-table", "locked-schema"),
+    applies: (world, { deliveries: [one] }) =>
+      met(world, one!, "locked-table", "locked-schema") && (world.has("stop") || one!.waitedSeconds! >= 30),
   },
   {
     promises: ["a repeat gets the handler's answer"],
