@@ -40,7 +40,13 @@ export interface InLine {
   /** Whether a later one has. */
   readonly mayBePassed: boolean;
   readonly wasPassed: boolean;
+  /** When its last try began, by `performance.now`. */
+  begunAt: number;
 }
+
+/** Whether a stored webhook runs only to show that the handler works. See `StoredLines`. */
+export const isOnTrial = ({ pending }: Item): boolean =>
+  pending?.line !== undefined && (pending.line.ofKey.isFailing || pending.line.behind !== undefined);
 
 /** One message on its way through the inbox, until it has its outcome. */
 export interface Item extends Claim {

@@ -25,6 +25,8 @@ export interface FailedWith extends AttemptCount {
   readonly deferrals?: number;
   /** Whether later webhooks with its key go on without it, although it may not have failed by itself. */
   readonly isPassed?: boolean;
+  /** For a webhook that is passed or on trial: how long this try has held up later webhooks, in milliseconds. */
+  readonly heldUpMs?: number;
 }
 
 /** The wait until the next attempt. */
@@ -44,7 +46,7 @@ export function waitAfter(
   failed: FailedWith,
   random = Math.random,
 ): Wait | "quarantine" {
-  const { work, cause, askedMs = 0, deferrals = 1, isPassed = false } = failed;
+  const { work, cause, askedMs = 0, deferrals = 1, isPassed = false, heldUpMs = 0 } = failed;
   if (cause === "broken" && !isPassed && work !== "call" && work !== "in lane")
     return { delayMs: brokenWaitMs(random) };
   if (cause === "asked") return { delayMs: askedMs };
@@ -57,8 +59,13 @@ export function waitAfter(
       ? (within(retry.counted, failed, random) ?? (isWebhook ? patient(retry, failed, random) : undefined))
       : within(uncounted, { attempts: deferrals, elapsedMs: 0 }, random);
   if (wait === undefined) return "quarantine";
-  const delayMs =
-    work === "copy" && (cause === "own" || isPassed) ? Math.max(wait.delayMs, copyDelayMs) : wait.delayMs;
+  // Otherwise a few webhooks that wait for a timeout would use up each scheduled call, and later ones would never run.
+  const restMs =
+    heldUpMs < 1_000 ? 0 : Math.min(Math.round(20 * heldUpMs) * (isPassed ? deferrals : 1), hourMs);
+  const delayMs = Math.max(
+    wait.delayMs,
+    work === "copy" && (cause === "own" || isPassed) ? copyDelayMs : restMs,
+  );
   return isPassed ? { delayMs, code: "webhook-failing" } : { ...wait, delayMs };
 }
 

@@ -38,6 +38,11 @@ const rows: Row[] = [
   ["message", "outside", { deferrals: 2_879 }, minute],
   ["message", "outside", { deferrals: 2_880 }, "quarantine"],
 
+  ["webhook", "outside", { heldUpMs: 900 }, second],
+  ["webhook", "outside", { heldUpMs: 10 * second }, 200 * second],
+  ["webhook", "outside", { heldUpMs: 10 * second, isPassed: true, deferrals: 3 }, patient(10 * minute)],
+  ["webhook", "outside", { heldUpMs: minute, isPassed: true, deferrals: 9 }, patient(hour)],
+
   ["webhook", "own", {}, second],
   ["webhook", "own", { attempts: 5 }, patient(16 * second)],
   ["webhook", "own", { attempts: 6, elapsedMs: 10 * hour }, patient(30 * minute)],

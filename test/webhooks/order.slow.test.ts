@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { idempotent, retryIn } from "../../src/index.ts";
-import { gate } from "../support/wait.ts";
+import { idempotent, PermanentError, quarantine, retryIn } from "../../src/index.ts";
+import { gate, until } from "../support/wait.ts";
 import { by, entries, fail, senders, vendorShop } from "./kept-support.ts";
 
 const down = () => Promise.reject(Object.assign(new Error("connect ECONNREFUSED"), { code: "ECONNREFUSED" }));
@@ -219,3 +219,26 @@ test("with many schemas, a burst on one key is stored in order and in few transa
   );
   assert.ok(new Set(rows.map(({ tx }) => tx)).size < 50);
 });
+
+for (const [name, lack] of Object.entries({
+  fail,
+  "ask for quarantine": () => quarantine("no such row"),
+  "fail for good": () => Promise.reject(new PermanentError("no such row")),
+}))
+  test(`webhooks that ${name} on trial use no attempt, and keep their places`, async (t) => {
+    const { replica, state, booked, waiting, retryNow } = await vendorShop(t, once);
+    state.trouble = (id) => (id === "1" ? down() : lack());
+    const one = replica();
+    const service = await one.start();
+    await one.statuses(1, 4);
+    await until(waiting, (rows) => rows.every(({ code }) => code !== undefined));
+    await service.stop();
+    assert.deepEqual(
+      (await waiting()).map(({ attempts }) => attempts),
+      [0, 0, 0, 0],
+    );
+    state.trouble = undefined;
+    await retryNow();
+    await replica().start();
+    assert.deepEqual(await booked(4), entries(1, 4));
+  });

@@ -50,10 +50,6 @@ export function checkLines(tx: LaneTransaction, batch: Batch, { open, behind }: 
   if (items.length > 0) throw new GivesWay(items);
 }
 
-/** Whether a stored webhook runs only to show that the handler works. See `StoredLines`. */
-export const isOnTrial = ({ pending }: Item): boolean =>
-  pending?.line !== undefined && (pending.line.ofKey.isFailing || pending.line.behind !== undefined);
-
 /** Call it after the rollback. Returns the other messages, to be tried again. */
 export function giveWay(context: LaneContext, open: Batch, { items }: GivesWay): readonly Batch[] {
   for (const item of items) {

@@ -26,6 +26,7 @@ export const withoutBlocked = (stash: Stash, batch: Batch): Batch =>
     if (key === undefined) return true;
     if (item.pending !== undefined) {
       const { grant, line } = item.pending;
+      if (line !== undefined) line.begunAt = performance.now();
       // Behind an earlier webhook of this batch, it may still get its trial.
       if (line?.behind && !line.ofKey.isFailing && batch.find(({ order }) => order === key) === item) {
         grant.stuck.add(key);

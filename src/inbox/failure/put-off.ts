@@ -3,7 +3,7 @@ import { originText } from "../../message/origin.ts";
 import { waitAfter } from "../../queue/wait-after.ts";
 import { putOffMessage, type PutOffAnswer } from "../../store/queue/put-off.ts";
 import type { StoredMessage } from "../../store/queue/stored-message.ts";
-import type { Item } from "../item.ts";
+import { isOnTrial, type Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { settle } from "../settle.ts";
 import { leave, leaveFollowers } from "./blocked-keys.ts";
@@ -34,11 +34,13 @@ export const storedMessage = ({ message, ...item }: Item): StoredMessage => ({
  */
 export async function putOff(context: LaneContext, item: Item, failure: Failure): Promise<PutOffAnswer> {
   const { retry, limits } = context.settings;
-  const { error, code, counts, afterMs } = failure;
+  const { error, code, afterMs } = failure;
+  const isTrial = isOnTrial(item);
+  const counts = failure.counts && !isTrial;
   const { pending } = item;
   const isWebhook = isStoredWebhook(item);
   const park = orderAfter(context.settings, item) === "park-key" && item.message.key !== undefined;
-  const cause = causeOf(failure);
+  const cause = causeOf({ code, counts });
   const line = pending?.line;
   const isFaultless = line !== undefined && (cause === "broken" || cause === "outside");
   const isPassed =
@@ -47,6 +49,7 @@ export async function putOff(context: LaneContext, item: Item, failure: Failure)
   // Until it is passed, each later webhook of its key causes a try. These tries must not use up its days.
   const tries = Math.max(1, (pending?.deferrals ?? 0) + (line?.isFollowed === true && !isPassed ? 0 : 1));
   const deferrals = cause === "outside" || isPassed ? tries : 0;
+  const heldUpMs = isTrial || isPassed ? performance.now() - line!.begunAt : 0;
   const policies = limits.isPatient ? retry : { ...retry, webhookPatienceMs: 0, copyPatienceMs: 0 };
   const answer = await putOffMessage(context.store, context.name, {
     message: storedMessage(item),
@@ -59,7 +62,7 @@ export async function putOff(context: LaneContext, item: Item, failure: Failure)
     park,
     delayAfter(attempts, elapsedMs, { isCopy, isRetried }) {
       const work = isCopy ? "copy" : isWebhook ? "webhook" : "message";
-      const counted = { attempts, elapsedMs, isRetried, deferrals, isPassed };
+      const counted = { attempts, elapsedMs, isRetried, deferrals, isPassed, heldUpMs };
       const wait = waitAfter(policies, { work, cause, askedMs: afterMs, ...counted });
       return wait === "quarantine" ? undefined : wait;
     },

@@ -53,6 +53,7 @@ export class StoredLines {
         hasWorked: false,
         mayBePassed: BigInt(position) < (this.#proven.get(line) ?? 0n),
         wasPassed: lastCode === "webhook-failing",
+        begunAt: performance.now(),
       };
       later.set(line, place);
       places.set(position, place);
