@@ -120,7 +120,7 @@ export const exceptions: readonly Exception[] = [
     guide: "docs/operations/adopting.md",
     sentence: "So your handler runs only for a message that is new under both names.",
     applies: (world, { letter, deliveries: [one] }) =>
-      isOfFormerName(world, letter) && one!.answer?.status === "204",
+      isOfFormerName(world, letter) && one!.answer?.isTaken === true,
   },
   {
     promises: ["a key keeps its order"],
