@@ -14,15 +14,14 @@ interface Subject {
 
 export interface Exception {
   readonly promises: readonly PromiseName[];
-  readonly guide: string;
+  readonly guide: typeof guarantees | typeof limits;
   readonly sentence: string;
   applies?(world: World, subject: Subject): boolean;
   /** Whether this finding may stay after its advice was followed. */
   mayStay?(world: World, finding: Finding): boolean;
 }
 
-const [guarantees, limits] = ["docs/guarantees.md", "docs/reference/limits.md"];
-const webhooks = "docs/sources/webhooks.md";
+const [guarantees, limits] = ["docs/guarantees.md", "docs/reference/limits.md"] as const;
 
 const met = ({ journal }: World, delivery: Delivery, ...events: readonly EventName[]): boolean =>
   journal.eventsAround(delivery).some((name) => events.includes(name));
@@ -72,27 +71,27 @@ export const exceptions: readonly Exception[] = [
   },
   {
     promises: ["a correction reaches each message", "a repeat gets the handler's answer"],
-    guide: "docs/operations/erasing.md",
-    sentence: "it erases the payload, headers, key, type, response and errors",
+    guide: limits,
+    sentence: "A correction cannot read an erased message, and a repeat no longer gets its stored response.",
     applies: (world, { letter }) =>
       world.has("erasure", "erasure-by-handler") && letter.marker === markerOf("jane"),
   },
   {
     promises: ["a refusal is not a 2xx"],
-    guide: webhooks,
-    sentence: "answered with 3xx or 4xx, however many others have. | 500, and a copy | 202, stored |",
+    guide: limits,
+    sentence: "a webhook that the handler refuses is stored, and gets 202.",
     applies: (world, { deliveries: [one] }) => world.has("github") && one!.answer?.status === "202",
   },
   {
     promises: ["each copy runs an idempotent handler"],
-    guide: "docs/advanced/protection.md",
+    guide: limits,
     sentence: "`accept` stores each id once.",
     applies: (world, { deliveries: [one] }) => world.has("accept") && one!.answer?.status === "duplicate",
   },
   {
     promises: ["each copy runs an idempotent handler"],
-    guide: webhooks,
-    sentence: "If the same process is still handling an earlier copy, the new request waits for that copy.",
+    guide: limits,
+    sentence: "A copy that arrives while the same process handles an earlier one gets that one's outcome.",
     applies: ({ journal }, { letter, deliveries: [one] }) =>
       journal
         .deliveriesOf(letter)
@@ -100,8 +99,8 @@ export const exceptions: readonly Exception[] = [
   },
   {
     promises: ["an answer is true"],
-    guide: webhooks,
-    sentence: "| It is in quarantine, is stored, or cannot be read. | 202 |",
+    guide: limits,
+    sentence: "the repeat of a stored webhook gets 202 even if no worker runs.",
     // An earlier delivery has stored it, and has got the error.
     applies: ({ way }, { deliveries: [first, ...repeats] }) =>
       way.keeps === "stored" &&
@@ -110,15 +109,15 @@ export const exceptions: readonly Exception[] = [
   },
   {
     promises: ["a working handler is not cut off"],
-    guide: webhooks,
+    guide: limits,
     sentence: "The inbox ends a webhook's statement if it waits for a lock, or if its handler has timed out.",
     applies: (world, { deliveries: [one] }) =>
       met(world, one!, "locked-table", "locked-schema") && (world.has("stop") || one!.waitedSeconds! >= 30),
   },
   {
     promises: ["a repeat gets the handler's answer"],
-    guide: "docs/operations/adopting.md",
-    sentence: "So your handler runs only for a message that is new under both names.",
+    guide: limits,
+    sentence: "gets a 2xx status without the handler's response.",
     applies: (world, { letter, deliveries: [one] }) =>
       isOfFormerName(world, letter) && one!.answer?.isTaken === true,
   },
@@ -132,8 +131,8 @@ export const exceptions: readonly Exception[] = [
   },
   {
     promises: ["the doctor's advice ends the problem"],
-    guide: "docs/operations/findings.md",
-    sentence: "and it has taken nothing since.",
+    guide: limits,
+    sentence: "After a consumer's rename, the finding stays for that day under the old name.",
     // The repeats go to the consumer's new name.
     mayStay: ({ release }, { code, problem }) =>
       code === "requests-turned-away" && !problem.includes(`"${release.name}"`),
