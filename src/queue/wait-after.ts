@@ -36,6 +36,8 @@ export interface Wait {
   readonly code?: "webhook-failing";
 }
 
+/** A failed try of this length has probably waited for a timeout. */
+export const slowTryMs = 1_000;
 const hourMs = 3_600_000;
 /** How long the copy of a webhook waits for its sender's repeat. The worker's attempts are as far apart. */
 const copyDelayMs = 600_000;
@@ -61,7 +63,7 @@ export function waitAfter(
   if (wait === undefined) return "quarantine";
   // Otherwise a few webhooks that wait for a timeout would use up each scheduled call, and later ones would never run.
   const restMs =
-    heldUpMs < 1_000 ? 0 : Math.min(Math.round(20 * heldUpMs) * (isPassed ? deferrals : 1), hourMs);
+    heldUpMs < slowTryMs ? 0 : Math.min(Math.round(20 * heldUpMs) * (isPassed ? deferrals : 1), hourMs);
   const delayMs = Math.max(
     wait.delayMs,
     work === "copy" && (cause === "own" || isPassed) ? copyDelayMs : restMs,

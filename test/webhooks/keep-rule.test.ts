@@ -33,7 +33,8 @@ const rows: Row[] = [
   ["a sender that repeats", all, ["nothing, error"], { isQuestion: true }],
   ["keepFailed", ["late"], late],
   ["keepFailed", own, ["stored, accepted", "stored, error", "stored, error"]],
-  ["keepFailed", ["outside", "hindered"], [holds, holdsWithError, holdsWithError]],
+  ["keepFailed", ["outside"], [holds, "stored, error", "stored, error"]],
+  ["keepFailed", ["hindered"], [holds, holdsWithError, holdsWithError]],
   ["keepFailed", ["paused", "broken"], [holds, holds, holdsWithError]],
   ["keepFailed", ["unreadable"], ["stored, accepted"]],
   ["keepFailed: false", ["late"], late],
@@ -42,11 +43,8 @@ const rows: Row[] = [
   ["no sender", [...all, "unreadable"], ["nothing, error"]],
   ["httpReceiver with keepFailed", ["late"], late],
   ["httpReceiver with keepFailed", own, ["stored, accepted", "stored, error", "stored, error"]],
-  [
-    "httpReceiver with keepFailed",
-    ["outside", "hindered", "paused", "broken"],
-    [holds, holdsWithError, holdsWithError],
-  ],
+  ["httpReceiver with keepFailed", ["outside"], [holds, "stored, error", "stored, error"]],
+  ["httpReceiver with keepFailed", ["hindered", "paused", "broken"], [holds, holdsWithError, holdsWithError]],
   ["httpReceiver with keepFailed", ["unreadable"], ["nothing, error"]],
 ];
 

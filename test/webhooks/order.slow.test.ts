@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { idempotent, PermanentError, quarantine, retryIn } from "../../src/index.ts";
 import { gate, until } from "../support/wait.ts";
 import { by, entries, fail, senders, vendorShop } from "./kept-support.ts";
@@ -160,7 +161,9 @@ for (const [name, route] of Object.entries({ ids: {}, idempotent: { protect: ide
       state.trouble = down;
       await one.status(1);
       state.trouble = undefined;
-      await pool.query("update tenant_a.waiting set state = 'scheduled', due_at = now() + '1 hour'");
+      await pool.query(
+        "update tenant_a.waiting set deferrals = 1, state = 'scheduled', due_at = now() + '1 hour'",
+      );
       const lock = await pool.connect();
       try {
         await lock.query("begin; lock table tenant_a.waiting");
@@ -192,7 +195,7 @@ test("a worker that only catches up for a repeat is no reason to accept another 
   state.trouble = down;
   assert.deepEqual([await first.status(1, { key: "other" }), await first.status(2)], [500, 500]);
   await pool.query(
-    "update inbox.waiting set state = 'scheduled', due_at = now() + '1 hour' where message_id = '2'",
+    "update inbox.waiting set deferrals = 1, state = 'scheduled', due_at = now() + '1 hour' where message_id = '2'",
   );
   const [begun, goOn] = [gate(), gate()];
   state.trouble = (id) => (id === "1" ? (begun.open(), goOn.opened) : undefined);
@@ -242,3 +245,13 @@ for (const [name, lack] of Object.entries({
     await replica().start();
     assert.deepEqual(await booked(4), entries(1, 4));
   });
+
+test("with a schedule, webhooks that wait for a timeout hold up no later one", async (t) => {
+  const { replica, state } = await vendorShop(t, once);
+  state.trouble = (id) => (Number(id) <= 2 ? sleep(1_100).then(down) : undefined);
+  const one = replica();
+  await one.runDue();
+  assert.deepEqual(await one.statuses(1, 3), [500, 500, 204]);
+  await one.runDue();
+  assert.equal(await one.status(4), 204);
+});

@@ -24,6 +24,8 @@ export interface Keeper {
   readonly soon: (delayMs: number) => void;
   /** Whether the worker ends when its messages are done. It then does not wait for a broken handler to be mended. */
   readonly isEnding?: () => boolean;
+  /** Whether the worker belongs to a scheduled call. */
+  readonly isScheduled?: boolean;
   /** Whether the source is paused. It resumes only when the lanes have given back its messages, so no lane may wait. */
   readonly givesBack?: () => boolean;
 }
@@ -48,7 +50,7 @@ export const keepMessages = (keeper: Keeper): FailurePolicy => ({
     const failure = keeper.isEnding?.() === true ? thrown : spareIfAllFail(context, item, thrown);
     if (orderAfter(context.settings, item) === "block" && item.message.key !== undefined)
       return waitInLane(keeper, context, { item, failure });
-    const answer = await putOff(context, item, failure);
+    const answer = await putOff(context, item, { ...failure, isScheduled: keeper.isScheduled });
     const { error } = failure;
     if (answer.kind === "stored") keeper.soon(answer.delayMs);
     else if (answer.kind === "late") await quarantineDoubtful(context, { item, doubt: "late" });

@@ -1,6 +1,6 @@
 import { errorToStore } from "../../message/error-text.ts";
 import { originText } from "../../message/origin.ts";
-import { waitAfter } from "../../queue/wait-after.ts";
+import { slowTryMs, waitAfter } from "../../queue/wait-after.ts";
 import { putOffMessage, type PutOffAnswer } from "../../store/queue/put-off.ts";
 import type { StoredMessage } from "../../store/queue/stored-message.ts";
 import { isOnTrial, type Item } from "../item.ts";
@@ -32,7 +32,11 @@ export const storedMessage = ({ message, ...item }: Item): StoredMessage => ({
  * settles nothing if the answer is `exhausted` (no attempts left) or `late` (its id may have been deleted
  * meanwhile). Rejects if the store does.
  */
-export async function putOff(context: LaneContext, item: Item, failure: Failure): Promise<PutOffAnswer> {
+export async function putOff(
+  context: LaneContext,
+  item: Item,
+  failure: Failure & { readonly isScheduled?: boolean | undefined },
+): Promise<PutOffAnswer> {
   const { retry, limits } = context.settings;
   const { error, code, afterMs } = failure;
   const isTrial = isOnTrial(item);
@@ -43,13 +47,17 @@ export async function putOff(context: LaneContext, item: Item, failure: Failure)
   const cause = causeOf({ code, counts });
   const line = pending?.line;
   const isFaultless = line !== undefined && (cause === "broken" || cause === "outside");
+  const tookMs = line === undefined ? 0 : performance.now() - line.begunAt;
+  // A scheduled call would be over before its trials are.
+  const isTooSlow = failure.isScheduled === true && tookMs >= slowTryMs;
   const isPassed =
-    isFaultless && (line.mayBePassed || isRefusal(error) || (line.wasPassed && cause === "outside"));
+    isFaultless &&
+    (line.mayBePassed || isRefusal(error) || ((line.wasPassed || isTooSlow) && cause === "outside"));
   if (isFaultless && !isPassed) line.ofKey.isFailing = true;
   // Until it is passed, each later webhook of its key causes a try. These tries must not use up its days.
   const tries = Math.max(1, (pending?.deferrals ?? 0) + (line?.isFollowed === true && !isPassed ? 0 : 1));
   const deferrals = cause === "outside" || isPassed ? tries : 0;
-  const heldUpMs = isTrial || isPassed ? performance.now() - line!.begunAt : 0;
+  const heldUpMs = isTrial || isPassed ? tookMs : 0;
   const policies = limits.isPatient ? retry : { ...retry, webhookPatienceMs: 0, copyPatienceMs: 0 };
   const answer = await putOffMessage(context.store, context.name, {
     message: storedMessage(item),

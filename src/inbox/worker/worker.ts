@@ -188,6 +188,7 @@ export function createWorker({
       stopping: stopping.signal,
       stash,
       isEnding,
+      isScheduled: call !== undefined,
       givesBack,
       soon: (delayMs) => feed.soon(delayMs),
     }),

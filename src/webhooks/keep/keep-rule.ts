@@ -43,7 +43,8 @@ export function keepRule(route: KeepSettings, { trouble, isQuestion, isServed, i
   if (trouble === "unreadable") return { as: "stored", holdsKey: false, answer: "accepted" };
   // A repeat would fail too, until someone acts. A sender that keeps getting errors switches the endpoint off.
   const isLasting = trouble === "paused" || trouble === "broken";
-  const holdsKey = isLasting || trouble === "hindered" || trouble === "outside";
+  // A worker soon finds out whether later webhooks need the missing service too. Without one, they must find out themselves.
+  const holdsKey = isLasting || trouble === "hindered" || (trouble === "outside" && isWorking === true);
   if (isLasting && route.keepsAll && isServed) return { as: "stored", holdsKey, answer: "accepted" };
   // This caller has got an error, so the handler gets to answer the next one. A hook's caller may take a 202 for a yes.
   if (route.keepsCopy) return { as: "copy", holdsKey: trouble === "paused", answer: "error" };
