@@ -59,7 +59,7 @@ const command = new Command("npm run pairs --")
   )
   .option("--release <commit>", "plays with this release in place of the working tree")
   .option("--against <commit>", "plays with this release too, and lists the differences")
-  .option("--parallel <count>", "the most cases that run at a time", whole, 32)
+  .option("--parallel <count>", "the most cases that run at a time", whole, 40)
   .option("--list", "prints the cases, and plays none")
   .option("--verbose", "prints all that happens in each case");
 const options = command.parse().opts<Options>();
@@ -78,7 +78,7 @@ const cache = join(import.meta.dirname, "../../../.cache/pairs");
 mkdirSync(cache, { recursive: true });
 const directory = mkdtempSync(join(cache, "run-"));
 const settings = {
-  max_connections: 1_000,
+  max_connections: 1_500,
   shared_buffers: "512MB",
   jit: "off",
   autovacuum_naptime: "1h",
@@ -130,7 +130,9 @@ function judge({ names: one, played, before, differences = [] }: Result): void {
 try {
   for (const release of options.against ? [options.release, options.against] : [options.release])
     stages.push(await openStage(release, server.url, directory));
-  const left = [...cases];
+  // These wait the longest, and would leave the machine idle at the end.
+  const isLong = (one: Case): number => Number(one.includes("silent-database") || one.includes("slow"));
+  const left = cases.toSorted((one, other) => isLong(other) - isLong(one));
   const lane = async (): Promise<void> => {
     for (let one = left.shift(); one !== undefined; one = left.shift()) {
       results.push(await play(one));

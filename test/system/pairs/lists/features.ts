@@ -22,7 +22,10 @@ const key = (id: string) => ({ id, key: payloadKey });
 const delayMs = 200;
 
 export const drivers = {
-  pg: { pool: (url, max) => new pg.Pool({ connectionString: url, max }).on("error", () => undefined) },
+  pg: {
+    pool: (url, max) =>
+      new pg.Pool({ connectionString: url, max, idleTimeoutMillis: 0 }).on("error", () => undefined),
+  },
   "postgres-js": { pool: (url, max) => postgresJs(url, { max, onnotice: () => undefined }) },
 } satisfies Record<string, Driver>;
 

@@ -1,7 +1,7 @@
 // All that the oracle lets pass. Each exception quotes the sentence that allows it, and a test finds that sentence in the guide.
 import type { Finding } from "transactional-inbox";
 import type { EventName } from "../lists/events.ts";
-import { markerOf, type Delivery, type Letter } from "../world/journal.ts";
+import { markerOf, unreachable, type Delivery, type Letter } from "../world/journal.ts";
 import type { World } from "../world/world.ts";
 import type { PromiseName } from "./promises.ts";
 
@@ -55,6 +55,16 @@ export const exceptions: readonly Exception[] = [
     applies: (world) => world.has("many-schemas") && world.isHttp && world.fleet.worker !== "service",
   },
   {
+    promises: ["requests do not pile up"],
+    guide: limits,
+    sentence: "A message that has waited behind an earlier one can then wait as long again.",
+    applies: (world, { deliveries: [one] }) =>
+      world.has("many-schemas") &&
+      world.journal.deliveries.some(
+        ({ sentAt, answeredAt }) => sentAt < one!.sentAt && one!.sentAt < answeredAt,
+      ),
+  },
+  {
     promises: ["a correction reaches each message"],
     guide: limits,
     sentence: "If a copy is applied after a correction has begun, the correction may leave that message out.",
@@ -98,14 +108,15 @@ export const exceptions: readonly Exception[] = [
         .some(({ sentAt, answeredAt }) => sentAt < one!.sentAt && one!.sentAt < answeredAt),
   },
   {
-    promises: ["an answer is true"],
+    promises: ["an answer is true", "a refusal is not a 2xx"],
     guide: limits,
     sentence: "the repeat of a stored webhook gets 202 even if no worker runs.",
     // An earlier delivery has stored it, and has got the error.
-    applies: ({ way }, { deliveries: [first, ...repeats] }) =>
-      way.keeps === "stored" &&
-      !first!.answer?.isTaken &&
-      repeats.some(({ answer }) => answer?.status === "202"),
+    applies: ({ way, journal }, { letter, deliveries }) => {
+      const first = journal.deliveriesOf(letter).find(({ answer }) => answer !== unreachable);
+      const hasRepeat = deliveries.some((one) => one !== first && one.answer?.status === "202");
+      return way.keeps === "stored" && !first?.answer?.isTaken && hasRepeat;
+    },
   },
   {
     promises: ["a working handler is not cut off"],

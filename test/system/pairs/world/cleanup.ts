@@ -16,7 +16,8 @@ const times = {
 
 async function oldRows({ database, schemas }: World): Promise<readonly string[]> {
   const rows = await database.rows<{ row: string }>(`
-    select message_id || ' is in the ledger' as row from ${schemas.at(-1)}.seen where message_id like 'old%' union all
+    select message_id || ' is in the ledger' as row from ${schemas.at(-1)}.seen
+     where message_id like 'old%' and consumer = '${firstRelease.name}' union all
     select message_id || ' is in the history' from ${schemas.at(-1)}.inbox_history where message_id like 'old%'`);
   return rows.map(({ row }) => row);
 }

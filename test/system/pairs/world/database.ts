@@ -12,10 +12,12 @@ const urlOf = (server: string, name: string): string =>
   Object.assign(new URL(server), { pathname: name }).href;
 
 const poolOf = (url: string): pg.Pool =>
-  new pg.Pool({ connectionString: url, max: 3, options: "-c default_transaction_read_only=off" }).on(
-    "error",
-    () => undefined,
-  );
+  new pg.Pool({
+    connectionString: url,
+    max: 3,
+    idleTimeoutMillis: 0,
+    options: "-c default_transaction_read_only=off",
+  }).on("error", () => undefined);
 
 async function onServer(server: string, statement: string): Promise<void> {
   const pool = poolOf(server);

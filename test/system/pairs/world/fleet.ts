@@ -13,7 +13,7 @@ export interface Replica {
   stop(): Promise<unknown>;
 }
 
-const everyMs = 1_500;
+const everyMs = 2_000;
 
 /** The replicas of a case, behind a load balancer. */
 export class Fleet {

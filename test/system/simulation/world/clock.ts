@@ -40,8 +40,8 @@ export class Clock {
       (
         name,
         volatility,
-      ) => `create or replace function pg_catalog.${name}() returns timestamptz language sql ${volatility}
-        as $$ select pg_catalog.real_${name}() + interval '${(this.#offsetMs + ms) / 1_000} seconds' $$`,
+      ) => `create or replace function pg_catalog.${name}() returns timestamptz language plpgsql ${volatility}
+        as $$ begin return pg_catalog.real_${name}() + interval '${(this.#offsetMs + ms) / 1_000} seconds'; end $$`,
     );
     this.#offsetMs += ms;
   }
