@@ -9,6 +9,7 @@ import { bundle } from "../../scripts/bundle.ts";
 import { migrate } from "../../src/index.ts";
 import { admin, benchServer, median, seeded } from "../setup.ts";
 import { openBrokers } from "../sources/brokers.ts";
+import { libraryAt } from "../workloads/library.ts";
 import { accounts, tables, type Payment } from "./booking.ts";
 import { startCounting, type Counts } from "./counts.ts";
 import type { Plan } from "./plan.ts";
@@ -25,6 +26,8 @@ interface Job extends Pick<Plan, "side" | "transactions" | "url" | "delayMs"> {
   /** Whether to count what PostgreSQL does. */
   readonly counts: boolean;
   readonly openSender: () => Sender | Promise<Sender>;
+  /** The commit of the side `earlier`. */
+  readonly against: string | undefined;
 }
 
 /** What one run found. */
@@ -41,11 +44,11 @@ interface Figures {
 const patienceMs = 300_000;
 
 /**
- * `npm run bench -- service [--by broker|webhook] [--transactions own|shared] [--delay MS] [--replicas N] [--messages N] [--count] [--history] [--padding N] [--quick]`: a
+ * `npm run bench -- service [--by broker|webhook] [--transactions own|shared] [--delay MS] [--replicas N] [--messages N] [--count] [--history] [--against COMMIT] [--padding N] [--quick]`: a
  * whole service against the same by hand.
  * Its Drizzle handler reads, writes a table with `created_at default now()`, and requests a receipt. The time ends when the last
  * receipt has been sent. `--count` also counts the pages, statements and plans of a receipt, which slows both sides down.
- * `--history` compares the service with and without a history.
+ * `--history` compares the service with and without a history, and `--against` with that of another commit.
  */
 export async function benchService(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({
@@ -57,6 +60,7 @@ export async function benchService(args: readonly string[]): Promise<void> {
       transactions: { type: "string", default: "own" },
       count: { type: "boolean", default: false },
       history: { type: "boolean", default: false },
+      against: { type: "string" },
       padding: { type: "string", default: "0" },
       messages: { type: "string" },
       quick: { type: "boolean", default: false },
@@ -86,8 +90,11 @@ export async function benchService(args: readonly string[]): Promise<void> {
               counts,
               padding: Number(values.padding),
               openSender,
+              against: values.against,
             } as const;
-            const sides: Sides = values.history ? ["with history", "inbox"] : ["inbox", "by hand"];
+            const sides: Sides = values.history
+              ? ["with history", "inbox"]
+              : ["inbox", values.against ? "earlier" : "by hand"];
             console.log(
               `by ${by}, ${transactions} transactions, ${delayMs} ms, replicas: ${replicas}. ${await compare(job, sides, values.quick ? 1 : 3)}`,
             );
@@ -138,8 +145,12 @@ async function inNewDatabase(job: Job): Promise<Figures> {
   const pool = new pg.Pool({ connectionString: url, max: 1 }).on("error", () => undefined);
   try {
     await pool.query(tables);
-    if (job.side !== "by hand") await migrate(pool);
-    return await measure({ ...job, url }, pool);
+    const against = job.side === "earlier" ? job.against : undefined;
+    const library = against
+      ? ((await import(await libraryAt(against))) as { migrate: typeof migrate })
+      : { migrate };
+    if (job.side !== "by hand") await library.migrate(pool);
+    return await measure({ ...job, url, against }, pool);
   } finally {
     await pool.end();
     await admin(job.url, [`drop database ${database} with (force)`]);
@@ -148,10 +159,12 @@ async function inNewDatabase(job: Job): Promise<Figures> {
 
 /** Throws unless each payment was booked once, and got one receipt. */
 async function measure(
-  { side, transactions, url, delayMs, replicas, messages, seed, padding, counts, openSender }: Job,
+  { side, transactions, url, delayMs, replicas, messages, seed, padding, counts, openSender, against }: Job,
   pool: pg.Pool,
 ): Promise<Figures> {
-  const program = await bundle(join(import.meta.dirname, "replica.ts"));
+  const program = await (against
+    ? libraryAt(against, "bench/service/replica.ts")
+    : bundle(join(import.meta.dirname, "replica.ts")));
   const sender = await openSender();
   const plan: Plan = { side, transactions, url, delayMs, queue: sender.queue };
   const children = Array.from({ length: replicas }, () =>

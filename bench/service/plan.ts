@@ -9,7 +9,7 @@ export interface Queue {
 
 /** What a replica is told. */
 export interface Plan {
-  readonly side: "inbox" | "with history" | "by hand";
+  readonly side: "inbox" | "with history" | "earlier" | "by hand";
   readonly transactions: "own" | "shared";
   readonly url: string;
   /** Added to each round trip to the database. */
