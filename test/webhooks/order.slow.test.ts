@@ -207,24 +207,28 @@ test("a worker that only catches up for a repeat is no reason to accept another 
   assert.equal(status, 204);
 });
 
-test("with many schemas, a burst on one key is stored in order and in few transactions", async (t) => {
+test("with many schemas, a burst is stored in order and in few transactions", async (t) => {
   const { replica, pause, pool } = await vendorShop(t, {}, { schema: () => "tenant_a" });
   await pause();
   const one = replica();
   await one.start();
-  await Promise.all(Array.from({ length: 100 }, (_, i) => one.status(i + 1)));
+  await Promise.all(
+    Array.from({ length: 100 }, (_, i) => one.status(i + 1, { key: i < 50 ? "k" : `k${i}` })),
+  );
   const { rows } = await pool.query<{ entry: string; tx: string }>(
     "select 'a' || message_id as entry, xmin::text as tx from tenant_a.waiting order by position",
   );
   assert.deepEqual(
-    rows.map(({ entry }) => entry),
-    entries(1, 100),
+    rows.map(({ entry }) => entry).filter((entry) => entries(1, 50).includes(entry)),
+    entries(1, 50),
   );
   assert.ok(new Set(rows.map(({ tx }) => tx)).size < 50);
+  assert.equal(rows.length, 100);
 });
 
 for (const [name, lack] of Object.entries({
   fail,
+  "answer 404": () => new Response(null, { status: 404 }),
   "ask for quarantine": () => quarantine("no such row"),
   "fail for good": () => Promise.reject(new PermanentError("no such row")),
 }))
@@ -237,8 +241,8 @@ for (const [name, lack] of Object.entries({
     await until(waiting, (rows) => rows.every(({ code }) => code !== undefined));
     await service.stop();
     assert.deepEqual(
-      (await waiting()).map(({ attempts }) => attempts),
-      [0, 0, 0, 0],
+      (await waiting()).map(({ attempts, code }) => [attempts, code]),
+      Array(4).fill([0, "handler-failed"]),
     );
     state.trouble = undefined;
     await retryNow();

@@ -52,7 +52,9 @@ export async function putOff(
   const isTooSlow = failure.isScheduled === true && tookMs >= slowTryMs;
   const isPassed =
     isFaultless &&
-    (line.mayBePassed || isRefusal(error) || ((line.wasPassed || isTooSlow) && cause === "outside"));
+    (line.mayBePassed ||
+      (isRefusal(error) && !isTrial) ||
+      ((line.wasPassed || isTooSlow) && cause === "outside"));
   if (isFaultless && !isPassed) line.ofKey.isFailing = true;
   // Until it is passed, each later webhook of its key causes a try. These tries must not use up its days.
   const tries = Math.max(1, (pending?.deferrals ?? 0) + (line?.isFollowed === true && !isPassed ? 0 : 1));

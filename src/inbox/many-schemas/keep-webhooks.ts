@@ -1,10 +1,12 @@
 import { ignore } from "../../errors.ts";
 import { addNotes, notesOf } from "../../message/create-message.ts";
 import { isRejected, type Message, type Received } from "../../message/message.ts";
-import { tableLocks, type TableLock } from "../../store/locks.ts";
+import { tableLocks } from "../../store/locks.ts";
 import { detourName } from "../../store/many-schemas/detour-name.ts";
 import type { SchemaStores } from "../../store/many-schemas/schema-stores.ts";
+import { waits } from "../../store/queue/waits.ts";
 import type { Store } from "../../store/store.ts";
+import { groupBy } from "../../util/group-by.ts";
 import { within } from "../../util/within.ts";
 import { asError, isStoreAway } from "../failure/classify-error.ts";
 import type { Inbox } from "../inbox.ts";
@@ -27,7 +29,7 @@ export interface KeepingParts {
   readonly detourOf: (name: string, store: Store) => Inbox;
 }
 
-/** Webhooks of one key that are stored together. The list is emptied when their turn comes. */
+/** Webhooks of one schema and source that are stored together. The list is emptied when their turn comes. */
 interface Group {
   readonly webhooks: Message[];
   readonly kept: Promise<readonly Processed[]>;
@@ -38,33 +40,52 @@ type Keep = (own: Inbox, webhook: Message, call: CallOptions) => Promise<Process
 /** Returns `accept` for the webhook of a tenant. While its schema is locked, the webhook waits in `home`, as a broker's message does. */
 export function keepingWebhooks({ stores, storing, home, detourOf }: KeepingParts): Keep {
   const detours = new Map<string, Inbox>();
-  /** The last group of each key. The next one waits for it, so that it goes to the same place. */
+  /** The last group of each schema and source. The next one waits for it, so that the webhooks of a key go to the same place. */
   const last = new Map<string, Group>();
+
+  /** Finds the webhooks that can go to their own schema: it is not locked, and none of their key waits in `home`. */
+  async function direct(
+    schema: string,
+    webhooks: readonly Message[],
+    source: string,
+  ): Promise<readonly Message[]> {
+    if (stores.isSilent(schema)) return [];
+    if ((await tableLocks(storing, schema)).some(({ table }) => readFirst.includes(table))) return [];
+    const name = detourName(home.consumer, schema);
+    if (!(await waits(storing, name))) return webhooks;
+    const lines = [...groupBy(webhooks, ({ tenant, key }) => `${tenant}\0${key}`).values()];
+    const areKept = await Promise.all(lines.map(([first]) => home.answers.waits(first!, source, name)));
+    return lines.filter((_, i) => !areKept[i]).flat();
+  }
 
   async function keep(own: Inbox, webhooks: readonly Message[], call: CallOptions): Promise<Processed[]> {
     const schema = stores.schemaOf(webhooks[0]!);
-    const name = detourName(home.consumer, schema);
-    const isKept =
-      stores.isSilent(schema) || (await home.answers.waits(webhooks[0]!, call.source!, name).catch(asError));
+    const found = await direct(schema, webhooks, call.source!).catch((error: unknown) =>
+      isStoreAway(error) ? asError(error) : webhooks,
+    );
     // A second try would only double the wait.
-    if (isKept instanceof Error && isStoreAway(isKept)) {
-      const failed = { outcome: "failed", settle: "retry", retryAfterMs: 1_000, error: isKept } as const;
+    if (found instanceof Error) {
+      const failed = { outcome: "failed", settle: "retry", retryAfterMs: 1_000, error: found } as const;
       for (const webhook of webhooks) addNotes(webhook, { storing: failed });
       return webhooks.map(() => failed);
     }
-    const locks = (): Promise<readonly TableLock[]> => tableLocks(storing, schema).catch(() => []);
-    let tried: Processed[] = [];
-    if (isKept !== true && !(await locks()).some(({ table }) => readFirst.includes(table))) {
-      tried = await own.accept(webhooks, call);
-      const isLocked = tried.some(({ outcome }) => outcome === "busy") && (await locks()).length > 0;
-      if (!stores.isSilent(schema) && !isLocked) return tried;
+    const tried = found.length > 0 ? await own.accept(found, call) : [];
+    const isBusy = tried.some(({ outcome }) => outcome === "busy");
+    const isAway =
+      stores.isSilent(schema) || (isBusy && (await tableLocks(storing, schema).catch(() => [])).length > 0);
+    const outcomes = new Map(found.map((webhook, i) => [webhook, tried[i]!]));
+    const left = webhooks.filter(
+      (one) => !outcomes.has(one) || (isAway && outcomes.get(one)!.settle !== "ack"),
+    );
+    if (left.length > 0) {
+      const name = detourName(home.consumer, schema);
+      // No repeat can take the place of a copy there.
+      for (const webhook of left) addNotes(webhook, { unapplied: undefined });
+      if (!detours.has(name)) detours.set(name, detourOf(name, storing));
+      for (const [i, kept] of (await detours.get(name)!.accept(left, call)).entries())
+        outcomes.set(left[i]!, kept);
     }
-    const left = webhooks.filter((_, i) => tried[i]?.settle !== "ack");
-    // No repeat can take the place of a copy there.
-    for (const webhook of left) addNotes(webhook, { unapplied: undefined });
-    if (!detours.has(name)) detours.set(name, detourOf(name, storing));
-    const kept = await detours.get(name)!.accept(left, call);
-    return webhooks.map((webhook, i) => kept[left.indexOf(webhook)] ?? tried[i]!);
+    return webhooks.map((webhook) => outcomes.get(webhook)!);
   }
 
   function openGroup(key: string, own: Inbox, call: CallOptions): Group {
@@ -77,7 +98,7 @@ export function keepingWebhooks({ stores, storing, home, detourOf }: KeepingPart
   }
 
   return async (own, webhook, call) => {
-    const key = [stores.schemaOf(webhook), call.source, webhook.tenant, webhook.key ?? webhook.id].join("\0");
+    const key = `${stores.schemaOf(webhook)}\0${call.source}`;
     const open = last.get(key);
     const { webhooks, kept } = open?.webhooks.length ? open : openGroup(key, own, call);
     const place = webhooks.push(webhook) - 1;

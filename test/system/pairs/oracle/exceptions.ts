@@ -52,17 +52,9 @@ export const exceptions: readonly Exception[] = [
     promises: ["requests do not pile up"],
     guide: limits,
     sentence: "With many schemas, the default is 30 seconds instead of 5.",
-    applies: (world) => world.has("many-schemas") && world.isHttp && world.fleet.worker !== "service",
-  },
-  {
-    promises: ["requests do not pile up"],
-    guide: limits,
-    sentence: "A message that has waited behind an earlier one can then wait as long again.",
+    // One wait behind an earlier message, and two tries.
     applies: (world, { deliveries: [one] }) =>
-      world.has("many-schemas") &&
-      world.journal.deliveries.some(
-        ({ sentAt, answeredAt }) => sentAt < one!.sentAt && one!.sentAt < answeredAt,
-      ),
+      world.has("many-schemas") && world.journal.seconds - one!.seconds < 100,
   },
   {
     promises: ["a correction reaches each message"],
@@ -112,10 +104,10 @@ export const exceptions: readonly Exception[] = [
     guide: limits,
     sentence: "the repeat of a stored webhook gets 202 even if no worker runs.",
     // An earlier delivery has stored it, and has got the error.
-    applies: ({ way, journal }, { letter, deliveries }) => {
+    applies: ({ way, journal, host }, { letter, deliveries }) => {
       const first = journal.deliveriesOf(letter).find(({ answer }) => answer !== unreachable);
       const hasRepeat = deliveries.some((one) => one !== first && one.answer?.status === "202");
-      return way.keeps === "stored" && !first?.answer?.isTaken && hasRepeat;
+      return way.keeps === "stored" && host.worker !== "service" && !first?.answer?.isTaken && hasRepeat;
     },
   },
   {

@@ -63,15 +63,17 @@ export class Oracle {
   async awaitRefusals(): Promise<void> {
     const { journal } = this.#world;
     if (this.#world.has("source")) return sleep(10_000);
-    for (const delivery of journal.deliveries) {
-      while (!delivery.answer && journal.seconds < delivery.seconds + answerSeconds) await sleep(100);
-      if (!delivery.answer)
-        return this.fail(
+    const failed = this.failures.length;
+    for (const delivery of journal.deliveries)
+      for (let limit = answerSeconds; !delivery.answer && this.failures.length === failed; await sleep(100)) {
+        if (journal.seconds < delivery.seconds + limit) continue;
+        this.fail(
           "requests do not pile up",
-          `${delivery.letter.id} has waited for ${answerSeconds} seconds`,
+          `${delivery.letter.id} has waited for ${limit} seconds`,
           delivery,
         );
-    }
+        limit += answerSeconds;
+      }
   }
 
   /** The tables that have the text in some row. */
