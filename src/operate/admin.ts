@@ -330,13 +330,14 @@ export function adminWith(
     entry: (id) => findEntry(store, id),
 
     async decide(kind, id, decider) {
+      const who = checkedDecider(decider);
       if (kind === "retry") await refuseRetryOfRepaired(store, { ids: [id] });
-      return decide(store, kind, id, checkedDecider(decider));
+      return decide(store, kind, id, who);
     },
     async decideMany(kind, filter, { expected, ...decider }, { onProgress, signal } = {}) {
-      const chosen = checkedFilter(filter);
+      const [chosen, who] = [checkedFilter(filter), checkedDecider(decider)];
       if (kind === "retry") await refuseRetryOfRepaired(store, chosen);
-      const { id } = await decideMany(store, kind, chosen, checkedDecider(decider), expected);
+      const { id } = await decideMany(store, kind, chosen, who, expected);
       for (let finished = false; !finished && signal?.aborted !== true;) {
         finished = await carryOut(store, id);
         onProgress?.(await findDecision(store, id));

@@ -40,9 +40,9 @@ export async function rotate(store: Store, pace: Pace = usualPace): Promise<Rota
   );
   // The first rotation deletes nothing, so it never waits. After that, nothing goes while a source makes no progress.
   const notAfter =
-    held.length > 0
+    held.length > 0 || rows.length === 0
       ? new Date(0)
-      : new Date(Math.min(Date.now(), ...rows.map((row) => row.before!.getTime())));
+      : new Date(Math.min(...rows.map((row) => row.before!.getTime())));
   const skewMs = Math.min(pace.skewMs, Math.floor(windowMs / 2));
   const ended = await rotateLedger(store, { windowMs, skewMs, notAfter, lockTimeoutMs });
   if (ended === "window too short")
