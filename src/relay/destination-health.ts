@@ -1,7 +1,5 @@
 import type { Stuck } from "../store/stuck/stuck.ts";
-import { onlyPauses, reportDestinations, type ReportAnswer } from "../store/workers/report.ts";
 import type { RelayLimits } from "./limits.ts";
-import type { RelayContext } from "./relay-context.ts";
 
 /** How one destination is doing, as this relay sees it. */
 export interface DestinationHealth {
@@ -32,61 +30,6 @@ export interface DestinationHealth {
 /** No destination gets anything while the relay's database is away or locked. */
 export const withProblem = (health: DestinationHealth, problem: string | undefined): DestinationHealth =>
   problem === undefined ? health : { ...health, state: "paused", lastError: problem };
-
-interface Reporter {
-  readonly name: string;
-  health(): DestinationHealth;
-  /** Ends the wait of a paused destination. */
-  tryNow(): Promise<void>;
-  /** The same, but effects keep the time of their next attempt. */
-  skipPauses(): void;
-  /** Asks whether someone has paused the destination, if that would mend its health. */
-  lookForPause(): void;
-  /** Forgets the text of the last error, which may quote an erased payload. */
-  eraseError(): void;
-}
-
-/** The health of a destination, with those of `found` that are its own. */
-export function withStuck(reporter: Reporter, found: readonly Stuck[]): DestinationHealth {
-  const stuck = found.filter(({ destination }) => destination === reporter.name);
-  return stuck.length === 0 ? reporter.health() : { ...reporter.health(), stuck };
-}
-
-/** Returns a function that writes the health of all destinations to the database, for `inbox status`. */
-export function healthReport(
-  context: RelayContext,
-  reporters: readonly Reporter[],
-): (closed: boolean) => Promise<void> {
-  const { store, guard, watch, pace } = context;
-  const lastAsked = new Map<string, string | undefined>();
-  const forgot = new Map<string, string | undefined>();
-  const obey = async ({ destination, tryNow, erased }: ReportAnswer): Promise<void> => {
-    const reporter = reporters.find(({ name }) => name === destination);
-    if (erased !== undefined && erased !== forgot.get(destination)) reporter?.eraseError();
-    forgot.set(destination, erased);
-    if (tryNow === lastAsked.get(destination)) return;
-    if (tryNow?.startsWith(onlyPauses) === true) reporter?.skipPauses();
-    else await reporter?.tryNow();
-    lastAsked.set(destination, tryNow);
-  };
-  return (closed) => {
-    if (!closed) for (const one of reporters) one.lookForPause();
-    const healths = reporters.map((one) => ({
-      destination: one.name,
-      ...one.health(),
-      forgot: forgot.get(one.name),
-    }));
-    return reportDestinations(
-      store,
-      guard.workerId,
-      healths,
-      closed,
-      pace.isQuiet ? pace.inTransaction : undefined,
-    )
-      .then(async (answers) => void (await Promise.all(answers.map(obey))))
-      .catch(watch.failed);
-  };
-}
 
 /** How often a relay writes its health to the database, in milliseconds. */
 export const reportEveryMs = 2_000;

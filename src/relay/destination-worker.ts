@@ -43,6 +43,8 @@ interface Wanted {
 /** Sends the effects of one destination. Destinations do not wait for each other, except briefly while a suspect runs alone. */
 export class DestinationWorker {
   readonly name: string;
+  /** Its rate limit, if it has one. */
+  readonly limiter: RateLimiter | undefined;
   readonly #settings: DestinationSettings;
   readonly #context: RelayContext;
   readonly #slots: SlotLeases;
@@ -52,7 +54,6 @@ export class DestinationWorker {
   readonly #record: TrackRecord;
   readonly #settler: Settler;
   readonly #hand: EffectsInHand;
-  readonly #limiter: RateLimiter | undefined;
   readonly #sender: Sender;
   /** Woken when there may be effects to take. */
   readonly #work = new Wake();
@@ -113,7 +114,7 @@ export class DestinationWorker {
       settler: this.#settler,
       onRoom: () => this.#room.wake(),
     });
-    this.#limiter =
+    this.limiter =
       settings.rate &&
       new RateLimiter({
         context,
@@ -127,7 +128,7 @@ export class DestinationWorker {
       hand: this.#hand,
       recipients: this.#recipients,
       gate: guard.gate,
-      limiter: this.#limiter,
+      limiter: this.limiter,
     });
   }
 
@@ -143,12 +144,7 @@ export class DestinationWorker {
 
   /** Whether effects wait only a moment, for the rate limit or for a busy recipient. */
   get hasTurnSoon(): boolean {
-    return this.#limiter?.hasTurnSoon === true || this.#recipients.hasTurnSoon;
-  }
-
-  /** Its rate limit, if it has one. */
-  get limiter(): RateLimiter | undefined {
-    return this.#limiter;
+    return this.limiter?.hasTurnSoon === true || this.#recipients.hasTurnSoon;
   }
 
   start(): void {
@@ -172,6 +168,7 @@ export class DestinationWorker {
     void this.#memory.renew().then(() => this.#memory.isPausedByOperator && this.wake());
   }
 
+  /** Forgets the text of the last error, which may quote an erased payload. */
   eraseError(): void {
     this.#record.eraseError();
   }
@@ -188,7 +185,7 @@ export class DestinationWorker {
   async stop(graceMs: number): Promise<void> {
     this.#stopping = true;
     this.#hand.close();
-    this.#limiter?.stop();
+    this.limiter?.stop();
     this.#work.wake();
     this.#room.wake();
     await this.#running;
@@ -210,7 +207,7 @@ export class DestinationWorker {
       inHand: this.#hand.size,
       pausedForMs: waitMs > 0 ? waitMs : undefined,
       pausedRecipients: this.#recipients.paused(),
-      ...(this.#limiter?.reached && { rateLimited: this.#limiter.reached }),
+      ...(this.limiter?.reached && { rateLimited: this.limiter.reached }),
     };
     if (!this.#memory.isPausedByOperator) return health;
     // Nothing tries the destination now, so earlier failures would never end.
@@ -225,9 +222,9 @@ export class DestinationWorker {
       const now = performance.now();
       const pausedMs = Math.max(
         this.#pause.waitMs(now, true),
-        this.#limiter?.waitMs() ?? this.#gatherUntil - now,
+        this.limiter?.waitMs() ?? this.#gatherUntil - now,
       );
-      const most = this.#limiter?.mostToTake ?? Infinity;
+      const most = this.limiter?.mostToTake ?? Infinity;
       const room = this.#pause.isOn ? this.#roomForProbe() : Math.min(this.#hand.room(), most);
       if (unread !== undefined) await this.#waitForPauses(unread);
       else if (this.#memory.isPausedByOperator) await this.#waitForWork(pausedLookMs);
@@ -278,7 +275,7 @@ export class DestinationWorker {
   async #take(most: number): Promise<boolean> {
     const isForProbe = this.#pause.isOn;
     try {
-      const inTheWay = await this.#limiter?.tendLines(this.#hand.size > 0 || !this.#slots.isEmpty);
+      const inTheWay = await this.limiter?.tendLines(this.#hand.size > 0 || !this.#slots.isEmpty);
       // A large backlog needs many turns until it is in its line. Other tenants do not wait for that.
       const passOver = !isForProbe && inTheWay?.length ? inTheWay : undefined;
       const first = passOver === undefined ? 0 : (await this.#takeAndSend({ most, passOver })).count;
@@ -371,7 +368,7 @@ export class DestinationWorker {
     this.#hand.leave(taken);
   }
 
-  async #waitForWork(mostMs = this.#limiter?.tendInMs): Promise<void> {
+  async #waitForWork(mostMs = this.limiter?.tendInMs): Promise<void> {
     // What waits may be in other hands. Asking for it at every turn would only cost time.
     if (this.#emptyTakes > 0 && !this.#stopping) await sleep(Math.min(this.#emptyTakes * 5, 100));
     this.#emptyTakes++;

@@ -5,6 +5,7 @@ import type { AsJson } from "../outbox/destinations.ts";
 import { digestToSend } from "../store/converted-effect.ts";
 import { familyDigest } from "../store/effects/shared-ids.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
+import { parseJson } from "../util/parse-json.ts";
 
 /** An effect as its destination gets it. `Json`: the type of the `json` that it was requested with. */
 export interface Effect<Json = unknown> {
@@ -80,13 +81,10 @@ export function effectOf(destination: string, taken: TakenEffect): Effect {
     attempt: taken.attempts + taken.deferrals + 1,
     text,
     json() {
-      const read = text();
-      try {
-        return read === null ? null : (JSON.parse(read) as unknown);
-      } catch {
-        // The error of JSON.parse quotes the payload.
-        throw malformed(id, "JSON");
-      }
+      // The error of JSON.parse quotes the payload.
+      const json = parseJson(text() ?? "null");
+      if (json === undefined) throw malformed(id, "JSON");
+      return json;
     },
   };
   if (taken.origin !== undefined) origins.set(effect, taken.origin);

@@ -133,27 +133,21 @@ export class RelayOnce {
     await finishDecisions(store, stopping);
     let turns = await nextTurns(store, destinations);
     let backlogs = await readBacklogs(store, queues);
-    let healths: ReturnType<RelayParts["health"]> = {};
-    let workers: RelayParts["workers"] = [];
+    let relay: RelayParts | undefined;
     if (backlogs.some(({ dueInMs }) => dueInMs === 0)) {
       // A scheduled call has no stream to wait for.
-      const relay = relayParts(
-        { ...limits, gatherMs: 0 },
-        { ...options, logger, destinations },
-        { store, asked },
-      );
+      relay = relayParts({ ...limits, gatherMs: 0 }, { ...options, logger, destinations }, { store, asked });
       sending.relays.push(relay);
       await sendDue(sending, relay);
       turns = await nextTurns(store, destinations);
       backlogs = await readBacklogs(store, queues);
-      healths = relay.health();
-      workers = relay.workers;
     }
+    const healths = relay?.health() ?? {};
     for (const name of Object.keys(destinations)) {
       const pausedMs = unopened.has(name) ? firstPauseMs : (healths[name]?.pausedForMs ?? 0);
       const dueInMs = backlogs.find(({ queue }) => queue === destinationQueue(name))?.dueInMs;
       const turnInMs = turns.get(name) ?? Infinity;
-      const limitedMs = workers.find((worker) => worker.name === name)?.limiter?.closedForMs ?? 0;
+      const limitedMs = relay?.workers.find((worker) => worker.name === name)?.limiter?.closedForMs ?? 0;
       if (dueInMs !== undefined && healths[name]?.pausedByOperator !== true)
         call.effects.noteDue(Math.max(Math.min(dueInMs, turnInMs), pausedMs, limitedMs));
     }

@@ -6,8 +6,10 @@ import { CrashGuard } from "../queue/crash-guard.ts";
 import { checkStore } from "../store/check-store.ts";
 import { isSchemaStores } from "../store/many-schemas/schema-stores.ts";
 import { destinationQueue, relayQueue } from "../store/queue/queue-name.ts";
+import type { Stuck } from "../store/stuck/stuck.ts";
+import { onlyPauses, reportDestinations, type ReportAnswer } from "../store/workers/report.ts";
 import type { RelayOptions } from "./create-relay.ts";
-import { healthReport, withProblem, withStuck, type DestinationHealth } from "./destination-health.ts";
+import { withProblem, type DestinationHealth } from "./destination-health.ts";
 import { destinationSettings, readingOf } from "./destination-settings.ts";
 import { DestinationWorker } from "./destination-worker.ts";
 import type { RelayLimits } from "./limits.ts";
@@ -69,4 +71,46 @@ export function relayParts(
       ]),
     );
   return { context, workers, queues, alarm, stopTimeoutMs, report: healthReport(context, workers), health };
+}
+
+/** The health of a destination, with those of `found` that are its own. */
+function withStuck(worker: DestinationWorker, found: readonly Stuck[]): DestinationHealth {
+  const stuck = found.filter(({ destination }) => destination === worker.name);
+  return stuck.length === 0 ? worker.health() : { ...worker.health(), stuck };
+}
+
+/** Returns a function that writes the health of all destinations to the database, for `inbox status`. */
+function healthReport(
+  context: RelayContext,
+  workers: readonly DestinationWorker[],
+): (closed: boolean) => Promise<void> {
+  const { store, guard, watch, pace } = context;
+  const lastAsked = new Map<string, string | undefined>();
+  const forgot = new Map<string, string | undefined>();
+  const obey = async ({ destination, tryNow, erased }: ReportAnswer): Promise<void> => {
+    const worker = workers.find(({ name }) => name === destination);
+    if (erased !== undefined && erased !== forgot.get(destination)) worker?.eraseError();
+    forgot.set(destination, erased);
+    if (tryNow === lastAsked.get(destination)) return;
+    if (tryNow?.startsWith(onlyPauses) === true) worker?.skipPauses();
+    else await worker?.tryNow();
+    lastAsked.set(destination, tryNow);
+  };
+  return (closed) => {
+    if (!closed) for (const one of workers) one.lookForPause();
+    const healths = workers.map((one) => ({
+      destination: one.name,
+      ...one.health(),
+      forgot: forgot.get(one.name),
+    }));
+    return reportDestinations(
+      store,
+      guard.workerId,
+      healths,
+      closed,
+      pace.isQuiet ? pace.inTransaction : undefined,
+    )
+      .then(async (answers) => void (await Promise.all(answers.map(obey))))
+      .catch(watch.failed);
+  };
 }
