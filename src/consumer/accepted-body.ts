@@ -15,12 +15,6 @@ type Payload = AskedEffect["payload"];
 /** The keys that lead to a part of a body. `*` stands for each item of a list. Empty for the whole body. */
 type Place = readonly string[];
 
-/** What a schema said of a body's JSON, right after it had accepted the body. */
-export interface Acceptance {
-  /** The parts that cannot be checked as JSON. */
-  readonly unchecked: readonly Place[];
-}
-
 /** The most characters of places that are stored with an effect. */
 const longestPlaces = 1_000;
 
@@ -56,16 +50,15 @@ export function acceptanceOf(schema: StandardSchemaV1, { destination, payload }:
   return `accepted ${placesText(places)}`;
 }
 
-/** Reads what `acceptanceOf` wrote. Earlier releases and `createOutbox` store effects without that. */
-export function readAcceptance(stored: string | undefined): Acceptance | undefined {
+/** The parts that cannot be checked as JSON, as `acceptanceOf` wrote them. Earlier releases and `createOutbox` store none. */
+export function uncheckedPlaces(stored: string | undefined): readonly Place[] {
   const [, places] = /^accepted (\[.*\])$/s.exec(stored ?? "") ?? [];
-  if (places === undefined) return undefined;
-  return { unchecked: JSON.parse(places) as Place[] };
+  return places === undefined ? [] : (JSON.parse(places) as Place[]);
 }
 
 /** Returns the issues of a body that JSON cannot have caused. `find` asks today's schema. */
 export function issuesSince(
-  { unchecked }: Acceptance,
+  unchecked: readonly Place[],
   json: unknown,
   find: (body: unknown) => Issues | undefined,
 ): Issues {
@@ -97,10 +90,10 @@ export function forRepair(
   destination: string,
   stored: string | undefined,
 ): StandardSchemaV1 {
-  const acceptance = readAcceptance(stored);
-  if (acceptance === undefined || acceptance.unchecked.length === 0) return schema;
+  const unchecked = uncheckedPlaces(stored);
+  if (unchecked.length === 0) return schema;
   function validate(value: unknown): StandardSchemaV1.Result<unknown> {
-    const issues = issuesSince(acceptance!, value, (json) => issuesOf(schema, destination, json));
+    const issues = issuesSince(unchecked, value, (json) => issuesOf(schema, destination, json));
     return issues.length === 0 ? { value } : { issues };
   }
   return { "~standard": { version: 1, vendor: schema["~standard"].vendor, validate } };

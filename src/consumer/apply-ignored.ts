@@ -32,21 +32,9 @@ import {
  * What became of ignored messages. `stillIgnored`: the route does not take them. `known`: their id was applied, stored or discarded, in
  * any shape and by any route. `waiting`: stored behind their key. `failed` and `heldBack` behind a failed one: they stay ignored.
  */
-export type ApplyCounts = Record<
-  | "applied"
-  | "stillIgnored"
-  | "known"
-  | "erased"
-  | "superseded"
-  | "waiting"
-  | "late"
-  | "quarantined"
-  | "failed"
-  | "heldBack",
-  number
->;
+export type ApplyCounts = typeof noCounts;
 
-const noCounts = (): ApplyCounts => ({
+const noCounts = {
   applied: 0,
   stillIgnored: 0,
   known: 0,
@@ -57,7 +45,7 @@ const noCounts = (): ApplyCounts => ({
   quarantined: 0,
   failed: 0,
   heldBack: 0,
-});
+};
 
 /** The ignored messages of a route, up to the moment at which this was made. */
 export interface IgnoredMessages {
@@ -93,7 +81,7 @@ export async function findIgnored(place: RouteInSchema, given: HistoryRange): Pr
   } as const;
   const chosen = (counts: ApplyCounts): AsyncIterable<Message> =>
     choose({ ...place, history }, { ...filter, type }, counts);
-  const leftOut = noCounts();
+  const leftOut = { ...noCounts };
   let wouldRun = 0;
   for await (const _ of chosen(leftOut)) wouldRun++;
   // An erased row has no type any more.
@@ -116,7 +104,7 @@ export async function findIgnored(place: RouteInSchema, given: HistoryRange): Pr
     const decision = await transaction(store, (tx) =>
       insertDecision(tx, decider, { kind: "apply", queue: consumer, subject }),
     );
-    const counts = { ...noCounts(), erased: leftOut.erased };
+    const counts = { ...noCounts, erased: leftOut.erased };
     const failedKeys = new Set<string>();
     let [left, paused] = [wouldRun, false];
     for await (const message of chosen(counts)) {

@@ -1,4 +1,5 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
+import { destinationNames } from "../relay/destination-names.ts";
 import { receiverOptionNames } from "../webhooks/option-names.ts";
 import { InboxError, invalidOption } from "../errors.ts";
 import { checkHandler } from "../inbox/handler.ts";
@@ -72,15 +73,12 @@ const { inbox: _5, handler: _6, identity: _7, source: _8, ...ofReceiver } = rece
 /** The options of a route's `webhook`. */
 export const webhookNames: OptionNames<Webhook> = { ...ofReceiver, path: true, receiver: true };
 
-const destinationNames: OptionNames<OwnDestination> = {
+const { maxBatch: _9, ...ofDelivery } = destinationNames;
+const ownNames: OptionNames<OwnDestination> = {
   validate: true,
   deliver: true,
   recipientOf: true,
-  concurrency: true,
-  timeoutMs: true,
-  retry: true,
-  afterRefusal: true,
-  rateLimit: true,
+  ...ofDelivery,
 };
 
 /** Other names could be those of the lower-level calls, such as `process` or `kafka:payments`. */
@@ -214,11 +212,7 @@ function checkDestination(_name: string, destination: DestinationDefinition): vo
       "A destination needs the function deliver, or via: () => httpDestination({ url }) or the like.",
     );
   try {
-    checkNames(
-      "",
-      destination as object,
-      via === undefined ? destinationNames : { via: true, validate: true },
-    );
+    checkNames("", destination as object, via === undefined ? ownNames : { via: true, validate: true });
   } catch (error) {
     const advice =
       "A built-in destination and all its options go into via: () => httpDestination({ url, rateLimit }).";

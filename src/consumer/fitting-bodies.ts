@@ -6,15 +6,7 @@ import { showValue } from "../message/show-value.ts";
 import { refused, type Answer } from "../relay/answer.ts";
 import type { DeliveryContext, Destination } from "../relay/destination.ts";
 import { orderOf, originOf, type Effect } from "../relay/effect.ts";
-import {
-  isoTime,
-  issuesOf,
-  issuesSince,
-  jsonIn,
-  pathOf,
-  readAcceptance,
-  type Issues,
-} from "./accepted-body.ts";
+import { isoTime, issuesOf, issuesSince, jsonIn, pathOf, uncheckedPlaces } from "./accepted-body.ts";
 
 /** Returns a destination that refuses effects whose bodies do not fit the schema, and passes the others on. */
 export function onlyFitting(schema: StandardSchemaV1, real: Destination): Destination {
@@ -56,10 +48,8 @@ function unfitBody(schema: StandardSchemaV1, effect: Effect): unknown {
   try {
     const { destination, payload } = effect;
     const json = jsonIn(payload);
-    const acceptance = readAcceptance(originOf(effect));
-    const find = (body: unknown): Issues | undefined => issuesOf(schema, destination, body);
-    const found =
-      acceptance === undefined ? Array.from(find(json) ?? []) : issuesSince(acceptance, json, find);
+    const unchecked = uncheckedPlaces(originOf(effect));
+    const found = issuesSince(unchecked, json, (body) => issuesOf(schema, destination, body));
     const issues = found.filter((issue) => !isLostInJson(issue, json));
     if (issues.length === 0) return undefined;
     return new InboxError(

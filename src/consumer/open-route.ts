@@ -20,7 +20,7 @@ import { allPaths, pathsIn } from "../message/former-paths.ts";
 import { declared } from "../options/rules.ts";
 import { tuned } from "../util/tuning.ts";
 import { routeOf, type ReadRoute } from "./bind-route.ts";
-import { named, pathOf, type AnyRoute } from "./check-definition.ts";
+import { named, pathOf, routeOverrideNames, type AnyRoute } from "./check-definition.ts";
 import { historyWindow } from "./history-window.ts";
 import type { ForReceiver, ForSource, MakeSource } from "./route-definition.ts";
 import { senderIn } from "../message/senders/sender.ts";
@@ -79,18 +79,8 @@ export class OpenRoute {
 
   /** Throws `invalid-option`. */
   constructor(name: string, definition: AnyRoute, parts: RouteParts) {
-    const {
-      format: _,
-      validate,
-      handler,
-      transactions,
-      mode,
-      maxInHand,
-      maxInHandBytes,
-      kept,
-      ...rest
-    } = definition;
-    const { source: _1, webhook: _2, tenant: _3, formerNames: _4, ignore, history, ...overrides } = rest;
+    const { validate, handler, transactions, mode, maxInHand, maxInHandBytes, kept, ...rest } = definition;
+    const overrides = Object.entries(rest).filter(([option]) => option in routeOverrideNames);
     const { log, hasNeighbours, checkEffect, watch } = parts;
     this.name = name;
     this.definition = definition;
@@ -107,8 +97,8 @@ export class OpenRoute {
       name,
       names: this.names,
       storesAs: this.storesAs,
-      ignore,
-      historyMs: historyWindow(history, parts.inbox.retention),
+      ignore: rest.ignore,
+      historyMs: historyWindow(rest.history, parts.inbox.retention),
       handler,
       log,
       hasNeighbours,
@@ -118,7 +108,7 @@ export class OpenRoute {
     };
     const options = {
       ...parts.inbox,
-      ...Object.fromEntries(Object.entries(overrides).filter(([, value]) => value !== undefined)),
+      ...Object.fromEntries(overrides.filter(([, value]) => value !== undefined)),
       payloadSchema: validate as undefined,
       transactions: transactions ?? (typeof handler === "function" ? "own" : "shared"),
       logger: log,

@@ -5,7 +5,7 @@ import type { ReplayHandler } from "../operate/replay/handler-effects.ts";
 import { declaredBasis } from "../operate/replay/declared-basis.ts";
 import { planReplay, type ReplayPlan } from "../operate/replay/plan-replay.ts";
 import { replayTarget } from "../operate/replay/policy.ts";
-import type { Declared, ReplayBasis } from "../operate/replay/replay-basis.ts";
+import type { ReplayBasis } from "../operate/replay/replay-basis.ts";
 import { ReplayCounter } from "../operate/replay/replay-counts.ts";
 import type { ReplaySource } from "../operate/replay/replay-source.ts";
 import { replay, type Replay, type ReplayOptions } from "../operate/replay/replay.ts";
@@ -13,8 +13,7 @@ import { storedBodies } from "../operate/replay/stored-bodies.ts";
 import { checkNames } from "../options/known-options.ts";
 import { isSchemaStores } from "../store/many-schemas/schema-stores.ts";
 import { readSources } from "../store/queue/read-bodies.ts";
-import type { Store } from "../store/store.ts";
-import { historyFor, type FromHistory } from "./replay-history.ts";
+import { historyFor, type FromHistory, type RouteInSchema } from "./replay-history.ts";
 import { openPartsOf, type Consumer } from "./define-consumer.ts";
 import type { OpenRoute } from "./open-route.ts";
 import type { ForSource } from "./route-definition.ts";
@@ -213,10 +212,8 @@ const ofRoute = (route: string, source: ReplaySource): ReplaySource => ({
     }),
 });
 
-interface StoredParts extends Pick<Declared, "home">, Pick<OpenReplay, "warn"> {
-  readonly route: OpenRoute;
+interface StoredParts extends RouteInSchema, Pick<OpenReplay, "warn"> {
   readonly routes: readonly OpenRoute[];
-  readonly store: Store;
 }
 
 /** Reads only the messages that carry one of the route's names. */

@@ -8,7 +8,7 @@ import { allPaths, pathsIn } from "../message/former-paths.ts";
 import { showValue } from "../message/show-value.ts";
 import { checkNames } from "../options/known-options.ts";
 import { startService, type Service, type ServiceOptions } from "../service/service.ts";
-import { isSchemaStores } from "../store/many-schemas/schema-stores.ts";
+import { homeStore } from "../store/many-schemas/schema-stores.ts";
 import { ping } from "../store/ping.ts";
 import { storedSources } from "../store/queue/stored-sources.ts";
 import type { OpenConsumer } from "./open-consumer.ts";
@@ -75,7 +75,7 @@ async function partsOf(opened: OpenConsumer): Promise<ServiceOptions> {
     else receivers[route.path] = receiverOf(route);
   }
   const relay = await opened.createRelay();
-  await ping(isSchemaStores(opened.store) ? opened.store.home : opened.store);
+  await ping(homeStore(opened.store));
   await reportStrays(opened);
   return { receivers, runs, relays: relay === undefined ? [] : [relay] };
 }
@@ -122,7 +122,7 @@ async function starterOf(
 /** Logs an error if messages are stored under a name that no route has. A running worker reports them only once they are due. */
 export async function reportStrays(opened: OpenConsumer): Promise<void> {
   const { store, definition, log } = opened;
-  const stored = await storedSources(isSchemaStores(store) ? store.home : store, definition.name);
+  const stored = await storedSources(homeStore(store), definition.name);
   const strays = stored.filter((source) => opened.routeOf(source) === undefined);
   if (strays.length === 0) return;
   log.error(
