@@ -121,10 +121,7 @@ export const withAddress = <Named extends Omit<EffectAddress, "digest" | "mayBeB
 function bodyOf(
   id: unknown,
   input: Omit<EffectInput, "id">,
-): {
-  readonly payload: Uint8Array | string | null;
-  readonly headers: Readonly<Record<string, string>> | undefined;
-} {
+): Pick<AskedEffect, "payload"> & Pick<EffectInput, "headers"> {
   const { payload, json, headers } = input;
   if ((payload === undefined) === (json === undefined)) {
     throw invalid(id, "Give either payload or json, not both.");

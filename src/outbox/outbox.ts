@@ -124,12 +124,7 @@ async function storeEffects(
     if (before === undefined) first.set(effect.digest, effect);
     else if (before.fingerprint !== effect.fingerprint) throw conflict(effect);
   }
-  const known = new Map(
-    (await sendEffects(store, tx, [...first.values()])).map(({ digest, fingerprint }) => [
-      digest,
-      fingerprint,
-    ]),
-  );
+  const known = await sendEffects(store, tx, [...first.values()]);
   for (const effect of first.values()) {
     const fingerprint = known.get(effect.digest);
     if (fingerprint !== undefined && fingerprint !== effect.fingerprint) throw conflict(effect);

@@ -1,5 +1,5 @@
-import { InboxError } from "../errors.ts";
 import type { DriverConnection } from "./drivers/driver.ts";
+import { doesNotAnswer } from "./many-schemas/silent-schemas.ts";
 import type { Store } from "./store.ts";
 
 /** A store for one user, who can give up on it. */
@@ -18,7 +18,7 @@ export function cuttableStore(store: Store): CuttableStore {
   const used = new Set<DriverConnection>();
   let isCut = false;
   const refuseIfCut = (): void => {
-    if (isCut) throw new InboxError("store-unavailable", `Schema "${store.schema}" does not answer.`);
+    if (isCut) throw doesNotAnswer(store.schema);
   };
   return {
     store: {

@@ -62,9 +62,7 @@ export class JoinedWork implements BuiltWork {
 }
 
 /** A template that is being written. */
-interface Open {
-  readonly parts: readonly string[];
-  readonly gaps: Template["gaps"];
+interface Open extends Template {
   /** How many comments had been written before it. */
   readonly comments: number;
   next: number;

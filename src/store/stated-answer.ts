@@ -1,4 +1,5 @@
 import { InboxError } from "../errors.ts";
+import { parseJson } from "../util/parse-json.ts";
 
 /**
  * A statement whose answer states what it has done, and to what: `new {a,b,c} except [b]`. The functions of the schema return only the
@@ -25,12 +26,7 @@ export const stated = (word: string, parameter: number, call: string): Stated =>
 /** Reads exceptions: a JSON array, or nothing. Throws `store-unavailable` for anything else. */
 export function exceptionList<Entry>(text: string): readonly Entry[] {
   if (text === "") return [];
-  let list: unknown;
-  try {
-    list = JSON.parse(text);
-  } catch {
-    throw unclearAnswer();
-  }
+  const list = parseJson(text);
   if (!Array.isArray(list)) throw unclearAnswer();
   return list as Entry[];
 }

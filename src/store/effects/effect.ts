@@ -28,9 +28,3 @@ export interface NewEffect extends AskedEffect {
   /** The first 16 bytes of the SHA-256 of the payload, in hex digits; `""` for none. */
   readonly fingerprint: string;
 }
-
-/** An effect that was requested before. */
-export interface KnownEffect {
-  readonly digest: string;
-  readonly fingerprint: string;
-}

@@ -15,7 +15,7 @@ import { destinationQueue } from "../queue/queue-name.ts";
 import { exceptionList, stated } from "../stated-answer.ts";
 import type { Statement } from "../statement.ts";
 import { gateOf, type EffectGate } from "./effect-gate.ts";
-import type { KnownEffect, NewEffect } from "./effect.ts";
+import type { NewEffect } from "./effect.ts";
 import { noteRequests } from "./requests.ts";
 
 /** A whole batch in one call, by `effect_pkey`. A function for the same reasons as the claim. */
@@ -70,12 +70,12 @@ export async function inCallersTransaction<Result>(
   }
 }
 
-/** Requests effects in a transaction that someone else opened and will end. Resolves with those that were requested before. */
+/** Requests effects in a transaction that someone else opened and will end. Resolves with the fingerprints of known effects, by digest. */
 export async function sendEffects(
   store: StoreFacts,
   tx: unknown,
   effects: readonly NewEffect[],
-): Promise<readonly KnownEffect[]> {
+): Promise<ReadonlyMap<string, string>> {
   const known = await inCallersTransaction(
     { tx, caller: "outbox.send", effects },
     async (transaction, proof) => {
@@ -85,7 +85,7 @@ export async function sendEffects(
       return exceptionList<[digest: string, fingerprint: string | null]>(sending.exceptions(rows, values));
     },
   );
-  return (known ?? []).map(([digest, fingerprint]) => ({ digest, fingerprint: fingerprint ?? "" }));
+  return new Map((known ?? []).map(([digest, fingerprint]) => [digest, fingerprint ?? ""]));
 }
 
 /**

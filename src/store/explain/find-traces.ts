@@ -255,12 +255,8 @@ export const findTraces = (store: StoreCore, name: TraceName, digest: string): P
     };
   });
 
-interface Standing extends LedgerRow {
-  readonly at: Date;
+interface Standing extends LedgerRow, Pick<Traces, "at" | "ignoredAt" | "requestedAt" | "inBundle"> {
   readonly inLedger: boolean;
-  readonly ignoredAt: Date | undefined;
-  readonly requestedAt: Date | undefined;
-  readonly inBundle: boolean;
 }
 
 /** An answer can quote the effect, so it is encrypted like an error. */

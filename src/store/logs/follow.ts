@@ -6,17 +6,13 @@ import type { Statement } from "../statement.ts";
 import { standing, type LogPosition, type RecordPosition } from "./log-position.ts";
 
 /** A log that this transaction has locked. */
-export interface FollowedLog {
-  readonly log: string;
-  readonly epoch: string;
+export interface FollowedLog extends LogPosition {
   /** Everything up to this offset is applied, stored or in quarantine. `undefined`: nothing yet. */
   readonly applied: bigint | undefined;
 }
 
 /** Moves the applied offset of a log. */
-export interface LogMove {
-  readonly log: string;
-  readonly epoch: string;
+export interface LogMove extends LogPosition {
   readonly offset: bigint;
 }
 
@@ -42,9 +38,7 @@ select 1 / (case when count(*) = cardinality($2::text::text[]) then 1 else 0 end
 /** Ends a wait for a lock after a second, in this transaction. */
 export const lockTimeoutSql = "select set_config('lock_timeout', '1000', true)";
 
-export interface FollowRow {
-  readonly log: string;
-  readonly epoch: string;
+export interface FollowRow extends LogPosition {
   readonly applied: string | null | undefined;
   readonly parked: boolean;
 }

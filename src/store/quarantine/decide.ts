@@ -69,7 +69,6 @@ interface Proposal {
   readonly digest?: string;
   /** The row's payload, to compare it with fingerprints that were made in another way. */
   readonly payload?: Uint8Array | null | undefined;
-  readonly schema?: string;
 }
 
 /**
@@ -85,13 +84,12 @@ export async function decide(
   if (!isRowId(id)) throw entryMissing(id);
   return transaction(store, async (connection) => {
     // The function decide does not know `conflictsWithLate`, `earlierRepairs` and `isFromReplay`.
-    const obstacle = await obstacleTo(connection, kind, id, { schema: store.schema });
+    const obstacle = await obstacleTo(connection, kind, id);
     if (obstacle !== undefined) throw obstacle;
     const decision = await insertDecision(connection, decider, { kind, subject: { id }, matched: 1 });
     const values = [decision, kind, numberArray([id])];
     const reached = await onlyValue<number>(connection.rows(decideSql, values));
-    if (reached === 0)
-      throw (await obstacleTo(connection, kind, id, { schema: store.schema })) ?? entryMissing(id);
+    if (reached === 0) throw (await obstacleTo(connection, kind, id)) ?? entryMissing(id);
     return decision;
   });
 }
@@ -138,7 +136,7 @@ export async function obstacleTo(
   connection: Connection,
   kind: DecisionKind | "repair",
   id: string,
-  { digest, payload, schema = "inbox" }: Proposal,
+  { digest, payload }: Proposal = {},
 ): Promise<InboxError | undefined> {
   const [row] = await connection.rows<Obstacle>(obstacleSql, [id, digest]);
   if (row === undefined) return entryMissing(id);
@@ -154,7 +152,7 @@ export async function obstacleTo(
     return new InboxError(
       "decision-needs",
       `Entry ${id} is late: it may have been applied before its id was deleted. Find out whether it was. If not, run: ` +
-        printedCommand(schema, `quarantine retry ${id} --late`),
+        printedCommand(connection.schema, `quarantine retry ${id} --late`),
     );
   }
   if (kind === "apply" && row.code !== "late") {

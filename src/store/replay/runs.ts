@@ -1,5 +1,6 @@
 import { onlyValue, query, type StoreCore } from "../connection.ts";
 import type { Decider } from "../quarantine/decision.ts";
+import { openErrors } from "../quarantine/quarantine-row.ts";
 import { safeText } from "../safe-text.ts";
 
 /** One run of a replay, as it is recorded. Times are the database's. */
@@ -142,12 +143,7 @@ export async function listReplays(
     limit = 100,
   }: { readonly consumer?: string | undefined; readonly limit?: number | undefined } = {},
 ): Promise<readonly ReplayRow[]> {
-  const rows = await query<ReplayRow>(store, listSql, [consumer, limit]);
-  return Promise.all(
-    rows.map(async (row) =>
-      row.error === undefined ? row : { ...row, error: await store.sealer.openText(row.error) },
-    ),
-  );
+  return openErrors(store, await query<ReplayRow>(store, listSql, [consumer, limit]));
 }
 
 /** Whether messages were processed under a name by something else than a replay with this policy. */

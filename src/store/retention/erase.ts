@@ -326,9 +326,7 @@ export async function eraseLocked(
   };
 }
 
-interface UnsentEffect {
-  readonly destination: string;
-  readonly id: string;
+interface UnsentEffect extends ErasedEffect {
   /** `undefined` in a bundle. */
   readonly digest: string | undefined;
 }

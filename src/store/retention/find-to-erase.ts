@@ -116,7 +116,6 @@ interface Row extends Match, Omit<BodyRow, "headers"> {
   readonly tenant: string | undefined;
   readonly producer: string | undefined;
   readonly key: string | undefined;
-  readonly owner: string | undefined;
   readonly headers: string | undefined;
   /** What came in place of an id, or the answer of a destination. */
   readonly note: string | undefined;

@@ -1,6 +1,6 @@
 import { InboxError } from "../../errors.ts";
 import { showValue } from "../../message/show-value.ts";
-import { query, transaction, undone, type StoreCore } from "../connection.ts";
+import { onlyValue, query, transaction, undone, type StoreCore } from "../connection.ts";
 import { insertDecision, type Decider } from "../quarantine/decision.ts";
 import { sourceKey } from "./progress.ts";
 import { routeStatement } from "../queue/routes.ts";
@@ -49,13 +49,10 @@ export const retireSource = (
   decider: Decider,
 ): Promise<boolean> =>
   transaction<boolean>(store, async (connection) => {
-    const [row] = await connection.rows<{ readonly readers: number }>(readersSql, [
-      consumer,
-      sourceKey(source),
-    ]);
-    if (row!.readers > 0) {
+    const readers = await onlyValue<number>(connection.rows(readersSql, [consumer, sourceKey(source)]));
+    if (readers > 0) {
       const reads = source === "" ? "run" : `read ${showValue(source)}`;
-      const text = `${row!.readers} ${row!.readers === 1 ? "process" : "processes"} of ${showValue(consumer)} still ${reads}. Stop them first.`;
+      const text = `${readers} ${readers === 1 ? "process" : "processes"} of ${showValue(consumer)} still ${reads}. Stop them first.`;
       throw new InboxError("source-in-use", text);
     }
     const deleted = await connection.rows(deleteSql, [consumer, sourceKey(source)]);
