@@ -32,18 +32,9 @@ export interface Certification {
 }
 
 export function certify(parts: StageParts): Certification {
-  const kinds = Object.entries(cases) as readonly (readonly [CaseId, CaseKind])[];
-  const all: readonly { id: CaseId; name: string; judge(stage: Stage): Promise<Problem | undefined> }[] = [
-    ...kinds.map(([id, kind]) => ({
-      id,
-      name: kind.name,
-      judge: (stage: Stage) => judgeTables(stage, id, kind),
-    })),
-    {
-      id: "outside",
-      name: "nothing happens outside the transaction",
-      judge: (stage) => judgeCalls(stage, parts.ignore),
-    },
+  const all = [
+    ...Object.entries(cases).map(([id, { name }]) => ({ id: id as CaseId, name })),
+    { id: "outside", name: "nothing happens outside the transaction" } as const,
   ];
   const left = new Set<CaseId>(all.map(({ id }) => id));
   let opened: Promise<Stage> | undefined;
@@ -60,29 +51,24 @@ export function certify(parts: StageParts): Certification {
     );
   }
 
-  return {
-    close,
-    cases: all.map(({ id, name, judge }) => {
-      const judged = async (): Promise<Problem | undefined> => {
-        try {
-          return await judge(await (opened ??= Stage.open(parts)));
-        } finally {
-          left.delete(id);
-          if (left.size === 0) await close();
-        }
-      };
-      return {
-        id,
-        name,
-        check() {
-          // One after another, also if a runner starts them together: they share the network.
-          const answer = last.then(judged);
-          last = answer.catch(() => undefined);
-          return answer;
-        },
-      };
-    }),
-  };
+  async function judge(id: CaseId): Promise<Problem | undefined> {
+    try {
+      const stage = await (opened ??= Stage.open(parts));
+      return await (id === "outside" ? judgeCalls(stage, parts.ignore) : judgeTables(stage, id, cases[id]));
+    } finally {
+      left.delete(id);
+      if (left.size === 0) await close();
+    }
+  }
+
+  function check(id: CaseId): Promise<Problem | undefined> {
+    // One after another, also if a runner starts them together: they share the network.
+    const answer = last.then(() => judge(id));
+    last = answer.catch(() => undefined);
+    return answer;
+  }
+
+  return { close, cases: all.map(({ id, name }) => ({ id, name, check: () => check(id) })) };
 }
 
 async function judgeTables(stage: Stage, id: CaseId, kind: CaseKind): Promise<Problem | undefined> {

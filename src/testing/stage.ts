@@ -1,6 +1,6 @@
 import type { MessageInput } from "../message/message.ts";
 import { inTurn } from "./cases.ts";
-import type { Consumer } from "./consumer.ts";
+import type { Consumer, Report } from "./consumer.ts";
 import { openDatabases, type Databases } from "./databases.ts";
 import { differencesBetween, type Difference } from "./differences.ts";
 import type { OutsideCall } from "./outside-calls.ts";
@@ -17,11 +17,8 @@ export interface StageParts {
 }
 
 /** How a play ended. */
-export interface Played {
+export interface Played extends Pick<Report, "applied" | "outside"> {
   readonly tables: Tables;
-  /** The ids of the messages, in the order in which they were applied. */
-  readonly applied: readonly string[];
-  readonly outside: readonly OutsideCall[];
 }
 
 /** What the prepared tables hold before the first message. */
