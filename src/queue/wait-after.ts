@@ -37,7 +37,7 @@ export interface Wait {
 }
 
 /** A failed try of this length has probably waited for a timeout. */
-export const slowTryMs = 1_000;
+const slowTryMs = 1_000;
 const hourMs = 3_600_000;
 /** How long the copy of a webhook waits for its sender's repeat. The worker's attempts are as far apart. */
 const copyDelayMs = 600_000;
@@ -69,6 +69,25 @@ export function waitAfter(
     work === "copy" && (cause === "own" || isPassed) ? copyDelayMs : restMs,
   );
   return isPassed ? { delayMs, code: "webhook-failing" } : { ...wait, delayMs };
+}
+
+/** A failed try of a stored webhook that may not have failed by itself. */
+interface FailedInLine {
+  readonly cause: Cause;
+  readonly tookMs: number;
+  readonly mayBePassed: boolean;
+  readonly wasPassed: boolean;
+  /** Whether its handler has refused it in its own turn. */
+  readonly isRefused: boolean;
+  readonly isScheduled: boolean | undefined;
+}
+
+/** Decides whether the later webhooks of its key go on without it. */
+export function givesWay(failed: FailedInLine): boolean {
+  if (failed.mayBePassed || failed.isRefused) return true;
+  // A scheduled call would be over before its trials are.
+  const isTooSlow = failed.isScheduled === true && failed.tookMs >= slowTryMs;
+  return failed.cause === "outside" && (failed.wasPassed || isTooSlow);
 }
 
 /** The first wait of a webhook whose delivery has failed. Only a worker or a repeat can send it to quarantine. */

@@ -1,6 +1,6 @@
 import { errorToStore } from "../../message/error-text.ts";
 import { originText } from "../../message/origin.ts";
-import { slowTryMs, waitAfter } from "../../queue/wait-after.ts";
+import { givesWay, waitAfter } from "../../queue/wait-after.ts";
 import { putOffMessage, type PutOffAnswer } from "../../store/queue/put-off.ts";
 import type { StoredMessage } from "../../store/queue/stored-message.ts";
 import { isOnTrial, type Item } from "../item.ts";
@@ -48,13 +48,8 @@ export async function putOff(
   const line = pending?.line;
   const isFaultless = line !== undefined && (cause === "broken" || cause === "outside");
   const tookMs = line === undefined ? 0 : performance.now() - line.begunAt;
-  // A scheduled call would be over before its trials are.
-  const isTooSlow = failure.isScheduled === true && tookMs >= slowTryMs;
-  const isPassed =
-    isFaultless &&
-    (line.mayBePassed ||
-      (isRefusal(error) && !isTrial) ||
-      ((line.wasPassed || isTooSlow) && cause === "outside"));
+  const tried = { cause, tookMs, isScheduled: failure.isScheduled, isRefused: isRefusal(error) && !isTrial };
+  const isPassed = isFaultless && givesWay({ ...line, ...tried });
   if (isFaultless && !isPassed) line.ofKey.isFailing = true;
   // Until it is passed, each later webhook of its key causes a try. These tries must not use up its days.
   const tries = Math.max(1, (pending?.deferrals ?? 0) + (line?.isFollowed === true && !isPassed ? 0 : 1));
