@@ -133,6 +133,13 @@ export const exceptions: readonly Exception[] = [
       passers.every((one) => world.journal.runsOf(one).at(-1)!.consumer === world.release.name),
   },
   {
+    promises: ["a key keeps its order"],
+    guide: limits,
+    sentence: "The first failures of a bad release count as the messages' own",
+    applies: (world, { letter }) =>
+      !world.way.parksKeys && !world.has("versions") && world.journal.failedAlone.has(letter.id),
+  },
+  {
     promises: ["the doctor's advice ends the problem"],
     guide: limits,
     sentence: "After a consumer's rename, the finding stays for that day under the old name.",

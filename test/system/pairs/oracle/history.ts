@@ -92,7 +92,6 @@ const apart: Rule = function* ({ journal }, bookings) {
 const inOrder: Rule = function* (world, bookings) {
   const { journal, way } = world;
   const failedByItself = (letter: Letter): boolean =>
-    journal.failedAlone.has(letter.id) ||
     journal.runsOf(letter).some(({ end }) => end !== undefined && end !== "broken");
   const mayBePassed = (letter: Letter): boolean =>
     letter.trait === "refund" || (!way.parksKeys && failedByItself(letter));

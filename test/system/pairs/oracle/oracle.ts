@@ -117,7 +117,7 @@ export class Oracle {
     if (!isHttp || way.keeps !== "nothing" || !isCause || turnedAway.length === 0) return;
     await this.eventually("what is turned away is seen", 1_000, async () => {
       const routes = await operator.inEachSchema((admin) => admin.routes());
-      return routes.some(({ refused }) => Object.keys(refused).length > 0)
+      return routes.some(({ refused }) => "paused" in refused || "database-unavailable" in refused)
         ? []
         : [`the route counts none of ${turnedAway.length} answers of 503`];
     });
