@@ -4,6 +4,7 @@ import { delayAfter, type Delays } from "../../util/back-off.ts";
 import { nameOf, type Assignment, type ClientEvents, type TopicPartition } from "./kafka-client.ts";
 import type { KafkajsWatermarks } from "./kafkajs-watermarks.ts";
 import { errorToLog } from "../../message/error-text.ts";
+import { isFinal } from "./kafkajs-errors.ts";
 
 /** A partition in the current generation of the group. */
 export interface KafkajsMember extends TopicPartition {
@@ -158,10 +159,4 @@ export class KafkajsMembership {
       }),
     );
   }
-}
-
-/** Whether a retry cannot help. kafkajs wraps errors after its own retries, so look at the cause. */
-function isFinal(error: unknown): boolean {
-  const { cause, retriable } = error as { readonly cause?: unknown; readonly retriable?: unknown };
-  return typeof cause === "object" && cause !== null ? isFinal(cause) : retriable === false;
 }

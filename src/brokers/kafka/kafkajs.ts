@@ -23,6 +23,7 @@ import { askGroupOffsets, createKafkajsWatermarks } from "./kafkajs-watermarks.t
 import { topicConfigOf } from "./kept.ts";
 import { warnOfNames } from "../../options/known-options.ts";
 import { errorToLog } from "../../message/error-text.ts";
+import { isLoading, isPassing } from "./kafkajs-errors.ts";
 
 /** The configuration for `new Kafka(...)`: `brokers`, `clientId`, `ssl`, `sasl`, … */
 export type KafkajsConfig = Readonly<Record<string, unknown>>;
@@ -36,8 +37,6 @@ export interface KafkajsOptions {
 
 // kafkajs restarts forever. If it restarts this often without a record, although a broker answers, it will not recover.
 const maxRestarts = 10;
-// kafkajs restarts after most errors, but not after these, although they pass too: while a broker starts, for example.
-const passing = new Set(["KafkaJSGroupCoordinatorNotFound", "KafkaJSTimeout", "KafkaJSLockTimeout"]);
 const restartMs = 1_000;
 // Partitions take turns, with small batches, so that none of them has to wait long.
 const concurrentBatches = 50;
@@ -217,18 +216,6 @@ async function partitionsOfOthers(admin: Admin, topic: string, events: ClientEve
     );
     return 0;
   }
-}
-
-/** Whether kafkajs gives up after this error although a later try can succeed. */
-function isPassing(error: unknown): boolean {
-  if (!(error instanceof Error)) return false;
-  return passing.has(error.name) || isPassing(error.cause);
-}
-
-/** Whether the coordinator still loads its groups. After a broker's start, that can outlast many restarts. */
-function isLoading(error: unknown): boolean {
-  if (!(error instanceof Error)) return false;
-  return ("type" in error && error.type === "GROUP_LOAD_IN_PROGRESS") || isLoading(error.cause);
 }
 
 /** Uses the retry options of the user, but never restarts a client that is closing. */

@@ -4,7 +4,7 @@ import net from "node:net";
 import test from "node:test";
 import { Kafka, logLevel, PartitionAssigners, type ConsumerConfig, type ISocketFactory } from "kafkajs";
 import { InboxError } from "../../../src/errors.ts";
-import { kafka, kafkajs, type KafkajsKafka } from "../../../src/brokers/kafka/kafka.ts";
+import { kafka, kafkajs, type KafkaClient, type KafkajsKafka } from "../../../src/brokers/kafka/kafka.ts";
 import { connectKafka } from "./connect.ts";
 import { assertCommitted, drive, eventually, identity, idOf, quickKafka, testTopic } from "./support.ts";
 
@@ -59,34 +59,55 @@ test("a crash that the client does not mend ends the source with its error", asy
   assert.match(error.message, /gave up: Snappy is not there/);
 });
 
-test("a group whose coordinator is not found for a while does not end the source", async (t) => {
-  const at = await testTopic(t);
-  if (at === undefined) return;
-  const findCoordinator = 10;
-  let cuts = 0;
-  // Cuts the connection at the first questions for the coordinator, as a broker does that stops or starts.
+const findCoordinator = 10;
+const syncGroup = 14;
+
+/** A client whose connection is cut at the requests that `isCut` chooses, as by a broker that stops or starts. */
+function cuttingClient(brokers: readonly string[], isCut: (apiKey: number) => boolean): KafkaClient {
   const socketFactory: ISocketFactory = ({ host, port, onConnect }) => {
     const socket = net.connect({ host, port }, onConnect);
     const write = socket.write.bind(socket) as (...args: unknown[]) => boolean;
     socket.write = (...args: unknown[]): boolean => {
-      if (cuts < 2 && (args[0] as Buffer).readInt16BE(4) === findCoordinator) {
-        cuts++;
-        // kafkajs looks at "end" only.
-        socket.emit("end");
-        socket.destroy();
-        return true;
-      }
-      return write(...args);
+      if (!isCut((args[0] as Buffer).readInt16BE(4))) return write(...args);
+      // kafkajs looks at "end" only.
+      socket.emit("end");
+      socket.destroy();
+      return true;
     };
     return socket;
   };
-  const config = { brokers: at.brokers, logLevel: logLevel.NOTHING, socketFactory, retry: { retries: 0 } };
-  const client = kafkajs(Kafka, config);
+  return kafkajs(Kafka, { brokers, logLevel: logLevel.NOTHING, socketFactory, retry: { retries: 0 } });
+}
+
+test("a group whose coordinator is not found for a while does not end the source", async (t) => {
+  const at = await testTopic(t);
+  if (at === undefined) return;
+  let cuts = 0;
+  const client = cuttingClient(at.brokers, (apiKey) => {
+    if (cuts === 2 || apiKey !== findCoordinator) return false;
+    cuts++;
+    return true;
+  });
   await at.publish([{ id: "after the cut" }]);
   const driven = await drive(t, kafka({ client, topics: [at.topic], groupId: at.groupId, identity }));
   await driven.until("the message", () => driven.delivered.length === 1);
   assert.equal(cuts, 2);
   assert.match(driven.warnings.join(), /restarts: Failed to find group coordinator/);
+});
+
+test("a coordinator that is not found when the committed offsets are read does not end the source", async (t) => {
+  const at = await testTopic(t);
+  if (at === undefined) return;
+  let hasJoined = false;
+  let questions = 0;
+  const client = cuttingClient(at.brokers, (apiKey) => {
+    hasJoined ||= apiKey === syncGroup;
+    return hasJoined && apiKey === findCoordinator && ++questions <= 2;
+  });
+  await at.publish([{ id: "after the cut" }]);
+  const driven = await drive(t, kafka({ client, topics: [at.topic], groupId: at.groupId, identity }));
+  await driven.until("the message", () => driven.delivered.length === 1);
+  assert.match(driven.warnings.join(), /offsets could not be read: Failed to find group coordinator/);
 });
 
 test("ten restarts without a record between, though a broker answers, end the source", async (t) => {

@@ -139,7 +139,7 @@ const properties = (values: Readonly<Record<string, string | number | boolean>>)
     .map(([name, value]) => `${name}=${value}\n`)
     .join("");
 
-/** Rejects until all nodes are there as one cluster. */
+/** Rejects until all nodes are there as one cluster, and a group has a coordinator. */
 async function checkKafka(brokers: readonly string[]): Promise<void> {
   const client = new Kafka({
     brokers: [...brokers],
@@ -155,6 +155,8 @@ async function checkKafka(brokers: readonly string[]): Promise<void> {
     if (cluster.brokers.length < brokers.length)
       throw new Error(`Only ${cluster.brokers.length} nodes are there.`);
     await admin.listTopics();
+    // The first question about a group creates the topic for offsets. Until that is loaded, kafkajs logs errors.
+    await admin.fetchOffsets({ groupId: "readiness" });
   } finally {
     await admin.disconnect().catch(() => undefined);
   }
