@@ -17,13 +17,10 @@ const maxIssueCharacters = 200;
  * `null`. Returns a promise only if the schema does. Errors that the schema throws are not caught, because they are bugs and
  * not the message's fault.
  */
-export function validateData<Schema extends StandardSchemaV1>(
-  schema: Schema,
+export function validateData<Data>(
+  schema: StandardSchemaV1<unknown, Data>,
   message: Message,
-):
-  | Validation<StandardSchemaV1.InferOutput<Schema>>
-  | Promise<Validation<StandardSchemaV1.InferOutput<Schema>>> {
-  type Data = StandardSchemaV1.InferOutput<Schema>;
+): Validation<Data> | Promise<Validation<Data>> {
   let input: unknown;
   try {
     input = message.json();
@@ -31,8 +28,7 @@ export function validateData<Schema extends StandardSchemaV1>(
     if (error instanceof InboxError) return { ok: false, error, issues: [] };
     throw error;
   }
-  const result = schema["~standard"].validate(input) as
-    StandardSchemaV1.Result<Data> | Promise<StandardSchemaV1.Result<Data>>;
+  const result = schema["~standard"].validate(input);
   return "then" in result
     ? result.then((settled) => toValidation(settled, message, input))
     : toValidation(result, message, input);

@@ -1,6 +1,6 @@
 // Any worker of the consumer may take a stored webhook, so the message itself carries what is left of its request.
 import { changeMessage, notesOf } from "./create-message.ts";
-import { readJson } from "./json-document.ts";
+import { jsonOf } from "./json-document.ts";
 import type { Message, Received } from "./message.ts";
 import { property, propertyText } from "./property.ts";
 
@@ -74,8 +74,7 @@ export function storedRequestOf(message: Message): StoredRequest | undefined {
 export function requestIn({ headers }: Message): StoredRequest | undefined {
   const [method = "", url, ...rest] = headers[requestHeader]?.split(" ") ?? [];
   if (url === undefined) return undefined;
-  const document = readJson(rest.join(" "));
-  const more = typeof document === "string" ? undefined : document.value;
+  const more = jsonOf(rest.join(" "));
   const dropped = property(more, "dropped");
   return {
     method,

@@ -52,9 +52,7 @@ export function pubsubFormat(options: SourceIdentity): Format {
     header({ idHeader: idAttribute, producer: requiredProducer(producer) });
   const format = sourceFormat(usual, options);
   const keyed = (items: readonly ReadItem[], { key }: RawDelivery): readonly ReadItem[] =>
-    typeof key === "string"
-      ? items.map((item) => mapReceived(item, (one) => inGroup(one, storableKey(key)!)))
-      : items;
+    typeof key === "string" ? mapReceived(items, (one) => inGroup(one, storableKey(key)!)) : items;
   return {
     ...format,
     name: format.name,

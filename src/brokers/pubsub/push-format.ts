@@ -3,7 +3,7 @@ import { malformed, type Format, type RawDelivery, type ReadItem } from "../../m
 import { optionalHeader } from "../../message/formats/header-value.ts";
 import { noted } from "../../message/formats/notes.ts";
 import { mapReceived } from "../../message/formats/undecoded.ts";
-import { readJson } from "../../message/json-document.ts";
+import { jsonOf } from "../../message/json-document.ts";
 import { property, propertyText } from "../../message/property.ts";
 import { pubsubDelivery } from "./pubsub-format.ts";
 
@@ -14,7 +14,7 @@ export function pushFormat(format: Format, unwrapped: boolean): Format {
   const open = unwrapped ? openUnwrapped : openWrapped;
   const from = ({ origin, key, deliveries }: Pushed, items: readonly ReadItem[]): readonly ReadItem[] =>
     noted(
-      items.map((item) => mapReceived(item, (received) => withOrigin(received, origin))),
+      mapReceived(items, (received) => withOrigin(received, origin)),
       { sentInOrder: key !== undefined, deliveries },
     );
   return {
@@ -41,9 +41,8 @@ const notWrapped =
   "The request is not a wrapped message of Pub/Sub. If the subscription has --push-no-wrapper, set unwrapped: true.";
 
 function openWrapped({ body, tenant }: RawDelivery): Pushed | undefined {
-  const document = readJson(body);
-  if (typeof document === "string") return undefined;
-  const message = property(document.value, "message");
+  const pushed = jsonOf(body);
+  const message = property(pushed, "message");
   const messageId = propertyText(message, "messageId") ?? propertyText(message, "message_id");
   const data = property(message, "data") ?? "";
   // Node would skip other characters, and the handler would get other bytes than were sent.
@@ -55,10 +54,10 @@ function openWrapped({ body, tenant }: RawDelivery): Pushed | undefined {
       attributes: property(message, "attributes"),
       orderingKey: propertyText(message, "orderingKey") ?? propertyText(message, "ordering_key"),
     },
-    { channel: shortName(propertyText(document.value, "subscription")), tenant },
+    { channel: shortName(propertyText(pushed, "subscription")), tenant },
   );
   // It is missing or 0 if the subscription has no dead-letter topic.
-  return { ...delivery, deliveries: Number(property(document.value, "deliveryAttempt")) || undefined };
+  return { ...delivery, deliveries: Number(property(pushed, "deliveryAttempt")) || undefined };
 }
 
 /** With `--push-no-wrapper-write-metadata`, the attributes and all else are headers. Without it, there is only the body. */

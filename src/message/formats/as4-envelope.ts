@@ -96,15 +96,11 @@ export function createEnvelopeParser(): SaxesParser<{ xmlns: true }> {
 
 /** Decodes an XML document in UTF-8 or UTF-16. Returns `undefined` for anything else. */
 export function decodeXml(bytes: Uint8Array): string | undefined {
-  const utf16 =
-    bytes[0] === 0xff && bytes[1] === 0xfe
-      ? "utf-16le"
-      : bytes[0] === 0xfe && bytes[1] === 0xff
-        ? "utf-16be"
-        : undefined;
-  if (utf16 === undefined) return decodeUtf8(bytes);
+  const isLittleEndian = bytes[0] === 0xff && bytes[1] === 0xfe;
+  const isBigEndian = bytes[0] === 0xfe && bytes[1] === 0xff;
+  if (!isLittleEndian && !isBigEndian) return decodeUtf8(bytes);
   try {
-    return new TextDecoder(utf16, { fatal: true }).decode(bytes);
+    return new TextDecoder(isBigEndian ? "utf-16be" : "utf-16le", { fatal: true }).decode(bytes);
   } catch {
     return undefined;
   }

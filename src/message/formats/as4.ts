@@ -11,10 +11,11 @@ import type { Format, RawDelivery, ReadItem, Why } from "./format.ts";
 import { optionalHeader } from "./header-value.ts";
 import { joinName } from "./join-name.ts";
 import { noId } from "./no-id.ts";
-import { mimeParts, multipartBoundary, splitHeaders, type MimePart } from "./mime.ts";
+import { mimeParts, splitHeaders, type MimePart } from "./mime.ts";
 import { noted } from "./notes.ts";
 import { readTimed } from "./timed.ts";
 import { partNames, withParts, type PartOptions } from "./parts.ts";
+import { parseMediaType } from "./media-type.ts";
 
 export interface As4Options extends PartOptions {
   /** The most bytes of all payload parts after decompression. Default 64 MiB. A larger message is `too-large`. */
@@ -119,14 +120,13 @@ export function openAs4(delivery: RawDelivery, body: Uint8Array): Opened | strin
     const boundary = /^--([^\r\n]{1,200})\r?\n/.exec(beginning)?.[1] ?? "";
     contentType = `multipart/related; boundary="${boundary.replace(/["\\]/g, "\\$&")}"`;
   }
-  const multipart = contentType === undefined ? undefined : multipartBoundary(contentType);
-  if (multipart === undefined) return { envelope: bytes, parts: undefined };
-  const parts = mimeParts(bytes, multipart.boundary);
+  const { type, parameters } = parseMediaType(contentType ?? "");
+  if (!type.startsWith("multipart/")) return { envelope: bytes, parts: undefined };
+  const parts = mimeParts(bytes, parameters.get("boundary") ?? "");
   if (typeof parts === "string") return parts;
+  const start = parameters.get("start");
   const root =
-    parts.find(
-      (part) => multipart.start !== undefined && part.headers.get("content-id") === multipart.start,
-    ) ?? parts[0];
+    parts.find((part) => start !== undefined && part.headers.get("content-id") === start) ?? parts[0];
   return root === undefined ? "it has no parts" : { envelope: root.content, parts };
 }
 

@@ -13,6 +13,7 @@ import {
   setText,
   valueText,
 } from "./header-value.ts";
+import { byText } from "../../util/by-text.ts";
 
 const why = (key: string): Why => ({
   identity: "the source and id attributes, which CloudEvents makes unique together",
@@ -33,21 +34,8 @@ interface AttributeName {
   readonly encoded: boolean;
 }
 
-/** Reads the names of headers. It remembers the first ones, because all messages of a source have the same. */
-export type AttributeNames = (name: string) => AttributeName | undefined;
-
-const remembered = 64;
-
-export function createAttributeNames(): AttributeNames {
-  const names = new Map<string, AttributeName | undefined>();
-  return (name) => {
-    const before = names.get(name);
-    if (before !== undefined || names.has(name)) return before;
-    const read = readName(name);
-    if (names.size < remembered && name.length < 100) names.set(name, read);
-    return read;
-  };
-}
+/** Reads the name of a header. It remembers the result, because all messages of a source have the same names. */
+const meaningOf = byText((name) => ({ known: readName(name) }));
 
 /** The prefixes are those of HTTP and NATS, Kafka, and AMQP. */
 function readName(name: string): AttributeName | undefined {
@@ -61,10 +49,7 @@ function readName(name: string): AttributeName | undefined {
  * Reads a CloudEvent in binary mode: the headers are attributes, and the body is the data. Returns `undefined` if there are
  * no attributes, so that another format can be tried.
  */
-export function readBinaryCloudEvent(
-  delivery: RawDelivery,
-  names: AttributeNames,
-): readonly ReadItem[] | undefined {
+export function readBinaryCloudEvent(delivery: RawDelivery): readonly ReadItem[] | undefined {
   const attributes: Attributes = {
     count: 0,
     fault: undefined,
@@ -78,7 +63,7 @@ export function readBinaryCloudEvent(
   };
   const headers: Record<string, string> = {};
   eachHeader(delivery.headers, (name, value) => {
-    const known = names(name);
+    const { known } = meaningOf(name);
     if (known === undefined) return setHeader(headers, name, value);
     attributes.count++;
     take(attributes, headers, known, value, name);

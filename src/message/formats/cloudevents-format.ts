@@ -5,7 +5,7 @@ import { maxMessagesPerDelivery } from "../limits.ts";
 import { propertyText } from "../property.ts";
 import { decodeUtf8 } from "../utf8.ts";
 import { readCloudEvent } from "./cloudevents.ts";
-import { createAttributeNames, readBinaryCloudEvent } from "./cloudevents-binary.ts";
+import { readBinaryCloudEvent } from "./cloudevents-binary.ts";
 import { fault, ignored, malformed, refused, tooManyMessages } from "./format.ts";
 import type { Format, RawDelivery, ReadItem, Why } from "./format.ts";
 import { keyText, optionalHeader } from "./header-value.ts";
@@ -26,14 +26,13 @@ const why: Why = {
  */
 export function cloudevents(options?: PartOptions): Format {
   warnOfNames("cloudevents: ", options, partNames);
-  const names = createAttributeNames();
   return withParts(options, {
     name: "cloudevents",
     identityHeaders: ["ce-id", "ce-source"],
     read(delivery, maxMessages) {
       const mode = contentMode(delivery);
       if (mode === "undeclared")
-        return readBinaryCloudEvent(delivery, names) ?? readUndeclared(delivery, maxMessages);
+        return readBinaryCloudEvent(delivery) ?? readUndeclared(delivery, maxMessages);
       if (mode === "other") {
         const text = "The content type names a CloudEvents format other than JSON, which is not supported.";
         return malformed(delivery, text);

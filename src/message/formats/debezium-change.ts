@@ -10,7 +10,7 @@ import { keyText } from "./header-value.ts";
 import { fieldNames, noId } from "./no-id.ts";
 import { joinName, joinNameWithin } from "./join-name.ts";
 import { isHeartbeat, unwrapSchema } from "./debezium-schema.ts";
-import { carryingFingerprint, noted } from "./notes.ts";
+import { noted } from "./notes.ts";
 import { withFormerIdentity } from "../former-identity.ts";
 import { partNames, withParts, type PartOptions } from "./parts.ts";
 
@@ -38,21 +38,18 @@ const why: Why = {
  */
 export function debeziumChange(options?: PartOptions): Format {
   warnOfNames("debeziumChange: ", options, partNames);
-  return withParts(
-    options,
-    carryingFingerprint({
-      name: "debezium-change",
-      fingerprint: {
-        by: "json",
-        except: ["/source/sequence", "/source/version", "/ts_ms", "/ts_ns", "/ts_us"],
-      },
-      read(delivery) {
-        if (isHeartbeat(delivery)) return ignored("a Debezium heartbeat");
-        if (delivery.body === null) return ignored("a tombstone, which only lets Kafka compact its log");
-        return readChange(delivery, delivery.body);
-      },
-    }),
-  );
+  return withParts(options, {
+    name: "debezium-change",
+    fingerprint: {
+      by: "json",
+      except: ["/source/sequence", "/source/version", "/ts_ms", "/ts_ns", "/ts_us"],
+    },
+    read(delivery) {
+      if (isHeartbeat(delivery)) return ignored("a Debezium heartbeat");
+      if (delivery.body === null) return ignored("a tombstone, which only lets Kafka compact its log");
+      return readChange(delivery, delivery.body);
+    },
+  });
 }
 
 function readChange(delivery: RawDelivery, body: Uint8Array | string): readonly ReadItem[] {

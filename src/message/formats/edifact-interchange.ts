@@ -62,13 +62,13 @@ const unknownHeader: Header = {
 export function* readInterchanges(file: Uint8Array): Generator<Interchange, void> {
   let at = skipFiller(file, 0);
   while (at < file.length) {
-    const { interchange, end } = readInterchange(file, at);
+    const interchange = readInterchange(file, at);
     yield interchange;
-    at = skipFiller(file, end);
+    at = skipFiller(file, at + interchange.bytes.length);
   }
 }
 
-function readInterchange(file: Uint8Array, start: number): { interchange: Interchange; end: number } {
+function readInterchange(file: Uint8Array, start: number): Interchange {
   let syntax = standard;
   let at = start;
   const una = startsWith(file, at, "UNA") ? fixedSegment(file, at, 9) : undefined;
@@ -83,22 +83,13 @@ function readInterchange(file: Uint8Array, start: number): { interchange: Interc
     };
     at = skipWhiteSpace(file, una.end);
   }
-  const broken = (problem: string, end: number): { interchange: Interchange; end: number } => ({
-    interchange: {
-      ...unknownHeader,
-      syntax,
-      bytes: file.subarray(start, end),
-      messageType: undefined,
-      problem,
-    },
-    end,
-  });
+  const unreadable = { ...unknownHeader, syntax, bytes: file.subarray(start), messageType: undefined };
   if (!startsWith(file, at, `UNB${String.fromCharCode(syntax.element)}`)) {
-    return broken(wrongBeginning(file, at, "UNB"), file.length);
+    return { ...unreadable, problem: wrongBeginning(file, at, "UNB") };
   }
   const headerEnd = segmentEnd(file, at, syntax);
-  if (headerEnd === -1) return broken("its UNB never ends", file.length);
-  if (headerEnd - at > maxEnvelopeSegment) return broken("its UNB is too long", file.length);
+  if (headerEnd === -1) return { ...unreadable, problem: "its UNB never ends" };
+  if (headerEnd - at > maxEnvelopeSegment) return { ...unreadable, problem: "its UNB is too long" };
   const header = readHeader(file, at, headerEnd, syntax);
   const former = file.subarray(at, headerEnd).some(isLineBreak)
     ? readHeader(file, at, headerEnd, { ...syntax, keepsLineBreaks: true })
@@ -112,19 +103,18 @@ function readInterchange(file: Uint8Array, start: number): { interchange: Interc
     // A new interchange begins, so the trailer of this one is missing.
     if (startsWith(file, at, "UNB") || startsWith(file, at, "UNA")) break;
     const end = segmentEnd(file, at, syntax);
-    if (end === -1)
-      return { interchange: close("it is cut short inside a segment", file.length), end: file.length };
+    if (end === -1) return close("it is cut short inside a segment", file.length);
     if (startsWith(file, at, "UNH")) {
       if (messages++ === 0)
         messageType = segmentElements(file, at, end, syntax, edifactDecoder("UNOA"))[2]?.[0];
     } else if (startsWith(file, at, "UNG")) groups++;
     else if (startsWith(file, at, "UNZ")) {
       const trailer = segmentElements(file, at, end, syntax, edifactDecoder(header.charset));
-      return { interchange: close(trailerProblem(trailer), end + 1), end: end + 1 };
+      return close(trailerProblem(trailer), end + 1);
     }
     at = skipWhiteSpace(file, end + 1);
   }
-  return { interchange: close("it has no UNZ", at), end: at };
+  return close("it has no UNZ", at);
 
   function close(problem: string | undefined, end: number): Interchange {
     return {

@@ -2,7 +2,6 @@ import { warnOfNames } from "../../options/known-options.ts";
 import { readJson } from "../json-document.ts";
 import { isFault, malformed, refused, type Format, type Why } from "./format.ts";
 import { joinName } from "./join-name.ts";
-import { keyText } from "./header-value.ts";
 import { eventId } from "./json-field.ts";
 import { fieldNames, noId } from "./no-id.ts";
 import { sqsGroup } from "./sqs-fields.ts";
@@ -40,7 +39,7 @@ export function eventbridge(options?: PartOptions): Format {
         producer: joinName([account, source]),
         id,
         payload: detail === undefined || detail === "null" ? null : detail,
-        key: keyText(sqsGroup(delivery)),
+        key: sqsGroup(delivery),
         type,
         time,
       });

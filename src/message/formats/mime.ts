@@ -1,5 +1,3 @@
-import { parseMediaType } from "./media-type.ts";
-
 /** A part of a MIME multipart body, with header names in lower case and its content decoded. */
 export interface MimePart {
   readonly headers: ReadonlyMap<string, string>;
@@ -54,15 +52,6 @@ export function splitHeaders(
       headers.set(last, line.slice(colon + 1).trim());
     } else return "a part has a header line without a colon";
   }
-}
-
-/** Returns the boundary of a multipart content type, or `undefined` for another type. */
-export function multipartBoundary(
-  contentType: string,
-): { readonly boundary: string; readonly start?: string | undefined } | undefined {
-  const { type, parameters } = parseMediaType(contentType);
-  if (!type.startsWith("multipart/")) return undefined;
-  return { boundary: parameters.get("boundary") ?? "", start: parameters.get("start") };
 }
 
 function nextDelimiter(bytes: Buffer, delimiter: Buffer, from: number): number {

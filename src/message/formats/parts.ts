@@ -12,6 +12,7 @@ import { noId } from "./no-id.ts";
 import { fieldPlace, headerPlace, type Content, type Place } from "./place.ts";
 import { noTimeWarning, withTime } from "./timed.ts";
 import { mapReceived } from "./undecoded.ts";
+import { carryingFingerprint } from "./notes.ts";
 
 /** Where any format finds the type, key, tenant and time. A path is a JSON pointer (RFC 6901) into the payload. */
 export interface PartOptions {
@@ -58,12 +59,13 @@ export interface OwnParts {
   readonly ownTenant?: Place | undefined;
 }
 
-/** Makes a format take the parts that the options name from there. Throws `invalid-option`. */
+/** Makes a format take the parts that the options name from there, and carry its fingerprint. Throws `invalid-option`. */
 export function withParts(
   options: PartOptions | undefined,
-  format: Format,
+  plain: Format,
   { documentOf = parsePayload, ownTenant }: OwnParts = {},
 ): Format {
+  const format = carryingFingerprint(plain);
   const given = options ?? {};
   const places: Places = {
     type: placeOf("type", given, format),
@@ -78,9 +80,7 @@ export function withParts(
     return { headers: received.headers, delivery, document: () => (document ??= documentOf(received)) };
   };
   const place = (items: readonly ReadItem[], delivery: RawDelivery): readonly ReadItem[] =>
-    items.map((item) =>
-      mapReceived(explained(item, places), (one) => readParts(one, contentOf(one, delivery), places)),
-    );
+    mapReceived(explained(items, places), (one) => readParts(one, contentOf(one, delivery), places));
   const readAsync = format.readAsync?.bind(format);
   return {
     ...format,
@@ -121,10 +121,10 @@ function tenantPlace(from: PartOptions["tenantFrom"]): Place | undefined {
   return refuseOption("tenantFrom must be either { path } or { header }", from);
 }
 
-function explained(item: ReadItem, { key, time }: Places): ReadItem {
-  if (item.kind === "ignored" || (key ?? time) === undefined) return item;
-  const why: Why = { ...item.why, key: key?.name ?? item.why.key, time: time?.name ?? item.why.time };
-  return { ...item, why };
+function explained(items: readonly ReadItem[], { key, time }: Places): readonly ReadItem[] {
+  if ((key ?? time) === undefined) return items;
+  const named = (why: Why): Why => ({ ...why, key: key?.name ?? why.key, time: time?.name ?? why.time });
+  return items.map((item) => (item.kind === "ignored" ? item : { ...item, why: named(item.why) }));
 }
 
 const textOf = (found: string | undefined | Fault): string | undefined =>

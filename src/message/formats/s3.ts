@@ -8,7 +8,7 @@ import type { Format, RawDelivery, ReadItem, Why } from "./format.ts";
 import { joinName, joinNameWithin } from "./join-name.ts";
 import { fieldNames, noId } from "./no-id.ts";
 import { snsNotification } from "./sns-envelope.ts";
-import { carryingFingerprint, noted } from "./notes.ts";
+import { noted } from "./notes.ts";
 import { readTimed } from "./timed.ts";
 import { partNames, withParts, type PartOptions } from "./parts.ts";
 
@@ -25,32 +25,29 @@ const why: Why = {
  */
 export function s3(options?: PartOptions): Format {
   warnOfNames("s3: ", options, partNames);
-  return withParts(
-    options,
-    carryingFingerprint({
-      name: "s3",
-      // It is part of the id, and may be padded in another way.
-      fingerprint: { by: "json", except: ["/s3/object/sequencer"] },
-      read(delivery, maxMessages = maxMessagesPerDelivery) {
-        const outer = readJson(delivery.body);
-        if (typeof outer === "string") return unreadable(delivery, outer);
-        const sns = snsNotification(outer);
-        const document = sns === undefined ? outer : readJson(sns.message);
-        if (typeof document === "string") return unreadable(delivery, document);
-        if (document.text(["Event"]) === "s3:TestEvent")
-          return ignored("the test event that S3 sends for a new configuration");
-        const records = document.items(["Records"], maxMessages + 1);
-        if (records === undefined) {
-          const place = "the list Records of an S3 notification";
-          return refused(delivery, noId(place, undefined, fieldNames(document.value)));
-        }
-        if (records.length === 0) return ignored("an S3 notification without records");
-        if (records.length > maxMessages) return tooManyMessages(delivery, maxMessages);
-        const own = partsOf(delivery);
-        return records.flatMap((record) => readRecord(own, record));
-      },
-    }),
-  );
+  return withParts(options, {
+    name: "s3",
+    // It is part of the id, and may be padded in another way.
+    fingerprint: { by: "json", except: ["/s3/object/sequencer"] },
+    read(delivery, maxMessages = maxMessagesPerDelivery) {
+      const outer = readJson(delivery.body);
+      if (typeof outer === "string") return unreadable(delivery, outer);
+      const sns = snsNotification(outer);
+      const document = sns === undefined ? outer : readJson(sns.message);
+      if (typeof document === "string") return unreadable(delivery, document);
+      if (document.text(["Event"]) === "s3:TestEvent")
+        return ignored("the test event that S3 sends for a new configuration");
+      const records = document.items(["Records"], maxMessages + 1);
+      if (records === undefined) {
+        const place = "the list Records of an S3 notification";
+        return refused(delivery, noId(place, undefined, fieldNames(document.value)));
+      }
+      if (records.length === 0) return ignored("an S3 notification without records");
+      if (records.length > maxMessages) return tooManyMessages(delivery, maxMessages);
+      const own = partsOf(delivery);
+      return records.flatMap((record) => readRecord(own, record));
+    },
+  });
 }
 
 const unreadable = (delivery: RawDelivery, reason: string): readonly ReadItem[] =>

@@ -1,11 +1,8 @@
 import { property, propertyText } from "../property.ts";
 import type { RawDelivery } from "./format.ts";
-
-/** The id that SQS gave the message. */
-export const sqsMessageId = ({ properties }: RawDelivery): string | undefined =>
-  propertyText(properties, "MessageId");
+import { keyText } from "./header-value.ts";
 
 /** The key from the source, or else the FIFO group. */
-export function sqsGroup(delivery: RawDelivery): unknown {
-  return delivery.key ?? propertyText(property(delivery.properties, "Attributes"), "MessageGroupId");
+export function sqsGroup(delivery: RawDelivery): string | undefined {
+  return keyText(delivery.key ?? propertyText(property(delivery.properties, "Attributes"), "MessageGroupId"));
 }

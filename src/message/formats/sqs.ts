@@ -2,18 +2,19 @@ import { warnOfNames } from "../../options/known-options.ts";
 import { parsePointer } from "../json-pointer.ts";
 import { readJson } from "../json-document.ts";
 import { parseRfc3339 } from "../rfc3339.ts";
-import { createAttributeNames, readBinaryCloudEvent } from "./cloudevents-binary.ts";
+import { readBinaryCloudEvent } from "./cloudevents-binary.ts";
 import { hasNoIdentity } from "./first-of.ts";
-import { isFault, malformed, readAs, refused, type Format, type RawDelivery, type Why } from "./format.ts";
-import { headerTexts, keyText, setHeader } from "./header-value.ts";
+import { isFault, malformed, readAs, refused, type Format, type Why } from "./format.ts";
+import { headerTexts, setHeader } from "./header-value.ts";
 import { idField } from "./json-field.ts";
 import { fieldNames, noId } from "./no-id.ts";
 import { producerReader, type NamedProducer } from "./producer.ts";
 import { withFormerIdentity } from "../former-identity.ts";
 import { mapReceived } from "./undecoded.ts";
-import { snsHeaders, snsNotification, type SnsNotification } from "./sns-envelope.ts";
-import { sqsGroup, sqsMessageId } from "./sqs-fields.ts";
+import { snsHeaders, snsNotification } from "./sns-envelope.ts";
+import { sqsGroup } from "./sqs-fields.ts";
 import { partNames, withParts, type PartOptions } from "./parts.ts";
+import { propertyText } from "../property.ts";
 
 export interface SqsOptions extends NamedProducer, PartOptions {
   /**
@@ -42,7 +43,6 @@ export function sqs(options: SqsOptions = {}): Format {
   const producerOf = producerReader(options);
   const { idPath } = options;
   const tokens = idPath === undefined ? undefined : parsePointer(idPath, "idPath");
-  const names = createAttributeNames();
   const fromPath = whyOf(`the field ${idPath} of the message, which the producer chose`);
   return withParts(options, {
     name: "sqs",
@@ -53,25 +53,24 @@ export function sqs(options: SqsOptions = {}): Format {
       const payload = sns?.message ?? delivery.body;
       if (tokens === undefined && sns === undefined) {
         // The id of a CloudEvent comes from its producer, so every copy has it.
-        const event = readBinaryCloudEvent(delivery, names);
+        const event = readBinaryCloudEvent(delivery);
         if (event !== undefined && !event.every(hasNoIdentity)) return event;
       }
       const producer = producerOf(sns?.topicArn ?? delivery.channel);
+      const time = sns?.timestamp === undefined ? undefined : parseRfc3339(sns.timestamp);
+      const shared = { producer, payload, time, key: sqsGroup(delivery) };
       if (tokens === undefined) {
-        const shared = { ...common(delivery, sns), producer, payload };
         if (sns !== undefined) {
-          const event = readBinaryCloudEvent({ ...delivery, body: payload }, names);
+          const event = readBinaryCloudEvent({ ...delivery, body: payload });
           if (event === undefined || event.every(hasNoIdentity))
             return readAs(delivery, fromSns, { ...shared, id: sns.messageId });
-          return event.map((item) =>
-            mapReceived(item, (one) =>
-              withFormerIdentity(one, { producer: producer ?? sns.topicArn, id: sns.messageId }),
-            ),
+          return mapReceived(event, (one) =>
+            withFormerIdentity(one, { producer: producer ?? sns.topicArn, id: sns.messageId }),
           );
         }
         const headers = headerTexts(delivery.headers);
         setHeader(headers, "inbox-id-rule", "transport-only");
-        const id = sqsMessageId(delivery);
+        const id = propertyText(delivery.properties, "MessageId");
         if (!id) {
           const there = fieldNames(delivery.properties);
           return refused(delivery, noId("the MessageId of the SQS message", id, there), { producer });
@@ -84,15 +83,7 @@ export function sqs(options: SqsOptions = {}): Format {
       }
       const id = idField(inner, tokens, idPath!);
       if (isFault(id)) return refused(delivery, id, { producer });
-      return readAs(delivery, fromPath, { ...common(delivery, sns), producer, id, payload });
+      return readAs(delivery, fromPath, { ...shared, id });
     },
   });
 }
-
-const common = (
-  delivery: RawDelivery,
-  sns: SnsNotification | undefined,
-): { key?: string | undefined; time?: Date | undefined } => ({
-  key: keyText(sqsGroup(delivery)),
-  time: sns?.timestamp === undefined ? undefined : parseRfc3339(sns.timestamp),
-});

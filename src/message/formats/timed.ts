@@ -33,11 +33,9 @@ export function readTimed(
 ): readonly ReadItem[] {
   const items = readAs(delivery, why, candidate);
   if (time === undefined) return items;
-  return items.map((item) =>
-    mapReceived(item, (received) => {
-      const timed = isRejected(received) ? received : withTime(received, time, why.time);
-      if (timed === undefined) addNotes(received, { warning: noTimeWarning(why.time) });
-      return timed ?? received;
-    }),
-  );
+  return mapReceived(items, (received) => {
+    const timed = isRejected(received) ? received : withTime(received, time, why.time);
+    if (timed === undefined) addNotes(received, { warning: noTimeWarning(why.time) });
+    return timed ?? received;
+  });
 }

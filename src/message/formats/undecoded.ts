@@ -19,11 +19,11 @@ const notDecoded =
 
 /** Returns the only item of a delivery that `decode` reads later. */
 export const undecoded = (delivery: RawDelivery, decode: Undecoded["decode"]): readonly ReadItem[] =>
-  malformed(delivery, notDecoded).map((item) => mapReceived(item, (received) => ({ ...received, decode })));
+  mapReceived(malformed(delivery, notDecoded), (received) => ({ ...received, decode }));
 
-/** Changes the message of an item, if it has one. */
-export const mapReceived = (item: ReadItem, change: (received: Received) => Received): ReadItem =>
-  item.kind === "message" ? { ...item, received: change(item.received) } : item;
+/** Changes the messages among items. */
+export const mapReceived = (items: readonly ReadItem[], change: (one: Received) => Received): ReadItem[] =>
+  items.map((item) => (item.kind === "message" ? { ...item, received: change(item.received) } : item));
 
 /** Returns a stand-in whose items pass through `next` once they are decoded. */
 export const afterDecoding = (

@@ -3,7 +3,7 @@ import { jsonParts } from "../json-parts.ts";
 import { isFault, malformed, refused, type Format, type Why } from "../formats/format.ts";
 import { eventId } from "../formats/json-field.ts";
 import { checkProducerOption, type ProducerOption } from "../formats/producer.ts";
-import { carryingFingerprint, noted } from "../formats/notes.ts";
+import { noted } from "../formats/notes.ts";
 import { readTimed } from "../formats/timed.ts";
 import { withParts } from "../formats/parts.ts";
 import { questionTypes, type SenderDefinition } from "./sender.ts";
@@ -46,33 +46,30 @@ const why: Why = {
  */
 export function stripeFormat(options: ProducerOption = {}): Format {
   checkProducerOption("stripe", options);
-  return withParts(
-    options,
-    carryingFingerprint({
-      name: "stripe",
-      // It counts the deliveries of the event that are still open.
-      fingerprint: { by: "json", except: ["/pending_webhooks"] },
-      read(delivery) {
-        const producer = options.producer ?? "stripe";
-        const event = readJson(delivery.body);
-        if (typeof event === "string") {
-          return malformed(delivery, `The Stripe event cannot be read: ${event}.`, { producer });
-        }
-        const id = eventId(event);
-        if (isFault(id)) return refused(delivery, id, { producer });
-        const items = readTimed(delivery, why, {
-          producer,
-          id,
-          payload: delivery.body,
-          key: event.text(["data", "object", "id"]) ?? event.text(["related_object", "id"]),
-          type: event.text(["type"]),
-          time: event.text(["created"]) ?? event.raw(["created"]),
-        });
-        const { body } = delivery;
-        return noted(items, { otherPayloads: () => withOtherCounts(readJson(body) as JsonDocument) });
-      },
-    }),
-  );
+  return withParts(options, {
+    name: "stripe",
+    // It counts the deliveries of the event that are still open.
+    fingerprint: { by: "json", except: ["/pending_webhooks"] },
+    read(delivery) {
+      const producer = options.producer ?? "stripe";
+      const event = readJson(delivery.body);
+      if (typeof event === "string") {
+        return malformed(delivery, `The Stripe event cannot be read: ${event}.`, { producer });
+      }
+      const id = eventId(event);
+      if (isFault(id)) return refused(delivery, id, { producer });
+      const items = readTimed(delivery, why, {
+        producer,
+        id,
+        payload: delivery.body,
+        key: event.text(["data", "object", "id"]) ?? event.text(["related_object", "id"]),
+        type: event.text(["type"]),
+        time: event.text(["created"]) ?? event.raw(["created"]),
+      });
+      const { body } = delivery;
+      return noted(items, { otherPayloads: () => withOtherCounts(readJson(body) as JsonDocument) });
+    },
+  });
 }
 
 const mostPendingWebhooks = 20;
