@@ -45,7 +45,7 @@ const sampleBytes = 4096;
  * Returns a digest of the first 4 KiB of a file and of the 4 KiB before `offset`. It stays the same if the file grows or is
  * copied, and differs for another file with the same name.
  */
-export async function contentMark(input: Input, offset: number): Promise<string> {
+async function contentMark(input: Input, offset: number): Promise<string> {
   const length = Math.min(sampleBytes, offset);
   const head = await input.read(0, length);
   const tail = await input.read(offset - length, length);
@@ -66,6 +66,12 @@ export class FileMarks {
   constructor(input: Input, reading: string) {
     this.#input = input;
     this.reading = reading;
+  }
+
+  /** Returns the marks for a checkpoint at `offset`. */
+  async at(offset: number): Promise<Pick<Checkpoint, "content" | "prefix" | "reading">> {
+    const content = await contentMark(this.#input, offset);
+    return { content, prefix: await this.prefix(offset), reading: this.reading };
   }
 
   /** Returns the digest of all bytes before `offset`. Calls must not overlap. */

@@ -23,7 +23,7 @@ const keptBytes = 64 * 1024;
  * and names that start with a dot, and names them to `warn`. Throws `source-failed` if the path cannot be read.
  */
 export async function documentPaths(path: string, warn: (text: string) => void): Promise<readonly string[]> {
-  return reading(path, async () => {
+  try {
     const place = await realpath(path);
     const info = await stat(place);
     if (info.isFile()) return [place];
@@ -39,7 +39,9 @@ export async function documentPaths(path: string, warn: (text: string) => void):
       .map((entry) => entry.name)
       .sort()
       .map((name) => join(path, name));
-  });
+  } catch (error) {
+    throw cannotRead(path, error);
+  }
 }
 
 const isDocument = (entry: Dirent): boolean => entry.isFile() && !entry.name.startsWith(".");
@@ -49,7 +51,7 @@ const readOnly = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOC
 
 /** Reads a document. If it is larger than `maxBytes`, keeps only its beginning and its digest. Throws `source-failed`. */
 export async function readDocument(path: string, maxBytes: number): Promise<DocumentFile> {
-  return reading(path, async () => {
+  try {
     const handle = await open(path, readOnly);
     try {
       const info = await handle.stat();
@@ -79,12 +81,6 @@ export async function readDocument(path: string, maxBytes: number): Promise<Docu
     } finally {
       await handle.close();
     }
-  });
-}
-
-async function reading<T>(path: string, work: () => Promise<T>): Promise<T> {
-  try {
-    return await work();
   } catch (error) {
     throw cannotRead(path, error);
   }

@@ -69,10 +69,10 @@ export async function openFile(path: string): Promise<Input> {
 }
 
 /** Reads a stream, such as `process.stdin`. */
-export function streamInput(stream: Readable, name = "stdin"): Input {
+export function streamInput(stream: Readable): Input {
   let stopped = false;
   return {
-    name,
+    name: "stdin",
     path: undefined,
     async *chunks() {
       try {

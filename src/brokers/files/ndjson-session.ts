@@ -1,10 +1,14 @@
 import type { Delivery, Intake, Settlement } from "../../inbox/source.ts";
-import { errorToLog } from "../../message/error-text.ts";
 import { HandedOver } from "../handed-over.ts";
-import type { CheckpointStore, FileMarks, Resume } from "./checkpoint.ts";
+import type { Resume } from "./checkpoint.ts";
 import { refuseForeign, type Input } from "./input.ts";
 import { createLineSplitter, type Line } from "./line-splitter.ts";
-import { createPositionKeeper, type Position, type PositionKeeper } from "./position-keeper.ts";
+import {
+  createPositionKeeper,
+  type Position,
+  type PositionKeeper,
+  type PositionKeeperOptions,
+} from "./position-keeper.ts";
 import type { LineReader } from "./read-line.ts";
 
 /** Limits that only tests change. */
@@ -27,14 +31,7 @@ export interface SessionParts {
   readonly maxLineBytes: number;
   readonly limits: NdjsonLimits;
   /** Where to save the position; `undefined` if it is not saved. */
-  readonly saving:
-    | {
-        readonly store: CheckpointStore;
-        readonly key: string;
-        readonly marks: FileMarks;
-        readonly onFailure: (text: string) => void;
-      }
-    | undefined;
+  readonly saving: Pick<PositionKeeperOptions, "store" | "key" | "marks" | "onFailure"> | undefined;
 }
 
 /** How much of a line that is too long is kept. */
@@ -57,15 +54,7 @@ export class NdjsonSession {
     this.#handedTo = resume.start;
     if (resume.openLine !== undefined) this.#openLine = { start: resume.openLine, end: resume.start };
     this.#keeper =
-      saving &&
-      createPositionKeeper({
-        ...saving,
-        input,
-        now: limits.now,
-        position: () => this.#position(),
-        onFailure: (error) =>
-          saving.onFailure(`The position in ${input.name} cannot be saved: ${errorToLog(error)}`),
-      });
+      saving && createPositionKeeper({ ...saving, input, now: limits.now, position: () => this.#position() });
   }
 
   start(): void {

@@ -77,7 +77,7 @@ export function ndjson(options: NdjsonOptions): NdjsonSource {
     format: toFormat(identity),
     tenant,
     async start(intake) {
-      const input = typeof from === "string" ? await openFile(from) : streamInput(from, fileName);
+      const input = typeof from === "string" ? await openFile(from) : streamInput(from);
       // Only a file can be continued.
       const store = input.path === undefined ? undefined : checkpoints;
       const key = `ndjson:${input.path}`;

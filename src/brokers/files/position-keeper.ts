@@ -1,5 +1,6 @@
-import { contentMark, printCheckpoint, type CheckpointStore, type FileMarks } from "./checkpoint.ts";
+import { printCheckpoint, type CheckpointStore, type FileMarks } from "./checkpoint.ts";
 import type { Input } from "./input.ts";
+import { errorToLog } from "../../message/error-text.ts";
 
 /** How far a source has come. */
 export interface Position {
@@ -33,7 +34,7 @@ export interface PositionKeeperOptions {
   /** A monotonic clock, in milliseconds. */
   readonly now: () => number;
   /** Called when saving starts to fail. Reading continues. */
-  readonly onFailure: (error: unknown) => void;
+  readonly onFailure: (text: string) => void;
 }
 
 const intervalMs = 1_000;
@@ -56,23 +57,12 @@ export function createPositionKeeper(options: PositionKeeperOptions): PositionKe
     handedAtLastSave = at.handedTo;
     lastSaveAt = now();
     try {
-      const content = await contentMark(input, at.settledTo);
-      const prefix = await marks.prefix(at.settledTo);
-      await store.save(
-        key,
-        printCheckpoint({
-          offset: at.settledTo,
-          handedTo,
-          openLine: at.openLine,
-          content,
-          prefix,
-          reading: marks.reading,
-        }),
-      );
+      const { settledTo: offset, openLine } = at;
+      await store.save(key, printCheckpoint({ offset, handedTo, openLine, ...(await marks.at(offset)) }));
       failing = false;
     } catch (error) {
       // Without a saved position, the next run only reads more lines again.
-      if (!failing) onFailure(error);
+      if (!failing) onFailure(`The position in ${input.name} cannot be saved: ${errorToLog(error)}`);
       failing = true;
     }
     limit = handedTo;

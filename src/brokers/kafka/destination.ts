@@ -39,8 +39,7 @@ export function kafkaDestination(options: KafkaDestinationOptions): Destination 
   const { producer, topic } = options;
   const { maxRequestBytes, connectTimeoutMs } = tuned(options, limits);
   if (typeof producer?.send !== "function" || typeof producer.connect !== "function") {
-    const text = "producer must be made by confluentProducer(...) or kafkajsProducer(...).";
-    throw invalidOption(text);
+    throw invalidOption("producer must be made by confluentProducer(...) or kafkajsProducer(...).");
   }
   if (typeof topic !== "function" && !isTopic(topic)) {
     refuseOption("topic must be the name of a topic, or a function", topic);

@@ -162,7 +162,7 @@ async function open(given: Given, request: ClientRequest, events: ClientEvents):
   }
 
   // Joining the group can take long, if other members must first give partitions back.
-  let running: Promise<void> | undefined;
+  let running = Promise.resolve();
   function run(): void {
     if (isClosing) return;
     running = consumer
@@ -197,7 +197,7 @@ async function open(given: Given, request: ClientRequest, events: ClientEvents):
       if (isClosing) return;
       isClosing = true;
       // If kafkajs disconnects while it joins for the first time, it joins anyway.
-      if (running !== undefined) await within(running, leaveMs);
+      await within(running, leaveMs);
       await leave();
     },
   };

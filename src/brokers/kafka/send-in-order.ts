@@ -71,14 +71,12 @@ function requestsOf(list: readonly Outgoing[], maxBytes: number): readonly (read
   const requests: Outgoing[][] = [];
   let bytes = 0;
   for (const one of list) {
-    const current = requests.at(-1);
-    if (current === undefined || bytes + one.record.bytes > maxBytes) {
-      requests.push([one]);
-      bytes = one.record.bytes;
-    } else {
-      current.push(one);
-      bytes += one.record.bytes;
+    if (requests.length === 0 || bytes + one.record.bytes > maxBytes) {
+      requests.push([]);
+      bytes = 0;
     }
+    requests.at(-1)!.push(one);
+    bytes += one.record.bytes;
   }
   return requests;
 }

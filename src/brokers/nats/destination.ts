@@ -45,8 +45,7 @@ export function natsDestination<Headers extends NatsHeaders>(
     throw invalidOption("jetstream must be jetstream(connection) of @nats-io/jetstream.");
   }
   if (typeof headers !== "function") {
-    const text = "headers must be the function headers of @nats-io/transport-node.";
-    throw invalidOption(text);
+    throw invalidOption("headers must be the function headers of @nats-io/transport-node.");
   }
   if (typeof subject !== "function") checkSubject(subject);
   if (stream !== undefined) checkName("stream", stream);

@@ -23,12 +23,7 @@ export type NatsOptions = SourceIdentity & {
 };
 
 /** The checked options. */
-export interface NatsSettings extends Pick<
-  NatsOptions,
-  "jetstream" | "stream" | "consumer" | "tenant" | "key"
-> {
-  readonly format: Format;
-}
+export type NatsSettings = NatsOptions & { readonly format: Format };
 
 /** Checks the options. Throws `invalid-option`. */
 export function natsSettings(options: NatsOptions): NatsSettings {

@@ -60,14 +60,10 @@ export function rabbitmqDestination(options: RabbitmqDestinationOptions): Destin
   const publisher = new Publisher(new RabbitmqConnection(client, connectTimeoutMs), effectChooses);
 
   // The default exchange, "", routes to the queue that the routing key names.
-  const messageOf = (effect: Effect): OutgoingMessage =>
-    queue === undefined
-      ? outgoingMessage(
-          effect,
-          { exchange: textOf(exchange!, effect), routingKey: textOf(routingKey, effect) },
-          options,
-        )
-      : outgoingMessage(effect, { exchange: "", routingKey: textOf(queue, effect) }, options);
+  const routeOf = (effect: Effect): Pick<OutgoingMessage, "exchange" | "routingKey"> => ({
+    exchange: textOf(exchange ?? "", effect),
+    routingKey: textOf(queue ?? routingKey, effect),
+  });
 
   return {
     concurrency: 256,
@@ -76,7 +72,7 @@ export function rabbitmqDestination(options: RabbitmqDestinationOptions): Destin
     async deliver(effect) {
       let message: OutgoingMessage;
       try {
-        message = messageOf(effect);
+        message = outgoingMessage(effect, routeOf(effect), options);
       } catch (error) {
         return refused(error);
       }

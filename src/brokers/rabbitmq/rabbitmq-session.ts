@@ -101,7 +101,7 @@ export class RabbitmqSession {
     try {
       this.#isPaused = intake.room?.() === 0;
       if (this.#isPaused) await this.#connection.countReady(settings.queue);
-      else await this.#subscription.start();
+      else await this.#subscription.subscribe();
     } catch (error) {
       const text = `Cannot take messages from the queue ${settings.queue}: ${errorToLog(error)}`;
       throw new InboxError("source-failed", text, { cause: error });
@@ -232,7 +232,7 @@ export class RabbitmqSession {
     if (this.#stopped !== undefined) return;
     this.#placeholder = new Placeholder();
     const subscription = this.#replaceSubscription();
-    await subscription.start().catch(() => subscription.resume());
+    await subscription.subscribe().catch(() => subscription.resume());
   }
 
   #receive(tracker: AckTracker, message: AmqpMessage): void {

@@ -78,11 +78,6 @@ export class QueueSubscription {
     return this.#lostChannels;
   }
 
-  /** Subscribes for the first time. Rejects if that fails. */
-  start(): Promise<void> {
-    return this.#subscribe();
-  }
-
   /** Subscribes after a pause, and tries until that works. */
   resume(): void {
     this.#work = this.#subscribeAgain();
@@ -131,7 +126,8 @@ export class QueueSubscription {
     }));
   }
 
-  async #subscribe(): Promise<void> {
+  /** Tries once to subscribe. Rejects if that fails. */
+  async subscribe(): Promise<void> {
     const { now } = this.#settings;
     // The channel can be lost before this function knows it.
     // eslint-disable-next-line prefer-const -- the callbacks need it before it has its value.
@@ -177,7 +173,7 @@ export class QueueSubscription {
   #lose(tracker: AckTracker | undefined, reason: unknown): void {
     tracker?.lose();
     const subscribed = this.#subscribed;
-    // While it is still subscribing, `#subscribe` reports the loss.
+    // While it is still subscribing, `subscribe` reports the loss.
     if (subscribed === undefined || subscribed.tracker !== tracker) return;
     this.#subscribed = undefined;
     this.#events.lost(tracker);
@@ -198,7 +194,7 @@ export class QueueSubscription {
       await pauseAfterFailure(this.#failures++, signal, this.#settings);
       if (signal.aborted) return;
       try {
-        return await this.#subscribe();
+        return await this.subscribe();
       } catch (error) {
         if (signal.aborted) return;
         const text = errorToLog(error);
