@@ -23,6 +23,7 @@ import {
   type OptionsOf,
 } from "./old-options.ts";
 import { repairedMessage, type AnyEntry } from "./operate/entries.ts";
+import { maxDurationMs } from "../util/duration.ts";
 
 const growth = {
   /** @deprecated Delays double. */
@@ -45,7 +46,7 @@ const ofRetry = {
 
 const ofInbox = {
   /** @deprecated Use `retention`. */
-  windowMs: whole(1, 3_155_760_000_000, "retentionMs"),
+  windowMs: whole(1, maxDurationMs, "retentionMs"),
   /** @deprecated */
   claimLockTimeoutMs: milliseconds(),
   /** @deprecated */

@@ -77,11 +77,12 @@ export function createPlatformaticMembership(options: PlatformaticMembershipOpti
 
   async function begin(added: readonly Reading[]): Promise<void> {
     const starts = await startsOf(added);
-    const mine = starts.filter(({ reading }) => isMine(reading));
+    const kept = new Set(added.filter(isMine).map(nameOf));
+    const mine = starts.filter((start) => kept.has(nameOf(start)));
     if (mine.length === 0) return;
     let allowed: readonly Assignment[];
     try {
-      allowed = await events.assigned(mine.map(({ assignment }) => assignment));
+      allowed = await events.assigned(mine);
     } catch (error) {
       return events.failed(error as Error);
     }
@@ -93,9 +94,7 @@ export function createPlatformaticMembership(options: PlatformaticMembershipOpti
   }
 
   /** Tries until it succeeds: whether a broker answers at all is watched by the source. */
-  async function startsOf(
-    added: readonly Reading[],
-  ): Promise<readonly { readonly reading: Reading; readonly assignment: Assignment }[]> {
+  async function startsOf(added: readonly Reading[]): Promise<readonly Assignment[]> {
     for (let failures = 1; ; failures++) {
       const mine = added.filter(isMine);
       if (mine.length === 0) return [];
@@ -112,9 +111,7 @@ export function createPlatformaticMembership(options: PlatformaticMembershipOpti
     }
   }
 
-  async function committed(
-    mine: readonly Reading[],
-  ): Promise<readonly { readonly reading: Reading; readonly assignment: Assignment }[]> {
+  async function committed(mine: readonly Reading[]): Promise<readonly Assignment[]> {
     const topics = new Map<string, number[]>();
     for (const { topic, partition } of mine) topics.set(topic, [...(topics.get(topic) ?? []), partition]);
     const found = await offsets.listCommittedOffsets({
@@ -122,16 +119,12 @@ export function createPlatformaticMembership(options: PlatformaticMembershipOpti
     });
     events.alive();
     return Promise.all(
-      mine.map(async (reading) => {
+      mine.map(async (reading): Promise<Assignment> => {
         const { topic, partition } = reading;
         const offset = found.get(topic)?.[partition];
-        if (offset !== undefined && offset >= 0n)
-          return { reading, assignment: { topic, partition, start: offset } };
+        if (offset !== undefined && offset >= 0n) return { topic, partition, start: offset };
         const { low, high } = await watermarks(reading);
-        return {
-          reading,
-          assignment: { topic, partition, start: options.fromBeginning ? low : high, uncommitted: true },
-        };
+        return { topic, partition, start: options.fromBeginning ? low : high, uncommitted: true };
       }),
     );
   }
@@ -182,8 +175,7 @@ export function createPlatformaticMembership(options: PlatformaticMembershipOpti
         readings.set(name, reading);
         added.push(reading);
       }
-      const before = beginning;
-      beginning = before.then(() => begin(added));
+      beginning = beginning.then(() => begin(added));
     },
     owned: () => readings.values(),
     get: (partition) => readings.get(nameOf(partition)),

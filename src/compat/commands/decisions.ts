@@ -16,6 +16,7 @@ import {
   connected,
   effectFlags,
   messageFlags,
+  oldCommand,
   printList,
   printOne,
   replacedBy,
@@ -33,11 +34,7 @@ const deskOf = (side: SideName, { access }: Call): Quarantine | OutboxConsole =>
 export const decisionCommands = (io: Io, side: SideName): readonly Command[] => [
   connected(
     io,
-    withFlags(storeCommand("groups", replacedBy("quarantine list --groups")), [
-      ...flagsOf[side],
-      "status",
-      "limit",
-    ]),
+    oldCommand("groups", "quarantine list --groups", [...flagsOf[side], "status", "limit"]),
     async (call) => {
       const groups = await deskOf(side, call).groups(call.filter, call.flags.limit);
       printList(
@@ -47,7 +44,7 @@ export const decisionCommands = (io: Io, side: SideName): readonly Command[] => 
       );
     },
   ),
-  connected(io, withFlags(storeCommand("decisions", replacedBy("decisions")), ["limit"]), async (call) =>
+  connected(io, oldCommand("decisions", "decisions", ["limit"]), async (call) =>
     printList(call, await deskOf(side, call).decisions(call.flags.limit), [
       "id",
       "kind",

@@ -1,5 +1,5 @@
 import { Option, type Command } from "commander";
-import { withStore, type DecisionOptions, type Opened } from "../../cli/command.ts";
+import { storeCommand, withStore, type DecisionOptions, type Opened } from "../../cli/command.ts";
 import { UsageError } from "../../cli/exit-codes.ts";
 import type { Io } from "../../cli/io.ts";
 import { time, wholeNumber } from "../../cli/flags/options.ts";
@@ -87,6 +87,10 @@ export const connected = <More>(
 
 /** The description of an old command. */
 export const replacedBy = (command: string): string => `deprecated: use inbox ${command}`;
+
+/** Makes an old command with these flags. Its description names the command that replaces it. */
+export const oldCommand = (name: string, replacement: string, flags: readonly string[] = []): Command =>
+  withFlags(storeCommand(name, replacedBy(replacement)), flags);
 
 const valueOf = (value: unknown): Value =>
   value instanceof Date || ["string", "number", "undefined"].includes(typeof value)

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
 import { bodyJson } from "../../cli/output/body-output.ts";
-import { deciderOf, decisionCommand, storeCommand } from "../../cli/command.ts";
+import { deciderOf, decisionCommand } from "../../cli/command.ts";
 import { exitCodes, UsageError } from "../../cli/exit-codes.ts";
 import type { Io } from "../../cli/io.ts";
 import { duration } from "../../cli/flags/options.ts";
@@ -16,10 +16,10 @@ import { decideCommand, decisionCommands } from "./decisions.ts";
 import {
   connected,
   effectFlags,
+  oldCommand,
   printList,
   printOne,
   replacedBy,
-  withFlags,
   type Call,
 } from "./old-command.ts";
 
@@ -27,35 +27,10 @@ const nameFlags = ["destination", "producer", "tenant", "effect-id"];
 
 /** The commands below `inbox outbox`. */
 export const outboxCommands = (io: Io): readonly Command[] => [
-  connected(io, storeCommand("status", replacedBy("status")), status),
-  connected(
-    io,
-    withFlags(storeCommand("list", replacedBy("quarantine list")), [
-      ...effectFlags,
-      "status",
-      "limit",
-      "after",
-    ]),
-    list,
-  ),
-  connected(
-    io,
-    withFlags(storeCommand("waiting", replacedBy("waiting")), [
-      ...nameFlags,
-      "state",
-      "key",
-      "limit",
-      "after",
-    ]),
-    waiting,
-  ),
-  connected(
-    io,
-    withFlags(storeCommand("show", replacedBy("quarantine show")), nameFlags)
-      .argument("[id]")
-      .option("--payload"),
-    show,
-  ),
+  connected(io, oldCommand("status", "status"), status),
+  connected(io, oldCommand("list", "quarantine list", [...effectFlags, "status", "limit", "after"]), list),
+  connected(io, oldCommand("waiting", "waiting", [...nameFlags, "state", "key", "limit", "after"]), waiting),
+  connected(io, oldCommand("show", "quarantine show", nameFlags).argument("[id]").option("--payload"), show),
   connected(
     io,
     decisionCommand("repair", replacedBy("quarantine repair"))
@@ -66,7 +41,7 @@ export const outboxCommands = (io: Io): readonly Command[] => [
   ),
   connected(
     io,
-    storeCommand("forget", replacedBy("retention set --effects"))
+    oldCommand("forget", "retention set --effects")
       .requiredOption("--older-than <age>", "how long effects are kept", duration)
       .option("--bodies-older-than <age>", "how long decided entries are kept", duration)
       .option("--every <span>", "repeat until stopped", duration),

@@ -1,29 +1,21 @@
 import type { Command } from "commander";
 import { bodyJson } from "../../cli/output/body-output.ts";
-import { storeCommand } from "../../cli/command.ts";
 import { exitCodes, UsageError } from "../../cli/exit-codes.ts";
 import type { Io } from "../../cli/io.ts";
 import { InboxError } from "../../errors.ts";
 import { createPending, type ConsumersMessage, type PendingRow } from "../operate/pending.ts";
-import { connected, printList, printOne, replacedBy, withFlags, type Call } from "./old-command.ts";
+import { connected, oldCommand, printList, printOne, type Call } from "./old-command.ts";
 
 const nameFlags = ["consumer", "producer", "tenant"];
 const filterFlags = [...nameFlags, "state", "key", "type", "code"];
 
 /** The commands below `inbox pending`. */
 export const pendingCommands = (io: Io): readonly Command[] => [
+  connected(io, oldCommand("list", "waiting", [...filterFlags, "message-id", "limit", "after"]), list),
+  connected(io, oldCommand("show", "explain", nameFlags).argument("<id>"), show),
   connected(
     io,
-    withFlags(storeCommand("list", replacedBy("waiting")), [...filterFlags, "message-id", "limit", "after"]),
-    list,
-  ),
-  connected(io, withFlags(storeCommand("show", replacedBy("explain")), nameFlags).argument("<id>"), show),
-  connected(
-    io,
-    withFlags(storeCommand("retry", replacedBy("waiting")), filterFlags)
-      .argument("[id]")
-      .option("--all")
-      .option("--dry-run"),
+    oldCommand("retry", "waiting", filterFlags).argument("[id]").option("--all").option("--dry-run"),
     retry,
   ),
 ];

@@ -7,7 +7,7 @@ import type { Io } from "../../cli/io.ts";
 import type { ExportedBodies } from "../operate/export-entries.ts";
 import { createQuarantine } from "../operate/quarantine.ts";
 import { decideCommand, decisionCommands } from "./decisions.ts";
-import { connected, messageFlags, printOne, replacedBy, withFlags, type Call } from "./old-command.ts";
+import { connected, messageFlags, oldCommand, printOne, replacedBy, type Call } from "./old-command.ts";
 
 /** The old commands below `inbox quarantine`. */
 export const quarantineCommands = (io: Io): readonly Command[] => [
@@ -16,10 +16,9 @@ export const quarantineCommands = (io: Io): readonly Command[] => [
   ...decisionCommands(io, "messages"),
   connected(
     io,
-    withFlags(storeCommand("export", replacedBy("quarantine list --bodies")), [
-      ...messageFlags,
-      "status",
-    ]).addOption(new Option("--bodies <how>").choices(["stored", "open", "redacted"])),
+    oldCommand("export", "quarantine list --bodies", [...messageFlags, "status"]).addOption(
+      new Option("--bodies <how>").choices(["stored", "open", "redacted"]),
+    ),
     exportFile,
   ),
   connected(

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import type { Command } from "commander";
-import { deciderOf, decisionCommand, storeCommand } from "../../cli/command.ts";
+import { deciderOf, decisionCommand } from "../../cli/command.ts";
 import { exitCodes } from "../../cli/exit-codes.ts";
 import { httpAddress, serveHealth, type HttpAddress } from "../../cli/service/health-server.ts";
 import type { Io } from "../../cli/io.ts";
@@ -9,15 +9,15 @@ import { onStopSignals } from "../../cli/service/stop-signals.ts";
 import { needsAttention } from "../../operate/retention/retention-status.ts";
 import { createCleanup, type Sweep } from "../operate/cleanup.ts";
 import { createRetentionAdmin } from "../retention.ts";
-import { connected, printList, printOne, replacedBy, type Call } from "./old-command.ts";
+import { connected, oldCommand, printList, printOne, replacedBy, type Call } from "./old-command.ts";
 import { warnOfMinutes } from "../../cli/flags/typed-values.ts";
 
 const windowOf = (text: string): number => (text === "forever" ? Infinity : duration(text));
 
 /** The old commands below `inbox retention`. */
 export const retentionCommands = (io: Io): readonly Command[] => [
-  connected(io, storeCommand("status", replacedBy("status")), status),
-  connected(io, storeCommand("rotate", replacedBy("retention clean --rotate")), rotate),
+  connected(io, oldCommand("status", "status"), status),
+  connected(io, oldCommand("rotate", "retention clean --rotate"), rotate),
   connected(
     io,
     decisionCommand("window", replacedBy("retention set"))
@@ -28,7 +28,7 @@ export const retentionCommands = (io: Io): readonly Command[] => [
   ),
   connected(
     io,
-    storeCommand("run", replacedBy("retention clean"))
+    oldCommand("run", "retention clean")
       .option("--once")
       .option("--every <duration>", "how often old ids are deleted", duration)
       .option("--skew <duration>", "how far clocks of producers may be ahead", duration)

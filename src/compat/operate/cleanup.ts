@@ -17,7 +17,8 @@ import {
   type CleanupStatus,
   type ConsumerRetention,
 } from "./cleanup-status.ts";
-import { longestWindowMs, paceOf, type PaceOptions } from "./pace.ts";
+import { paceOf, type PaceOptions } from "./pace.ts";
+import { maxDurationMs } from "../../util/duration.ts";
 
 /** @deprecated Use the option `retention` of an inbox. */
 export interface CleanupOptions extends PaceOptions {
@@ -59,7 +60,7 @@ export function createCleanup(options: CleanupOptions): Cleanup {
   const { store, windowsMs = {} } = options;
   checkStore(store);
   for (const [consumer, ms] of Object.entries(windowsMs))
-    wholeNumber(`windowsMs.${consumer}`, ms, Number.NaN, 1, longestWindowMs);
+    wholeNumber(`windowsMs.${consumer}`, ms, Number.NaN, 1, maxDurationMs);
   const pace = paceOf(options);
   const log = createLog(undefined, store.sealer.seals);
   const stopping = new AbortController();

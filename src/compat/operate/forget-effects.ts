@@ -10,8 +10,9 @@ import { effectsWindow, setWindow } from "../../store/retention/set-window.ts";
 import { giveTask, takeTask } from "../../store/retention/task-lease.ts";
 import type { Store } from "../../store/store.ts";
 import { wholeNumber } from "../../options/whole-number.ts";
-import { longestWindowMs, paceOf, type PaceOptions } from "./pace.ts";
+import { paceOf, type PaceOptions } from "./pace.ts";
 import { Side } from "./side.ts";
+import { maxDurationMs } from "../../util/duration.ts";
 
 /** @deprecated Use `admin.setWindow("effects", …)`. */
 export interface ForgetEffectsOptions extends Omit<PaceOptions, "everyMs" | "skewMs"> {
@@ -33,7 +34,7 @@ export interface ForgottenEffects {
 /** @deprecated Inboxes delete old effects by themselves. Use `admin.setWindow("effects", …)`. */
 export async function forgetEffects(options: ForgetEffectsOptions): Promise<ForgottenEffects> {
   const { store, signal } = options;
-  const windowMs = wholeNumber("windowMs", options.windowMs, Number.NaN, 1, longestWindowMs);
+  const windowMs = wholeNumber("windowMs", options.windowMs, Number.NaN, 1, maxDurationMs);
   const bodyWindowMs = wholeNumber("bodyWindowMs", options.bodyWindowMs, windowMs, 0, windowMs);
   const pace = paceOf(options);
   await declareWindow(store, windowMs);

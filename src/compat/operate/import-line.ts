@@ -88,21 +88,17 @@ export function readExportedLine(line: NumberedLine): ImportedEntry | "decided" 
 type Refuse = (reason: string) => Error;
 type JsonObject = Readonly<Record<string, unknown>>;
 
+const isObject = (value: unknown): value is JsonObject =>
+  typeof value === "object" && value !== null && !Array.isArray(value);
+
 function jsonObject(text: string, refuse: Refuse): JsonObject {
   const value = parseJson(text);
   if (value === undefined) throw refuse("it is not JSON.");
-  if (typeof value === "object" && value !== null && !Array.isArray(value)) return value as JsonObject;
+  if (isObject(value)) return value;
   throw refuse("it is not a JSON object.");
 }
 
-interface Fields {
-  text(name: string, maxBytes: number, mayBeEmpty?: boolean): string;
-  optionalText(name: string, maxBytes: number): string | undefined;
-  count(name: string, least: number): number;
-  time(name: string): Date;
-}
-
-function fieldsOf(value: JsonObject, refuse: Refuse): Fields {
+function fieldsOf(value: JsonObject, refuse: Refuse) {
   const text = (name: string, maxBytes: number, mayBeEmpty = false): string => {
     const given = value[name];
     const fits =
@@ -115,14 +111,15 @@ function fieldsOf(value: JsonObject, refuse: Refuse): Fields {
   };
   return {
     text,
-    optionalText: (name, maxBytes) => (value[name] === undefined ? undefined : text(name, maxBytes, true)),
-    count(name, least) {
+    optionalText: (name: string, maxBytes: number): string | undefined =>
+      value[name] === undefined ? undefined : text(name, maxBytes, true),
+    count(name: string, least: number): number {
       const given = value[name];
       if (typeof given === "number" && Number.isInteger(given) && given >= least && given <= maxCount)
         return given;
       throw refuse(`${name} must be a whole number from ${least} to ${maxCount}, not ${showValue(given)}.`);
     },
-    time(name) {
+    time(name: string): Date {
       const given = value[name];
       const fits = typeof given === "string" && /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/.test(given);
       const time = new Date(fits ? given : Number.NaN);
@@ -154,11 +151,7 @@ function payloadIn(value: JsonObject, refuse: Refuse): Uint8Array | null {
 }
 
 function headersIn(given: unknown, refuse: Refuse): Readonly<Record<string, string>> {
-  const fits =
-    typeof given === "object" &&
-    given !== null &&
-    !Array.isArray(given) &&
-    Object.values(given).every((header) => typeof header === "string");
+  const fits = isObject(given) && Object.values(given).every((header) => typeof header === "string");
   if (fits) return given as Readonly<Record<string, string>>;
   throw refuse(`headers must be an object of texts, not ${showValue(given)}.`);
 }

@@ -16,6 +16,3 @@ export type PaceOptions = OptionsOf<typeof rules>;
 
 /** Checks them. Throws `invalid-option`. */
 export const paceOf = (options: PaceOptions): Pace => tuned(adapt(options, rules), usualPace);
-
-/** A hundred years. */
-export const longestWindowMs = 3_155_760_000_000;
