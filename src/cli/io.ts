@@ -37,7 +37,7 @@ export interface Io {
   /** The value of `--schema` that has named them. */
   readonly schemaList?: string;
   /** The declared consumer, if the command line names its module. */
-  readonly declared?: DeclaredModule;
+  readonly declared?: DeclaredModule | undefined;
   /** The value of `--config`. */
   readonly configPath?: string | undefined;
   /** Sets the exit code. Without a call it is `fine`. */

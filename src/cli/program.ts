@@ -122,28 +122,22 @@ export async function runProgram(args: readonly string[], io: Io): Promise<ExitC
     if (call !== undefined) refuseRepeatedChoices(io, call);
     const configPath = call?.values["config"];
     const declared = call && (await declaredIn(call, io.env));
-    if (call === undefined || declared === undefined) {
-      if (
-        call?.values["route"] !== undefined &&
-        !filtersByRoute(call) &&
-        !["pause", "resume"].includes(call.words[0]!)
-      )
-        throw new UsageError("--route needs the module of a declared consumer.");
-      return await runForEachSchema(args, { ...io, configPath }, runOnce);
-    }
+    if (declared === undefined && call?.values["route"] !== undefined && !knowsRoutes(call))
+      throw new UsageError("--route needs the module of a declared consumer.");
     try {
-      return await runForEachSchema(
-        withDeclaredFlags(call, declared),
-        { ...io, declared, configPath },
-        runOnce,
-      );
+      const all = call && declared ? withDeclaredFlags(call, declared) : args;
+      return await runForEachSchema(all, { ...io, declared, configPath }, runOnce);
     } finally {
-      await declared.close();
+      await declared?.close();
     }
   } catch (error) {
     return reportError(error, io);
   }
 }
+
+/** Whether the command finds a route in the database, without a module. */
+const knowsRoutes = (call: Call): boolean =>
+  filtersByRoute(call) || ["pause", "resume"].includes(call.words[0]!);
 
 /** Whether the command commits the work of handlers, or sends effects. */
 export const handlesMessages = (args: readonly string[], io: Io): boolean =>

@@ -63,11 +63,12 @@ export const eraseCommand = (io: Io): Command =>
       return withStore(io, options, async ({ admin, store }) => {
         const decider = dryRun ? { by: "-", why: "dry run" } : await deciderOf(io, options);
         const choice = { effects: effect, discard, dryRun };
-        const elsewhere = (await admin.keptBy({ tenant, producer, id })).filter((name) => name !== consumer);
+        const identity = { tenant, producer, id };
+        const elsewhere = (await admin.keptBy(identity)).filter((name) => name !== consumer);
         const unsearched = await unnamedEntries(store, consumer);
         const home = (await homeOf(store, consumer))?.store;
         const atHome = {
-          elsewhere: home === undefined ? [] : await keptBy(home, { tenant, producer, id }),
+          elsewhere: home === undefined ? [] : await keptBy(home, identity),
           unsearched: home === undefined ? [] : await unnamedEntries(home, consumer),
         };
         const sayUnsearched = (): void => {
@@ -79,13 +80,11 @@ export const eraseCommand = (io: Io): Command =>
               `The schema "inbox" still has its payload. Erase it there too, with --schema inbox --consumer ${cell(other)}.`,
             );
         };
-        const erased = await admin
-          .erase(consumer, { tenant, producer, id }, decider, choice)
-          .catch((error: unknown) => {
-            // The id is unknown if its only delivery could not be read, or never reached this schema.
-            sayUnsearched();
-            throw error;
-          });
+        const erased = await admin.erase(consumer, identity, decider, choice).catch((error: unknown) => {
+          // The id is unknown if its only delivery could not be read, or never reached this schema.
+          sayUnsearched();
+          throw error;
+        });
         const isAtHome = atHome.elsewhere.length + atHome.unsearched.length > 0;
         const left = {
           ...(elsewhere.length > 0 && { elsewhere }),

@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import { printable } from "../../message/show-value.ts";
+import type { ExplainRequest } from "../../operate/explain.ts";
 import { mostFound } from "../../store/explain/find-traces.ts";
 import { historyDenied, type ShownHistory } from "../../operate/show-history.ts";
 import { bodyJson } from "../output/body-output.ts";
@@ -10,13 +11,6 @@ import type { Io } from "../io.ts";
 import { addQueueOptions } from "../flags/quarantine-filter.ts";
 import { oldFields } from "../../compat/operate/explain.ts";
 import { adviser } from "../output/with-module.ts";
-
-interface Options extends StoreOptions {
-  readonly consumer?: string;
-  readonly destination?: string;
-  readonly producer?: string;
-  readonly tenant?: string;
-}
 
 const notes = `
 This is fast with --producer, and --consumer or --destination. Otherwise it
@@ -44,7 +38,7 @@ export const explainCommand = (io: Io): Command =>
     .argument("<id>", "the id of the message or effect")
     .option("--producer <name>", "who sent the message, or requested the effect")
     .option("--tenant <name>", "the tenant, if you have tenants")
-    .action((id: string, options: Options) =>
+    .action((id: string, options: StoreOptions & Omit<ExplainRequest, "id">) =>
       withStore(io, options, async ({ admin, store }) => {
         const { consumer, destination, producer, tenant, json } = options;
         const all = await admin.explain({ id, consumer, destination, producer, tenant });

@@ -83,16 +83,9 @@ async function printBodies(io: Io, admin: Admin, filter: QuarantineFilter): Prom
       left++;
       continue;
     }
-    const {
-      messageId: id,
-      tenant,
-      producer = "",
-      type,
-      time,
-      key,
-      body: { headers, payload },
-    } = entry;
-    await io.write(`${exportedEvent({ tenant, producer, id, type, time, key, headers, payload })}\n`);
+    const { messageId: id, producer = "", body } = entry;
+    const event = exportedEvent({ ...entry, id, producer, headers: body.headers, payload: body.payload });
+    await io.write(`${event}\n`);
   }
   if (left > 0) io.say(`${counted(left, "entry", "entries")} without an id or a payload left out.`);
 }

@@ -5,7 +5,6 @@ import { fateOf } from "../../store/quarantine/fate.ts";
 import type { ShownEntry } from "../../operate/show-entry.ts";
 import { bodyJson, bodyLine } from "../output/body-output.ts";
 import { storeCommand, withStore, type StoreOptions } from "../command.ts";
-import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { factLines } from "../output/table.ts";
 import { oldEntryJson } from "../../compat/commands/entry-json.ts";
@@ -21,20 +20,16 @@ export const quarantineShowCommand = (io: Io): Command =>
     .action((id: string, options: StoreOptions & { readonly payload?: true }) =>
       withStore(io, options, async ({ admin, store }) => {
         const advise = adviser(io, options.schema);
-        const fail = (text: string): void => {
-          io.say(`inbox: ${text}`);
-          io.end(exitCodes.failed);
-        };
         const missing = `There is no entry ${printable(id)} in quarantine. See: ${advise("quarantine list --status all")}`;
         if (options.payload) {
           const entry = await admin.entry(id);
-          if (entry === undefined) return fail(missing);
+          if (entry === undefined) throw new Error(missing);
           if (entry.body === undefined)
-            return fail(`The body of entry ${printable(id)} is gone: it was processed or deleted.`);
+            throw new Error(`The body of entry ${printable(id)} is gone: it was processed or deleted.`);
           return io.printBytes(entry.body.payload ?? new Uint8Array());
         }
         const entry = await admin.show(id);
-        if (entry === undefined) return fail(missing);
+        if (entry === undefined) throw new Error(missing);
         if (options.json)
           return io.print(JSON.stringify({ ...jsonOf(entry), ...(await oldEntryJson(store, entry)) }));
         const fate = await fateOf(store, id);

@@ -100,26 +100,23 @@ export const reconcileCommand = (io: Io): Command =>
       return withStore(io, { ...options, maxConnections: 3 }, async ({ store, pool }) => {
         const { consumer, producer, tenant, since, until, margin: marginMs } = options;
         let sentDatabase: Database | undefined;
-        let spool: Spool | undefined;
+        let directory: string | undefined;
         try {
           sentDatabase = await openSent(io, options.sentDatabase);
-          spool = options.file === "-" ? await spoolStdin() : undefined;
-          const { difference: onDifference, report } = createPrinter(
-            io,
-            options.json === true,
-            options.limit,
-          );
+          if (options.file === "-") directory = await mkdtemp(join(tmpdir(), "inbox-sent-"));
+          const spooled = directory && (await spoolStdin(directory));
+          const { difference: onDifference, report } = createPrinter(io, options.json, options.limit);
           const sentPool = sentDatabase?.pool ?? pool;
           const sentStore = postgres(sentPool, { schema: options.otherSchema });
           await warnOfUnknown(io, sentStore, { consumer: [options.otherConsumer] });
-          const sent = sourceOf(options, sentPool, spool?.path);
+          const sent = sourceOf(options, sentPool, spooled);
           const producers = producer === undefined ? undefined : [producer];
           const span = { since, until, marginMs };
           const found = await reconcile({ store, consumer, sent, producers, tenant, ...span, onDifference });
           report(found);
           if (needsAttention(found)) io.end(exitCodes.foundSomething);
         } finally {
-          await spool?.remove();
+          if (directory !== undefined) await rm(directory, { recursive: true, force: true });
           await sentDatabase?.close();
         }
       });
@@ -163,21 +160,9 @@ async function openSent(io: Io, name: string | undefined): Promise<Database | un
   return openDatabase({ ...io, env }, { local: "existing", maxConnections: 1 });
 }
 
-interface Spool {
-  readonly path: string;
-  remove(): Promise<void>;
-}
-
 /** Copies stdin to a file, because the list is read twice. */
-async function spoolStdin(): Promise<Spool> {
-  const directory = await mkdtemp(join(tmpdir(), "inbox-sent-"));
+async function spoolStdin(directory: string): Promise<string> {
   const path = join(directory, "stdin");
-  const remove = (): Promise<void> => rm(directory, { recursive: true, force: true });
-  try {
-    await pipeline(process.stdin, createWriteStream(path, { mode: 0o600 }));
-    return { path, remove };
-  } catch (error) {
-    await remove();
-    throw error;
-  }
+  await pipeline(process.stdin, createWriteStream(path, { mode: 0o600 }));
+  return path;
 }

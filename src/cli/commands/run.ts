@@ -238,8 +238,7 @@ function consumerOf(options: Options, loaded: LoadedHandler): string {
   );
 }
 
-interface Conclusion extends Options {
-  readonly consumer: string;
+interface Conclusion extends Reading {
   readonly stopped: boolean;
   /** Whether an earlier run read some of the source. */
   readonly readBefore: boolean;

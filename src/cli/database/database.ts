@@ -91,7 +91,7 @@ export interface Place {
 export async function findDatabase(io: Io, local: OpenOptions["local"]): Promise<Place> {
   const named = (url?: string): Place => ({
     url,
-    description: describe({ connectionString: url }, io.env),
+    description: describe(url, io.env),
     leave: () => Promise.resolve(),
   });
   const url = io.env["DATABASE_URL"]?.trim();
@@ -123,9 +123,9 @@ function checkedUrl(url: string): string {
   throw new UsageError("DATABASE_URL is not a PostgreSQL URL. It must look like postgres://host:5432/name.");
 }
 
-function describe(config: Pg.PoolConfig, env: Io["env"]): string {
-  if (config.connectionString !== undefined) {
-    const { host, pathname } = new URL(config.connectionString);
+function describe(url: string | undefined, env: Io["env"]): string {
+  if (url !== undefined) {
+    const { host, pathname } = new URL(url);
     return `${host || env["PGHOST"] || "localhost"}${pathname}`;
   }
   return `${env["PGHOST"] ?? "localhost"}:${env["PGPORT"] ?? "5432"}/${env["PGDATABASE"] ?? env["PGUSER"] ?? ""}`;

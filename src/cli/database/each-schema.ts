@@ -1,6 +1,7 @@
 import { driverFor } from "../../store/drivers/detect.ts";
 import { quoteSchema } from "../../store/schema/schema-name.ts";
 import { findSchemas } from "../../store/many-schemas/find-schemas.ts";
+import { parseJson } from "../../util/parse-json.ts";
 import { openPool } from "./database.ts";
 import { exitCodes, UsageError, type ExitCode } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
@@ -114,15 +115,12 @@ function ioOf(schema: string, io: Io, said: string[]): Io {
 /** `undefined` unless the text is JSON. */
 function withSchema(schema: string, text: string): string | undefined {
   if (!/^[[{]/.test(text)) return undefined;
-  try {
-    const value = JSON.parse(text) as object;
-    const named = Array.isArray(value)
-      ? value.map((one: object) => ({ schema, ...one }))
-      : { schema, ...value };
-    return `${JSON.stringify(named)}${text.endsWith("\n") ? "\n" : ""}`;
-  } catch {
-    return undefined;
-  }
+  const value = parseJson(text) as object | undefined;
+  if (value === undefined) return undefined;
+  const named = Array.isArray(value)
+    ? value.map((one: object) => ({ schema, ...one }))
+    : { schema, ...value };
+  return `${JSON.stringify(named)}${text.endsWith("\n") ? "\n" : ""}`;
 }
 
 const listOf = (names: readonly string[]): string =>

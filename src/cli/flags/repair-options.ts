@@ -5,14 +5,9 @@ import { UsageError } from "../exit-codes.ts";
 import { CommandInput } from "../input/read-input.ts";
 
 /** What is to be changed about an entry's message. */
-export interface RepairOptions {
+export interface RepairOptions extends Omit<RepairInput, "payload" | "headers" | "notArrived"> {
+  /** The file that has the new payload. */
   readonly payload?: string;
-  readonly id?: string;
-  readonly idFrom?: string;
-  readonly producer?: string;
-  readonly tenant?: string;
-  readonly key?: string;
-  readonly type?: string;
 }
 
 /** The options of a repair; what is not given stays as it came. */

@@ -1,15 +1,10 @@
 import type { RelayOptions } from "../../relay.ts";
-import type { Store } from "../../store/store.ts";
+import type { Opened } from "../command.ts";
 import type { Config } from "./config.ts";
 import { UsageError } from "../exit-codes.ts";
 
 /** What an exported function `destinations` gets. */
-export interface DestinationsContext {
-  /** The store that the command works on. */
-  readonly store: Store;
-  /** Its pool, a `Pool` of `pg`. */
-  readonly pool: unknown;
-}
+type DestinationsContext = Pick<Opened, "store" | "pool">;
 
 /** `export const relay`: options of `createRelay`, without store and destinations. */
 export type RelaySettings = Omit<RelayOptions, "store" | "destinations">;

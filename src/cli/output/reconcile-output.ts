@@ -10,7 +10,7 @@ export interface Printer {
   readonly report: (report: ReconcileReport) => void;
 }
 
-export function createPrinter(io: Io, json: boolean, limit: number | undefined): Printer {
+export function createPrinter(io: Io, json: true | undefined, limit: number | undefined): Printer {
   const most = limit ?? (json ? Number.POSITIVE_INFINITY : 100);
   const kept: Difference[] = [];
   let told = 0;

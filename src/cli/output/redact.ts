@@ -1,4 +1,5 @@
 import { withoutCredentials } from "../../message/error-text.ts";
+import { percentDecoded } from "../../util/percent-decoded.ts";
 
 /** Removes secrets from a text. */
 export type Redact = (text: string) => string;
@@ -21,9 +22,6 @@ export function redactFor(env: Readonly<Record<string, string | undefined>>): Re
 function passwordsOf(text: string): readonly string[] {
   const written = /^[a-z+]+:\/\/[^:/@]*:(.*)@/i.exec(text)?.[1] ?? /[?&]password=([^&]*)/i.exec(text)?.[1];
   if (written === undefined) return [];
-  try {
-    return [written, decodeURIComponent(written)];
-  } catch {
-    return [written];
-  }
+  const decoded = percentDecoded(written);
+  return decoded === undefined ? [written] : [written, decoded];
 }
