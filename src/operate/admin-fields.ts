@@ -13,21 +13,12 @@ export const pageFields = { after: true, limit: true } as const;
 
 export const messageFields = { tenant: true, producer: true, key: true, type: true } as const;
 
-export const waitingFields: OptionNames<WaitingFilter> = {
-  ...queueFields,
-  ...messageFields,
-  messageId: true,
-  route: true,
-  code: true,
-  state: true,
-};
+const filterFields = { ...queueFields, ...messageFields, messageId: true, route: true, code: true } as const;
+
+export const waitingFields: OptionNames<WaitingFilter> = { ...filterFields, state: true };
 
 export const quarantineFields: OptionNames<QuarantineFilter> = {
-  ...queueFields,
-  ...messageFields,
-  messageId: true,
-  route: true,
-  code: true,
+  ...filterFields,
   group: true,
   since: true,
   until: true,

@@ -78,8 +78,7 @@ export function triedMessage(
   checks: RepairChecks | undefined,
 ): Message {
   const isRepair = Object.values(given).some((part) => part !== undefined);
-  const { changes = given, time = entry.time } =
-    (isRepair ? routeRepair(entry, given, checks?.byRoute) : undefined) ?? {};
+  const { changes, time = entry.time } = routeRepair(entry, given, isRepair ? checks?.byRoute : undefined);
   return repairedMessage({ ...entry, time }, changes);
 }
 
@@ -131,11 +130,7 @@ export async function repairOf(
   given: RepairInput,
   { payloadSchema, handler, byRoute }: RepairChecks,
 ): Promise<Repair> {
-  const {
-    changes = given,
-    fingerprintMode = entry.fingerprintMode,
-    time,
-  } = routeRepair(entry, given, byRoute) ?? {};
+  const { changes, fingerprintMode = entry.fingerprintMode, time } = routeRepair(entry, given, byRoute);
   const message = repairedMessage(entry, changes);
   const { tenant, producer, id, key, type, headers, bytes: payload } = message;
   if (isSame(entry, message)) {
@@ -166,9 +161,9 @@ function routeRepair(
   entry: QuarantineEntry,
   given: RepairInput,
   byRoute: RepairChecks["byRoute"],
-): RouteRepair | undefined {
+): RouteRepair {
   try {
-    return byRoute?.(given);
+    return byRoute?.(given) ?? { changes: given };
   } catch (error) {
     if (given.payload !== undefined && given.payload !== null)
       refuseBrokenJson(entry, Buffer.from(given.payload));

@@ -12,7 +12,7 @@ const lookupSize = 2_000;
 const lookupBytes = 16 * 1024 * 1024;
 
 /** What a comparison has found so far. */
-export interface Found {
+interface Found {
   repeated: number;
   applied: number;
   ignored: number;
@@ -20,80 +20,74 @@ export interface Found {
   readonly differences: Record<DifferenceKind, number>;
 }
 
-export const noDifferences = (): Found["differences"] =>
-  Object.fromEntries(differenceKinds.map((kind) => [kind, 0])) as Found["differences"];
-
-/** Compares the sent messages of some buckets with what the consumer has of them. Resolves with their digests. */
-export async function compareSent(
-  reading: SentReading,
-  { store, consumer, onDifference }: ReconcileOptions,
-  span: Span,
-  buckets: Uint8Array,
-  found: Found,
-): Promise<DigestSet> {
-  const digestOf = createIdentityDigest(consumer);
-  const known = new DigestSet();
-  let batch: (readonly [digest: string, message: SentMessage])[] = [];
-  let bytes = 0;
-  async function lookUp(): Promise<void> {
-    const digests = batch.map(([digest]) => digest);
-    const received = await findReceived(store, digests);
-    for (const [at, [, message]] of batch.entries()) {
-      const row = received[at];
-      if (row === "ignored") found.ignored += 1;
-      const difference = row === "ignored" ? undefined : differenceOf(message, row, span.settledBefore);
-      if (difference === undefined || difference.kind === "unchecked") found.applied += 1;
-      if (difference !== undefined) await report(difference, onDifference, found);
-    }
-    batch = [];
-    bytes = 0;
-  }
-  for await (const [message, place] of messagesOf(reading, span)) {
-    const digest = digestOf(message);
-    if (buckets[bucketOf(digest)] !== 1) continue;
-    if (!known.add(digest)) found.repeated += 1;
-    if (place === "inside") batch.push([digest, message]);
-    bytes += message.payload?.length ?? 0;
-    if (batch.length >= lookupSize || bytes >= lookupBytes) await lookUp();
-  }
-  await lookUp();
-  return known;
-}
-
-/** Where to look for applied messages that are not in the list. */
-export interface ExtraSearch {
-  readonly buckets: Uint8Array;
-  /** Digests of the list. */
-  readonly known: DigestSet;
+/** What is compared. An applied message is only extra if `isCertain` holds for its time. */
+interface Sides {
+  readonly reading: SentReading;
+  readonly span: Span;
+  readonly filter: AppliedFilter;
   readonly isCertain: (time: number) => boolean;
 }
 
-/**
- * Finds applied messages that are not in the list. A list without times cannot be read beyond its edges, so what was applied near them may be
- * in the next list. What was sent after the list was read is in no list yet.
- */
-export async function findExtra(
-  { store, onDifference }: ReconcileOptions,
-  filter: AppliedFilter,
-  { buckets, known, isCertain }: ExtraSearch,
-  found: Found,
-): Promise<void> {
-  for await (const rows of readApplied(store, filter, buckets)) {
-    for (const { digest, ...message } of rows) {
-      if (known.has(digest)) continue;
-      if (isCertain(message.appliedAt.getTime())) {
-        const difference = { kind: "extra", ...message, sentAt: undefined, entry: undefined } as const;
-        await report(difference, onDifference, found);
-      } else found.atEdge += 1;
+/** Compares the messages of each group of buckets one by one. */
+export async function findDifferences(
+  { store, consumer, onDifference }: ReconcileOptions,
+  { reading, span, filter, isCertain }: Sides,
+  groups: readonly Uint8Array[],
+): Promise<Found> {
+  const differences = Object.fromEntries(differenceKinds.map((kind) => [kind, 0])) as Found["differences"];
+  const found: Found = { repeated: 0, applied: 0, ignored: 0, atEdge: 0, differences };
+
+  async function report(difference: Difference): Promise<void> {
+    differences[difference.kind] += 1;
+    await onDifference?.(difference);
+  }
+
+  /** Compares the sent messages of some buckets with what the consumer has of them. Resolves with their digests. */
+  async function compareSent(buckets: Uint8Array): Promise<DigestSet> {
+    const digestOf = createIdentityDigest(consumer);
+    const known = new DigestSet();
+    let batch: (readonly [digest: string, message: SentMessage])[] = [];
+    let bytes = 0;
+    async function lookUp(): Promise<void> {
+      const digests = batch.map(([digest]) => digest);
+      const received = await findReceived(store, digests);
+      for (const [at, [, message]] of batch.entries()) {
+        const row = received[at];
+        if (row === "ignored") found.ignored += 1;
+        const difference = row === "ignored" ? undefined : differenceOf(message, row, span.settledBefore);
+        if (difference === undefined || difference.kind === "unchecked") found.applied += 1;
+        if (difference !== undefined) await report(difference);
+      }
+      batch = [];
+      bytes = 0;
+    }
+    for await (const [message, place] of messagesOf(reading, span)) {
+      const digest = digestOf(message);
+      if (buckets[bucketOf(digest)] !== 1) continue;
+      if (!known.add(digest)) found.repeated += 1;
+      if (place === "inside") batch.push([digest, message]);
+      bytes += message.payload?.length ?? 0;
+      if (batch.length >= lookupSize || bytes >= lookupBytes) await lookUp();
+    }
+    await lookUp();
+    return known;
+  }
+
+  /**
+   * Finds applied messages that are not in the list. A list without times cannot be read beyond its edges, so what was applied near them may be
+   * in the next list. What was sent after the list was read is in no list yet.
+   */
+  async function findExtra(buckets: Uint8Array, known: DigestSet): Promise<void> {
+    for await (const rows of readApplied(store, filter, buckets)) {
+      for (const { digest, ...message } of rows) {
+        if (known.has(digest)) continue;
+        if (isCertain(message.appliedAt.getTime()))
+          await report({ kind: "extra", ...message, sentAt: undefined, entry: undefined });
+        else found.atEdge += 1;
+      }
     }
   }
-}
 
-async function report(
-  difference: Difference,
-  onDifference: ReconcileOptions["onDifference"],
-  { differences }: Found,
-): Promise<void> {
-  differences[difference.kind] += 1;
-  await onDifference?.(difference);
+  for (const buckets of groups) await findExtra(buckets, await compareSent(buckets));
+  return found;
 }

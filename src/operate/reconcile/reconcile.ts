@@ -8,7 +8,7 @@ import { databaseTime } from "../../store/replay/find-records.ts";
 import type { Store } from "../../store/store.ts";
 import { wholeNumber } from "../../options/whole-number.ts";
 import type { Difference, DifferenceKind } from "./difference.ts";
-import { compareSent, findExtra, noDifferences, type Found } from "./find-differences.ts";
+import { findDifferences } from "./find-differences.ts";
 import { isWithin, shift, surveyList, type Span } from "./read-list.ts";
 import type { SentSource } from "./sent.ts";
 import { warnOfNames } from "../../options/known-options.ts";
@@ -104,18 +104,17 @@ export async function reconcile(options: ReconcileOptions, maxDigests = 1_000_00
     const filter = { consumer, producers: list.producers, tenant };
     const wide = { ...filter, since: shift(since, -marginMs), until: shift(until, marginMs) };
     const appliedSums = await sumApplied(store, wide, { salt, payloads: list.payloads });
-    const found: Found = { repeated: 0, applied: 0, ignored: 0, atEdge: 0, differences: noDifferences() };
+    let appliedAlike = 0;
     const differing: number[] = [];
     for (let bucket = 0; bucket < bucketCount; bucket++) {
-      if (sameBucket(list.sums, appliedSums, bucket)) found.applied += list.inSpan[bucket]!;
+      if (sameBucket(list.sums, appliedSums, bucket)) appliedAlike += list.inSpan[bucket]!;
       else differing.push(bucket);
     }
-    for (const buckets of groupsOf(differing, list.sums.counts, maxDigests)) {
-      const known = await compareSent(reading, options, span, buckets, found);
-      const certain = list.timed ? span : { since: shift(since, marginMs), until: shift(until, -marginMs) };
-      const isCertain = (time: number): boolean => isWithin(time, certain) && time < settledBefore;
-      await findExtra(options, { ...filter, since, until }, { buckets, known, isCertain }, found);
-    }
+    const certain = list.timed ? span : { since: shift(since, marginMs), until: shift(until, -marginMs) };
+    const isCertain = (time: number): boolean => isWithin(time, certain) && time < settledBefore;
+    const sides = { reading, span, filter: { ...filter, since, until }, isCertain };
+    const found = await findDifferences(options, sides, groupsOf(differing, list.sums.counts, maxDigests));
+    found.applied += appliedAlike;
     const { producers, payloads, sent: count } = list;
     const asked = { consumer, sentBy: sent.name, producers, since, until, marginMs, payloads };
     const { ignored, ...counts } = found;

@@ -23,7 +23,6 @@ export interface SentFields {
 }
 
 const sha256 = /^([0-9a-f]{64}|[0-9a-f]{32}|[0-9a-f]{16})?$/;
-const given = (value: unknown): unknown => (value === null ? undefined : value);
 
 /** The message of a line or row, or a sentence that says why it cannot be one. Changes nothing, not even spaces. */
 export function sentMessage(
@@ -31,15 +30,15 @@ export function sentMessage(
   defaults: SentDefaults,
   payloadMode: FingerprintMode,
 ): SentMessage | string {
-  const id = given(fields.id);
-  const producer = given(fields.producer) ?? defaults.producer;
-  const tenant = given(fields.tenant) ?? defaults.tenant ?? "";
+  const id = fields.id ?? undefined;
+  const producer = fields.producer ?? defaults.producer;
+  const tenant = fields.tenant ?? defaults.tenant ?? "";
   // A number beyond 2^53 has lost its last digits, and 1.0 has become 1.
   if (typeof id === "number")
     return `The id is the number ${id}: write it in quotes, as the consumer has it.`;
   const fault = checkIdentity({ id, producer, tenant });
   if (fault !== undefined) return fault.text;
-  const time = given(fields.time);
+  const time = fields.time ?? undefined;
   const parsed = typeof time === "string" || typeof time === "number" ? readTime(String(time)) : undefined;
   if (time !== undefined && parsed === undefined) {
     return `The time ${showValue(time)} must be an RFC 3339 time with a zone, such as 2026-11-30T07:31:19Z.`;
@@ -57,14 +56,14 @@ export function sentMessage(
 }
 
 function fingerprintOf(fields: SentFields, payloadMode: FingerprintMode): Fingerprint | string | undefined {
-  const digest = given(fields.fingerprint);
+  const digest = fields.fingerprint ?? undefined;
   if (digest === undefined) {
     return fields.payload === undefined ? undefined : computeFingerprint(payloadMode, fields.payload);
   }
   if (typeof digest !== "string" || !sha256.test(digest)) {
     return `The fingerprint ${showValue(digest)} must be a SHA-256 in 64 lower-case hex digits, or one from a ledger (32 or 16 digits), or "" for a tombstone.`;
   }
-  const mode = given(fields.fingerprintMode) ?? "b";
+  const mode = fields.fingerprintMode ?? "b";
   try {
     if (typeof mode !== "string") throw new Error("no text");
     parseFingerprintMode(mode);

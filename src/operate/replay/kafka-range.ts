@@ -51,7 +51,7 @@ export function replayKafka(options: ReplayKafkaOptions): ReplaySource {
     name: `kafka:${topics.join(",")} from ${nameOfFrom(from)} by ${groupId}`,
     async open({ planning, resumes }) {
       const ranges = await rangesOf(admin, topics, from ?? "beginning");
-      const state = createState(ranges, resumes && !planning);
+      const state: State = { ranges, resumes: resumes && !planning, check: () => undefined };
       const source = kafka({
         ...ofSource,
         // A run must not find the offsets of a plan.
@@ -107,33 +107,24 @@ async function startsIn(
 
 interface State {
   readonly ranges: ReadonlyMap<string, Range>;
-  /** Where to start reading a partition. */
-  startOf(assignment: Assignment): bigint | undefined;
-  committed(positions: readonly Position[]): void;
+  readonly resumes: boolean;
   /** Called when a partition may have reached its end. */
   check: () => void;
 }
 
-function createState(ranges: ReadonlyMap<string, Range>, resumes: boolean): State {
-  const own = new Set<string>();
-  return {
-    ranges,
-    startOf(assignment) {
-      const name = nameOf(assignment);
-      const range = ranges.get(name);
-      // A partition that was added in the meantime is not part of the replay.
-      if (range === undefined) return assignment.start;
-      // Offsets of an earlier replay only count if this one continues it.
-      const known = resumes || own.has(name) ? assignment.start : undefined;
-      return known !== undefined && known > range.start ? known : range.start;
-    },
-    committed: (positions) => positions.forEach((position) => own.add(nameOf(position))),
-    check: () => undefined,
-  };
-}
-
 /** The client, but it only reads what is within the ranges. */
 function boundedClient(client: KafkaClient, state: State): KafkaClient {
+  const own = new Set<string>();
+  /** Where to start reading a partition. */
+  function startOf(assignment: Assignment): bigint | undefined {
+    const name = nameOf(assignment);
+    const range = state.ranges.get(name);
+    // A partition that was added in the meantime is not part of the replay.
+    if (range === undefined) return assignment.start;
+    // Offsets of an earlier replay only count if this one continues it.
+    const known = state.resumes || own.has(name) ? assignment.start : undefined;
+    return known !== undefined && known > range.start ? known : range.start;
+  }
   return {
     ...client,
     async open(request, events) {
@@ -154,7 +145,7 @@ function boundedClient(client: KafkaClient, state: State): KafkaClient {
         assigned(partitions) {
           for (const partition of partitions) past.delete(nameOf(partition));
           return events.assigned(
-            partitions.map((partition) => ({ ...placeOf(partition), start: state.startOf(partition) })),
+            partitions.map((partition) => ({ ...placeOf(partition), start: startOf(partition) })),
           );
         },
         async records(records) {
@@ -179,7 +170,7 @@ function boundedClient(client: KafkaClient, state: State): KafkaClient {
       const commit = session.commit.bind(session);
       session.commit = async (positions) => {
         await commit(positions);
-        state.committed(positions);
+        for (const position of positions) own.add(nameOf(position));
       };
       return session;
     },

@@ -104,7 +104,7 @@ export async function planReplay(options: ReplayPlanOptions, basis: ReplayBasis)
   // A correction takes only what the original has applied, and that was in a schema.
   const schemas = target.kind === "compensate" ? undefined : watchSchemas(store, declared?.home);
   for (const warning of warnings) onWarning?.(warning);
-  const comparison = await startComparison(store, target, choose);
+  const { compare, own, skipped, original } = await startComparison(store, target, choose);
   const opened = await openForPlan(source, target.consumer);
   const seen = new DigestSet();
   const digestOf = createIdentityDigest(target.consumer);
@@ -116,7 +116,7 @@ export async function planReplay(options: ReplayPlanOptions, basis: ReplayBasis)
       const fresh = messages.filter((message) => seen.add(digestOf(eventOf(message))));
       copies += messages.length - fresh.length;
       schemas?.see(fresh);
-      if (fresh.length > 0) await compare(store, comparison, fresh);
+      if (fresh.length > 0) await compare(fresh);
     },
     unreadable: (more) => void (unreadable += more),
     warn: (text) => onWarning?.(text),
@@ -138,7 +138,6 @@ export async function planReplay(options: ReplayPlanOptions, basis: ReplayBasis)
     );
   if (inDoubt !== undefined) onWarning?.(inDoubt);
   const { kind: policy, consumer, of, effects } = target;
-  const { own, skipped, original } = comparison;
   const found = { ...own, skipped, unreadable, copies, original: of === undefined ? undefined : original };
   return { policy, consumer, of, effects, source: source.name, ...found };
 }
@@ -147,14 +146,9 @@ type Counts<T> = {
   -readonly [Field in keyof T]: T[Field] extends ByVersion ? Record<string, number> : T[Field];
 };
 
-/** What a source is compared with, and what was found so far. */
+/** What was found so far. `compare` adds further messages of the source. */
 interface Comparison {
-  readonly target: ReplayTarget;
-  readonly choose: Chooser;
-  /** What the original consumer applies later is on neither side. */
-  readonly before: Date;
-  readonly ownRetention: readonly RetentionRow[];
-  readonly originalRetention: readonly RetentionRow[];
+  readonly compare: (messages: readonly Message[]) => Promise<void>;
   readonly own: Counts<Pick<ReplayPlan, "wouldRun" | "applied" | "stored" | "conflicting" | "late">>;
   readonly skipped: Record<SkipReason, number>;
   readonly original: Counts<OriginalSide>;
@@ -162,79 +156,66 @@ interface Comparison {
 
 async function startComparison(store: Store, target: ReplayTarget, choose: Chooser): Promise<Comparison> {
   const { consumer, of } = target;
+  // What the original consumer applies later is on neither side.
   const before = await databaseTime(store);
   const applied = of === undefined ? {} : await countApplied(store, of, before);
   const originalRetention = of === undefined ? [] : await listRetention(store, of);
   const horizons = originalRetention.flatMap(({ horizon }) => horizon?.getTime() ?? []);
-  return {
-    target,
-    choose,
-    before,
-    ownRetention: await listRetention(store, consumer),
-    originalRetention,
-    own: { wouldRun: 0, applied: {}, stored: 0, conflicting: 0, late: 0 },
-    skipped: { unknown: 0, stored: 0, "other-payload": 0, "other-version": 0 },
-    original: {
-      applied: {},
-      unknown: 0,
-      stored: 0,
-      otherPayload: 0,
-      // All of them, until the source has them.
-      withoutBody: Object.values(applied).reduce((sum, count) => sum + count, 0),
-      horizon: horizons.length === 0 ? undefined : new Date(Math.max(...horizons)),
-      beyondHorizon: 0,
-    },
+  const ownRetention = await listRetention(store, consumer);
+  const own: Comparison["own"] = { wouldRun: 0, applied: {}, stored: 0, conflicting: 0, late: 0 };
+  const skipped = { unknown: 0, stored: 0, "other-payload": 0, "other-version": 0 };
+  const original: Comparison["original"] = {
+    applied: {},
+    unknown: 0,
+    stored: 0,
+    otherPayload: 0,
+    // All of them, until the source has them.
+    withoutBody: Object.values(applied).reduce((sum, count) => sum + count, 0),
+    horizon: horizons.length === 0 ? undefined : new Date(Math.max(...horizons)),
+    beyondHorizon: 0,
   };
-}
 
-async function compare(store: Store, comparison: Comparison, messages: readonly Message[]): Promise<void> {
-  const { consumer, of } = comparison.target;
-  const choices = await comparison.choose(messages);
-  const own = await findRecordsOf(store, { consumer }, messages);
-  const originals =
-    of === undefined ? [] : await findRecordsOf(store, { consumer: of, before: comparison.before }, messages);
-  for (const [at, message] of messages.entries()) {
-    const choice = choices[at]!;
-    if (choice === "elsewhere") continue;
-    if (of !== undefined) countOriginal(comparison, message, originals[at]);
-    if (choice === "repaired-and-late" || (choice === "known-or-late" && own[at] === undefined))
-      comparison.own.late++;
-    else if (choice === "take" || choice === "known-or-late") countOwn(comparison, message, own[at]);
-    else if (choice === "replayed") increase(comparison.own.applied, "unknown");
-    else if (choice === "repaired") comparison.own.conflicting++;
-    else comparison.skipped[choice]++;
+  async function compare(messages: readonly Message[]): Promise<void> {
+    const choices = await choose(messages);
+    const records = await findRecordsOf(store, { consumer }, messages);
+    const originals = of === undefined ? [] : await findRecordsOf(store, { consumer: of, before }, messages);
+    for (const [at, message] of messages.entries()) {
+      const choice = choices[at]!;
+      if (choice === "elsewhere") continue;
+      if (of !== undefined) countOriginal(message, originals[at]);
+      if (choice === "repaired-and-late" || (choice === "known-or-late" && records[at] === undefined))
+        own.late++;
+      else if (choice === "take" || choice === "known-or-late") countOwn(message, records[at]);
+      else if (choice === "replayed") increase(own.applied, "unknown");
+      else if (choice === "repaired") own.conflicting++;
+      else skipped[choice]++;
+    }
   }
-}
 
-/** Counts a message by what the original consumer has of it. */
-function countOriginal(
-  { original, originalRetention }: Comparison,
-  message: Message,
-  record: LedgerRecord | undefined,
-): void {
-  const reason = skipReason(message, record, undefined);
-  if (reason === "unknown") {
-    original.unknown++;
-    if (isBeyond(message, originalRetention)) original.beyondHorizon++;
-  } else if (reason === "stored") original.stored++;
-  else if (reason === "other-payload") original.otherPayload++;
-  else increase(original.applied, record!.version);
-  if (record?.appliedBefore === true) original.withoutBody--;
-}
+  /** Counts a message by what the original consumer has of it. */
+  function countOriginal(message: Message, record: LedgerRecord | undefined): void {
+    const reason = skipReason(message, record, undefined);
+    if (reason === "unknown") {
+      original.unknown++;
+      if (isBeyond(message, originalRetention)) original.beyondHorizon++;
+    } else if (reason === "stored") original.stored++;
+    else if (reason === "other-payload") original.otherPayload++;
+    else increase(original.applied, record!.version);
+    if (record?.appliedBefore === true) original.withoutBody--;
+  }
 
-/** Counts a message by what the ledger has of it under the replay's name. */
-function countOwn(
-  { own, ownRetention }: Comparison,
-  message: Message,
-  record: LedgerRecord | undefined,
-): void {
-  if (record === undefined) {
-    if (isBeyond(message, ownRetention)) own.late++;
-    else own.wouldRun++;
-  } else if (!record.payloads.some((payload) => hasPayload(message, payload))) {
-    own.conflicting++;
-  } else if (record.applied) increase(own.applied, record.version);
-  else own.stored++;
+  /** Counts a message by what the ledger has of it under the replay's name. */
+  function countOwn(message: Message, record: LedgerRecord | undefined): void {
+    if (record === undefined) {
+      if (isBeyond(message, ownRetention)) own.late++;
+      else own.wouldRun++;
+    } else if (!record.payloads.some((payload) => hasPayload(message, payload))) {
+      own.conflicting++;
+    } else if (record.applied) increase(own.applied, record.version);
+    else own.stored++;
+  }
+
+  return { compare, own, skipped, original };
 }
 
 /** Whether a message says that it was sent before the horizon of its producer. */

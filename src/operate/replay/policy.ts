@@ -88,25 +88,14 @@ export function replayTarget(policy: ReplayPolicy): ReplayTarget {
     case "rebuild": {
       const { of, consumer, effects } = policy as RebuildPolicy;
       checkConsumer("of", of);
-      return withOwnName({
-        kind,
-        of,
-        consumer: checkConsumer("consumer", consumer),
-        appliedBy: undefined,
-        effects: oneOf("effects", effects, ["refuse", "drop"]),
-      });
+      return withOwnName({ kind, of, consumer: checkConsumer("consumer", consumer) }, effects);
     }
     case "projection": {
       const { name, version, of, effects } = policy as ProjectionPolicy;
       const consumer = projection(name, version);
       if (of !== undefined) checkConsumer("of", of);
-      return withOwnName({
-        kind,
-        consumer,
-        appliedBy: undefined,
-        of: of ?? (version > 1 ? projection(name, version - 1) : undefined),
-        effects: oneOf("effects", effects, ["refuse", "drop"]),
-      });
+      const original = of ?? (version > 1 ? projection(name, version - 1) : undefined);
+      return withOwnName({ kind, of: original, consumer }, effects);
     }
     case "compensate": {
       const { of, migration, appliedBy, effects } = policy as CompensatePolicy;
@@ -130,8 +119,12 @@ export function replayTarget(policy: ReplayPolicy): ReplayTarget {
 }
 
 /** Under the original consumer's name every message would be a duplicate. */
-function withOwnName(target: ReplayTarget): ReplayTarget {
-  if (target.consumer !== target.of) return target;
+function withOwnName(
+  target: Pick<ReplayTarget, "kind" | "of" | "consumer">,
+  given: RebuildPolicy["effects"],
+): ReplayTarget {
+  const effects = oneOf("effects", given, ["refuse", "drop"]);
+  if (target.consumer !== target.of) return { ...target, appliedBy: undefined, effects };
   throw new InboxError(
     "replay-refused",
     `${showValue(target.consumer)} has applied these messages, and does not apply them twice. Choose another name for the ${target.kind}. To correct what was applied, use compensate.`,

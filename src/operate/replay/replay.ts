@@ -137,13 +137,12 @@ export function replay(options: ReplayOptions, caller: ReplayCaller): Replay {
   const stopRun = (): void => void run?.stop().catch(() => undefined);
   const handler = handlerUnder(target, options.handler);
   const repaired = new Map<string, readonly Fingerprint[]>();
-  const noteRepaired = (digest: string, payload: Fingerprint): void =>
-    void repaired.set(digest, [...(repaired.get(digest) ?? []), payload]);
   const mode = fingerprintMode(options.inbox?.fingerprint);
   const onChoice = (choice: Choice, message: Message): void => {
-    if (choice === "repaired" || choice === "repaired-and-late")
-      noteRepaired(identityDigest(target.consumer, message), fingerprintOf(message, mode));
-    else if (choice === "replayed") counter.replayed();
+    if (choice === "repaired" || choice === "repaired-and-late") {
+      const digest = identityDigest(target.consumer, message);
+      repaired.set(digest, [...(repaired.get(digest) ?? []), fingerprintOf(message, mode)]);
+    } else if (choice === "replayed") counter.replayed();
     else if (choice !== "take" && choice !== "known-or-late" && choice !== "elsewhere")
       counter.skipped[choice]++;
   };

@@ -71,11 +71,10 @@ function refuseEndless(rows: readonly RetentionRow[], withoutWindow: readonly st
     ...withoutWindow,
   ];
   if (endless.length === 0 && rows.length > 0) return;
-  const who =
-    endless.length === 0 ? "No consumer has" : `${endless.map((one) => JSON.stringify(one)).join(", ")} has`;
+  const names = endless.map((one) => JSON.stringify(one)).join(", ");
+  const fault = endless.length === 0 ? "No consumer has a window" : `${names} has no window`;
   throw new InboxError(
     "window-too-short",
-    `A generation is deleted with the ids of all consumers. ${who}${endless.length === 0 ? " a window" : " no window"}. Run: ` +
-      "inbox retention set",
+    `A generation is deleted with the ids of all consumers. ${fault}. Run: inbox retention set`,
   );
 }
