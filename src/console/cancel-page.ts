@@ -36,8 +36,7 @@ export async function cancelPage(visit: Visit): Promise<Page | string> {
   const name = nameIn(visit);
   const { destination, tenant, producer, id } = name;
   const { waiting, state } = (await admin.explain(name))[0]!;
-  if (!["ready", "scheduled", "behind", "quarantined"].includes(state))
-    return messagePath(visit, { ...name, consumer: undefined });
+  if (!["ready", "scheduled", "behind", "quarantined"].includes(state)) return messagePath(visit, name);
   const form = html`<form class="panel alone" method="post" action="${cancelPath(visit, name)}">
 ${facts([
   ["Destination", destination],
@@ -63,7 +62,7 @@ export async function decideCancel(visit: Visit, form: URLSearchParams): Promise
   const name = nameIn(visit);
   const answer = await cancelAndRecord(visit.store, name, { by: visit.me.name, why: form.get("why") ?? "" });
   const [kind, heading, text] = answers[answer];
-  const history = messagePath(visit, { ...name, consumer: undefined });
+  const history = messagePath(visit, name);
   return {
     title: heading,
     tab: "waiting",

@@ -190,26 +190,13 @@ function consoleOf(
   const admin = adminWith({ store, redact, redactHeaders }, routes?.checksOf);
   const redaction = createRedaction({ redact, redactHeaders });
   const log = declared?.log ?? createLog(options.logger, store.sealer.seals);
+  const ofAllVisits = { store, admin, redaction, dryRun, routes, title, basePath, schemasPath };
 
   async function visitOf(request: Request, path: string, me: Operator): Promise<Visit> {
     const query = new URL(request.url).searchParams;
     const now = await databaseTime(store);
     const queues = await queueStatus(store, mostCounted + 1);
-    return {
-      store,
-      admin,
-      redaction,
-      dryRun,
-      routes,
-      title,
-      basePath,
-      schemasPath,
-      me,
-      path,
-      query,
-      now,
-      queues,
-    };
+    return { ...ofAllVisits, me, path, query, now, queues };
   }
 
   async function answer(request: Request, path: string): Promise<Response> {

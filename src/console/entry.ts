@@ -79,10 +79,8 @@ async function otherPayload({ admin, now, ...visit }: Visit, shown: ShownEntry):
 
 function payloadPart(visit: Visit, shown: ShownEntry, sent: Sent | undefined): Html {
   const { id, status, body } = shown;
-  const heading = bar(
-    status === "repaired" ? "Payload as it arrived" : "Payload",
-    commandLine(visit, ["quarantine", "show", id, "--payload"]),
-  );
+  const command = commandLine(visit, ["quarantine", "show", id, "--payload"]);
+  const heading = bar(status === "repaired" ? "Payload as it arrived" : "Payload", command);
   if (body === undefined)
     return html`<section>${bar("Payload")}${empty("The payload is gone.", "It was processed, or deleted.")}</section>`;
   const { payload } = body;
@@ -90,7 +88,7 @@ function payloadPart(visit: Visit, shown: ShownEntry, sent: Sent | undefined): H
   if (text === undefined || status !== "open" || visit.me.may !== "decide")
     return html`<section>${heading}${payloadView(payload)}</section>`;
   const edited = sent?.form.get("payload")?.replaceAll("\r\n", "\n") ?? text;
-  return html`<section>${bar(html`<label for="payload">Payload to retry with</label>`, commandLine(visit, ["quarantine", "show", id, "--payload"]))}
+  return html`<section>${bar(html`<label for="payload">Payload to retry with</label>`, command)}
 <textarea id="payload" name="payload" form="decide" rows="12" spellcheck="false" aria-describedby="hidden">
 ${exact(edited)}</textarea>
 <div class="bar under"><p class="dim" id="hidden">${text.includes("***") && `Hidden parts keep their values: leave "***" as it is.`}</p> <button form="decide" formnovalidate name="do" value="try">${handlerOf(visit, shown) === undefined ? "Compare" : "Dry run"}</button></div></section>`;

@@ -28,15 +28,14 @@ export function failingTable(visit: Visit, rows: readonly Failing[]): Html | fal
 
 function causeRow(visit: Visit, same: readonly Failing[]): Row {
   const oldest = same[0]!;
-  const { consumer, destination, code, error = code, messageId: id } = oldest;
-  const { tenant, producer } = oldest;
+  const { code, error = code, messageId: id } = oldest;
   return {
     cells: [
       shape(errorShape(code, error).shape),
       count(same.length, mostStuck),
       placeName(oldest),
       oldest.waitsFor === "sender" ? "its sender" : "the next attempt",
-      html`<a href="${messagePath(visit, { consumer, destination, tenant, producer, id })}">${short(id, 60)}</a>`,
+      html`<a href="${messagePath(visit, { ...oldest, id })}">${short(id, 60)}</a>`,
       duration(oldest.forMs),
     ],
   };

@@ -1,9 +1,9 @@
 import { turnAwayAdvice } from "../message/refusal-reason.ts";
 import { showDuration } from "../util/duration.ts";
 import { shellWord, showValue } from "../message/show-value.ts";
-import { partName, partWords } from "../store/queue/part-pauses.ts";
+import { partName, partWords, type PausedPart } from "../store/queue/part-pauses.ts";
 import type { QueueStatus } from "../store/queue/queue-status.ts";
-import { countedPart, ifAny, type Check, type Part } from "./check.ts";
+import { countedPart, ifAny, type Check, type Part, type Problem } from "./check.ts";
 import { stuckChecks } from "./stuck-checks.ts";
 
 /** What waits, and will not go on by itself. */
@@ -29,36 +29,18 @@ export const workChecks = {
       }),
     ),
 
-  "consumer-paused": ({ consumers }) => {
-    const pauses = consumers.flatMap(({ pause }) => pause ?? []);
-    const names = pauses.map(({ consumer, by, why }): Part => ({
-      name: showValue(consumer),
-      details: `by ${showValue(by)}: ${showValue(why, 200)}`,
-    }));
-    return ifAny(names, (list) => ({
-      problem: `Someone has paused ${list}.`,
-      why: `No message is applied. New ones are stored, or wait at the broker, which may give them up one day. ${turnAwayAdvice}`,
-      fix: "When the reason is gone, run:",
-      commands: pauses.slice(0, 5).map(({ consumer }) => `inbox resume ${shellWord(consumer)} --why "..."`),
-    }));
-  },
+  "consumer-paused": ({ consumers }) =>
+    pauseProblem(
+      consumers.flatMap(({ pause }) => pause ?? []),
+      `No message is applied. New ones are stored, or wait at the broker, which may give them up one day. ${turnAwayAdvice}`,
+    ),
 
   "part-paused": ({ pausedParts }) =>
-    ifAny(
-      pausedParts.map((one): Part => ({
-        name: partName(one, showValue),
-        details: `by ${showValue(one.by)}: ${showValue(one.why, 200)}`,
-      })),
-      (list) => ({
-        problem: `Someone has paused ${list}.`,
-        why: pausedParts.some(({ disobeying }) => disobeying > 0)
-          ? "A process of a release before 0.7.0 is running, and does not obey such a pause. Stop or upgrade it, or it goes on."
-          : `A paused route applies no message, and a paused destination gets no effect. What is stored or at a broker waits until someone resumes it.${pausedParts.some(({ route }) => route !== undefined) ? ` ${turnAwayAdvice}` : ""}`,
-        fix: "When the reason is gone, run:",
-        commands: pausedParts
-          .slice(0, 5)
-          .map((one) => `inbox resume ${partWords(one).map(shellWord).join(" ")} --why "..."`),
-      }),
+    pauseProblem(
+      pausedParts,
+      pausedParts.some(({ disobeying }) => disobeying > 0)
+        ? "A process of a release before 0.7.0 is running, and does not obey such a pause. Stop or upgrade it, or it goes on."
+        : `A paused route applies no message, and a paused destination gets no effect. What is stored or at a broker waits until someone resumes it.${pausedParts.some(({ route }) => route !== undefined) ? ` ${turnAwayAdvice}` : ""}`,
     ),
 
   ...stuckChecks,
@@ -94,6 +76,21 @@ export const workChecks = {
       commands: ["inbox waiting --state behind"],
     })),
 } satisfies Record<string, Check>;
+
+function pauseProblem(pauses: readonly PausedPart[], why: string): Problem | undefined {
+  const parts = pauses.map((one): Part => ({
+    name: partName(one, showValue),
+    details: `by ${showValue(one.by)}: ${showValue(one.why, 200)}`,
+  }));
+  return ifAny(parts, (list) => ({
+    problem: `Someone has paused ${list}.`,
+    why,
+    fix: "When the reason is gone, run:",
+    commands: pauses
+      .slice(0, 5)
+      .map((one) => `inbox resume ${partWords(one).map(shellWord).join(" ")} --why "..."`),
+  }));
+}
 
 /** The queues that have some. */
 const counts = (queues: readonly QueueStatus[], name: "quarantined" | "blockedKeys"): readonly Part[] =>

@@ -1,4 +1,4 @@
-import { InboxError } from "../errors.ts";
+import { invalidOption } from "../errors.ts";
 import { errorToLog } from "../message/error-text.ts";
 import { printable } from "../message/show-value.ts";
 import { namesOf } from "./reason.ts";
@@ -88,8 +88,7 @@ export function withCause(warning: string, cause: unknown, textOf: Log["textOf"]
 export function createLog(logger: Logger = stderrLogger, seals = false): Log {
   anySeals ||= seals;
   if (levels.some((level) => typeof logger?.[level] !== "function")) {
-    throw new InboxError(
-      "invalid-option",
+    throw invalidOption(
       "logger must have the functions debug, info, warn and error, as console and pino have.",
     );
   }

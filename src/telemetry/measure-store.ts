@@ -10,6 +10,7 @@ import { storageSize } from "../store/storage-size.ts";
 import { countStuck, findStuck } from "../store/stuck/stuck.ts";
 import type { Store } from "../store/store.ts";
 import { routeStatus } from "../store/queue/route-status.ts";
+import { groupBy } from "../util/group-by.ts";
 
 /** Replaces what the tally knows about the database. After a failure it knows nothing. */
 export async function measureStore(store: Store, tally: Tally): Promise<void> {
@@ -44,8 +45,11 @@ export async function measureStore(store: Store, tally: Tally): Promise<void> {
       const metric = queue.consumer === undefined ? metrics.stuckEffects : metrics.stuckMessages;
       tally.record(metric, [queue.consumer ?? queue.destination!], countStuck(stuck, queue));
     }
-    for (const [consumer, overdueMs] of longest(retention))
+    // A consumer has a row for each producer with a window of its own.
+    for (const [consumer, rows] of groupBy(retention, (row) => row.consumer)) {
+      const overdueMs = Math.max(0, ...rows.map((row) => row.overdueMs));
       tally.record(metrics.ledgerOverdue, [consumer], overdueMs / 1_000);
+    }
     for (const { kind, entries } of decided) tally.record(metrics.quarantineDecided, [kind], entries);
     for (const { table, bytes } of sizes) tally.record(metrics.storageSize, [table], bytes);
     for (const { consumer, messages } of recovered)
@@ -70,12 +74,3 @@ export async function measureStore(store: Store, tally: Tally): Promise<void> {
 }
 
 const clear = (tally: Tally): void => Object.values(metrics).forEach((metric) => tally.clear(metric));
-
-/** One for each consumer, of its producers that have a window of their own. */
-function longest(
-  rows: readonly { readonly consumer: string; readonly overdueMs: number }[],
-): ReadonlyMap<string, number> {
-  const all = new Map<string, number>();
-  for (const { consumer, overdueMs } of rows) all.set(consumer, Math.max(overdueMs, all.get(consumer) ?? 0));
-  return all;
-}
