@@ -14,7 +14,7 @@ interface Transaction {
 
 /** What a connection's `transaction()` resolves with. Its members are not public, but nothing else leads to the client of `pg`. */
 interface Begun {
-  readonly driverTx?: { acquireClient?(): Promise<object> };
+  readonly driverTx?: { acquireClient?(): Promise<{ getTransactionStatus?(): string }> };
   readonly stack?: { readonly top: object };
   readonly entry?: object;
 }
@@ -35,6 +35,7 @@ const opening = new AsyncLocalStorage<{ begun?: Begun }>();
 /** The transactions that the inbox has asked for. */
 const opened = new WeakMap<Transaction, Begun & { readonly client: object }>();
 
+const unknownVersion = "The inbox does not know this version of Prisma. Use 8.0.";
 const hasQueries = (given: object): boolean => hasMethods(given, "query", "execute", "toSql", "transaction");
 
 /** Runs statements in a transaction of the application. All values in the rows are text, because Prisma does not tell their types. */
@@ -57,6 +58,7 @@ export const prisma8: OrmKind<Client, Transaction> = {
   connectionOf: (tx) => (tx.invalidated ? undefined : (opened.get(tx)?.client ?? throughPlans(tx))),
   watch(prisma, { leaves, borrows, strays }) {
     const runtime = prisma.runtime();
+    if (!hasMethods(runtime.driver ?? {}, "query", "execute")) throw invalidOption(unknownVersion);
     for (const name of ["query", "execute"])
       callBefore(runtime.driver, name, ([request]) => {
         borrows();
@@ -76,7 +78,8 @@ export const prisma8: OrmKind<Client, Transaction> = {
   async senderOf(tx) {
     const begun = opening.getStore()?.begun;
     const client = await begun?.driverTx?.acquireClient?.();
-    if (client === undefined) throw invalidOption("The inbox does not know this version of Prisma. Use 8.0.");
+    const isKnown = "invalidated" in tx && begun?.entry !== undefined && begun.stack?.top === begun.entry;
+    if (!isKnown || !client || client.getTransactionStatus?.() === "I") throw invalidOption(unknownVersion);
     opened.set(tx, { ...begun, client });
     return [client, "query"];
   },

@@ -12,7 +12,6 @@ const borrowers = new WeakSet<HandlerWatch>();
 /** Refuses changes that a running handler makes through the ORM outside its transaction, and warns of reads. */
 export function watchOrm(orm: object, kind: OrmKind): void {
   if (watched.has(orm)) return;
-  watched.add(orm);
   // After its end, work that a handler has started and not awaited may use the ORM as it likes.
   const running = (): HandlerWatch | undefined => {
     const tx = callingHandler(orm);
@@ -35,6 +34,7 @@ export function watchOrm(orm: object, kind: OrmKind): void {
       tx?.strays(text);
     },
   });
+  watched.add(orm);
 }
 
 /** The same `db`, which tells when it is used. */
@@ -55,8 +55,8 @@ export const noticing = (db: object, tx: HandlerWatch): object =>
     },
   });
 
-/** The connections that an ORM uses for a transaction of the inbox, each with the `db` of that transaction. */
-const inTransaction = new WeakMap<object, object>();
+/** The connections that an ORM uses for a transaction of the inbox, each with that ORM. Several ORMs may share a pool. */
+const inTransaction = new WeakMap<object, { readonly orm: object }>();
 
 /** Work in an ORM's transaction. `connection`: what the ORM sends its statements to, if that is known. */
 export type WatchedWork = (db: object, connection: object | undefined) => Promise<void>;
@@ -68,13 +68,13 @@ export async function watchedTransaction(
   connecting: Connecting,
 ): Promise<void> {
   let connection: object | undefined;
-  let own: object | undefined;
+  const own = { orm };
   const watchedWork = async (db: object): Promise<void> => {
     const sender = await kind.senderOf?.(db);
     if (sender !== undefined) {
       [connection] = sender;
-      inTransaction.set(connection, (own = db));
-      watchSender(orm, sender);
+      inTransaction.set(connection, own);
+      watchSender(sender);
     }
     await work(db, connection);
   };
@@ -86,12 +86,13 @@ export async function watchedTransaction(
   }
 }
 
-function watchSender(orm: object, [connection, method]: Sender): void {
+function watchSender([connection, method]: Sender): void {
   if (watched.has(connection)) return;
   watched.add(connection);
   followCalls(connection, method, ([query]) => {
+    const holder = inTransaction.get(connection);
     // This includes handlers that have ended: their statements would run behind the COMMIT or ROLLBACK.
-    if (inTransaction.has(connection)) return callingHandler(orm)?.sends(textOf(query));
+    if (holder !== undefined) return callingHandler(holder.orm)?.sends(textOf(query));
   });
 }
 

@@ -129,3 +129,66 @@ test("a transaction of a Prisma 8 client that no inbox knows takes effects and m
     /paused/,
   );
 });
+
+test("a second client of Prisma 8 on the same pool cannot write behind its transaction", async (t) => {
+  const { url, schema, inboxWith, balance } = await testOrm(t, "Prisma 8");
+  const pool = new pg.Pool({ connectionString: url, max: 1 });
+  onTestEnd(t, () => pool.end());
+  for (const id of ["first", "second"]) {
+    const orm = await prisma8Client(schema, { pg: pool });
+    const { outcome } = await inboxWith({ orm }).process(message(id), async (_, { db }) => {
+      await (db as Prisma8).transaction((inner) => orm.add(inner, "a"));
+      await Promise.all([orm.add(db, "a"), orm.add(db, "a"), Promise.reject(new Error("no"))]);
+    });
+    assert.deepEqual([id, outcome, await balance()], [id, "failed", 0]);
+  }
+});
+
+interface Runtime {
+  driver?: object;
+  connection: () => Promise<{ transaction: () => Promise<Begun> }>;
+}
+type Begun = { readonly driverTx: { execute(request: { sql: string }): Promise<unknown> } };
+const runtimeOf = (orm: object): Runtime => (orm as { runtime(): Runtime }).runtime();
+
+/** Hides members from everyone but the object's own methods. */
+const without = (begun: Begun, ...names: unknown[]): Begun =>
+  new Proxy(begun, {
+    get(target, name): unknown {
+      const value: unknown = names.includes(name) ? undefined : Reflect.get(target, name);
+      return typeof value === "function" ? value.bind(target) : value;
+    },
+  });
+
+test("a Prisma whose statements outside transactions cannot be seen is refused, each time", async (t) => {
+  const { pool, schema, inboxWith } = await testOrm(t, "Prisma 8");
+  const orm = await prisma8Client(schema, { pg: pool });
+  delete runtimeOf(orm).driver;
+  for (const consumer of ["one", "two"])
+    assert.throws(() => inboxWith({ consumer, orm }), /version of Prisma/);
+});
+
+test("a Prisma with another kind of transaction is refused, and the message stays new", async (t) => {
+  const { url, schema, inbox, inboxWith } = await testOrm(t, "Prisma 8");
+  const changes: ((begun: Begun) => Begun | Promise<Begun>)[] = [
+    (begun) => without(begun, "driverTx"),
+    (begun) => without(begun, "stack"),
+    (begun) => without(begun, "stack", "entry"),
+    // As if BEGIN were only sent with the first statement.
+    (begun) => begun.driverTx.execute({ sql: "rollback" }).then(() => begun),
+  ];
+  for (const change of changes) {
+    const orm = await prisma8Client(schema, { url });
+    onTestEnd(t, () => orm.close());
+    const runtime = runtimeOf(orm);
+    const connect = runtime.connection.bind(runtime);
+    runtime.connection = async () => {
+      const connection = await connect();
+      return { ...connection, transaction: () => connection.transaction().then(change) };
+    };
+    await assert.rejects(async () => {
+      assert.ifError((await inboxWith({ orm }).process(message("m"), ignore)).error);
+    }, /version of Prisma/);
+  }
+  assert.equal((await inbox.process(message("m"), ignore)).outcome, "applied");
+});
