@@ -133,13 +133,10 @@ export class AllSchemas implements Worker {
     try {
       schema = this.#shared.stores.schemaOf(item.message);
     } catch {
-      return this.#submitHome([item]);
+      const onSettled = (processed: Processed): void => answer(this.context, item, processed);
+      return this.#home.submit({ ...item, handler: this.#stray, onSettled });
     }
     this.#of(schema).submit(item);
-  }
-
-  wake(): void {
-    this.#home.wake();
   }
 
   pendingInHand(): number {
@@ -247,13 +244,6 @@ export class AllSchemas implements Worker {
 
   get #consumer(): string {
     return this.context.name.consumer;
-  }
-
-  #submitHome(items: readonly Item[]): void {
-    for (const item of items) {
-      const onSettled = (processed: Processed): void => answer(this.context, item, processed);
-      this.#home.submit({ ...item, handler: this.#stray, onSettled });
-    }
   }
 
   /** Resolves with whether the schema took the message. */

@@ -1,12 +1,12 @@
 import type { InboxError } from "../../errors.ts";
 import type { Permits } from "../../util/permits.ts";
 import { tableLocks } from "../../store/locks.ts";
-import { ping } from "../../store/ping.ts";
 import { inTime } from "../../store/many-schemas/in-time.ts";
 import type { SchemaStores } from "../../store/many-schemas/schema-stores.ts";
 import type { Store } from "../../store/store.ts";
 import type { Inbox } from "../inbox.ts";
 import type { LaneContext } from "../lane-context.ts";
+import { storeAnswers } from "../outage/store-away.ts";
 import type { Wakers } from "../worker/wakers.ts";
 import type { Host, WorkerParts } from "../worker/worker.ts";
 import type { SchemaScan } from "./schema-scan.ts";
@@ -51,11 +51,7 @@ export interface SchemasRun extends SchemaInboxes {
 export const longTransactionMs = 2_000;
 
 /** Whether a schema answers soon. The server measures the time, so a wait for a connection does not count. */
-export const answers = (store: Store): Promise<boolean> =>
-  ping(inTime(store)).then(
-    () => true,
-    () => false,
-  );
+export const answers = (store: Store): Promise<boolean> => storeAnswers(inTime(store));
 
 /** Whether a schema is locked or does not answer, although `home` does. Otherwise the whole database is away, or the pool is full. */
 export async function isAway({ stores }: SchemaInboxes, schema: string): Promise<boolean> {

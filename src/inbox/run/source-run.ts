@@ -149,8 +149,10 @@ export class SourceRun implements Run {
     return this.#ending.ask();
   }
 
+  /** Ends the run without waiting for messages that no lane has begun. */
   stop(): Promise<RunStats> {
-    this.#endNow();
+    this.#worker.stop();
+    this.#endSource();
     return this.#ending.ask();
   }
 
@@ -169,8 +171,8 @@ export class SourceRun implements Run {
   }
 
   async health(): Promise<RunHealth> {
-    const { context, options } = this.#parts;
-    const lag = this.#over ? undefined : await this.#lag();
+    const { context, source, options } = this.#parts;
+    const lag = this.#over ? undefined : await askLag(source).catch(() => undefined);
     if (!this.#over) await this.#lookForStall(lag);
     const { idleMs, inHand, pending } = this.stats();
     const open = inHand + pending.inHand;
@@ -195,14 +197,6 @@ export class SourceRun implements Run {
     const { idleMs, inHand, pending, settled } = this.stats();
     const isPaused = this.#parts.context.pause.isOn;
     return this.#stalls.look({ inHand, pending: pending.inHand, settled, lag, isPaused, idleMs });
-  }
-
-  async #lag(): Promise<number | undefined> {
-    try {
-      return await askLag(this.#parts.source);
-    } catch {
-      return undefined;
-    }
   }
 
   async #run(): Promise<RunStats> {
@@ -310,12 +304,6 @@ export class SourceRun implements Run {
     const { limits, log } = context.settings;
     if (await within(done, limits.sourceEndMs)) return;
     log.warn(`${source.name} did not ${what} within ${limits.sourceEndMs} ms. The run ends without that.`);
-  }
-
-  /** Ends the run without waiting for messages that no lane has begun. */
-  #endNow(): void {
-    this.#worker.stop();
-    this.#endSource();
   }
 
   #createProgress(reader: SourceReader): Progress {

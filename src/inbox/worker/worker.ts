@@ -74,8 +74,6 @@ export interface Worker {
   start(): Promise<void>;
   /** Takes a message of a source, to handle it or to store it. */
   submit(item: Item): void;
-  /** There may be new messages in the waiting queue. */
-  wake(): void;
   /** Messages from the waiting queue that are in hand. */
   pendingInHand(): number;
   /** What keeps messages from being applied. */
@@ -146,6 +144,8 @@ export interface Host {
 /** A worker for one store. */
 export interface OneWorker extends Worker {
   readonly asHost: Host;
+  /** There may be new messages in the waiting queue. */
+  wake(): void;
   /** Whether it has nothing to do for the waiting queue now. */
   isIdle(): boolean;
   /** Stores a message behind those that wait. */
