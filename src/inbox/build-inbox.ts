@@ -1,4 +1,3 @@
-import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { checkNames, oneOf, type OptionNames } from "../options/known-options.ts";
 import { addNotes, notesOf } from "../message/create-message.ts";
 import { isRejected, type Message, type Received } from "../message/message.ts";
@@ -34,16 +33,15 @@ import { createContext } from "./create-context.ts";
 import { storingOnly, withProtection } from "./lane-context.ts";
 import type { Limits } from "./limits.ts";
 import { newItem } from "./new-item.ts";
-import type { InboxOptions } from "./options.ts";
 import type { Processed } from "./outcome.ts";
 import { processInTransaction } from "./calls/process-in-transaction.ts";
 import { checkCaller, checkSource } from "./protection.ts";
-import { receive } from "./calls/receive.ts";
+import { isList, listOf, receive } from "./calls/receive.ts";
 import { ofRequests, RouteRequests } from "./report/route-requests.ts";
 import type { RunOptions } from "./run/run.ts";
 import { SourceRun } from "./run/source-run.ts";
 import { longTransactionMs, type SchemaInbox } from "./many-schemas/schemas-run.ts";
-import { schemasInbox } from "./many-schemas/schemas-inbox.ts";
+import { schemasInbox, type AnyOptions } from "./many-schemas/schemas-inbox.ts";
 import type { Source } from "./source.ts";
 import { createWakers } from "./worker/wakers.ts";
 import { workPending, type WorkOptions } from "./run/work.ts";
@@ -109,8 +107,6 @@ function told<T>(answer: Promise<T>): Promise<T> {
   openWatch()?.onCall?.(answer);
   return answer;
 }
-
-type AnyOptions = InboxOptions<StandardSchemaV1 | undefined>;
 
 interface InboxParts extends Building {
   readonly share: Share;
@@ -265,10 +261,8 @@ function makeInbox(
       { begin: acceptLanes.submit },
     );
 
-  async function acceptAll(
-    all: readonly Received[],
-    callOptions: CallOptions | undefined,
-  ): Promise<Processed[]> {
+  async function acceptAll(list: Given | readonly Given[], callOptions?: CallOptions): Promise<Processed[]> {
+    const all = listOf(list).map((message) => given(message, "accept"));
     const outcomes = await Promise.all(all.map((one) => accept(one, callOptions)));
     const isWebhook = all.some((one) => !isRejected(one) && notesOf(one)?.webhook !== undefined);
     if (isWebhook) all.forEach((one, i) => addNotes(one, { storing: outcomes[i] }));
@@ -308,15 +302,12 @@ function makeInbox(
       const mode = oneOf("mode", runOptions.mode, ["inline", "store-first"]);
       return new SourceRun({ ...checked(handler, runOptions, source), source, mode });
     },
-    accept: (async (list: Given | readonly Given[], callOptions?: CallOptions) =>
-      isList(list)
-        ? acceptAll(
-            list.map((message) => given(message, "accept")),
-            callOptions,
-          )
-        : acceptAll([given(list, "accept")], callOptions).then(([one]) => one)) as Inbox["accept"],
+    accept: (async (list: Given | readonly Given[], callOptions?: CallOptions) => {
+      const outcomes = await acceptAll(list, callOptions);
+      return isList(list) ? outcomes : outcomes[0];
+    }) as Inbox["accept"],
     acceptInTransaction: (async (tx: unknown, list: Given | readonly Given[], callOptions?: CallOptions) => {
-      const messages = (isList(list) ? list : [list]).map((one) => given(one, "acceptInTransaction"));
+      const messages = listOf(list).map((one) => given(one, "acceptInTransaction"));
       const results = await acceptInTransaction(
         { ...context, source: namedSource(callOptions) ?? noSource },
         tx,
@@ -348,8 +339,6 @@ const upkeepMs = 250;
 const afterWaitMs = 2_000;
 
 const neverCalled: Handler = () => undefined;
-
-const isList = (given: Given | readonly Given[]): given is readonly Given[] => Array.isArray(given);
 
 const sharedNames = {
   protect: true,

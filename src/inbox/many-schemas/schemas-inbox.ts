@@ -15,7 +15,7 @@ import type { JoinedResult } from "../calls/joined-result.ts";
 import type { Limits } from "../limits.ts";
 import type { InboxOptions } from "../options.ts";
 import { idempotent, type Protection } from "../protection.ts";
-import { receive } from "../calls/receive.ts";
+import { isList, listOf, receive } from "../calls/receive.ts";
 import { createWorker, type CreateWorker } from "../worker/worker.ts";
 import { AllSchemas } from "./all-schemas.ts";
 import { forHandOvers } from "./hand-over.ts";
@@ -25,7 +25,7 @@ import { missingSchema, strayHandler } from "./stray.ts";
 import { namedSource, type CallOptions } from "../routing/call-options.ts";
 import type { Routing } from "../routing/routing.ts";
 
-type AnyOptions = InboxOptions<StandardSchemaV1 | undefined>;
+export type AnyOptions = InboxOptions<StandardSchemaV1 | undefined>;
 
 /** What an inbox of one schema is for. */
 export interface Purpose {
@@ -204,7 +204,3 @@ const answersOf = (usual: Answers, find: (message: SchemaSubject) => Promise<Inb
     waits: async (message, source) => (await of(message)).waits(message, source),
   };
 };
-
-const isList = (given: Given | readonly Given[]): given is readonly Given[] => Array.isArray(given);
-
-const listOf = (given: Given | readonly Given[]): readonly Given[] => (isList(given) ? given : [given]);

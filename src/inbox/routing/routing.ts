@@ -34,5 +34,8 @@ export interface Routing {
   noteCall?(store: Store, message: Called, outcome: string): void;
 }
 
-/** What a run does with the messages of its source. */
+/**
+ * What a worker does with messages of a source. `inline`: handles them. `store-first`: stores them, and then handles them. `store-only`:
+ * stores them for other processes.
+ */
 export type RunMode = "inline" | "store-first" | "store-only";

@@ -28,8 +28,9 @@ import type { Run, RunHealth, RunOptions, RunStats } from "./run.ts";
 import { StallWatch } from "./stall-watch.ts";
 import { withStart } from "./started.ts";
 import type { Kept, Source } from "../source.ts";
-import type { Worker, WorkerMode } from "../worker/worker.ts";
+import type { Worker } from "../worker/worker.ts";
 import type { Router } from "../routing/router.ts";
+import type { RunMode } from "../routing/routing.ts";
 import { withCause } from "../../observe/log.ts";
 import type { WorkParts } from "./work.ts";
 
@@ -39,7 +40,7 @@ const soonMs = 2_000;
 
 export interface RunParts extends Omit<WorkParts, "options"> {
   readonly source: Source;
-  readonly mode: WorkerMode;
+  readonly mode: RunMode;
   readonly options: RunOptions;
 }
 

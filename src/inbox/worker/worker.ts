@@ -38,6 +38,7 @@ import { workLane } from "../attempt/work-lane.ts";
 import { atGates, runsInGroup, workGuarded } from "../crash/work-guarded.ts";
 import { unshared, type Share } from "../share.ts";
 import type { Router } from "../routing/router.ts";
+import type { RunMode } from "../routing/routing.ts";
 
 /** How `run` and `work` handle messages from the waiting queue. */
 export interface WorkerOptions {
@@ -96,17 +97,11 @@ export interface Worker {
   close(): Promise<void>;
 }
 
-/**
- * What a worker does with messages of a source. `inline`: handles them. `store-first`: stores them, and then handles them. `store-only`:
- * stores them for other processes.
- */
-export type WorkerMode = "inline" | "store-first" | "store-only";
-
 export interface WorkerParts {
   readonly context: LaneContext;
   readonly handler: Handler;
   readonly options: WorkerOptions;
-  readonly mode: WorkerMode;
+  readonly mode: RunMode;
   readonly wakers: Wakers;
   readonly share: Share;
   /** Decides which waiting messages are for this handler. */
