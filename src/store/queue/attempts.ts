@@ -100,30 +100,12 @@ delete from inbox.attempt where queue = $1::text and awaited = $2::text::uuid an
 export async function recordHeld(
   store: StoreCore,
   { consumer, handlerVersion }: ConsumerName,
-  {
-    digest,
-    tenant,
-    producer,
-    id,
-    code,
-    error,
-    source,
-    withinMs,
-  }: FailedAttempt & { readonly withinMs: number },
+  attempt: FailedAttempt & { readonly withinMs: number },
 ): Promise<void> {
+  const { digest, tenant, producer, id, code, error, source, withinMs } = attempt;
   const sealed = await store.sealer.sealText(safeText(error, errorLimit));
-  await query(store, insertHeldSql, [
-    consumer,
-    handlerVersion,
-    tenant,
-    producer,
-    id,
-    code,
-    sealed,
-    digest,
-    withinMs,
-    source,
-  ]);
+  const values = [consumer, handlerVersion, tenant, producer, id, code, sealed, digest, withinMs, source];
+  await query(store, insertHeldSql, values);
 }
 
 /** Deletes those records of a message. */

@@ -21,18 +21,11 @@ export async function hint(store: StoreCore, queue: string): Promise<void> {
 
 /** Calls `onHint` when there may be something to take, until it is closed. Takes a connection of its own. Never throws. */
 export const listen = (store: StoreCore, queue: string, onHint: () => void): Hints =>
-  new Hints({ store, queue, channel: channelOf(store.schema, queue) }, onHint);
+  new Hints(store, queue, channelOf(store.schema, queue), onHint);
 
 /** The same for all schemas of the database. `onHint` gets the name that the sender gave, or an empty one after a new start. */
 export const listenToAll = (store: StoreCore, queue: string, onHint: (schema: string) => void): Hints =>
-  new Hints({ store, queue, channel: channelOf(anySchema, queue) }, onHint);
-
-/** Where to listen. */
-export interface HintsPlace {
-  readonly store: StoreCore;
-  readonly queue: string;
-  readonly channel: string;
-}
+  new Hints(store, queue, channelOf(anySchema, queue), onHint);
 
 const beatEveryMs = 30_000;
 const answerMs = 5_000;
@@ -55,7 +48,7 @@ export class Hints {
   #timer: NodeJS.Timeout | undefined;
   #end: () => void = () => undefined;
 
-  constructor({ store, queue, channel }: HintsPlace, onHint: (schema: string) => void) {
+  constructor(store: StoreCore, queue: string, channel: string, onHint: (schema: string) => void) {
     this.#channel = channel;
     this.#store = store;
     this.#queue = queue;

@@ -1,4 +1,4 @@
-import { query, transaction, type StoreCore } from "../connection.ts";
+import { onlyValue, query, transaction, type StoreCore } from "../connection.ts";
 import { insertDecision, type Decider } from "../quarantine/decision.ts";
 import { isLiveSchedule } from "../workers/schedule.ts";
 import { destinationPausedSql, isAboutPart, routeDecided } from "./pauses.ts";
@@ -40,12 +40,8 @@ export interface PartDecision extends Pausable, Decider {
 }
 
 /** Whether someone has paused a destination. */
-export const isDestinationPaused = async (store: StoreCore, destination: string): Promise<boolean> =>
-  (
-    await query<{ readonly isOn: boolean }>(store, `select ${destinationPausedSql} as "isOn"`, [
-      destinationQueue(destination),
-    ])
-  )[0]!.isOn;
+export const isDestinationPaused = (store: StoreCore, destination: string): Promise<boolean> =>
+  onlyValue(query(store, `select ${destinationPausedSql} as "isOn"`, [destinationQueue(destination)]));
 
 /** By `decision_part_pause`. */
 const lastSql = `

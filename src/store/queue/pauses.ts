@@ -20,10 +20,6 @@ const saysPause = ([last]: readonly { readonly kind: string }[]): boolean => las
 export const isPaused = async (store: StoreCore, consumer: string): Promise<boolean> =>
   saysPause(await query(store, lastSql, [consumer]));
 
-/** The same, in an open transaction. */
-const isPausedIn = async (connection: Connection, consumer: string): Promise<boolean> =>
-  saysPause(await connection.rows(lastSql, [consumer]));
-
 /**
  * The condition of `decision_part_pause`. Releases before 0.7.0 take the kind `pause` for that of a whole consumer, so parts have kinds
  * of their own.
@@ -139,7 +135,7 @@ export const recordPause = (
   decider: Decider,
 ): Promise<boolean> =>
   transaction(store, async (connection) => {
-    if ((await isPausedIn(connection, consumer)) === (kind === "pause")) return false;
+    if (saysPause(await connection.rows(lastSql, [consumer])) === (kind === "pause")) return false;
     await insertDecision(connection, decider, { kind, queue: consumer, subject: { consumer } });
     return true;
   });

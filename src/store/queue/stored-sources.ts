@@ -1,8 +1,5 @@
-import { query, queryWithoutSort, type StoreCore } from "../connection.ts";
-
-/** By `waiting_source`. Citus refuses this function in a statement that also reads a table. */
-const waitingSql = `
-select name from inbox.waiting_sources($1::text) as s (name)`;
+import { queryWithoutSort, type StoreCore } from "../connection.ts";
+import { waitingSources } from "./routes.ts";
 
 /** By `quarantine_list`. */
 const quarantinedSql = `
@@ -12,7 +9,8 @@ select distinct w.source as name
 
 /** The sources under which a consumer's messages are ready, scheduled or in quarantine. */
 export async function storedSources(store: StoreCore, consumer: string): Promise<readonly string[]> {
-  const waiting = await query<{ readonly name: string }>(store, waitingSql, [consumer]);
+  // Citus refuses `waiting_sources` in a statement that also reads a table.
+  const waiting = await waitingSources(store, consumer);
   const quarantined = await queryWithoutSort<{ readonly name: string }>(store, quarantinedSql, [consumer]);
-  return [...new Set([...waiting, ...quarantined].map(({ name }) => name))].sort();
+  return [...new Set([...waiting, ...quarantined.map(({ name }) => name)])].sort();
 }
