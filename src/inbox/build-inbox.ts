@@ -289,10 +289,13 @@ function makeInbox(
     },
     async processInTransaction(tx, message, work, callOptions) {
       const source = namedSource(callOptions) ?? routing.sourceOfCall(work);
-      const result = await processInTransaction({ ...context, source }, tx, {
-        received: given(message, "processInTransaction"),
-        work: work as (message: Message) => never,
-      });
+      const received = given(message, "processInTransaction");
+      const result = await processInTransaction(
+        { ...context, source },
+        tx,
+        received,
+        work as (message: Message) => never,
+      );
       // Not awaited: the caller may have the pool's only connection.
       void upkeep.called(breakers);
       return result;

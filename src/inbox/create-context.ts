@@ -96,7 +96,7 @@ function upkeepOf(
   { log, limits, route, formerConsumer, retentionMs }: InboxSettings,
 ): Pick<LaneContext, "pause" | "tally" | "ids" | "upkeep"> {
   const tally = new OutcomeTally({ store, consumer, everyMs: limits.tallyEveryMs, log, watch: route?.watch });
-  const ids = watchIds({ consumer, tally, log });
+  const ids = watchIds(consumer, tally, log);
   const upkeep = new Upkeep({
     ids,
     store,

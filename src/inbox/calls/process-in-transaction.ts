@@ -19,12 +19,6 @@ import { historyOf } from "../keep-history.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { newItem } from "../new-item.ts";
 
-/** A message, and what to do if it is new. */
-export interface JoinedWork<Result> {
-  readonly received: Received;
-  readonly work: (message: Message) => Promise<Result> | Result;
-}
-
 /**
  * Claims a message inside the caller's transaction, and runs the work if the message is new. Nothing is
  * retried, because the transaction is the caller's. Quarantine uses another connection, so its entries stay
@@ -33,7 +27,8 @@ export interface JoinedWork<Result> {
 export async function processInTransaction<Result>(
   context: LaneContext,
   tx: unknown,
-  { received, work }: JoinedWork<Result>,
+  received: Received,
+  work: (message: Message) => Promise<Result> | Result,
 ): Promise<JoinedResult<Result>> {
   const joined = await join(context, tx, "processInTransaction");
   const isPauseKnown = await context.pause.refreshWith((schema) => joined.isPaused(schema));

@@ -6,14 +6,8 @@ import type { StoreCore } from "../../store/connection.ts";
 import { noteStoppedDuplicates } from "../../store/doctor/id-faults.ts";
 import type { OutcomeTally } from "./outcome-tally.ts";
 
-export interface WatchIdsParts {
-  readonly consumer: string;
-  readonly tally: OutcomeTally;
-  readonly log: Log;
-}
-
 /** Watches the ids that a consumer gets. What is wrong with them is logged once, and counted in the tally for `inbox doctor`. */
-export function watchIds({ consumer, tally, log }: WatchIdsParts): IdWatch {
+export function watchIds(consumer: string, tally: OutcomeTally, log: Log): IdWatch {
   const logged = new Set<string>();
   return new IdWatch((fault, producer, messages) => {
     tally.add(producer, fault, messages);
