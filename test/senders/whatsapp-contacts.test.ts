@@ -44,6 +44,12 @@ test("the only contact of a request stays with the updates of that person", () =
   ]);
 });
 
+test("a status keeps a contact whose number has another prefix", () => {
+  const contacts = [{ wa_id: "551155501234", profile: { name: "Jane" } }];
+  const statuses = [status("own", "5511955501234"), status("other", "5511955509876")];
+  assert.deepEqual(withContact({ contacts, statuses }), ["own:read"]);
+});
+
 test("a status without the contact has the fingerprints that release 0.7.0 has stored", () => {
   const statuses = [status("b", "4922")];
   const [, message] = read({ messages: [{ id: "m", from: "4911" }], statuses });

@@ -178,8 +178,10 @@ function ofChange({ item, rest }: Picked): readonly Update[] {
     const own = contacts.length > 1 ? [["contacts", `[${contactOf.get(key) ?? ""}]`] as const] : [];
     const payloadWith = (more: typeof own): string =>
       objectOf(new Map([...change, ["value", around(one, more)]]));
-    // The number of a sender may be written in another way than its contact's, as in Brazil.
-    const isOthers = contacts.length === 1 && !isKnown && (list === "statuses" || isClaimed);
+    // A contact's number may have another prefix, as in Brazil and Mexico.
+    const endsAlike = (user: unknown): boolean => String(user).slice(-8) === String(key).slice(-8);
+    const mayBeOwn = (): boolean => list !== "statuses" || [...contactOf.keys()].some(endsAlike);
+    const isOthers = contacts.length === 1 && !isKnown && (isClaimed || !mayBeOwn());
     const type = isHistory ? "history" : list;
     return {
       id: id && [id, status, recipient_participant_id].filter(Boolean).join(":"),
