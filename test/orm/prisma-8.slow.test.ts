@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import pg from "pg";
 import { codeOf, ignore } from "../../src/errors.ts";
-import { createAdmin, createOutbox, postgres } from "../../src/index.ts";
+import { createAdmin, createOutbox, defineConsumer, postgres } from "../../src/index.ts";
 import { ormFrom } from "../../src/orm/orm.ts";
 import { recordPause } from "../../src/store/queue/pauses.ts";
 import { storeWith } from "../../src/store/transaction/orm-transaction.ts";
@@ -82,6 +82,23 @@ test("Prisma 8 keeps its middleware in a handler, but not its time limit, and tx
   assert.ifError(error);
   assert.deepEqual(result, [{ n: 1, b: false }]);
   assert.deepEqual(ended, ["statement", "transaction"]);
+});
+
+test("a plan of Prisma 8 that a handler only returns does not count as applied", async (t) => {
+  const { pool, schema } = await testOrm(t, "Prisma 8");
+  const orm = await prisma8Client(schema, { pg: pool });
+  const handler = (): object => orm.raw.sql(["delete from account"]).affectedCount().build();
+  const consumer = defineConsumer({
+    name: "shop",
+    pool,
+    schema,
+    orm: () => orm,
+    routes: { orders: { handler } },
+  });
+  onTestEnd(t, () => consumer.close());
+  const { outcome, error } = await consumer.route("orders").process(message("m"));
+  assert.notEqual(outcome, "applied");
+  assert.match(String(error), /does not run/);
 });
 
 test("Prisma 8's lanes count against the store's pool only if Prisma uses that pool", async (t) => {

@@ -142,7 +142,7 @@ const wroteOutside = (place: string): string =>
 
 const returnedUnrun =
   "A handler returned SQL as a text or a plain object, such as { text, values }, which the inbox does not run. " +
-  "Write return statement(text, values), or await tx.query(text, values).";
+  "Write return statement(text, values), or await tx.query(text, values). Let an ORM execute what it has built.";
 
 /** Says what is wrong with a result that its handler cannot have meant as data. */
 export function slipIn(result: unknown): string | undefined {

@@ -30,6 +30,8 @@ function isStatement(one: unknown): boolean {
   if (typeof one === "string") return change.test(one);
   if (typeof one !== "object" || one === null) return false;
   const { text, sql, values, parameters, bindings, params } = one as Compiled;
+  // A plan of Prisma 8 has no text yet.
+  if ("ast" in one && (one as { meta?: { storageHash?: unknown } }).meta?.storageHash) return true;
   const written = text ?? sql;
   if (typeof written !== "string") return false;
   if (Array.isArray(values ?? parameters ?? bindings ?? params)) return sqlStart.test(written);
