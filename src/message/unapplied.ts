@@ -15,3 +15,9 @@ export interface Unapplied {
       }
     | undefined;
 }
+
+/** A copy on its way through `home`. It holds no key, like any copy. But it is ready, because no repeat can take its place there. */
+export const detouredCopy: Unapplied = {
+  isCopy: true,
+  failure: { code: "busy", error: "The tenant's schema did not take it.", delayMs: 0, attempts: undefined },
+};

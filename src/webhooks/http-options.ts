@@ -131,6 +131,8 @@ export interface ReceiverSettings {
   readonly keepsAll: boolean;
   /** The types that leave no copy. See `questionTypes`. */
   readonly questions: readonly string[];
+  /** Whether its options say that no caller may get 202 in place of the handler's answer. */
+  readonly isHook: boolean;
   /** `undefined`: a message that waits is never stored. */
   readonly storeAfterMs: number | undefined;
   readonly settledStatus: number | undefined;
@@ -235,6 +237,7 @@ export function receiverSettings<Data>(
     keepFailed,
     keepsAll: rulesOf(options).keepsEveryWebhook,
     questions: keepFailed ? [] : senders.flatMap(questionsOf),
+    isHook: options.keepFailed === false && senders.some(({ timeoutMs }) => storeAfterMs! > timeoutMs),
     keepsCopy:
       rulesOf(options).keepsEveryWebhook &&
       isWebhook &&

@@ -145,6 +145,8 @@ for (const [name, route, tables] of [
     } finally {
       await lock.query("rollback").finally(() => lock.release());
     }
+    // Nothing waits behind a copy.
+    if (route !== once) await booked(4);
     await one.statuses(5, 6);
     assert.deepEqual(await booked(6), entries(1, 6));
   });
@@ -258,4 +260,56 @@ test("with a schedule, webhooks that wait for a timeout hold up no later one", a
   assert.deepEqual(await one.statuses(1, 3), [500, 500, 204]);
   await one.runDue();
   assert.equal(await one.status(4), 204);
+});
+
+test("good webhooks pass more failing ones than a worker takes at once", async (t) => {
+  const { replica, state, booked, pause, admin } = await vendorShop(t, once);
+  state.trouble = (id) => (Number(id) <= 60 ? sleep(50).then(down) : undefined);
+  await pause();
+  const one = replica();
+  await one.start();
+  await one.statuses(1, 62);
+  await admin.resume("shop", by);
+  assert.deepEqual(await booked(2), entries(61, 62));
+});
+
+const refuse = () => new Response(null, { status: 403 });
+
+test("a copy that a tenant's lock has left turns no later refusal into 202", async (t) => {
+  const { replica, state, pool } = await vendorShop(t, {}, { schema: () => "tenant_a" });
+  const one = replica();
+  assert.equal(await one.status(1), 204);
+  await one.runDue();
+  state.trouble = refuse;
+  const lock = await pool.connect();
+  await lock.query("begin; lock table tenant_a.message");
+  const answers = [await one.status(2).finally(() => lock.query("rollback").finally(() => lock.release()))];
+  answers.push(await one.status(3));
+  await one.runDue();
+  const copies = "select message_id from tenant_a.waiting where failed_deliveries is not null";
+  assert.deepEqual([answers, (await pool.query(copies)).rowCount], [[503, 500], 2]);
+});
+
+test("a lock on the default schema's queue stops no tenant", async (t) => {
+  const { replica, state, pool } = await vendorShop(t, once, { schema: () => "tenant_a" });
+  const one = replica();
+  await one.start();
+  assert.equal(await one.status(1), 204);
+  state.trouble = (id) => (id === "3" ? fail() : undefined);
+  const lock = await pool.connect();
+  await lock.query("begin; lock table inbox.waiting");
+  const answers = await one
+    .statuses(2, 3)
+    .finally(() => lock.query("rollback").finally(() => lock.release()));
+  assert.deepEqual(answers, [204, 202]);
+});
+
+test("a hook that stores nothing while its caller waits is not stored behind a message", async (t) => {
+  const webhook = senders.repeats({ secret: "s", keepFailed: false, storeAfterMs: 7_200_000 });
+  const { replica, state } = await vendorShop(t, { webhook });
+  const one = replica();
+  await one.runDue();
+  await one.consumer.route("a" as never).accept({ producer: "vendor", id: "1", key: "k", json: {} });
+  state.trouble = refuse;
+  assert.equal(await one.status(2), 500);
 });

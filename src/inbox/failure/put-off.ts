@@ -52,7 +52,8 @@ export async function putOff(
   const isPassed = isFaultless && givesWay({ ...line, ...tried });
   if (isFaultless && !isPassed) line.ofKey.isFailing = true;
   // Until it is passed, each later webhook of its key causes a try. These tries must not use up its days.
-  const tries = Math.max(1, (pending?.deferrals ?? 0) + (line?.isFollowed === true && !isPassed ? 0 : 1));
+  const isPushed = line?.isFollowed === true && !isPassed && !isTrial;
+  const tries = Math.max(1, (pending?.deferrals ?? 0) + (isPushed ? 0 : 1));
   const deferrals = cause === "outside" || isPassed ? tries : 0;
   const heldUpMs = isTrial || isPassed ? tookMs : 0;
   const policies = limits.isPatient ? retry : { ...retry, webhookPatienceMs: 0, copyPatienceMs: 0 };

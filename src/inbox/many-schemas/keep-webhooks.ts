@@ -1,8 +1,10 @@
 import { ignore } from "../../errors.ts";
 import { addNotes, notesOf } from "../../message/create-message.ts";
 import { isRejected, type Message, type Received } from "../../message/message.ts";
+import { detouredCopy } from "../../message/unapplied.ts";
 import { tableLocks } from "../../store/locks.ts";
 import { detourName } from "../../store/many-schemas/detour-name.ts";
+import { inTime } from "../../store/many-schemas/in-time.ts";
 import type { SchemaStores } from "../../store/many-schemas/schema-stores.ts";
 import { waits } from "../../store/queue/waits.ts";
 import type { Store } from "../../store/store.ts";
@@ -52,7 +54,7 @@ export function keepingWebhooks({ stores, storing, home, detourOf }: KeepingPart
     if (stores.isSilent(schema)) return [];
     if ((await tableLocks(storing, schema)).some(({ table }) => readFirst.includes(table))) return [];
     const name = detourName(home.consumer, schema);
-    if (!(await waits(storing, name))) return webhooks;
+    if (!(await waits(inTime(storing), name))) return webhooks;
     const lines = [...groupBy(webhooks, ({ tenant, key }) => `${tenant}\0${key}`).values()];
     const areKept = await Promise.all(lines.map(([first]) => home.answers.waits(first!, source, name)));
     return lines.filter((_, i) => !areKept[i]).flat();
@@ -79,8 +81,8 @@ export function keepingWebhooks({ stores, storing, home, detourOf }: KeepingPart
     );
     if (left.length > 0) {
       const name = detourName(home.consumer, schema);
-      // No repeat can take the place of a copy there.
-      for (const webhook of left) addNotes(webhook, { unapplied: undefined });
+      for (const webhook of left)
+        addNotes(webhook, { unapplied: notesOf(webhook)?.unapplied?.isCopy ? detouredCopy : undefined });
       if (!detours.has(name)) detours.set(name, detourOf(name, storing));
       for (const [i, kept] of (await detours.get(name)!.accept(left, call)).entries())
         outcomes.set(left[i]!, kept);

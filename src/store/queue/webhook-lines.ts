@@ -22,7 +22,7 @@ export function withLineColumn({ text, values = [] }: Statement, question: LineQ
   const given = `${$(1)}::text::text[], ${$(2)}::text::boolean, ${$(3)}::text::text[], ${$(4)}::text::text[]`;
   const columns = places.map(
     ({ schema }, i) =>
-      `, ${inSchema("inbox.first_waiting", schema)}(${$(5 + i)}::text, ${given}) as line${i}`,
+      `, ${inSchema(i === 0 ? "inbox.first_waiting" : "inbox.first_kept", schema)}(${$(5 + i)}::text, ${given}) as line${i}`,
   );
   // Webhooks move from the second place to the first. Asked in that order, one of the two shows them.
   columns.reverse();

@@ -122,7 +122,7 @@ export class InTime<Data> {
     { open, dueAt }: { readonly open: Open; readonly dueAt: number },
     process: ProcessAll,
   ): Promise<readonly Processed[]> {
-    const { source, keepFailed, keepsCopy, questions } = this.#settings;
+    const { source, keepFailed, keepsCopy, questions, isHook } = this.#settings;
     const leftMs = Math.max(0, dueAt - performance.now());
     let isDue = false;
     const giveUp = (): void => {
@@ -136,7 +136,8 @@ export class InTime<Data> {
         giveUp();
       }, leftMs),
     ];
-    const line = questions.includes(first.type ?? "")
+    const isQuestion = isHook || questions.includes(first.type ?? "");
+    const line = isQuestion
       ? undefined
       : { failedToo: keepFailed || keepsCopy, giveWay: () => endWaits(open) };
     try {

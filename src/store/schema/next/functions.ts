@@ -39,6 +39,20 @@ $$;
 
 comment on function inbox.first_waiting is 'For each key, the position of the first stored webhook that later ones must wait behind, as JSON. Null: no key has one. failed_too: also those that have failed, but not by themselves.';
 
+create or replace function inbox.first_kept(queue_name text, sources text[], failed_too boolean, tenants text[], keys text[])
+returns text
+language plpgsql
+set jit = off
+as $$
+begin
+  return inbox.first_waiting(queue_name, sources, failed_too, tenants, keys);
+exception when lock_not_available then
+  return null;
+end
+$$;
+
+comment on function inbox.first_kept is 'first_waiting for the webhooks that this schema keeps for a tenant. Null while its queue is locked, or that lock would stop all tenants.';
+
 create or replace function inbox.hold_copies(digests uuid[])
 returns text
 language plpgsql
