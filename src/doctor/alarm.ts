@@ -10,6 +10,7 @@ import {
   type KnownProblems,
 } from "../store/doctor/known-problems.ts";
 import { quarantineProblems, type QuarantineProblem } from "../store/doctor/quarantine-problems.ts";
+import { pastHandlers, SpareConnection } from "../store/past-handlers.ts";
 import { giveTask, takeTask } from "../store/retention/task-lease.ts";
 import type { Store } from "../store/store.ts";
 import { within } from "../util/within.ts";
@@ -117,7 +118,8 @@ export class Alarm {
   }
 
   async #look(notWithinMs: number, findings: readonly Finding[] | undefined): Promise<boolean> {
-    const { store } = this.#parts;
+    // Handlers that wait for a lock may hold the whole pool, and that is when an alert is needed.
+    const store = pastHandlers(this.#parts.store, new SpareConnection());
     const lease = await takeTask(store, "alerts", this.#workerId, { leaseMs, notWithinMs });
     if (lease === undefined) return false;
     try {

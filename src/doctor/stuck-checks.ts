@@ -45,7 +45,7 @@ export const stuckChecks = {
     const why = "These messages are stored, and wait until a process handles them.";
     const fix =
       "Start the consumer. Its log says why it ended. An HTTP receiver needs receiver.work(); process and sqsLambda need inbox.work(handler). " +
-      checkSchedule +
+      `${checkSchedule} If the consumer is running, its handlers may hold its whole pool: look for a lock on your tables.` +
       (commands.length > 0 ? " If the consumer only runs in a replay, run that replay again:" : "");
     return ifAny(partsOf(rows), (list) =>
       rows.some(({ consumer }) => detourIn(consumer!) !== undefined)

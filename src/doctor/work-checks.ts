@@ -40,7 +40,7 @@ export const workChecks = {
       pausedParts,
       pausedParts.some(({ disobeying }) => disobeying > 0)
         ? "A process of a release before 0.7.0 is running, and does not obey such a pause. Stop or upgrade it, or it goes on."
-        : `A paused route applies no message, and a paused destination gets no effect. What is stored or at a broker waits until someone resumes it.${pausedParts.some(({ route }) => route !== undefined) ? ` ${turnAwayAdvice}` : ""}`,
+        : `A paused route applies no message, and a paused destination gets no effect. What is stored or at a broker waits until someone resumes it.${pausedParts.some(({ route }) => route !== undefined) ? ` Messages of other routes can wait behind stored ones with their key. ${turnAwayAdvice}` : ""}`,
     ),
 
   ...stuckChecks,

@@ -69,6 +69,19 @@ test("ten processes tell of 4,000 failed messages once, and of the next kind of 
   assert.equal((await lookAll()).length, 1);
 });
 
+test("an alert is sent while handlers hold the whole pool", async (t) => {
+  const { store, pool } = await testStore(t);
+  const { told, onProblem } = keepTold();
+  await put(store, "1");
+  const held = await Promise.all(Array.from({ length: pool.options.max }, () => pool.connect()));
+  await new Alarm({ store, onProblem, log: createLog(keepLog().logger) }, pace).look(0);
+  for (const client of held) client.release();
+  assert.deepEqual(
+    told.map(({ code }) => code),
+    ["quarantine-open"],
+  );
+});
+
 test("many new problems are ten calls, and one that fails is made again", async (t) => {
   const { store } = await testStore(t);
   const { logger, logged } = keepLog();
