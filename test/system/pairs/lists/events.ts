@@ -6,7 +6,7 @@ import { checkGrowth } from "../oracle/cost.ts";
 import { correct, killCorrection } from "../world/corrections.ts";
 import { askForErasure, erase, eraseAll } from "../world/erasures.ts";
 import { destination } from "../world/service.ts";
-import { burst, prepareBurst, waitFor } from "../world/traffic.ts";
+import { burst, prepareBurst, sendOthers, waitFor } from "../world/traffic.ts";
 import type { World } from "../world/world.ts";
 import { noResults, noRuns, outages, type Event } from "./entry.ts";
 
@@ -32,6 +32,15 @@ const lock = (name: string, tables: (world: World) => Promise<readonly string[]>
   meanwhile: () => sleep(lockMs),
   end: (world) => world.database.unlock(name),
 });
+
+/** A tenant's requests are answered while another schema's queue is locked. */
+async function lockOtherQueue(world: World): Promise<void> {
+  if (!world.has("many-schemas") || !world.isHttp) return;
+  await world.database.lock("other", ["inbox.waiting"]);
+  await sendOthers(world);
+  await world.oracle.awaitAnswers();
+  await world.database.unlock("other");
+}
 
 const hasRun = ({ journal }: World): boolean =>
   journal.runs.some(({ phase, end }) => phase === "during" && end !== "broken");
@@ -109,6 +118,7 @@ export const events = {
   "locked-schema": {
     ...lock("schema", ({ database, schemas }) => database.tablesOf(schemas.slice(-1))),
     heldBackBy: ["silent-database"],
+    finally: lockOtherQueue,
   },
   "read-only-database": {
     heldBackBy: ["locked-schema", "silent-database"],

@@ -166,6 +166,18 @@ const answered: Rule = function* (world, bookings) {
   }
 };
 
+/** A caller may take a 202 for a yes. So a sender that repeats gets one only after a wait, or behind a letter that has got one. */
+const notStoredEarly: Rule = function* (world) {
+  if (world.way.keeps !== "copy" || world.has("pause-consumer", "pause-route", "broken-release")) return;
+  const stored = world.journal.deliveries.filter(({ answer }) => answer?.status === "202");
+  for (const about of stored) {
+    const { letter, waitedSeconds = 0 } = about;
+    const isFirst = stored.find((one) => one.letter.key === letter.key) === about;
+    if (isFirst && waitedSeconds < 1 && world.journal.deliveriesOf(letter)[0] === about)
+      yield { promise: "a caller gets the handler's answer", detail: `${letter.id} got 202 at once`, about };
+  }
+};
+
 /** A read-only or silent database ends all connections itself. */
 const undisturbed: Rule = function* (world) {
   if (world.has("read-only-database", "silent-database")) return;
@@ -181,4 +193,13 @@ const undisturbed: Rule = function* (world) {
 };
 
 /** The rules for a case in which everything is settled. */
-export const rules: readonly Rule[] = [applied, leftAlone, corrected, apart, inOrder, answered, undisturbed];
+export const rules: readonly Rule[] = [
+  applied,
+  leftAlone,
+  corrected,
+  apart,
+  inOrder,
+  answered,
+  notStoredEarly,
+  undisturbed,
+];

@@ -12,6 +12,7 @@ export type PromiseName =
   | "requests do not pile up"
   | "an answer is true"
   | "a refusal is not a 2xx"
+  | "a caller gets the handler's answer"
   | "a repeat runs the handler"
   | "a repeat gets the handler's answer"
   | "a working handler is not cut off"

@@ -114,12 +114,13 @@ export async function sendAfter(world: World): Promise<void> {
   const letters = [
     journal.write("a11", "a"),
     journal.write("b3", "b"),
+    journal.write("e1", "e"),
     journal.write("stubborn", "s", "stubborn"),
   ];
   await sendAll(world, letters);
   const hasBegun = () => journal.runs.slice(earlierRuns).some(({ letter }) => letter.key === "a");
   await waitFor(hasBegun, 3_000);
-  await send(world, journal.write("a12", "a"));
+  await sendAll(world, [journal.write("a12", "a"), journal.write("e2", "e")]);
 }
 
 /** The senders come back. They have given up on some letters, unless the broker or the caller's own code holds it. */
