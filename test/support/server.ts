@@ -23,6 +23,14 @@ export interface TestServer {
   restart(): Promise<void>;
 }
 
+/** Where Debian installs a major version. */
+export const debianHome = (major: string): string => `/usr/lib/postgresql/${major}`;
+
+const homeOf = (major: string): string =>
+  existsSync(join(cache, `postgres-${major}`))
+    ? postgresHome([join(cache, `postgres-${major}`)])
+    : debianHome(major);
+
 /**
  * Starts a server in a new temporary directory, which `stop` removes. TEST_POSTGRES=14 uses `.cache/postgres-14`. The server
  * does not wait for the disk: tests kill processes, and the system keeps what a killed process has written. With `trust` it asks
@@ -34,7 +42,7 @@ export async function startTestServer(
   major: string | undefined = process.env["TEST_POSTGRES"],
 ): Promise<TestServer> {
   const settings = { fsync: "off", ...own };
-  const home = major ? postgresHome([join(cache, `postgres-${major}`)]) : postgresHome();
+  const home = major ? homeOf(major) : postgresHome();
   const directory = mkdtempSync(join(tmpdir(), "inbox-postgres-"));
   await copyData(directory, home, major || "newest");
   if (auth === "trust")

@@ -1,10 +1,10 @@
 // `npm run pairs -- --help`
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 
 import { Command, InvalidArgumentError, Option } from "commander";
 import type { Released } from "../../releases/restore-dump.ts";
-import { startTestServer } from "../../support/server.ts";
+import { debianHome, startTestServer } from "../../support/server.ts";
 import {
   casesOf,
   caseWith,
@@ -81,11 +81,16 @@ const settings = {
   max_connections: 1_500,
   shared_buffers: "512MB",
   jit: "off",
+  // Sessions are young here, and would plan each statement six times.
+  plan_cache_mode: "force_generic_plan",
   autovacuum_naptime: "1h",
   full_page_writes: "off",
   max_wal_size: "1GB",
 };
-const server = await startTestServer(settings, "trust");
+// Debian's build needs less processor time than npm's, which is compiled for size.
+const major =
+  process.env["TEST_POSTGRES"] ?? (existsSync(`${debianHome("15")}/bin/postgres`) ? "15" : undefined);
+const server = await startTestServer(settings, "trust", major);
 const began = performance.now();
 const results: Result[] = [];
 const stages: Stage[] = [];

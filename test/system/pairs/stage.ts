@@ -54,11 +54,15 @@ export async function openStage(
   >();
   async function start(): Promise<ChildProcess> {
     const program = `import("${href}").then((player) => player.serve())`;
-    const child = spawn(process.execPath, ["--max-semi-space-size=64", "-e", program], {
-      stdio: ["ignore", "inherit", "inherit", "ipc"],
-      // Ctrl-C must not reach the commands that it runs. It ends when this process does.
-      detached: true,
-    });
+    const child = spawn(
+      process.execPath,
+      ["--max-semi-space-size=64", "--no-flush-bytecode", "-e", program],
+      {
+        stdio: ["ignore", "inherit", "inherit", "ipc"],
+        // Ctrl-C must not reach the commands that it runs. It ends when this process does.
+        detached: true,
+      },
+    );
     await once(child, "message");
     child.on("message", ({ id, played }: { id: string; played: Played }) => open.get(id)!.resolve(played));
     return child.on("exit", (code) =>

@@ -31,17 +31,19 @@ export class Clock {
 
   /** Call it before the schemas are created, because their defaults refer to the functions. */
   async install(): Promise<void> {
-    await this.#forEach((name) => `alter function pg_catalog.${name}() rename to real_${name}`);
     await this.jump(-1_000 * dayMs);
+    await this.#forEach(
+      (name, volatility) => `alter function pg_catalog.${name}() rename to real_${name};
+        create function pg_catalog.${name}() returns timestamptz language plpgsql ${volatility}
+        as $$ begin return pg_catalog.real_${name}() + pg_catalog.clock_offset(); end $$`,
+    );
   }
 
+  /** Only the offset is replaced, so the plans of statements that ask for the time stay valid. */
   async jump(ms: number): Promise<void> {
-    await this.#forEach(
-      (
-        name,
-        volatility,
-      ) => `create or replace function pg_catalog.${name}() returns timestamptz language plpgsql ${volatility}
-        as $$ begin return pg_catalog.real_${name}() + interval '${(this.#offsetMs + ms) / 1_000} seconds'; end $$`,
+    await this.#pool.query(
+      `create or replace function pg_catalog.clock_offset() returns interval language sql stable
+       as $$ select interval '${(this.#offsetMs + ms) / 1_000} seconds' $$`,
     );
     this.#offsetMs += ms;
   }
