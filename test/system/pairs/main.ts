@@ -17,7 +17,7 @@ import {
   type Name,
 } from "./cases.ts";
 import { compareWithKnown, knownFailures } from "./known-failures.ts";
-import { brokenPromises, steadyDifferences, summary, type Result } from "./report.ts";
+import { brokenPromises, steadyDifferences, summary, type Difference, type Result } from "./report.ts";
 import { openStage, type Stage } from "./stage.ts";
 
 interface Options {
@@ -96,12 +96,16 @@ const results: Result[] = [];
 const stages: Stage[] = [];
 let failed = 0;
 
-/** With `--against`, a case that differs is played twice on each side. */
+const isNew = ({ kind }: Difference): boolean =>
+  !results.some(({ differences }) => differences?.some((one) => one.kind === kind));
+
+/** With `--against`, a case that differs in a new way is played twice on each side. */
 async function play(names: Case): Promise<Result> {
   const onBoth = () => Promise.all([stages[0]!.play(names), stages[1]?.play(names)]);
   const [played, before] = await onBoth();
   if (before === undefined) return { names, played };
-  if (steadyDifferences([before.facts], [played.facts]).length === 0) return { names, played, before };
+  const seen = steadyDifferences([before.facts], [played.facts]);
+  if (!seen.some(isNew)) return { names, played, before, differences: seen };
   const [again, beforeAgain] = await onBoth();
   const differences = steadyDifferences([before.facts, beforeAgain!.facts], [played.facts, again.facts]);
   return {
