@@ -75,7 +75,7 @@ function describeRotated({ ended, windowMs, waitsFor }: Rotated): string {
     case "too young":
       return `It is too early. The previous generation is kept for ${showDuration(windowMs)}.`;
     case "waits":
-      return `Nothing was deleted, because ${waitsFor.map((source) => cell(source)).join(", ")} makes no progress.`;
+      return `Nothing was deleted, because ${waitsFor.map((source) => cell(source)).join(", ")} makes no progress, or is younger than its window.`;
     case "busy":
       return "Claims were in the way. Try again soon.";
   }
