@@ -125,6 +125,8 @@ const weightOf = ([a, b]: Pair): number => rarity.get(a)! * rarity.get(b)!;
 /** Completes a pair to a case that covers it. Each further entry adds as many open pairs as it can. */
 function grow(pair: Pair, open: ReadonlySet<Pair>, random: Random): Case {
   const chosen: Name[] = [...pair];
+  const luckOf = (name: Name): number =>
+    entries[name].rareUnless?.every((other) => !chosen.includes(other as Name)) ? -1 : random.next();
   const missingEvents = pair.filter((name) => !(name in events)).map(() => eventNames);
   for (const choices of [
     ...missingEvents,
@@ -136,7 +138,7 @@ function grow(pair: Pair, open: ReadonlySet<Pair>, random: Random): Case {
       .filter(({ met }) => met.includes(pair))
       .map(({ name, met }) => ({
         name,
-        score: met.reduce((sum, one) => sum + (open.has(one) ? weightOf(one) : 0), random.next()),
+        score: met.reduce((sum, one) => sum + (open.has(one) ? weightOf(one) : 0), luckOf(name)),
       }));
     chosen.push(scored.reduce((one, other) => (other.score > one.score ? other : one)).name);
   }

@@ -11,6 +11,8 @@ export interface Entry {
   readonly refusedWith?: Readonly<Record<string, RegExp>>;
   /** It cannot happen while one of these lasts. Names with a comma between them hold it back only together. */
   readonly heldBackBy?: readonly string[];
+  /** It takes much time. So a case has it only for a new pair, or by chance beside one of these. */
+  readonly rareUnless?: readonly string[];
   /** Whether it has really happened so far. An entry that always happens needs none. */
   hasHappened?(world: World): boolean;
 }

@@ -31,7 +31,7 @@ export const drivers = {
 
 export const hosts = {
   service: { replicas: 1, worker: "service" },
-  replicas: { replicas: 2, worker: "service" },
+  replicas: { replicas: 2, worker: "service", rareUnless: [] },
   schedule: { replicas: 1, worker: "schedule" },
   function: { replicas: 2, worker: "nothing" },
 } satisfies Record<string, Host>;
@@ -48,7 +48,7 @@ export const features = {
     },
   },
   handler: handlers,
-  outbox: { "no-effects": {}, effects: {} },
+  outbox: { "no-effects": {}, effects: { rareUnless: [] } },
   retry: {
     "usual-retry": { consumer: { retry: { delayMs } } },
     "max-attempts": { consumer: { retry: { delayMs, maxAttempts: 3 } } },
@@ -66,7 +66,10 @@ export const features = {
   },
   schemas: {
     "one-schema": {},
-    "many-schemas": { consumer: { schema: (one) => `tenant_${one.tenant ?? tenant}`, schemas: "tenant_*" } },
+    "many-schemas": {
+      consumer: { schema: (one) => `tenant_${one.tenant ?? tenant}`, schemas: "tenant_*" },
+      rareUnless: ["locked-schema"],
+    },
   },
   driver: drivers,
   pool: { "usual-pool": {}, "small-pool": {} },

@@ -69,6 +69,7 @@ export const handlers = {
     },
   },
   slow: {
+    rareUnless: ["stop"],
     heldBackBy: noResults,
     handle(run, tx) {
       const seconds = run.isFirst && run.letter.trait === "large" ? longSeconds : 0.2;

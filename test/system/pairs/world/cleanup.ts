@@ -59,4 +59,9 @@ export async function clean(world: World): Promise<void> {
 }
 
 export const checkCleaned = (world: World): Promise<unknown> =>
-  world.oracle.eventually("the cleanup deletes what is old", 10_000, () => cleanOnce(world));
+  world.oracle.eventually("the cleanup deletes what is old", 10_000, async () => {
+    // A rotation waits until each consumer is older than its window, so the days must pass for a new name too.
+    for (const schema of world.has("rename-consumer") ? world.schemas : [])
+      await world.database.rows(`update ${schema}.source set since = since - interval '70 days'`);
+    return cleanOnce(world);
+  });

@@ -81,8 +81,9 @@ export class Database {
   }
 
   async tablesOf(schemas: readonly string[], leastBytes = 0): Promise<readonly string[]> {
+    // The size of another table could wait for its lock.
     const list = `select oid::regclass::text as name from pg_class
-      where relkind = 'r' and relnamespace = any ($1::regnamespace[]) and pg_relation_size(oid) >= $2`;
+      where case when relkind = 'r' and relnamespace = any ($1::regnamespace[]) then pg_relation_size(oid) >= $2 end`;
     return (await this.rows<{ name: string }>(list, schemas, leastBytes)).map(({ name }) => name);
   }
 
