@@ -91,16 +91,14 @@ export function createOutbox(options: OutboxOptions): Outbox {
     effect: Effect,
     how: (tx: ChangeIn, effect: Effect) => Promise<Answer>,
   ): Promise<Answer | "unknown"> {
-    const answer = await inCallersTransaction(
-      { tx, caller, effects: [effect] },
-      async (transaction, proof) => {
-        const within: ChangeIn = { store, proof, query: (text, values) => transaction.query(text, values) };
-        const found = await how(within, effect);
-        if (found === "unknown")
-          await explainUnknown(within, effect, { log: checking.log, usual: { tenant: "", producer } });
-        return found;
-      },
-    );
+    const request = { caller, effects: [effect] };
+    const answer = await inCallersTransaction(tx, request, async (transaction, proof) => {
+      const within: ChangeIn = { store, proof, query: (text, values) => transaction.query(text, values) };
+      const found = await how(within, effect);
+      if (found === "unknown")
+        await explainUnknown(within, effect, { log: checking.log, usual: { tenant: "", producer } });
+      return found;
+    });
     return answer ?? "unknown";
   }
   return {

@@ -112,13 +112,10 @@ export class CrashGuard {
 
   /** Registers the process. Rejects if the database is away, or the consumer is retired. */
   async start(): Promise<void> {
-    const { store, leaseMs } = this.#parts;
+    const { store, leaseMs, onError } = this.#parts;
     await forgetOldWorkers(store);
     await this.#beat();
-    this.#timer = setInterval(() => {
-      void this.#beatNext().catch(this.#parts.onError);
-    }, leaseMs / 3);
-    this.#timer.unref();
+    this.#timer = setInterval(() => void this.#beatNext().catch(onError), leaseMs / 3).unref();
   }
 
   /** Runs suspects beside everything else. Rejects if that cannot be committed before, and runs nothing then. */

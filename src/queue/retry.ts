@@ -78,14 +78,9 @@ export function retryPolicies(options: RetryOptions, limits: RetryLimits): Retry
   const { maxElapsedMs } = options;
   const delayMs = wholeNumber("retry.delayMs", options.delayMs, 1_000, 0, dayMs);
   const growth = tuned(options, { factor: 2, jitter: limits.jitter });
+  const usualOutageMs = options.maxAttempts === 1 ? 0 : dayMs;
   return {
-    maxOutageMs: wholeNumber(
-      "retry.maxOutageMs",
-      options.maxOutageMs,
-      options.maxAttempts === 1 ? 0 : dayMs,
-      0,
-      3_650 * dayMs,
-    ),
+    maxOutageMs: wholeNumber("retry.maxOutageMs", options.maxOutageMs, usualOutageMs, 0, 3_650 * dayMs),
     webhookPatienceMs: options.maxAttempts === undefined ? (maxElapsedMs ?? 3 * dayMs) : 0,
     copyPatienceMs: maxElapsedMs ?? 3 * dayMs,
     counted: {

@@ -27,8 +27,6 @@ export interface SlotLeasesParts {
   readonly onError: (error: unknown) => void;
 }
 
-export type SlotsRequest = Pick<TakeRequest, "maxMessages" | "maxBytes" | "done" | "sources" | "passOver">;
-
 interface Held extends HeldSlot {
   /** Messages that are not done. */
   open: number;
@@ -50,12 +48,11 @@ export class SlotLeases {
 
   constructor(parts: SlotLeasesParts) {
     this.#parts = parts;
-    this.#timer = setInterval(() => this.#check(), parts.leaseMs / 4);
-    this.#timer.unref();
+    this.#timer = setInterval(() => this.#check(), parts.leaseMs / 4).unref();
   }
 
   /** Gives back the slots `done`, leases free ones that have work, and resolves with what can be processed in them. */
-  async take(request: SlotsRequest): Promise<Taken> {
+  async take(request: Omit<TakeRequest, "workerId" | "leaseMs" | "maxSlots">): Promise<Taken> {
     const { store, queue, workerId, leaseMs, maxSlots } = this.#parts;
     const askedAt = performance.now();
     const taken = await take(store, queue, { ...request, workerId, leaseMs, maxSlots });

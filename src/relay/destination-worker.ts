@@ -225,7 +225,8 @@ export class DestinationWorker {
         this.limiter?.waitMs() ?? this.#gatherUntil - now,
       );
       const most = this.limiter?.mostToTake ?? Infinity;
-      const room = this.#pause.isOn ? this.#roomForProbe() : Math.min(this.#hand.room(), most);
+      const roomForProbe = this.#hand.size === 0 ? probeCandidates : 0;
+      const room = this.#pause.isOn ? roomForProbe : Math.min(this.#hand.room(), most);
       if (unread !== undefined) await this.#waitForPauses(unread);
       else if (this.#memory.isPausedByOperator) await this.#waitForWork(pausedLookMs);
       else if (pausedMs > 0) await this.#room.wait(Math.min(pausedMs, pausedLookMs));
@@ -253,10 +254,6 @@ export class DestinationWorker {
     this.#reported = unread;
     this.#context.watch.failed(unread.error);
     await this.#waitForWork();
-  }
-
-  #roomForProbe(): number {
-    return this.#hand.size === 0 ? probeCandidates : 0;
   }
 
   async #open(): Promise<void> {
@@ -347,10 +344,8 @@ export class DestinationWorker {
         await guard.run([taken], {
           run: async () => ((await this.#sender.sendAlone(taken)) ? [taken] : []),
           crashed: (_, error) => {
-            this.#hand.conclude(
-              taken,
-              givenUp(taken, { code: "crashed", error: error.message }, this.#settings),
-            );
+            const verdict = givenUp(taken, { code: "crashed", error: error.message }, this.#settings);
+            this.#hand.conclude(taken, verdict);
             return this.#settler.written();
           },
           busy: () => this.#leaveForLater(taken),

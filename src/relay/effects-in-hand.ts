@@ -101,12 +101,9 @@ export class EffectsInHand {
     recipient?.ended(tookMs, !isAgain(given));
     const answer = recipient === undefined ? given : withShortPause(given);
     const pause = recipient?.pause ?? this.#parts.pause;
-    toChannel("transactional-inbox:relay:answered", {
-      destination: settings.name,
-      effect: taken,
-      answer: kindOf(answer),
-    });
-    publish("relay-answered", { destination: settings.name, id: taken.id, answer: kindOf(answer) });
+    const destination = settings.name;
+    toChannel("transactional-inbox:relay:answered", { destination, effect: taken, answer: kindOf(answer) });
+    publish("relay-answered", { destination, id: taken.id, answer: kindOf(answer) });
     // The memory keeps it for a while, so it has no payload.
     const tried = { digest: taken.digest, attempts: taken.attempts, deferrals: taken.deferrals };
     if (isAgain(answer)) {
@@ -117,11 +114,8 @@ export class EffectsInHand {
       if (pausedForMs !== undefined) record.paused(pausedForMs, answer.error, recipient?.name);
       return;
     }
-    this.conclude(
-      taken,
-      verdictOf(taken, { answer, tookMs, counts: true }, settings),
-      isSent(answer) ? undefined : answer.error,
-    );
+    const cause = isSent(answer) ? undefined : answer.error;
+    this.conclude(taken, verdictOf(taken, { answer, tookMs, counts: true }, settings), cause);
     // A destination that refuses an effect is there.
     const succeed = (): boolean => pause.answered(tried, now);
     if (succeed()) record.back(recipient?.name);

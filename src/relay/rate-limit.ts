@@ -23,9 +23,6 @@ export function checkRateLimit(given: RateLimit): Rate {
   );
   if (max === undefined && maxPerTenant === undefined)
     throw invalidOption("rateLimit needs max or maxPerTenant.");
-  return {
-    max,
-    maxPerTenant,
-    perMs: wholeNumber("rateLimit.perMs", given.perMs, 1_000, 1_000, 31 * 86_400_000),
-  };
+  const perMs = wholeNumber("rateLimit.perMs", given.perMs, 1_000, 1_000, 31 * 86_400_000);
+  return { max, maxPerTenant, perMs };
 }

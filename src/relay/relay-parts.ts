@@ -6,7 +6,6 @@ import { CrashGuard } from "../queue/crash-guard.ts";
 import { checkStore } from "../store/check-store.ts";
 import { isSchemaStores } from "../store/many-schemas/schema-stores.ts";
 import { destinationQueue, relayQueue } from "../store/queue/queue-name.ts";
-import type { Stuck } from "../store/stuck/stuck.ts";
 import { onlyPauses, reportDestinations, type ReportAnswer } from "../store/workers/report.ts";
 import type { RelayOptions } from "./create-relay.ts";
 import { withProblem, type DestinationHealth } from "./destination-health.ts";
@@ -64,26 +63,18 @@ export function relayParts(
     (name) => new DestinationWorker(destinationSettings(name, options.destinations[name]!, reading), context),
   );
   const health: RelayParts["health"] = () =>
-    Object.fromEntries(
-      workers.map((worker) => [
-        worker.name,
-        withProblem(withStuck(worker, watch.stuck.found), watch.problem),
-      ]),
-    );
+    Object.fromEntries(workers.map((worker) => [worker.name, healthOf(worker, watch)]));
   return { context, workers, queues, alarm, stopTimeoutMs, report: healthReport(context, workers), health };
 }
 
-/** The health of a destination, with those of `found` that are its own. */
-function withStuck(worker: DestinationWorker, found: readonly Stuck[]): DestinationHealth {
-  const stuck = found.filter(({ destination }) => destination === worker.name);
-  return stuck.length === 0 ? worker.health() : { ...worker.health(), stuck };
+/** The health of a destination, with its stuck effects and any problem of the database. */
+function healthOf(worker: DestinationWorker, watch: StoreWatch): DestinationHealth {
+  const stuck = watch.stuck.found.filter(({ destination }) => destination === worker.name);
+  return withProblem(stuck.length === 0 ? worker.health() : { ...worker.health(), stuck }, watch.problem);
 }
 
 /** Returns a function that writes the health of all destinations to the database, for `inbox status`. */
-function healthReport(
-  context: RelayContext,
-  workers: readonly DestinationWorker[],
-): (closed: boolean) => Promise<void> {
+function healthReport(context: RelayContext, workers: readonly DestinationWorker[]): RelayParts["report"] {
   const { store, guard, watch, pace } = context;
   const lastAsked = new Map<string, string | undefined>();
   const forgot = new Map<string, string | undefined>();
@@ -103,13 +94,8 @@ function healthReport(
       ...one.health(),
       forgot: forgot.get(one.name),
     }));
-    return reportDestinations(
-      store,
-      guard.workerId,
-      healths,
-      closed,
-      pace.isQuiet ? pace.inTransaction : undefined,
-    )
+    const inTransaction = pace.isQuiet ? pace.inTransaction : undefined;
+    return reportDestinations(store, guard.workerId, healths, closed, inTransaction)
       .then(async (answers) => void (await Promise.all(answers.map(obey))))
       .catch(watch.failed);
   };

@@ -44,12 +44,8 @@ export function relaySchemas(limits: RelayLimits, options: RelayOptions, stores:
   const stopping = new AbortController();
   const poller = new Poller({ stores, queues: blank.queues, scanMs, begin, visit, failed }, stopping.signal);
   const all = async (): Promise<readonly Store[]> => (await stores.list()).map(stores.storeOf);
-  const calls = new RelayOnce({
-    limits,
-    options,
-    stores: all,
-    loggerOf: (schema) => namedLogger(log, schema),
-  });
+  const loggerOf = (schema: string): RelayOptions["logger"] => namedLogger(log, schema);
+  const calls = new RelayOnce({ limits, options, stores: all, loggerOf });
   let listed = new Set<string>();
   let stopListening: () => void = ignore;
   let polling: Promise<void> = Promise.resolve();
@@ -67,11 +63,9 @@ export function relaySchemas(limits: RelayLimits, options: RelayOptions, stores:
     if (!relays.has(schema)) {
       if (backlogs.every(({ dueInMs }) => dueInMs === undefined)) return;
       const cuttable = cuttableStore(stores.storeOf(schema));
-      const own = { ...options, destinations, logger: namedLogger(log, schema) };
-      relays.set(schema, {
-        ...cuttable,
-        relay: new SchemaRelay(relayParts(limits, own, { store: cuttable.store, asked })),
-      });
+      const own = { ...options, destinations, logger: loggerOf(schema) };
+      const parts = relayParts(limits, own, { store: cuttable.store, asked });
+      relays.set(schema, { ...cuttable, relay: new SchemaRelay(parts) });
     }
     const { relay, mend } = relays.get(schema)!;
     mend();

@@ -168,11 +168,7 @@ export class Sender {
     const effects = batch.map((taken) => effectOf(settings.name, taken));
     const startedAt = this.#begin(effects);
     const answers = await this.#call(async (context) =>
-      Promise.all(
-        checkedAnswers(await settings.destination.deliverBatch!(effects, context)).map(
-          async (answer) => answer && confirmed(answer),
-        ),
-      ),
+      confirmedAll(await settings.destination.deliverBatch!(effects, context)),
     );
     const now = performance.now();
     let allSent = true;
@@ -225,11 +221,11 @@ function checkedAnswer(answer: Answer): Answer {
   throw new TypeError("The destination must answer with sent(…), again(…) or refused(…).");
 }
 
-function checkedAnswers(answers: readonly (Answer | undefined)[]): readonly (Answer | undefined)[] {
+function confirmedAll(answers: readonly (Answer | undefined)[]): Promise<(Answer | undefined)[]> {
   const given: unknown = answers;
   if (!Array.isArray(given)) throw new TypeError("deliverBatch must return a list of answers.");
   for (const answer of answers) if (answer !== undefined) checkedAnswer(answer);
-  return answers;
+  return Promise.all(answers.map(async (answer) => answer && confirmed(answer)));
 }
 
 /** Puts effects with the same tenant and key together, in their order. Each effect without a key is alone. */

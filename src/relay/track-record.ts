@@ -14,17 +14,15 @@ import { printedCommand } from "../message/printed-command.ts";
 export class TrackRecord {
   readonly #destination: string;
   readonly #log: Log;
-  readonly #schema: string;
-  readonly #seals: boolean;
+  readonly #store: StoreFacts;
   readonly #recent = new RecentOutcomes();
   #sent = 0;
   #failed = 0;
   #lastSentAt: number | undefined;
   #lastError: string | undefined;
 
-  constructor(destination: string, log: Log, { schema, sealer }: StoreFacts) {
-    this.#seals = sealer.seals;
-    this.#schema = schema;
+  constructor(destination: string, log: Log, store: StoreFacts) {
+    this.#store = store;
     this.#destination = destination;
     this.#log = log;
   }
@@ -71,7 +69,7 @@ export class TrackRecord {
     const next =
       action === "schedule"
         ? "It will be sent again."
-        : `It waits for a decision. See: ${printedCommand(this.#schema, "quarantine list")}`;
+        : `It waits for a decision. See: ${printedCommand(this.#store.schema, "quarantine list")}`;
     const name = this.#nameOf();
     const logged = status === undefined && cause !== undefined ? this.#logged(why, cause) : why;
     this.#log.repeated(
@@ -118,7 +116,7 @@ export class TrackRecord {
   }
 
   #logged(text: string, error: unknown): string {
-    return this.#seals ? withoutText(error) : text;
+    return this.#store.sealer.seals ? withoutText(error) : text;
   }
 
   #nameOf(recipient?: string): string {

@@ -123,24 +123,12 @@ export async function consumerStates(store: StoreCore): Promise<readonly Consume
   return states;
 }
 
-function stateOf({
-  isAlive,
-  saysFailing,
-  isCalled,
-  hasEnded,
-  perMinute,
-  failed,
-  failedSince,
-  hasSpared,
-}: StateRow): ConsumerState["state"] {
+function stateOf(row: StateRow): ConsumerState["state"] {
+  const { isAlive, saysFailing, isCalled, hasEnded, perMinute, failed, failedSince, hasSpared } = row;
+  const onlyFails = failedSince >= leastFailures;
   // A sender may wait for minutes before it calls a failing receiver again.
-  if (!isAlive && !isCalled) return !hasEnded && failedSince >= leastFailures ? "failing" : "stopped";
-  if (
-    saysFailing ||
-    hasSpared ||
-    failedSince >= leastFailures ||
-    (failed >= leastFailures && failed >= 9 * perMinute)
-  )
-    return "failing";
+  if (!isAlive && !isCalled) return !hasEnded && onlyFails ? "failing" : "stopped";
+  const mostlyFails = failed >= leastFailures && failed >= 9 * perMinute;
+  if (saysFailing || hasSpared || onlyFails || mostlyFails) return "failing";
   return isAlive ? "running" : "receiving";
 }

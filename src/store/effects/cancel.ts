@@ -66,18 +66,10 @@ export async function replaceEffect(tx: ChangeIn, effect: NewEffect & EffectAddr
   const { destination, digest, id, key, type, time, fingerprint, delayMs, lifetimeMs } = effect;
   const body = await sealer.seal({ consumer: destinationQueue(destination), digest }, effect);
   const what = [key, type, time?.toISOString(), body.headers, bodyArray([body.payload]), body.keyId];
-  const values = [
-    ...what,
-    fingerprint,
-    delayMs?.toString(),
-    lifetimeMs?.toString(),
-    tx.cause?.shared,
-    tx.cause?.own,
-  ];
-  const { rows } = await tx.query(inSchema(replaceSql, schema), [
-    ...addressValues(tx, effect),
-    ...values.map((value) => value ?? null),
-  ]);
+  const when = [delayMs?.toString(), lifetimeMs?.toString()];
+  const cause = [tx.cause?.shared, tx.cause?.own];
+  const values = [...what, fingerprint, ...when, ...cause].map((value) => value ?? null);
+  const { rows } = await tx.query(inSchema(replaceSql, schema), [...addressValues(tx, effect), ...values]);
   const answer = answerIn(rows, ["replaced", "other-key", ...cancelAnswers]);
   if (answer !== "other-key") return answer;
   throw new InboxError(

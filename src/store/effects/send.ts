@@ -44,15 +44,8 @@ const sendingOne = stated(
  * of this transaction, nothing runs, and it resolves with `undefined`.
  */
 export async function inCallersTransaction<Result>(
-  {
-    tx,
-    caller,
-    effects,
-  }: {
-    readonly tx: unknown;
-    readonly caller: string;
-    readonly effects: readonly Parameters<EffectGate>[0][];
-  },
+  tx: unknown,
+  { caller, effects }: { readonly caller: string; readonly effects: readonly Parameters<EffectGate>[0][] },
   work: (transaction: UserTransaction, proof: string | undefined) => Promise<Result>,
 ): Promise<Result | undefined> {
   const transaction = userTransaction(tx, caller);
@@ -76,15 +69,13 @@ export async function sendEffects(
   tx: unknown,
   effects: readonly NewEffect[],
 ): Promise<ReadonlyMap<string, string>> {
-  const known = await inCallersTransaction(
-    { tx, caller: "outbox.send", effects },
-    async (transaction, proof) => {
-      const { text, values } = await sendStatement(store, proof, effects, false);
-      const { rows } = await transaction.query(text, values);
-      noteRequests(store.schema, effects);
-      return exceptionList<[digest: string, fingerprint: string | null]>(sending.exceptions(rows, values));
-    },
-  );
+  const request = { caller: "outbox.send", effects };
+  const known = await inCallersTransaction(tx, request, async (transaction, proof) => {
+    const { text, values } = await sendStatement(store, proof, effects, false);
+    const { rows } = await transaction.query(text, values);
+    noteRequests(store.schema, effects);
+    return exceptionList<[digest: string, fingerprint: string | null]>(sending.exceptions(rows, values));
+  });
   return new Map((known ?? []).map(([digest, fingerprint]) => [digest, fingerprint ?? ""]));
 }
 

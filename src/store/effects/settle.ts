@@ -95,12 +95,7 @@ export async function settle(
 /** The state that an effect gets. A settled one is deleted. */
 const states = { settle: undefined, schedule: "scheduled", quarantine: "quarantined" } as const;
 
-interface Texts {
-  readonly error?: string;
-  readonly result?: string;
-  readonly group?: string;
-  readonly shape?: string;
-}
+type Texts = Readonly<Partial<Record<"error" | "result" | "group" | "shape", string>>>;
 
 /** Texts may quote a body, so they are encrypted if bodies are. */
 async function textsOf(sealer: Sealer, verdict: Verdict): Promise<Texts> {

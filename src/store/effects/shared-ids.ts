@@ -73,17 +73,9 @@ export async function reserveIds(
   if (others.length === 0) return new Set();
   const olderRelays = await onlyValue<string>(query(store, olderRelaysSql));
   const [digests, families, ids] = digestsOf(destination, others);
-  const sharing = await query<Pick<KeyRow, "digest">>(store, sharingSql, [
-    digests,
-    families,
-    ids,
-    olderRelays,
-  ]);
-  const chosen = await queryCommitted<KeyRow>(store, chooseSql, [
-    digests,
-    families,
-    hexArray(sharing.map(({ digest }) => digest)),
-  ]);
+  const sharing = await query<{ digest: string }>(store, sharingSql, [digests, families, ids, olderRelays]);
+  const shared = hexArray(sharing.map(({ digest }) => digest));
+  const chosen = await queryCommitted<KeyRow>(store, chooseSql, [digests, families, shared]);
   return new Set(chosen.filter(({ sharesId }) => sharesId).map(({ digest }) => digest));
 }
 

@@ -3,7 +3,7 @@ import { claimedFrom } from "../ledger/claim.ts";
 import { acceptStatement } from "../queue/accept.ts";
 import type { StoredMessage } from "../queue/stored-message.ts";
 import type { ConsumerName } from "../store.ts";
-import { followLogs, moveLogs, type LogMove } from "./follow.ts";
+import { followLogs, moveLogs } from "./follow.ts";
 import { standing, type RecordPosition } from "./log-position.ts";
 
 /** A record to store, and its place in its log. */
@@ -47,11 +47,7 @@ export async function acceptRecords(
     });
     if (answers.some((answer) => answer !== "stored")) return undone(answers);
     claimedFrom({ text, values }, await connection.rows(text, values));
-    const moves = sorted.map(({ log, epoch }): LogMove => ({
-      log,
-      epoch,
-      offset: applied.get(log) as bigint,
-    }));
+    const moves = sorted.map(({ log, epoch }) => ({ log, epoch, offset: applied.get(log) as bigint }));
     await moveLogs(connection, name.consumer, moves);
     return answers;
   });

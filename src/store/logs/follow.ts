@@ -43,6 +43,12 @@ export interface FollowRow extends LogPosition {
   readonly parked: boolean;
 }
 
+const logValues = (consumer: string, positions: readonly LogPosition[]): readonly string[] => [
+  consumer,
+  textArray(positions.map(({ log }) => log)),
+  numberArray(positions.map(({ epoch }) => epoch)),
+];
+
 /** Locks logs under their owners' epochs and tells how far they are applied. */
 export const followStatement = (
   schema: string,
@@ -50,11 +56,7 @@ export const followStatement = (
   positions: readonly LogPosition[],
 ): Statement => ({
   text: inSchema(followSql, schema),
-  values: [
-    consumer,
-    textArray(positions.map(({ log }) => log)),
-    numberArray(positions.map(({ epoch }) => epoch)),
-  ],
+  values: logValues(consumer, positions),
 });
 
 export const followedFrom = (rows: readonly FollowRow[]): readonly FollowedLog[] =>
@@ -77,12 +79,7 @@ export async function followLogs(
 /** Moves the offsets of followed logs forward. */
 export const moveStatement = (schema: string, consumer: string, moves: readonly LogMove[]): Statement => ({
   text: inSchema(moveSql, schema),
-  values: [
-    consumer,
-    textArray(moves.map(({ log }) => log)),
-    numberArray(moves.map(({ epoch }) => epoch)),
-    numberArray(moves.map(({ offset }) => String(offset))),
-  ],
+  values: [...logValues(consumer, moves), numberArray(moves.map(({ offset }) => String(offset)))],
 });
 
 /** Like `moveStatement`, on a connection. Need not be awaited: if it fails, nothing commits. */

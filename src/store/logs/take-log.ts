@@ -73,9 +73,7 @@ interface OwnerRow {
   readonly endsAt: string | undefined;
 }
 
-interface Known {
-  readonly cluster: string | undefined;
-  readonly incarnation: string;
+interface Known extends Pick<OwnerRow, "cluster" | "incarnation"> {
   readonly applied: bigint | undefined;
 }
 

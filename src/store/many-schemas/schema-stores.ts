@@ -48,13 +48,8 @@ export interface SchemaStoresParts {
 export const homeName = "inbox";
 const freshMs = 1_000;
 
-export function schemaStores({
-  driver,
-  schemaOf,
-  pattern,
-  storeOf,
-  silent,
-}: SchemaStoresParts): SchemaStores {
+export function schemaStores(parts: SchemaStoresParts): SchemaStores {
+  const { driver, schemaOf, pattern, storeOf, silent } = parts;
   if (typeof pattern !== "string" || !/^[a-z0-9_*,]{1,1000}$/i.test(pattern))
     throw invalidOption(
       `schemas must be names with * for any characters, such as tenant_*; got ${showValue(pattern)}.`,

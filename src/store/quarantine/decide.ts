@@ -171,30 +171,18 @@ export async function obstacleTo(
         "again from its start (--no-resume), and then discard the entry. If the entry came from a live source, repair it instead.",
     );
   }
-  if (row.processedAt !== undefined && row.renamed) {
-    return new InboxError(
-      "already-applied",
-      `A message with the new id was applied at ${row.processedAt.toISOString()}. ${takenIdAdvice(id)}`,
-    );
-  }
   if (row.processedAt !== undefined) {
-    return new InboxError(
-      "already-applied",
-      `The message of entry ${id} was applied at ${row.processedAt.toISOString()}. Discard the entry, or repair it with ` +
-        "another message id.",
-    );
-  }
-  if (row.waiting && row.renamed) {
-    return new InboxError(
-      "already-waiting",
-      `A message with the new id is waiting to be handled. ${takenIdAdvice(id)}`,
-    );
+    const at = row.processedAt.toISOString();
+    const text = row.renamed
+      ? `A message with the new id was applied at ${at}. ${takenIdAdvice(id)}`
+      : `The message of entry ${id} was applied at ${at}. Discard the entry, or repair it with another message id.`;
+    return new InboxError("already-applied", text);
   }
   if (row.waiting) {
-    return new InboxError(
-      "already-waiting",
-      `Another payload of the message of entry ${id} is waiting to be handled. Wait for its outcome first.`,
-    );
+    const text = row.renamed
+      ? `A message with the new id is waiting to be handled. ${takenIdAdvice(id)}`
+      : `Another payload of the message of entry ${id} is waiting to be handled. Wait for its outcome first.`;
+    return new InboxError("already-waiting", text);
   }
   if (kind === "retry" && row.conflictsWithLate) {
     return new InboxError(

@@ -65,10 +65,8 @@ interface EntryRow extends Omit<QuarantineEntry, "time" | "body" | "repairedBody
  */
 export async function findEntry(store: StoreCore, id: string): Promise<QuarantineEntry | undefined> {
   if (!isRowId(id)) return undefined;
-  const [found] = await withRoutes(
-    store,
-    await openErrors(store, await query<EntryRow>(store, findSql, [id])),
-  );
+  const rows = await query<EntryRow>(store, findSql, [id]);
+  const [found] = await withRoutes(store, await openErrors(store, rows));
   if (found === undefined) return undefined;
   const { digest, waitingDigest, headers, payloadHex, keyId, ...rest } = found;
   const { originalHeaders, originalHex, originalKeyId, time, ...more } = rest;

@@ -119,10 +119,8 @@ export async function listQuarantine(
 ): Promise<readonly QuarantineRow[]> {
   if (after !== undefined && !isRowId(after)) return [];
   const values = [...filterValues(store, filter), after, within(limit, 1_000), idsValue(filter)];
-  const rows = await query<QuarantineRow>(store, listSql(filter), [
-    ...values,
-    await routeValue(store, filter.route),
-  ]);
+  const route = await routeValue(store, filter.route);
+  const rows = await query<QuarantineRow>(store, listSql(filter), [...values, route]);
   return withRoutes(store, await openErrors(store, rows));
 }
 

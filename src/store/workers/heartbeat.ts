@@ -92,16 +92,8 @@ export const heartbeat = (
         `The consumer ${showValue(queue)} is retired: ${showValue(retired.successor)} has taken over.`,
       );
     }
-    void connection.rows(renewSql, [
-      workerId,
-      queue,
-      leaseMs,
-      careful,
-      version,
-      health?.failing,
-      health?.failures,
-      health?.routes && textArray(health.routes),
-    ]);
+    const note = [health?.failing, health?.failures, health?.routes && textArray(health.routes)];
+    void connection.rows(renewSql, [workerId, queue, leaseMs, careful, version, ...note]);
     const [row] = await connection.rows<Heartbeat>(diedSql, [workerId, queue]);
     return row!;
   });
