@@ -82,13 +82,8 @@ export interface Opened {
 }
 
 /** The options that name a consumer, a route or a destination which should exist. */
-interface NamedQueues {
-  readonly destination?: string | undefined;
-  readonly consumer?: string | undefined;
-  readonly route?: string | undefined;
-  readonly of?: string | undefined;
-  readonly successor?: string | undefined;
-}
+type QueueOption = "destination" | "consumer" | "route" | "of" | "successor";
+type NamedQueues = { readonly [Name in QueueOption]?: string | undefined };
 
 /** What a command replaces in a declared consumer. */
 interface Changing {
@@ -108,11 +103,8 @@ export async function withStore<Result>(
   const { pool, description, parts, close } = await openPool(io, opening, options.changes);
   let server: HttpServer | undefined;
   try {
-    const { payloadKeys } = config;
-    const common = {
-      payloadKeys,
-      [ownRoutes]: parts && homeStore(parts.store).routes,
-    };
+    const { payloadKeys, redact, redactHeaders } = config;
+    const common = { payloadKeys, [ownRoutes]: parts && homeStore(parts.store).routes };
     const stores = isSeveral(schema)
       ? postgres(pool, { ...common, schema: () => "inbox", schemas: schema })
       : undefined;
@@ -125,7 +117,6 @@ export async function withStore<Result>(
       server = await serveMetrics(io, metrics, stores === undefined ? store : undefined);
     const consumer = [options.consumer, options.of, options.successor];
     await warnOfUnknown(io, store, { consumer, destination: [options.destination], route: [options.route] });
-    const { redact, redactHeaders } = config;
     return await use({
       store,
       stores: isSchemaStores(parts?.store) ? parts.store : stores,

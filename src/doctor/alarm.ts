@@ -104,15 +104,12 @@ export class Alarm {
    * Never rejects. `findings`: what the doctor has just found, if it was asked already.
    */
   look(notWithinMs: number = this.#pace.everyMs / 2, findings?: readonly Finding[]): Promise<boolean> {
+    const { log } = this.#parts;
     return (this.#looking = this.#looking
       .then(() => this.#look(notWithinMs, findings))
       .catch((error: unknown) => {
         if (!outages.has(codeOf(error)))
-          this.#parts.log.repeated(
-            "warn",
-            "alarm",
-            `Problems could not be looked for: ${this.#parts.log.textOf(error)}`,
-          );
+          log.repeated("warn", "alarm", `Problems could not be looked for: ${log.textOf(error)}`);
         return true;
       }));
   }
@@ -128,11 +125,8 @@ export class Alarm {
         finding,
         names: namesOf(finding),
       }));
-      const known = remember(
-        problems,
-        now,
-        found.flatMap(({ names }) => names),
-      );
+      const present = found.flatMap(({ names }) => names);
+      const known = remember(problems, now, present);
       const isNew = ({ finding, names }: Found): boolean => {
         const patienceMs = mayPass.has(finding.code) ? this.#pace.patienceMs : 0;
         return names.some((name) => !known[name]!.told && now - known[name]!.since >= patienceMs);
@@ -152,8 +146,7 @@ export class Alarm {
     const calls = found.slice(0, mostAtOnce).map(async ({ finding, names }, i) => {
       const isLast = i === mostAtOnce - 1 && rest.length > 0;
       const more = isLast ? ` And there are ${found.length - mostAtOnce} more new problems.` : "";
-      const delivered = await this.#tell({ ...finding, problem: finding.problem + more });
-      if (!delivered) return [];
+      if (!(await this.#tell({ ...finding, problem: finding.problem + more }))) return [];
       return isLast ? [...names, ...rest] : names;
     });
     return (await Promise.all(calls)).flat();

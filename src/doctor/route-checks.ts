@@ -29,16 +29,11 @@ export const routeChecks = {
   },
 
   "requests-turned-away": ({ traffic }: { readonly traffic: readonly RouteTraffic[] }) => {
-    const parts = traffic.flatMap((row): readonly Part[] =>
-      row.turnedAway === undefined
-        ? []
-        : [
-            {
-              name: routeName(row),
-              details: `${row.refused[row.turnedAway]} in 24 hours, ${row.turnedAway}`,
-            },
-          ],
-    );
+    const routes = traffic.filter(({ turnedAway }) => turnedAway !== undefined);
+    const parts = routes.map((row): Part => ({
+      name: routeName(row),
+      details: `${row.refused[row.turnedAway!]} in 24 hours, ${row.turnedAway}`,
+    }));
     return ifAny(parts, (list) => ({
       problem: `Valid requests were turned away by ${list}, which has taken nothing since.`,
       why: "They were answered with an error and not stored, so their sender must repeat them. It may have given up.",

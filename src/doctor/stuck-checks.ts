@@ -26,14 +26,10 @@ const checkSchedule = "If a schedule calls runDue, check that it still does, and
 export const stuckChecks = {
   "replay-unfinished": ({ stuck, replays = [] }) => unfinishedReplays(replays, stuck),
 
-  "handler-missing": ({ stuck, consumers }) =>
-    unroutedProblem(
-      consumers
-        .filter(({ consumer }) =>
-          stuck.some((one) => one.consumer === consumer && one.cause === "no-handler"),
-        )
-        .flatMap(({ unrouted }) => unrouted),
-    ),
+  "handler-missing": ({ stuck, consumers }) => {
+    const names = stuck.filter(({ cause }) => cause === "no-handler").map(({ consumer }) => consumer);
+    return unroutedProblem(consumers.flatMap((one) => (names.includes(one.consumer) ? one.unrouted : [])));
+  },
 
   "consumer-stopped": ({ stuck, replays = [] }) => {
     const rows = stuck.filter(

@@ -270,11 +270,8 @@ export function adminWith(
 
   async function checkedRepair(entry: QuarantineEntry, changes: RepairInput): Promise<Repair> {
     const request = await repairOf(entry, restored(entry, changes), (await checksOf?.(entry)) ?? checks);
-    if (
-      entry.destination !== undefined &&
-      changes.notArrived !== true &&
-      (await mayHaveArrived(store, entry.id))
-    )
+    const needsCheck = entry.destination !== undefined && changes.notArrived !== true;
+    if (needsCheck && (await mayHaveArrived(store, entry.id)))
       throw new InboxError(
         "decision-needs",
         `Entry ${entry.id} is an effect that may have arrived. Its destination could confirm the repaired effect without acting on it, ` +

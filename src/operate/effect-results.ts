@@ -48,8 +48,7 @@ export async function effectResults(
     const { destination, tenant = "", producer, id } = effect;
     for (const [field, value] of Object.entries({ destination, tenant, producer, id })) {
       if (typeof value === "string") continue;
-      const text = `effects[${index}].${field} must be a text, not ${showValue(value)}.`;
-      throw invalidOption(text);
+      throw invalidOption(`effects[${index}].${field} must be a text, not ${showValue(value)}.`);
     }
     const digest = effectDigest(destination, { tenant, producer, id });
     return { digest, destination, tenant, producer, id };

@@ -76,11 +76,8 @@ export async function find(store: Store, redaction: Redaction, text: string): Pr
     listHistory(store, redaction, { ...filter, limit: mostFound, withinMs: 1_000 });
   const history = await list(isBlank ? { key: text } : { text });
   const byId = sources.length === 0 ? [] : await historyOfMessages(store, [...byDigest.keys()]);
-  for (const place of [
-    ...byId.map(({ row }) => row),
-    ...(await list({ key: text })).rows,
-    ...history.rows,
-  ].map(placeOf)) {
+  const byKey = await list({ key: text });
+  for (const place of [...byId.map(({ row }) => row), ...byKey.rows, ...history.rows].map(placeOf)) {
     const at = found.findIndex((one) => isSame(one, place));
     if (at >= 0) found[at] = { ...place, ...found[at] };
     else found.push(place);

@@ -89,10 +89,8 @@ export const newId = (entry: QuarantineEntry, changes: RepairInput): string | un
 /** The id in a header or a field of an entry. Throws `decision-needs` if it is not there. */
 function idFrom(entry: QuarantineEntry, place: string): string {
   const [, kind, name = ""] = /^(header|field):(.+)$/s.exec(place) ?? [];
-  if (kind === undefined) {
-    const text = `idFrom must be header:NAME or field:/POINTER, not ${showValue(place)}.`;
-    throw invalidOption(text);
-  }
+  if (kind === undefined)
+    throw invalidOption(`idFrom must be header:NAME or field:/POINTER, not ${showValue(place)}.`);
   const { headers, payload } = bodyOf(entry);
   const found = kind === "header" ? idHeader(headers, name) : idInField(payload, name);
   if (!isFault(found)) return found;

@@ -84,12 +84,8 @@ export async function listHistory(
 export async function showHistory(redaction: Redaction, entry: HistoryEntry): Promise<ShownHistory> {
   const body = await entry.open();
   if (typeof body === "string") return { ...entry.row, body: undefined, unreadable: body };
-  const { headers, payload, origin } = body;
-  const shown = {
-    headers: shownHeaders(redaction, headers),
-    payload: showPayload(redaction, payload),
-    origin,
-  };
+  const headers = shownHeaders(redaction, body.headers);
+  const shown = { headers, payload: showPayload(redaction, body.payload), origin: body.origin };
   return { ...entry.row, body: shown, unreadable: undefined };
 }
 
@@ -119,10 +115,8 @@ export async function whyNoHistory(store: Store, filter: HistoryFilter): Promise
     return (await unknownType(store, filter)) ?? ["Nothing in the history matches.", how];
   const name = filter.route ?? filter.consumer;
   if (name === undefined) return ["The history is empty.", how];
-  return [
-    `The ${filter.route === undefined ? "consumer" : "route"} ${showValue(name)} has kept no messages.`,
-    how,
-  ];
+  const kind = filter.route === undefined ? "consumer" : "route";
+  return [`The ${kind} ${showValue(name)} has kept no messages.`, how];
 }
 
 /** Two sentences for a type that the history does not have. */

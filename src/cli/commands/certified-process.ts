@@ -107,13 +107,8 @@ export function consumerInChild(args: readonly string[]): Consumer {
     prepare: async (url) => void (await ask({ ask: "prepare", url })),
     async deliver(deliveries) {
       const report = await ask({ ask: "deliver", deliveries });
-      return (
-        report ?? {
-          answers: deliveries.lists.map((list) => list.map(() => notYet)),
-          applied: [],
-          outside: [],
-        }
-      );
+      if (report !== undefined) return report;
+      return { answers: deliveries.lists.map((list) => list.map(() => notYet)), applied: [], outside: [] };
     },
     async leave() {
       if (child !== undefined) await ask({ ask: "leave" });

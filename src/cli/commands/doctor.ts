@@ -41,9 +41,10 @@ export const doctorCommand = (io: Io): Command =>
         io.say(`${counted(findings.length, "finding", "findings")} on ${description}.`);
         io.end(exitCodes.foundSomething);
       });
+      const sayWhy = (error: Error): void => io.say(`The alert was not delivered: ${error.message}`);
       await looked.catch(async (error: unknown) => {
         const command = io.manySchemas ? `inbox doctor --schema ${options.schema}` : "inbox doctor";
-        if (!(error instanceof UsageError)) await onProblem?.(couldNotLook(command, error)).catch(sayWhy(io));
+        if (!(error instanceof UsageError)) await onProblem?.(couldNotLook(command, error)).catch(sayWhy);
         throw error;
       });
     });
@@ -55,8 +56,6 @@ const couldNotLook = (command: string, error: unknown): Alert => ({
   fix: "Run it by hand to see the whole error:",
   commands: [command],
 });
-
-const sayWhy = (io: Io) => (error: Error) => io.say(`The alert was not delivered: ${error.message}`);
 
 const textOf = ({ code, problem, why, fix, commands }: Finding): string =>
   [`${code}: ${problem}`, why, fix, ...commands.map((line) => `  ${line}`), ""].join("\n  ").trimEnd() + "\n";

@@ -73,11 +73,8 @@ export const identifyCommand = (io: Io): Command =>
         io.say(text);
         io.end(exitCodes.foundSomething);
       };
-      const {
-        maxLineBytes = usualMaxLineBytes,
-        maxFileBytes: maxBytes = Math.max(maxDocumentBytes, maxLineBytes),
-      } = options;
-      const { tenant } = options;
+      const { tenant, maxLineBytes = usualMaxLineBytes } = options;
+      const maxBytes = options.maxFileBytes ?? Math.max(maxDocumentBytes, maxLineBytes);
       const withTenant = (one: RawDelivery): RawDelivery => (tenant === undefined ? one : { ...one, tenant });
       for (const file of files) {
         const input = new CommandInput(file);
@@ -91,11 +88,8 @@ export const identifyCommand = (io: Io): Command =>
         const { name, format, guessed } = identity;
         if (lacksProducer(name, options)) complain(producerMissing);
         let first = 1;
-        for await (const deliveries of streamDeliveries(
-          input,
-          { channel, maxBytes, maxLineBytes },
-          identity,
-        )) {
+        const reading = { channel, maxBytes, maxLineBytes };
+        for await (const deliveries of streamDeliveries(input, reading, identity)) {
           const all = identifyDeliveries(deliveries.map(withTenant), {
             format: await decodedAhead(format, deliveries),
             fingerprint,
@@ -126,18 +120,9 @@ function fingerprintOf({ fingerprint, except }: Options): FingerprintOptions | u
   return fingerprint === "json" ? { by: "json", except } : { by: "bytes" };
 }
 
-function linesOf(file: string, result: Identified["result"]): readonly string[] {
-  switch (result.kind) {
-    case "ignored":
-      return [`  ignored      ${result.reason}`];
-    case "rejected":
-      return [`  quarantine   ${result.code}: ${result.text}`];
-    case "message":
-      return messageLines(file, result);
-  }
-}
-
-function messageLines(file: string, message: IdentifiedMessage): readonly string[] {
+function linesOf(file: string, message: Identified["result"]): readonly string[] {
+  if (message.kind === "ignored") return [`  ignored      ${message.reason}`];
+  if (message.kind === "rejected") return [`  quarantine   ${message.code}: ${message.text}`];
   const { tenant, producer, id, fingerprint, payloadBytes, key, time, type, why } = message;
   const { digest, mode } = fingerprint;
   const lines: readonly (readonly [name: string, value: string | undefined, why?: string])[] = [

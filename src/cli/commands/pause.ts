@@ -51,17 +51,13 @@ const commandTo = (kind: Kind, io: Io): Command =>
         );
       io.declared?.agree("The name", given, consumer);
       const wanted = destination === undefined ? { consumer, route } : { destination };
-      return withStore(io, options, (opened) => decide(io, opened, { kind, wanted, options }));
+      return withStore(io, options, (opened) => decide(io, opened, { ...options, kind, wanted }));
     });
 
 async function decide(
   io: Io,
   { admin, store }: Opened,
-  {
-    kind,
-    wanted,
-    options,
-  }: { readonly kind: Kind; readonly wanted: Pausable; readonly options: DecisionOptions },
+  { kind, wanted, ...options }: DecisionOptions & { readonly kind: Kind; readonly wanted: Pausable },
 ): Promise<void> {
   const isWhole = (wanted.route ?? wanted.destination) === undefined;
   const declared = Object.keys(io.declared?.definition.destinations ?? {}).map((destination) => ({

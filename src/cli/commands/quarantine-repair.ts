@@ -81,13 +81,8 @@ export const quarantineRepairCommand = (io: Io): Command =>
         const decision = dryRun
           ? undefined
           : await admin.repair(id, { ...changes, notArrived }, await deciderOf(io, options));
-        const repaired = {
-          id,
-          route: entry?.route,
-          message: { ...message, ...bodyJson(payload) },
-          diff,
-          decision,
-        };
+        const shown = { ...message, ...bodyJson(payload) };
+        const repaired = { id, route: entry?.route, message: shown, diff, decision };
         io.print(json ? JSON.stringify(repaired) : diff.trimEnd());
         const name = printable(`${message.producer} ${message.id}`);
         const by = entry?.route === undefined ? "" : ` Its route is ${printable(entry.route)}.`;

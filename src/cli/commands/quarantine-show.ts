@@ -46,8 +46,7 @@ function nextStep({ id, code, consumer, messageId }: ShownEntry, advise: Advise)
   const needsPayload = code === "malformed" || code === "invalid-payload";
   const retry = code === "late" ? `retry ${id} --late` : `retry ${id}`;
   const change = needsPayload ? `repair ${id} --payload FILE` : needsId ? `repair ${id} --id ID` : retry;
-  const again = code === "malformed" && messageId === undefined;
-  if (again)
+  if (code === "malformed" && messageId === undefined)
     return `If the format is mended: ${advise(`quarantine ${retry}`)} --why "...". Otherwise run: ${advise(`quarantine ${change}`)} --why "...", or discard it.`;
   return `To process it: ${advise(`quarantine ${change}`)} --why "...". Otherwise discard it.`;
 }

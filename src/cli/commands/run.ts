@@ -153,19 +153,16 @@ async function runDeclared(io: Io, module: DeclaredModule, flags: Options): Prom
   const options = hasSource(flags) ? module.reading(flags) : undefined;
   const plan = options && (await planOf(io, options));
   const onProblem = alertTo(io, flags);
-  await withStore(
-    io,
-    { ...flags, ...starting(plan), changes: { ...(onProblem && { onProblem }) } },
-    async (opened) => {
-      if (flags.migrate) await migrate(io, opened);
-      await prepare?.(opened.pool);
-      const { consumer, parts } = await module.connect(io, starting(plan).local);
-      if (options === undefined || plan === undefined) return runService(io, consumer, flags.drain);
-      const own = parts.routes.get(options.route)!;
-      const reading = { consumer: consumer.name, store: opened.store, plan, reader: own.storesAs };
-      await read(io, { ...options, ...reading }, (source) => own.run(source));
-    },
-  );
+  const changes = onProblem ? { onProblem } : {};
+  await withStore(io, { ...flags, ...starting(plan), changes }, async (opened) => {
+    if (flags.migrate) await migrate(io, opened);
+    await prepare?.(opened.pool);
+    const { consumer, parts } = await module.connect(io, starting(plan).local);
+    if (options === undefined || plan === undefined) return runService(io, consumer, flags.drain);
+    const own = parts.routes.get(options.route)!;
+    const reading = { consumer: consumer.name, store: opened.store, plan, reader: own.storesAs };
+    await read(io, { ...options, ...reading }, (source) => own.run(source));
+  });
 }
 
 /** A run may be the first of its consumer, and of its database. Without a plan, it runs all routes. */
@@ -245,17 +242,14 @@ interface Conclusion extends Reading {
 }
 
 function conclude(io: Io, stats: RunStats, opened: RunSource, given: Conclusion): void {
+  const { consumer, stopped } = given;
+  const source = opened.source.name;
   const summary = summaryOf(stats);
   const fromStdin = given.source === "-";
   const { unsettled, ignored } = opened.progress();
-  if (given.json) {
-    const { consumer, stopped } = given;
-    io.print(
-      JSON.stringify({ consumer, source: opened.source.name, ...summary, ignored, unsettled, stopped }),
-    );
-  }
-  io.say(`${given.stopped ? "Stopped" : "Done"}: ${summaryLine(summary)}.`);
-  if (summary.deliveries === 0 && given.readBefore && !given.stopped)
+  if (given.json) io.print(JSON.stringify({ consumer, source, ...summary, ignored, unsettled, stopped }));
+  io.say(`${stopped ? "Stopped" : "Done"}: ${summaryLine(summary)}.`);
+  if (summary.deliveries === 0 && given.readBefore && !stopped)
     io.say("All of it was read by an earlier run. To read it again from the start: --no-resume");
   for (const [reason, count] of Object.entries(ignored)) io.say(`${count} ignored: ${printable(reason)}.`);
   const schema = given.schema === "inbox" ? "" : ` --schema ${given.schema}`;
@@ -276,6 +270,6 @@ function conclude(io: Io, stats: RunStats, opened: RunSource, given: Conclusion)
     io.say(`${unsettled} messages were read from stdin and not applied: send them again.`);
     return io.end(exitCodes.failed);
   }
-  if (given.stopped && !fromStdin) io.say("The next run goes on where this one stopped.");
+  if (stopped && !fromStdin) io.say("The next run goes on where this one stopped.");
   if (quarantined(summary) + summary.stored + summary.waiting > 0) io.end(exitCodes.foundSomething);
 }

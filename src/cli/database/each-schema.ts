@@ -26,16 +26,14 @@ export async function runForEachSchema(args: readonly string[], io: Io, run: Run
   const given = args[at]?.includes("=") ? args[at].slice("--schema=".length) : args[at + 1];
   const command = args.find((arg) => !arg.startsWith("-")) ?? "";
   if (at < 0 || given === undefined || !isSeveral(given) || together.includes(command)) return run(args, io);
-  const before = args.slice(0, at);
-  const after = args.slice(at + (args[at]!.includes("=") ? 1 : 2));
+  const argsFor = (schema: string): readonly string[] =>
+    args.toSpliced(at, args[at]!.includes("=") ? 1 : 2, "--schema", schema);
   if (oneOnly.includes(command)) throw new UsageError(`inbox ${command} works with one schema.`);
   const schemas = await schemasIn(given, io);
   // An erase without an id counts the matches of all schemas before it erases any. Only an erase by id has a producer.
   if (command === "erase" && !args.some((arg) => /^--producer(=|$)/.test(arg)))
-    return await run([...before, "--schema", schemas[0]!, ...after], { ...io, manySchemas: schemas });
-  return await runEach(schemas, { ...io, schemaList: given }, (schema, own) =>
-    run([...before, "--schema", schema, ...after], own),
-  );
+    return await run(argsFor(schemas[0]!), { ...io, manySchemas: schemas });
+  return await runEach(schemas, { ...io, schemaList: given }, (schema, own) => run(argsFor(schema), own));
 }
 
 /** The schemas that a list with patterns names, each once. */
@@ -103,7 +101,7 @@ function ioOf(schema: string, io: Io, said: string[]): Io {
   return {
     ...io,
     print: (line) => io.print(name(line)),
-    write: (text) => io.write(withSchema(schema, text) ?? head(text)),
+    write: (text) => io.write(name(text)),
     say: (line) => void said.push(line.includes(schema) ? line : `${schema}: ${line}`),
     status: () => undefined,
     page: undefined,

@@ -109,10 +109,8 @@ export function withDeclaredFlags(call: Call, module: DeclaredModule): readonly 
     given("consumer") === undefined
   )
     state("consumer", consumer);
-  if (
-    ["erase", "reconcile"].includes(name) &&
-    Object.values(routes).some(({ tenant }) => tenant !== undefined)
-  ) {
+  const hasTenants = Object.values(routes).some(({ tenant }) => tenant !== undefined);
+  if (["erase", "reconcile"].includes(name) && hasTenants) {
     const { tenant } = module.route(values["route"]);
     if (tenant !== undefined) state("tenant", tenant);
   }

@@ -57,11 +57,8 @@ const shortByNature: readonly string[] = ["margin", "requestTolerance", "every",
 export function warnOfDurations(io: Io, command: Command): void {
   for (const option of command.options) {
     const name = option.attributeName();
-    if (
-      option.parseArg === duration &&
-      command.getOptionValueSource(name) === "cli" &&
-      !shortByNature.includes(name)
-    )
+    const isTyped = command.getOptionValueSource(name) === "cli";
+    if (option.parseArg === duration && isTyped && !shortByNature.includes(name))
       warnOfMinutes(io, command.getOptionValue(name) as number);
   }
 }

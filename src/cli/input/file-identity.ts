@@ -129,6 +129,11 @@ export function chooseIdentity(
   say: (text: string) => void,
 ): FileIdentity | string {
   const spread = isSpread(beginning);
+  const identityBy = ({ name, format }: NamedFormat): FileIdentity => ({
+    name,
+    format: forCaptures(format),
+    whole: spread || isDocumentFormat(name),
+  });
   const given = givenFormat(options);
   const foreign = foreignFormat(beginning);
   // AS4 may be UTF-16, and a decoder may read anything.
@@ -140,11 +145,7 @@ export function chooseIdentity(
     const error = spread && beginning.length !== beginningBytes ? syntaxErrorIn(text) : undefined;
     if (error !== undefined) say(`warning: ${file} is not valid JSON: ${error}.`);
     for (const warning of ignoredFlags(given.name, options)) say(warning);
-    return {
-      name: given.name,
-      format: forCaptures(given.format),
-      whole: spread || isDocumentFormat(given.name),
-    };
+    return identityBy(given);
   }
   // Whatever comes later is guessed by the next run.
   if (text.trim() === "")
@@ -164,12 +165,8 @@ export function chooseIdentity(
   const chosen = `--identity ${name}${idPath === undefined ? "" : ` --id-path ${idPath}`}`;
   say(`${file} is read as ${name}: ${because}. To choose it yourself: ${chosen}`);
   for (const warning of ignoredFlags(name, options)) say(warning);
-  return {
-    name,
-    format: forCaptures(makeFormat(name, { ...options, ...(idPath === undefined ? {} : { idPath }) })),
-    whole: spread || isDocumentFormat(name),
-    guessed: because,
-  };
+  const format = makeFormat(name, idPath === undefined ? options : { ...options, idPath });
+  return { ...identityBy({ name, format }), guessed: because };
 }
 
 /** The deliveries of a whole file, cut as a run cuts them. */

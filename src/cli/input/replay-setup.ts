@@ -64,11 +64,8 @@ export async function setupByRoute(
   { flags, policy, loaded, opened }: ReplayCall,
 ): Promise<ReplaySetup> {
   const { stored, quarantined, history, from, until, type, schema, allowDoubts, allowMissingSchema } = flags;
-  const {
-    name: route,
-    tenant,
-    handlerVersion = module.definition.handlerVersion,
-  } = module.route(flags.route);
+  const declared = module.route(flags.route);
+  const { name: route, tenant, handlerVersion = module.definition.handlerVersion } = declared;
   checkSourceFlags(flags);
   module.agree("--stored-schema", flags.storedSchema, schema);
   if (flags.include !== undefined) throw new UsageError("Give --quarantined in place of --include.");

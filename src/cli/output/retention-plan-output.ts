@@ -1,10 +1,9 @@
-import { printable } from "../../message/show-value.ts";
+import { printable, showBytes } from "../../message/show-value.ts";
 import { forDuration, showDuration } from "../../util/duration.ts";
 import type { RetentionPlan } from "../../operate/retention/plan.ts";
 import type { LedgerCost } from "../../store/retention/measure-ledger.ts";
 import type { Io } from "../io.ts";
 import { tableOfRows } from "./table.ts";
-import { showBytes } from "../../message/show-value.ts";
 
 export interface PlanResult {
   readonly plan: RetentionPlan;
@@ -18,8 +17,7 @@ export interface PlanResult {
 export function printPlan(io: Io, json: boolean, { plan, measured, window, faults }: PlanResult): void {
   if (json) {
     const forever = !Number.isFinite(plan.windowMs);
-    io.print(JSON.stringify({ ...plan, forever, measured, window, faults }));
-    return;
+    return io.print(JSON.stringify({ ...plan, forever, measured, window, faults }));
   }
   const cells = (scenario: RetentionPlan["scenarios"][number]) => ({
     "": scenario === plan.decides ? "*" : "",
@@ -45,10 +43,7 @@ function windowLine({ decides, windowMs, marginMs }: RetentionPlan): string {
   return `Keep ids ${forDuration(windowMs)}: ${why}, plus a margin of ${showDuration(marginMs)}.`;
 }
 
-function costLine(
-  { rows, bytes }: { readonly rows: number; readonly bytes: number },
-  measured: LedgerCost,
-): string {
+function costLine({ rows, bytes }: NonNullable<RetentionPlan["cost"]>, measured: LedgerCost): string {
   const rate = `${Math.round(measured.rowsPerDay).toLocaleString("en")} a day at ${Math.round(measured.bytesPerRow)} bytes each, measured over ${measured.days.toFixed(1)} days`;
   return Number.isFinite(rows)
     ? `That is ${Math.round(rows).toLocaleString("en")} ids and ${showBytes(bytes)}: ${rate}.`

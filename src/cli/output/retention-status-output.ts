@@ -10,11 +10,9 @@ import type { ConsumerState } from "../../store/consumer-states.ts";
 export const obstacleLines = ({ windows, cleanups }: RetentionStatus): readonly string[] => [
   ...windows.flatMap((row) => {
     const why = whyKept(row);
-    if (why !== undefined)
-      return row.windowMs === undefined
-        ? []
-        : [`No ids of ${cell(row.consumer)} are deleted: ${cell(why, 400)}.`];
-    return isOverdue(row) ? [describeOverdue(row)] : [];
+    if (why === undefined) return isOverdue(row) ? [describeOverdue(row)] : [];
+    if (row.windowMs === undefined) return [];
+    return [`No ids of ${cell(row.consumer)} are deleted: ${cell(why, 400)}.`];
   }),
   ...cleanups.flatMap(({ task, lastError }) =>
     lastError === undefined ? [] : [`The last cleanup of ${task} failed: ${cell(lastError, 400)}`],

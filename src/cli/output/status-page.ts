@@ -7,7 +7,7 @@ import { isSamePart, partName, type Pausable, type PausedPart } from "../../stor
 import type { QueueStatus } from "../../store/queue/queue-status.ts";
 import type { StorageSize } from "../../store/storage-size.ts";
 import type { RecentActivity } from "../../store/tally.ts";
-import { age, cell, queueName, plainTable } from "./table.ts";
+import { age, cell, queueName, plainTable, type Value } from "./table.ts";
 import { stuckChecks } from "../../doctor/stuck-checks.ts";
 import type { Stuck } from "../../store/stuck/stuck.ts";
 import type { ConsumerState } from "../../store/consumer-states.ts";
@@ -30,15 +30,8 @@ export interface Status {
 }
 
 /** The numbers, with an empty line between the tables. Empty if the inbox was never used. */
-export function pageOf({
-  queues,
-  consumers,
-  routes,
-  pausedParts,
-  activity,
-  retention,
-  storage,
-}: Status): string {
+export function pageOf(status: Status): string {
+  const { queues, consumers, routes, pausedParts, activity, retention, storage } = status;
   const pausedState = (part: Pausable): { readonly state?: string } =>
     pausedParts.some((one) => isSamePart(one, part)) ? { state: "paused until resumed" } : {};
   const nowOf = (row: Pick<QueueLine, "consumer">): ConsumerState | undefined =>
@@ -61,23 +54,16 @@ export function pageOf({
 }
 
 /** What needs someone's attention, a line each. */
-export function notesOf({
-  queues,
-  consumers: states,
-  routes,
-  pausedParts,
-  stuck,
-  retention,
-  forecast,
-}: Status): readonly string[] {
+export function notesOf(status: Status): readonly string[] {
+  const { queues, consumers, routes, pausedParts, stuck, retention, forecast } = status;
   return [
-    ...states.flatMap(heldUpLines),
+    ...consumers.flatMap(heldUpLines),
     ...pausedParts.map(pausedLine),
     ...Object.values(routeChecks).flatMap((check) => check({ traffic: routes })?.problem ?? []),
-    ...(queues.length === 0 && states.every(({ state }) => state === "stopped")
+    ...(queues.length === 0 && consumers.every(({ state }) => state === "stopped")
       ? ["Nothing waits, and no process is running."]
       : []),
-    ...Object.values(stuckChecks).flatMap((check) => check({ stuck, consumers: states })?.problem ?? []),
+    ...Object.values(stuckChecks).flatMap((check) => check({ stuck, consumers })?.problem ?? []),
     ...retention.sources.flatMap(({ consumer, lost }) =>
       lost === undefined
         ? []
@@ -95,14 +81,11 @@ export function notesOf({
 export const isHeldUp = (now: ConsumerState): boolean => heldUpLines(now).length > 0;
 
 function heldUpLines({ consumer, state, pause, failingRoutes }: ConsumerState): readonly string[] {
-  const failing = failingRoutes?.map((route) => `the route ${cell(route)} of ${cell(consumer)}`) ?? [
-    cell(consumer),
-  ];
+  const routes = failingRoutes?.map((route) => `the route ${cell(route)} of ${cell(consumer)}`);
+  const failing = state === "failing" ? (routes ?? [cell(consumer)]) : [];
   const lines = [
     pause && pausedLine(pause),
-    ...(state === "failing" ? failing : []).map(
-      (name) => `The handler of ${name} keeps failing. "inbox doctor" says what to do.`,
-    ),
+    ...failing.map((name) => `The handler of ${name} keeps failing. "inbox doctor" says what to do.`),
   ];
   return lines.filter((line) => line !== undefined);
 }
@@ -148,7 +131,7 @@ function stateOf({ workers = 0, paused = 0, pausedForMs, calledEveryMs, rateLimi
   return `paused${paused < workers ? ` by ${paused} of ${workers}` : ""}, ${age(pausedForMs)} left`;
 }
 
-function routeCells(row: RouteStatus): Readonly<Record<string, string | number | undefined>> {
+function routeCells(row: RouteStatus): Readonly<Record<string, Value>> {
   const counted = (state: RouteStatus["atLeast"][number]): number | string =>
     row.atLeast.includes(state) ? `${row[state]}+` : row[state];
   return {
@@ -162,10 +145,7 @@ function routeCells(row: RouteStatus): Readonly<Record<string, string | number |
   };
 }
 
-function trafficCells(
-  row: RouteStatus,
-  now: ConsumerState | undefined,
-): Readonly<Record<string, string | number | undefined>> {
+function trafficCells(row: RouteStatus, now: ConsumerState | undefined): Readonly<Record<string, Value>> {
   const reasons = Object.entries(row.refused).map(([reason, count]) => `${count} ${reason}`);
   const states = [now?.failingRoutes?.includes(row.route) && "failing", row.refusing && "refusing"];
   return {

@@ -122,14 +122,11 @@ export function tableOf(
   return columns === undefined || widthOf(framed) <= columns ? framed : withoutFrame(head, rows, columns);
 }
 
-function withoutFrame(head: Cells, rows: readonly Cells[], columns = Infinity): string {
-  const isUsed = head.map((_, at) => rows.some((row) => row[at] !== "-"));
+function withoutFrame(names: Cells, rows: readonly Cells[], columns = Infinity): string {
+  const isUsed = names.map((_, at) => rows.some((row) => row[at] !== "-"));
   const used = (row: Cells): string[] => row.filter((_, at) => isUsed[at]);
   const short = rows.map((row) => used(row).map((text) => text.replace(/(T\d\d:\d\d:\d\d)\.\d{3}Z/, "$1Z")));
-  return narrowTable(used(head), short, columns);
-}
-
-function narrowTable(head: Cells, short: readonly Cells[], columns: number): string {
+  const head = used(names);
   const whole = draw(head, short);
   if (widthOf(whole) <= columns) return whole;
   const others = draw(head.slice(0, -1), withoutLast(short));

@@ -34,7 +34,7 @@ export async function surveyList(
     const digest = digestOf(message);
     const hasPayload = message.fingerprint !== undefined;
     payloads ??= hasPayload;
-    if (payloads !== hasPayload) throw mixed(source.name, message);
+    if (payloads !== hasPayload) throw refused(source.name, `message ${JSON.stringify(message.id)}`, mixed);
     if (given === undefined) learnProducer(producers, message);
     if (message.time === undefined) timed = false;
     add(digest, message.fingerprint);
@@ -75,9 +75,5 @@ function learnProducer(producers: Set<string>, { producer }: SentMessage): void 
   );
 }
 
-const mixed = (source: string, { id }: SentMessage): InboxError =>
-  refused(
-    source,
-    `message ${JSON.stringify(id)}`,
-    "Some messages of the list have a payload or a fingerprint, and others have none. Give it for all or for none, so that no conflict is missed.",
-  );
+const mixed =
+  "Some messages of the list have a payload or a fingerprint, and others have none. Give it for all or for none, so that no conflict is missed.";

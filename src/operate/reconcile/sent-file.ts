@@ -1,11 +1,10 @@
 import { open, stat } from "node:fs/promises";
 import { checkNames, oneOf, orWarn, warnOfNames, type OptionNames } from "../../options/known-options.ts";
 import { fingerprintMode, type FingerprintOptions } from "../../message/fingerprint.ts";
-import type { OpenFile } from "./file-records.ts";
+import { recordsIn, type OpenFile } from "./file-records.ts";
 import { listFields, recordMessage, type SentColumns } from "./list-record.ts";
 import { refused } from "./sent-fields.ts";
 import type { SentDefaults, SentMessage, SentReading, SentSource } from "./sent.ts";
-import { recordsIn } from "./file-records.ts";
 
 export interface SentFileOptions extends SentDefaults {
   /**
@@ -34,11 +33,8 @@ export function sentFile(path: string, options: SentFileOptions = {}): SentSourc
     fingerprint: true,
   });
   const { columns = {} } = options;
-  checkNames(
-    "columns.",
-    columns,
-    Object.fromEntries(listFields.map((field) => [field, true])) as OptionNames<SentColumns>,
-  );
+  const known = Object.fromEntries(listFields.map((field) => [field, true])) as OptionNames<SentColumns>;
+  checkNames("columns.", columns, known);
   const format = options.format && orWarn(() => oneOf("format", options.format, formats), "ids");
   const mode = fingerprintMode(options.fingerprint);
 

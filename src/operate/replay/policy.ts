@@ -98,17 +98,12 @@ export function replayTarget(policy: ReplayPolicy): ReplayTarget {
       return withOwnName({ kind, of: original, consumer }, effects);
     }
     case "compensate": {
-      const { of, migration, appliedBy, effects } = policy as CompensatePolicy;
+      const { of, migration, appliedBy, effects: given } = policy as CompensatePolicy;
       const consumer = migrationConsumer(of, migration);
       if (appliedBy !== undefined && !isListOfTexts(appliedBy))
         refuseOption("appliedBy must be a list of one or more handler versions", appliedBy);
-      return {
-        kind,
-        consumer,
-        of,
-        appliedBy,
-        effects: oneOf("effects", effects, ["refuse", "drop", "send"]),
-      };
+      const effects = oneOf("effects", given, ["refuse", "drop", "send"]);
+      return { kind, consumer, of, appliedBy, effects };
     }
     default:
       throw new InboxError(
