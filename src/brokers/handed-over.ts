@@ -99,7 +99,9 @@ export class HandedOver {
     this.#inHand.delete(delivery);
     switch (settlement.kind) {
       case "ack":
-        return this.#done(part.item);
+        part.item.open--;
+        if (part.item.open === 0 && this.#items.delete(part.item)) this.#bytes -= part.item.bytes;
+        return;
       case "release":
         return this.#deliverAgain(part, delivery.redelivered);
       case "retry":
@@ -115,10 +117,5 @@ export class HandedOver {
 
   #deliverAgain(part: Part, redelivered: boolean): void {
     if (!this.#stopped) void this.#intake.deliver([this.#deliveryOf(part, redelivered)]);
-  }
-
-  #done(item: Item): void {
-    item.open--;
-    if (item.open === 0 && this.#items.delete(item)) this.#bytes -= item.bytes;
   }
 }

@@ -56,10 +56,7 @@ const isPlain = (identity: LineIdentity): identity is PlainLines =>
 /** Unlike `formats.json`, it takes any number as it is written, and paths with dots. */
 function plainFormat({ idPath, producer, keyPath, typePath }: PlainLines): Format {
   const idTokens = tokensOf(idPath);
-  const paths = [
-    idTokens,
-    ...[keyPath, typePath].map((path) => (path === undefined ? undefined : tokensOf(path))),
-  ];
+  const paths = [idPath, keyPath, typePath].map((path) => (path === undefined ? undefined : tokensOf(path)));
   const why = {
     identity: `the field ${idPath}`,
     payload: "the whole line",

@@ -36,16 +36,10 @@ export interface Destination<Json = unknown> extends current.Destination<Json>, 
 type DestinationOf<Json> = Destination<Json> | current.DeliverFunction<Json>;
 
 function delivery<Options extends DeliveryOptions>(options: Options): Options {
-  const {
-    maxAttempts,
-    retryDelayMs: delayMs,
-    maxRetryDelayMs: maxDelayMs,
-    ...rest
-  } = Object(options) as Options;
-  const retries = (maxAttempts ?? delayMs ?? maxDelayMs) !== undefined;
-  const moved = retries
-    ? { ...rest, retry: { maxAttempts, delayMs, maxDelayMs, ...options.retry } }
-    : options;
+  const { maxAttempts, retryDelayMs, maxRetryDelayMs, ...rest } = Object(options) as Options;
+  const old = { maxAttempts, delayMs: retryDelayMs, maxDelayMs: maxRetryDelayMs };
+  const retries = (maxAttempts ?? retryDelayMs ?? maxRetryDelayMs) !== undefined;
+  const moved = retries ? { ...rest, retry: { ...old, ...options.retry } } : options;
   return adapt(moved as Options, { pauseAfter: whole(1, 1_000_000) });
 }
 

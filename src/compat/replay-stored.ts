@@ -34,13 +34,8 @@ function include(parts: readonly StoredPart[]): object {
     warnOfOption(
       "include finds retried and repaired messages only until they are applied. Then their bodies are deleted.",
     );
-  return {
-    condition:
-      storedParts
-        .filter((part) => parts.includes(part))
-        .map((part) => conditions[part])
-        .join(" or ") || "false",
-  };
+  const chosen = storedParts.filter((part) => parts.includes(part));
+  return { condition: chosen.map((part) => conditions[part]).join(" or ") || "false" };
 }
 
 /** Replays the messages that are stored for a consumer, and not applied. */

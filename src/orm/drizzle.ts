@@ -39,11 +39,10 @@ export const drizzle: OrmKind<Database, Database> = {
   connectionOf: (db) => db._.session.client,
   driverOf: (db) => driverOf(db._.session),
   // Drizzle changes how a client of postgres.js converts times and JSON, so that one always has settings.
-  configured: ({
-    _: {
-      session: { client },
-    },
-  }) => (typeof client === "function" ? client : ifConfigured(client)),
+  configured(db) {
+    const { client } = db._.session;
+    return typeof client === "function" ? client : ifConfigured(client);
+  },
   on(db, tx, work) {
     let sent = false;
     const query: Queries["query"] = (text, values) => {

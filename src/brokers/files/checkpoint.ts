@@ -126,10 +126,9 @@ export const printCheckpoint = (checkpoint: Checkpoint): string =>
 export function parseCheckpoint(text: string): Checkpoint | undefined {
   const parsed = parseJson(text) as Partial<Record<keyof Checkpoint | "format", unknown>> | null | undefined;
   if (parsed?.format !== 1) return undefined;
-  const { offset, handedTo, openLine, content } = parsed;
+  const { offset, handedTo, openLine, content, prefix, reading } = parsed;
   if (!isOffset(offset) || !isOffset(handedTo) || typeof content !== "string") return undefined;
   if (openLine !== undefined && !isOffset(openLine)) return undefined;
-  const { prefix, reading } = parsed;
   const marks = typeof prefix === "string" && typeof reading === "string" ? { prefix, reading } : {};
   return { offset, handedTo, openLine, content, ...marks };
 }

@@ -192,16 +192,12 @@ class DocumentsSession {
     const received = tooLarge
       ? [rejectTooLarge(file, maxFileBytes)]
       : await items.readAsync({ body: bytes, channel: name, tenant });
-    return received
-      .map(restoreExported)
-      .map((one, index) =>
-        withOrigin(
-          isRejected(one)
-            ? { ...one, headers: { ...one.headers, [documentHeader]: `${name}:${sha256}` } }
-            : one,
-          { source: name, position: String(index + 1) },
-        ),
-      );
+    return received.map(restoreExported).map((one, index) => {
+      const origin = { source: name, position: String(index + 1) };
+      if (!isRejected(one)) return withOrigin(one, origin);
+      const headers = { ...one.headers, [documentHeader]: `${name}:${sha256}` };
+      return withOrigin({ ...one, headers }, origin);
+    });
   }
 
   async #save(key: string, value: string): Promise<void> {

@@ -55,14 +55,11 @@ export function createLineReader(options: ReadLineOptions): LineReader {
               }),
             ];
       const origin = { source: fileName, position: String(line.start) };
-      return all.map((received) =>
-        withOrigin(
-          isRejected(received)
-            ? { ...received, headers: { ...received.headers, [positionHeader]: position } }
-            : received,
-          origin,
-        ),
-      );
+      return all.map((received) => {
+        if (!isRejected(received)) return withOrigin(received, origin);
+        const headers = { ...received.headers, [positionHeader]: position };
+        return withOrigin({ ...received, headers }, origin);
+      });
     },
   };
 }

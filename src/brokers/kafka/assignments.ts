@@ -142,9 +142,6 @@ export class Assignments {
   /** Another process owns these partitions already. */
   lost(partitions: readonly TopicPartition[]): void {
     this.#parts.cursors?.leave(partitions);
-    for (const partition of partitions) {
-      const owned = this.find(partition);
-      if (owned !== undefined) this.retire(owned);
-    }
+    for (const owned of partitions.flatMap((partition) => this.find(partition) ?? [])) this.retire(owned);
   }
 }

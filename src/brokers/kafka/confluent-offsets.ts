@@ -11,14 +11,10 @@ export async function askGroupOffsets(
   partitions: readonly TopicPartition[],
   timeoutMs: number,
 ): Promise<readonly GroupOffsets[]> {
-  const at = (offset: number): Promise<readonly ConfluentPartition[]> =>
-    call((done) =>
-      consumer.offsetsForTimes(
-        partitions.map((partition) => ({ ...partition, offset })),
-        timeoutMs,
-        done,
-      ),
-    );
+  const at = (offset: number): Promise<readonly ConfluentPartition[]> => {
+    const asked = partitions.map((partition) => ({ ...partition, offset }));
+    return call((done) => consumer.offsetsForTimes(asked, timeoutMs, done));
+  };
   const committed = byName(await call((done) => consumer.committed(partitions, timeoutMs, done)));
   const [lows, highs] = [byName(await at(earliest)), byName(await at(latest))];
   return partitions.map((partition) => {

@@ -64,8 +64,7 @@ export class ConfluentPauses {
   assigned(partitions: readonly TopicPartition[]): void {
     this.#bring(
       partitions,
-      (name) =>
-        this.#holding || this.#resting.has(name) || (this.#first !== undefined && !this.#first.has(name)),
+      (name) => this.#holding || this.#resting.has(name) || this.#first?.has(name) === false,
     );
   }
 

@@ -170,10 +170,10 @@ export class ConfluentSession implements KafkaSession {
 
   async #askOffsets(): Promise<readonly GroupOffsets[]> {
     const all: TopicPartition[] = [];
-    for (const topic of this.#request.topics)
-      all.push(
-        ...Array.from({ length: await this.partitions(topic) }, (_, partition) => ({ topic, partition })),
-      );
+    for (const topic of this.#request.topics) {
+      const count = await this.partitions(topic);
+      for (let partition = 0; partition < count; partition++) all.push({ topic, partition });
+    }
     if (all.length === 0) throw new Error("No broker tells the partitions of the topics.");
     const offsets = await askGroupOffsets(this.#consumer, all, requestTimeoutMs);
     if (this.#added.areLeftOut(offsets))
@@ -234,10 +234,8 @@ export class ConfluentSession implements KafkaSession {
       throw this.#lastError === "" ? error : new Error(this.#lastError, { cause: error });
     });
     try {
-      checkTopics(
-        this.#request.topics,
-        metadata.topics.map(({ name }) => name),
-      );
+      const existing = metadata.topics.map(({ name }) => name);
+      checkTopics(this.#request.topics, existing);
     } catch (error) {
       await call((done) => this.#consumer.disconnect(done));
       throw error;

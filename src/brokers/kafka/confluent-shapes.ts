@@ -82,8 +82,5 @@ export interface ConfluentMetadata {
 /** Turns a call with a callback into a promise. */
 export const call = <Result>(start: (done: Callback<Result>) => unknown): Promise<Result> =>
   new Promise((resolve, reject) => {
-    start((error, result) => {
-      if (error) reject(error);
-      else resolve(result);
-    });
+    start((error, result) => (error ? reject(error) : resolve(result)));
   });

@@ -40,7 +40,10 @@ export class GroupConsumer {
     const committer = createCommitter({
       intervalMs: settings.commitIntervalMs,
       owned: () => assignments.all(),
-      send: (positions) => this.#commit(positions),
+      send: async (positions) => {
+        await run.session?.commit(positions);
+        this.#watch.alive();
+      },
       refused: (error) =>
         intake.warn(`The broker did not accept a commit of offsets: ${errorToLog(error)}`, error),
     });
@@ -205,11 +208,6 @@ export class GroupConsumer {
       if (settlement.kind === "retry") this.#queue.retry(message, settlement.afterMs);
       else this.#queue.deliverAgain({ ...message, redelivered: false });
     }
-  }
-
-  async #commit(positions: readonly Position[]): Promise<void> {
-    await this.#run.session?.commit(positions);
-    this.#watch.alive();
   }
 
   async #stopReading(): Promise<void> {

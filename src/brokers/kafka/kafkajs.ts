@@ -60,12 +60,13 @@ export function kafkajs(
     wholeNumber(name, consumer[name] as number | undefined, fallback, 1, 86_400_000);
   const heartbeatMs = milliseconds("heartbeatInterval", 3_000);
   const make = (more: object): KafkaClass => new Kafka({ ...config, ...more } as never) as KafkaClass;
+  const given = { make, config, options, heartbeatMs };
   return {
     name: "kafkajs",
     startsAt: options.fromBeginning === false ? "latest" : "earliest",
     rebalanceTimeoutMs: milliseconds("rebalanceTimeout", 60_000),
-    open: (request, events) => open({ make, config, options, heartbeatMs }, request, events),
-    topicConfig: (topic) => askTopicConfig({ make, config }, topic),
+    open: (request, events) => open(given, request, events),
+    topicConfig: (topic) => askTopicConfig(given, topic),
   };
 }
 
@@ -232,10 +233,7 @@ function retryOf({ config, options }: Given, closing: () => boolean): object {
 }
 
 /** Asks for the configuration of a topic over a separate connection. */
-async function askTopicConfig(
-  { make, config }: Pick<Given, "make" | "config">,
-  topic: string,
-): Promise<TopicConfig> {
+async function askTopicConfig({ make, config }: Given, topic: string): Promise<TopicConfig> {
   const sockets = createKafkajsSockets(undefined, config["socketFactory"] as ISocketFactory | undefined);
   const admin = make({ socketFactory: sockets.factory }).admin();
   admin.on("admin.network.request_timeout", sockets.timedOut);

@@ -13,6 +13,9 @@ export interface Connection<Service> {
   readonly name: string;
 }
 
+/** A connection for one topic. */
+export type Publisher = Connection<Sdk.v1.PublisherClient>;
+
 /** Connects to a subscription. Rejects with `missing-package`, or with `source-failed` if there is no project or no credentials. */
 export const connectSubscriber = (
   client: PubsubClient,
@@ -21,10 +24,7 @@ export const connectSubscriber = (
   connect(client, { kind: "subscription", name }, (v1, config) => new v1.SubscriberClient(config));
 
 /** The same for a topic. */
-export const connectPublisher = (
-  client: PubsubClient,
-  name: string,
-): Promise<Connection<Sdk.v1.PublisherClient>> =>
+export const connectPublisher = (client: PubsubClient, name: string): Promise<Publisher> =>
   connect(client, { kind: "topic", name }, (v1, config) => new v1.PublisherClient(config));
 
 async function connect<Service extends { initialize(): Promise<unknown> }>(

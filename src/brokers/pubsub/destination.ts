@@ -1,4 +1,3 @@
-import type { v1 } from "@google-cloud/pubsub";
 import { warnOfNames } from "../../options/known-options.ts";
 import { again, isSent, refused, sent, type Answer } from "../../relay/answer.ts";
 import { destinationNames } from "../../relay/destination-names.ts";
@@ -6,7 +5,7 @@ import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { groupBy } from "../../util/group-by.ts";
 import { inParallel } from "../../util/in-parallel.ts";
-import { connectPublisher, disconnect, type Connection } from "./connect.ts";
+import { connectPublisher, disconnect, type Publisher } from "./connect.ts";
 import { checkResource, type PubsubClient } from "./pubsub-client.ts";
 import { failureText, hasStatus, isWrongSetup } from "./grpc-status.ts";
 import { outgoingMessage, type OutgoingMessage } from "./outgoing-message.ts";
@@ -19,8 +18,6 @@ export interface PubsubDestinationOptions extends DeliveryOptions {
   /** An existing topic, such as `orders` or `projects/shop/topics/orders`. */
   readonly topic: string;
 }
-
-type Publisher = Connection<v1.PublisherClient>;
 
 interface Item extends OutgoingMessage {
   readonly effect: Effect;

@@ -13,7 +13,7 @@ export class Leases {
   readonly #deadlineMs: number;
   readonly #warn: (text: string, cause?: unknown) => void;
   /** The messages of the next acknowledgement, which starts when the current one has ended. */
-  #done: HeldMessage[] = [];
+  readonly #done: HeldMessage[] = [];
   #acknowledging = Promise.resolve();
   #extending: Promise<void> | undefined;
   readonly #returning = new Set<Promise<void>>();
@@ -57,9 +57,7 @@ export class Leases {
   }
 
   #acknowledgeDone(): Promise<void> {
-    const messages = this.#done;
-    this.#done = [];
-    return this.#send(messages, "acknowledged, so they may come again as duplicates", (chunk) =>
+    return this.#send(this.#done.splice(0), "acknowledged, so they may come again as duplicates", (chunk) =>
       acknowledge(this.#subscriber, handlesOf(chunk)),
     );
   }

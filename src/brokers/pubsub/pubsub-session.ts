@@ -82,7 +82,7 @@ export class PubsubSession {
 
   async settle(settlements: readonly (readonly [Delivery, Settlement])[]): Promise<void> {
     const done: HeldMessage[] = [];
-    const returned: { readonly message: HeldMessage; readonly afterMs: number }[] = [];
+    const returnAfterMs = new Map<HeldMessage, number>();
     const next: Delivery[] = [];
     for (const [delivery, settlement] of settlements) {
       const message = this.#inHand.settle(delivery, settlement);
@@ -90,7 +90,7 @@ export class PubsubSession {
       const { ending } = message;
       const afterMs = ending.kind === "retry" ? ending.afterMs : 0;
       if (ending.kind === "ack") done.push(message);
-      else returned.push({ message, afterMs });
+      else returnAfterMs.set(message, afterMs);
       if (ending.kind === "ack" && this.#stopped === undefined) {
         next.push(...(this.#keys.done(message)?.deliveries ?? []));
         continue;
@@ -98,20 +98,15 @@ export class PubsubSession {
       // The later messages of a key go back only now, so that no other process gets them before this one.
       for (const later of this.#keys.failed(message)) {
         this.#inHand.remove(later);
-        returned.push({ message: later, afterMs });
+        returnAfterMs.set(later, afterMs);
       }
     }
     if (next.length > 0) void this.#parts.intake.deliver(next);
     this.#receiver.fill();
-    const byDelay = [...groupBy(returned, ({ afterMs }) => afterMs)];
+    const byDelay = [...groupBy(returnAfterMs.keys(), (message) => returnAfterMs.get(message)!)];
     await Promise.all([
       this.#leases.acknowledge(done),
-      ...byDelay.map(([afterMs, list]) =>
-        this.#leases.giveBack(
-          list.map(({ message }) => message),
-          afterMs,
-        ),
-      ),
+      ...byDelay.map(([afterMs, list]) => this.#leases.giveBack(list, afterMs)),
     ]);
   }
 

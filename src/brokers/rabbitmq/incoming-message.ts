@@ -20,16 +20,9 @@ export interface AmqpMessage {
   readonly body: Uint8Array;
 }
 
-export function amqpMessage({ fields, properties, content }: AmqplibMessage): AmqpMessage {
-  const { deliveryTag, redelivered, exchange, routingKey } = fields;
-  return {
-    tag: deliveryTag,
-    redelivered,
-    exchange,
-    routingKey,
-    properties: properties as Record<string, unknown>,
-    body: content,
-  };
+export function amqpMessage({ fields, properties, content: body }: AmqplibMessage): AmqpMessage {
+  const { deliveryTag: tag, redelivered, exchange, routingKey } = fields;
+  return { tag, redelivered, exchange, routingKey, properties: properties as Record<string, unknown>, body };
 }
 
 /** Describes a message of the broker for the formats. */

@@ -40,9 +40,7 @@ async function deadLetterOf(
 const isText = (value: unknown): value is string => typeof value === "string";
 
 const retentionOf = ({ type, settings, smallest }: QueueDescription): number =>
-  type === "stream"
-    ? Math.min(...settings("max-age").map(ageOf))
-    : (smallest("message-ttl") ?? Number.POSITIVE_INFINITY);
+  type === "stream" ? Math.min(...settings("max-age").map(ageOf)) : (smallest("message-ttl") ?? Infinity);
 
 const dayMs = 86_400_000;
 const ageUnits = new Map([
@@ -57,5 +55,5 @@ const ageUnits = new Map([
 /** Reads RabbitMQ's notation for the age of a stream, such as `7D`. */
 function ageOf(value: unknown): number {
   const [, digits, unit = ""] = /^(\d+)([YMDhms])$/.exec(String(value)) ?? [];
-  return digits === undefined ? Number.POSITIVE_INFINITY : Number(digits) * ageUnits.get(unit)!;
+  return digits === undefined ? Infinity : Number(digits) * ageUnits.get(unit)!;
 }

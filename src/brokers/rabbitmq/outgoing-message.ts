@@ -61,10 +61,7 @@ const isShort = (text: string): boolean => !isLongerThan(text, mostShortBytes);
 
 function checkShort(what: string, text: unknown): void {
   if (typeof text === "string" && isShort(text)) return;
-  throw new InboxError(
-    "invalid-effect",
-    `${what} must be a text of at most ${mostShortBytes} bytes; got ${showValue(text)}.`,
-  );
+  throw cannotSend(`${what} must be a text of at most ${mostShortBytes} bytes; got ${showValue(text)}.`);
 }
 
 function checkHeaders(headers: readonly (readonly [string, string])[]): void {
@@ -74,11 +71,10 @@ function checkHeaders(headers: readonly (readonly [string, string])[]): void {
     bytes += Buffer.byteLength(name) + Buffer.byteLength(value) + 8;
   }
   if (bytes <= mostHeaderBytes) return;
-  throw new InboxError(
-    "invalid-effect",
-    `The headers take ${bytes} bytes; the client carries at most ${mostHeaderBytes}.`,
-  );
+  throw cannotSend(`The headers take ${bytes} bytes; the client carries at most ${mostHeaderBytes}.`);
 }
+
+const cannotSend = (text: string): InboxError => new InboxError("invalid-effect", text);
 
 const asBuffer = (bytes: Uint8Array): Buffer =>
   Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);

@@ -1,6 +1,6 @@
 // The public face of `transactional-inbox/rabbitmq`.
 export type { RabbitmqProgress, RabbitmqSource } from "./source.ts";
-export type { AmqplibConnection, RabbitmqClient } from "./amqplib.ts";
+export type { AmqplibChannel, AmqplibConnection, AmqplibMessage, RabbitmqClient } from "./amqplib.ts";
 export type { AmqpMessage } from "./incoming-message.ts";
 
 // These also take what the first release took, or are deprecated.
@@ -11,4 +11,3 @@ export type {
   RabbitmqClientConnection,
   RabbitmqClientMessage,
 } from "../../compat/clients/rabbitmq-client-shapes.ts";
-export type { AmqplibChannel, AmqplibMessage } from "./amqplib.ts";

@@ -162,16 +162,9 @@ export function createPlatformaticMembership(options: PlatformaticMembershipOpti
       drop(removed);
       if (removed.length > 0) events.lost(removed);
       const added: Reading[] = [];
-      for (const [name, { topic, partition }] of mine) {
+      for (const [name, partition] of mine) {
         if (readings.has(name)) continue;
-        const reading: Reading = {
-          topic,
-          partition,
-          next: undefined,
-          paused: false,
-          gone: false,
-          notBefore: 0,
-        };
+        const reading: Reading = { ...partition, next: undefined, paused: false, gone: false, notBefore: 0 };
         readings.set(name, reading);
         added.push(reading);
       }

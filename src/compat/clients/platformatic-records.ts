@@ -17,6 +17,7 @@ const control = 1 << 5;
  * mark of that is in the same answer, and of each producer only once: here it is done as the protocol asks.
  */
 export function readRecords(at: TopicPartition, from: bigint, fetched: PlatformaticPartition): ReadRecords {
+  const { topic, partition } = at;
   const aborted = [...(fetched.abortedTransactions ?? [])].sort((a, b) =>
     a.firstOffset < b.firstOffset ? -1 : 1,
   );
@@ -32,7 +33,10 @@ export function readRecords(at: TopicPartition, from: bigint, fetched: Platforma
     } else if ((batch.attributes & transactional) === 0 || !rolledBack.has(batch.producerId)) {
       for (const record of batch.records) {
         const offset = batch.firstOffset + BigInt(record.offsetDelta);
-        if (offset >= from) records.push({ ...recordOf(at, offset, record), ...timeOf(batch, record) });
+        if (offset < from) continue;
+        const { key, value } = record;
+        const headers = record.headers.map(([name, content]) => [name?.toString("utf8") ?? "", content]);
+        records.push({ topic, partition, offset, key, value, headers, ...timeOf(batch, record) });
       }
     }
     if (last >= next) next = last + 1n;
@@ -54,16 +58,3 @@ const isAbort = ({ records }: PlatformaticBatch): boolean => {
   const key = records[0]?.key;
   return key !== null && key !== undefined && key.length >= 4 && key.readInt16BE(2) === 0;
 };
-
-const recordOf = (
-  { topic, partition }: TopicPartition,
-  offset: bigint,
-  { key, value, headers }: PlatformaticRecord,
-): KafkaRecord => ({
-  topic,
-  partition,
-  offset,
-  key,
-  value,
-  headers: headers.map(([name, content]) => [name?.toString("utf8") ?? "", content]),
-});

@@ -9,13 +9,8 @@ import type {
 } from "../../brokers/kafka/kafka-client.ts";
 import { createPlatformaticMembership, type Joined } from "./platformatic-membership.ts";
 import { createPlatformaticReader } from "./platformatic-reader.ts";
-import {
-  isFinal,
-  textOf,
-  warningOf,
-  type PlatformaticConsumer,
-  type PlatformaticConsumerClass,
-} from "./platformatic-shapes.ts";
+import { isFinal, textOf, warningOf, type PlatformaticConsumer } from "./platformatic-shapes.ts";
+import type { PlatformaticConsumerClass } from "./platformatic.ts";
 import { within } from "../../util/within.ts";
 
 /** The checked arguments of `platformatic`. */
@@ -152,12 +147,7 @@ export async function open(
     // This client never joins: what it sends is sent as the member that read it, whatever happened since.
     offsets.memberId = member.memberId;
     offsets.generationId = member.generationId;
-    const list = positions.map(({ topic, partition, offset }) => ({
-      topic,
-      partition,
-      offset,
-      leaderEpoch: -1,
-    }));
+    const list = positions.map((position) => ({ ...position, leaderEpoch: -1 }));
     await offsets.commit({ offsets: list }).catch((cause: unknown) => {
       throw new Error(textOf(cause), { cause });
     });

@@ -2,8 +2,6 @@ import { errorToLog } from "../../message/error-text.ts";
 import type { Position } from "../../brokers/kafka/kafka-client.ts";
 
 /** What of `@platformatic/kafka` is used: its class `Consumer`, of which only calls that leave the records to us. */
-export type PlatformaticConsumerClass = new (options: never) => object;
-
 export interface PlatformaticConsumer {
   memberId: string | null;
   generationId: number;

@@ -31,10 +31,8 @@ export function likeAmqplib(connection: RabbitmqClientPublishConnection, own: bo
 
   async function open(): Promise<OpenChannel> {
     lastError = undefined;
-    return new OpenChannel(
-      (await connection.acquire({ emitErrorsFromChannel: true })) as Channel,
-      () => lastError,
-    );
+    const channel = await connection.acquire({ emitErrorsFromChannel: true });
+    return new OpenChannel(channel as Channel, () => lastError);
   }
 
   return Object.assign(events, {

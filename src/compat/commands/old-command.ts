@@ -74,14 +74,8 @@ export const connected = <More>(
     const filter = Object.fromEntries(Object.entries(flags).filter(([name]) => filterNames.includes(name)));
     return withStore(io, flags, (opened) => {
       const { redact, redactHeaders } = opened.config;
-      return action({
-        ...opened,
-        io,
-        args,
-        flags,
-        filter,
-        access: { store: opened.store, redact, redactHeaders },
-      });
+      const access = { store: opened.store, redact, redactHeaders };
+      return action({ ...opened, io, args, flags, filter, access });
     });
   });
 

@@ -56,12 +56,8 @@ async function retry(call: Call): Promise<void> {
     if (Object.keys(filter).length === 0 && !flags.all)
       throw new UsageError("Give an id, a filter such as --consumer, or --all.");
     const scheduled = { ...filter, state: "scheduled" } as const;
-    return printOne(
-      call,
-      flags.dryRun
-        ? { scheduled: await pending.count(scheduled) }
-        : { due: await pending.retryAllNow(scheduled) },
-    );
+    if (flags.dryRun) return printOne(call, { scheduled: await pending.count(scheduled) });
+    return printOne(call, { due: await pending.retryAllNow(scheduled) });
   }
   const row = await find(call);
   const { state, dueAt } = row;

@@ -30,12 +30,8 @@ export const quarantineCommands = (io: Io): readonly Command[] => [
   ),
 ];
 
-async function exportFile({
-  io,
-  access,
-  filter,
-  flags,
-}: Call<{ readonly bodies?: ExportedBodies }>): Promise<void> {
+async function exportFile(call: Call<{ readonly bodies?: ExportedBodies }>): Promise<void> {
+  const { io, access, filter, flags } = call;
   for await (const line of createQuarantine(access).export(filter, flags.bodies)) await io.write(line);
 }
 

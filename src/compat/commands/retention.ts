@@ -53,17 +53,13 @@ async function rotate(call: Call): Promise<void> {
 
 async function setWindow(call: Call<{ readonly consumer: string }>): Promise<void> {
   const { consumer, producer, dryRun } = call.flags;
+  const scope = { consumer, producer };
   const admin = createRetentionAdmin(call);
   const windowMs = call.args[0] === "forever" ? undefined : duration(call.args[0]!);
   if (windowMs !== undefined) warnOfMinutes(call.io, windowMs);
   if (!dryRun)
-    return printOne(
-      call,
-      await admin.setWindow({ consumer, producer }, windowMs, await deciderOf(call.io, call.flags)),
-    );
-  printOne(call, {
-    identities: windowMs === undefined ? 0 : await admin.countOlder({ consumer, producer }, windowMs),
-  });
+    return printOne(call, await admin.setWindow(scope, windowMs, await deciderOf(call.io, call.flags)));
+  printOne(call, { identities: windowMs === undefined ? 0 : await admin.countOlder(scope, windowMs) });
 }
 
 interface RunFlags {

@@ -8,6 +8,8 @@ import type { Store } from "../../store/store.ts";
 import type { Choice, Chooser } from "../../operate/replay/choose.ts";
 import type { Owner } from "../../operate/replay/stored-at-home.ts";
 
+type TenantsBySchema = ReadonlyMap<string, readonly string[]>;
+
 /** How many ids of another schema are read to learn its tenants. */
 const sampleSize = 1_000;
 
@@ -29,7 +31,7 @@ export async function withoutOtherTenants(
     };
   if (home === undefined) return choose;
   const own = new Set(await findTenants(store));
-  let others: ReadonlyMap<string, readonly string[]> | undefined;
+  let others: TenantsBySchema | undefined;
   return async (messages) => {
     for (const message of messages) {
       const name = message.tenant || message.producer;
@@ -45,7 +47,7 @@ export async function withoutOtherTenants(
 
 /** Infers the schema of a message that is stored in the schema `inbox`. The schemas must be named after their tenants. */
 export function ownerFinder(store: Store, home: Home): (message: Message) => Promise<Owner> {
-  let tenants: ReadonlyMap<string, readonly string[]> | undefined;
+  let tenants: TenantsBySchema | undefined;
   return async (message) => {
     const name = message.tenant || message.producer;
     tenants ??= new Map([[store.schema, await findTenants(store)], ...(await tenantsOf(store, home.others))]);
@@ -65,10 +67,7 @@ export function ownerFinder(store: Store, home: Home): (message: Message) => Pro
 }
 
 /** Some tenants of each schema. A schema that does not answer must not hold up the replay of another. */
-async function tenantsOf(
-  store: Store,
-  schemas: readonly string[],
-): Promise<ReadonlyMap<string, readonly string[]>> {
+async function tenantsOf(store: Store, schemas: readonly string[]): Promise<TenantsBySchema> {
   const tenants = new Map<string, readonly string[]>();
   for (const schema of schemas)
     tenants.set(schema, await findTenants(inTime({ ...store, schema }), sampleSize).catch(() => []));
@@ -76,7 +75,7 @@ async function tenantsOf(
 }
 
 /** The schemas that have ids of a tenant. If all ids of a schema are deleted, only its name tells its tenant. */
-function schemasOf(name: string, tenants: ReadonlyMap<string, readonly string[]>): readonly string[] {
+function schemasOf(name: string, tenants: TenantsBySchema): readonly string[] {
   const all = [...tenants];
   const byIds = all.filter(([, names]) => names.includes(name));
   const byName = all.filter(([schema, names]) => names.length === 0 && isNamedAfter(schema, name));

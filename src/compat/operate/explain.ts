@@ -152,19 +152,12 @@ export async function explain(
   return all;
 }
 
-function stateOf({
-  ledger,
-  waiting,
-  openEntries,
-  quarantined,
-  log,
-  attempts,
-}: current.Explanation): OldExplanation["state"] {
-  if (ledger?.processedAt !== undefined) return "applied";
-  if (waiting !== undefined) return "pending";
-  if (openEntries.length > 0) return "quarantined";
-  if (quarantined.at(-1)?.status === "discarded") return "discarded";
-  if (ledger !== undefined) return "kept";
-  if (log?.passed === true) return "passed";
-  return attempts.length > 0 ? "failed" : "unknown";
+function stateOf(one: current.Explanation): OldExplanation["state"] {
+  if (one.ledger?.processedAt !== undefined) return "applied";
+  if (one.waiting !== undefined) return "pending";
+  if (one.openEntries.length > 0) return "quarantined";
+  if (one.quarantined.at(-1)?.status === "discarded") return "discarded";
+  if (one.ledger !== undefined) return "kept";
+  if (one.log?.passed === true) return "passed";
+  return one.attempts.length > 0 ? "failed" : "unknown";
 }

@@ -1,11 +1,10 @@
 import { oneOf } from "../../options/known-options.ts";
 import type { AdminOptions } from "../../operate/admin.ts";
-import { createRedaction, type Redaction } from "../../operate/redact.ts";
+import { createRedaction } from "../../operate/redact.ts";
 import { showPayload } from "../../operate/shown-body.ts";
 import { query } from "../../store/connection.ts";
 import type { QuarantineFilter } from "../../store/quarantine/quarantine-filter.ts";
 import { storedBody, type BodyRow } from "../../store/sealer.ts";
-import type { Store } from "../../store/store.ts";
 import { oldRow, type OldRow } from "./entries.ts";
 import { Side } from "./side.ts";
 
@@ -31,23 +30,31 @@ interface StoredRow extends BodyRow {
   readonly error: string;
 }
 
-interface Export {
-  readonly store: Store;
-  readonly redaction: Redaction;
-  readonly bodies: ExportedBodies;
-}
-
 /** Yields a line of JSON for each entry, oldest first. Holds one body at a time. */
 export async function* exportEntries(
   { store, redact, redactHeaders }: AdminOptions,
   filter: QuarantineFilter,
-  bodies: ExportedBodies,
+  wanted: ExportedBodies,
 ): AsyncGenerator<string> {
-  const how = {
-    store,
-    redaction: createRedaction({ redact, redactHeaders }),
-    bodies: oneOf("bodies", bodies, ["stored", "open", "redacted"]),
-  };
+  const redaction = createRedaction({ redact, redactHeaders });
+  const bodies = oneOf("bodies", wanted, ["stored", "open", "redacted"]);
+
+  async function lineOf(row: OldRow, storedRow: StoredRow): Promise<object> {
+    const { digest, error, headers, payloadHex, keyId, ...facts } = storedRow;
+    const line = { inboxQuarantine: exportVersion, ...row, ...facts };
+    const stored = storedBody({ headers, payloadHex, keyId });
+    // An error may quote the body, so it stays encrypted with it.
+    if (bodies === "stored" && keyId !== undefined)
+      return { ...line, error, sealed: { keyId, headers, payload: base64(stored.payload) } };
+    const open = await store.sealer.open({ consumer: row.consumer, digest }, stored);
+    if (bodies !== "redacted") return { ...line, headers: open.headers, payload: base64(open.payload) };
+    return {
+      ...line,
+      headers: redaction.headers(open.headers),
+      redacted: showPayload(redaction, open.payload),
+    };
+  }
+
   const side = new Side(store, "messages");
   let after: string | undefined;
   do {
@@ -55,29 +62,10 @@ export async function* exportEntries(
     for (const row of rows) {
       const [stored] = await query<StoredRow>(store, storedSql, [row.id]);
       // It may have been purged meanwhile.
-      if (stored !== undefined) yield `${JSON.stringify(await lineOf(how, oldRow(row), stored))}\n`;
+      if (stored !== undefined) yield `${JSON.stringify(await lineOf(oldRow(row), stored))}\n`;
     }
     after = rows.at(-1)?.id;
   } while (after !== undefined);
-}
-
-async function lineOf(
-  { store, redaction, bodies }: Export,
-  row: OldRow,
-  { digest, error, headers, payloadHex, keyId, ...facts }: StoredRow,
-): Promise<object> {
-  const line = { inboxQuarantine: exportVersion, ...row, ...facts };
-  const stored = storedBody({ headers, payloadHex, keyId });
-  // An error may quote the body, so it stays encrypted with it.
-  if (bodies === "stored" && keyId !== undefined)
-    return { ...line, error, sealed: { keyId, headers, payload: base64(stored.payload) } };
-  const open = await store.sealer.open({ consumer: row.consumer, digest }, stored);
-  if (bodies !== "redacted") return { ...line, headers: open.headers, payload: base64(open.payload) };
-  return {
-    ...line,
-    headers: redaction.headers(open.headers),
-    redacted: showPayload(redaction, open.payload),
-  };
 }
 
 const base64 = (payload: Uint8Array | null): string | null =>

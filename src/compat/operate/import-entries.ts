@@ -106,14 +106,8 @@ async function insert(connection: Connection, entry: ImportedEntry, position: st
   const text = await sealer.openText(entry.error);
   const error = text === entry.error ? await sealer.sealText(text) : entry.error;
   const { shape, group } = errorShape(code, text);
-  const who = [
-    consumer,
-    identity?.digest,
-    identity?.tenant,
-    identity?.producer,
-    identity?.id,
-    entry.rawIdentityText,
-  ];
+  const { digest, tenant, producer, id } = identity ?? {};
+  const who = [consumer, digest, tenant, producer, id, entry.rawIdentityText];
   const what = [key, type, bytes, fingerprint.digest, fingerprint.mode];
   const why = [
     code,

@@ -109,19 +109,10 @@ async function waitingIn(
   if (after !== undefined && !isRowId(after)) return [];
   // This gives rows to effects that are still in bundles.
   await listWaiting(store, { ...filterOf(filter), limit: 1 });
-  const values = [
-    queueOf(filter),
-    state,
-    filter.tenant,
-    filter.producer,
-    filter.effectId,
-    filter.key,
-    after,
-  ].map(comparable);
-  const rows = await query<WaitingRow & { oldState: old.EffectState }>(store, waitingSql, [
-    ...values,
-    within(limit, 1_000),
-  ]);
+  const { tenant, producer, effectId, key } = filter;
+  const texts = [queueOf(filter), state, tenant, producer, effectId, key, after].map(comparable);
+  const values = [...texts, within(limit, 1_000)];
+  const rows = await query<WaitingRow & { oldState: old.EffectState }>(store, waitingSql, values);
   return (await openErrors(store, rows)).map(({ oldState, ...row }) => ({
     ...row,
     state: oldState,

@@ -21,11 +21,9 @@ import {
   type OldRow,
   type OldShownEntry,
 } from "./entries.ts";
-import type { ExportedBodies } from "./export-entries.ts";
-import type { ImportOptions, ImportSummary } from "./import-entries.ts";
+import { exportEntries, type ExportedBodies } from "./export-entries.ts";
+import { importEntries, type ImportOptions, type ImportSummary } from "./import-entries.ts";
 import { Side, type BulkDecision, type Decisions, type ListOptions } from "./side.ts";
-import { exportEntries } from "./export-entries.ts";
-import { importEntries } from "./import-entries.ts";
 
 /** @deprecated Use `AdminOptions`. */
 export type QuarantineOptions = AdminOptions;

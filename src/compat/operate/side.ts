@@ -127,11 +127,8 @@ export class Side {
 
   /** The queues that have entries. */
   async queues(): Promise<readonly string[]> {
-    const rows = await query<{ queue: string }>(
-      this.#store,
-      `select distinct q.queue from inbox.quarantine q where ${this.#own}`,
-    );
-    return rows.map(({ queue }) => queue);
+    const sql = `select distinct q.queue from inbox.quarantine q where ${this.#own}`;
+    return (await query<{ queue: string }>(this.#store, sql)).map(({ queue }) => queue);
   }
 
   /** Records the decision only. Entries that cannot be retried count, and are skipped later. */
