@@ -74,11 +74,8 @@ export async function findIgnored(place: RouteInSchema, given: HistoryRange): Pr
   const { from: since, until, type } = checkedRange({ history: given });
   const history = await historyOfRoute(consumer, place);
   const now = (await databaseTime(store)).getTime() + 1;
-  const filter = {
-    outcome: "ignored",
-    since,
-    until: new Date(Math.min(now, until?.getTime() ?? now)),
-  } as const;
+  const end = new Date(Math.min(now, until?.getTime() ?? now));
+  const filter = { outcome: "ignored", since, until: end } as const;
   const chosen = (counts: ApplyCounts): AsyncIterable<Message> =>
     choose({ ...place, history }, { ...filter, type }, counts);
   const leftOut = { ...noCounts };
@@ -127,12 +124,7 @@ export async function findIgnored(place: RouteInSchema, given: HistoryRange): Pr
     return { decision, ...counts, paused };
   }
   // A gap is only worth a warning here, so it must not cost a reading of the whole ledger.
-  const gaps = await findGaps(history, {
-    from: since,
-    until: filter.until,
-    withIgnored: true,
-    sample: 2_000,
-  });
+  const gaps = await findGaps(history, { from: since, until: end, withIgnored: true, sample: 2_000 });
   return { wouldRun, leftOut, gaps, apply };
 }
 
@@ -148,10 +140,8 @@ async function* choose(
     const group = all.filter(
       (kept): kept is KeptMessage & { message: Message } => kept.message !== undefined,
     );
-    const known = await findKnown(
-      history,
-      group.map(({ message }) => message),
-    );
+    const messages = group.map(({ message }) => message);
+    const known = await findKnown(history, messages);
     for (const { message, settled } of group) {
       if (settled.length > 0 || known.has(message)) counts.known++;
       else if (isIgnoredBy(route, route.definition.handler, message)) counts.stillIgnored++;

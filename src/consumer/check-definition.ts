@@ -222,10 +222,8 @@ function checkDestination(_name: string, destination: DestinationDefinition): vo
 }
 
 function checkSchema(schema: unknown): void {
-  if (
-    schema !== undefined &&
-    typeof (schema as StandardSchemaV1 | null)?.["~standard"]?.validate !== "function"
-  )
+  if (schema === undefined) return;
+  if (typeof (schema as StandardSchemaV1 | null)?.["~standard"]?.validate !== "function")
     refuseOption("validate must be a Standard Schema, such as one of Zod", schema);
 }
 

@@ -168,16 +168,10 @@ function createConsumer(given: ConsumerDefinition, url: string | undefined): Con
 
   const used = (): Session => Object.assign(current(), { isInUse: true });
   const open = (): Promise<OpenConsumer> => used().open();
-  const routes = new Map(
-    Object.keys(definition.routes).map((name) => [
-      name,
-      createRoute(
-        name,
-        async () => (await open()).routes.get(name)!,
-        () => (log ??= createLog(definition.logger, definition.payloadKeys !== undefined)),
-      ),
-    ]),
-  );
+  const ownLog = (): Log => (log ??= createLog(definition.logger, definition.payloadKeys !== undefined));
+  const routeOf = (name: string): Route =>
+    createRoute(name, async () => (await open()).routes.get(name)!, ownLog);
+  const routes = new Map(Object.keys(definition.routes).map((name) => [name, routeOf(name)]));
 
   const consumer: Consumer & Insides = {
     name: definition.name,

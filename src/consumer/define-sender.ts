@@ -65,13 +65,8 @@ function webhookOf(sender: SenderDefinition, options: SenderOptions): Webhook {
   const { receiver: _1, as4: _2, ...ofWebhook } = webhookNames;
   const needs = Object.fromEntries((sender.needs ?? []).map((name) => [name, true] as const));
   const ofFormat = { ...partNames, producer: true } as const;
-  checkNames(`${sender.name}: `, options, {
-    ...ofWebhook,
-    ...ofFormat,
-    ...needs,
-    secret: true,
-    toleranceMs: true,
-  });
+  const known = { ...ofWebhook, ...ofFormat, ...needs, secret: true, toleranceMs: true } as const;
+  checkNames(`${sender.name}: `, options, known);
   const { secret, toleranceMs, producer, verify } = options;
   if (verify !== undefined && (secret ?? toleranceMs) !== undefined)
     throw invalidOption(
@@ -84,14 +79,8 @@ function webhookOf(sender: SenderDefinition, options: SenderOptions): Webhook {
   const needed = among(needs);
   const made = sender.format({ ...needed, secret: firstSecret(secret), producer });
   const format = withParts(options, toFormat(made));
-  const chosen: ChosenSender = {
-    sender,
-    format,
-    secret,
-    toleranceMs,
-    needed,
-    formatOptions: Object.keys(among(ofFormat)),
-  };
+  const formatOptions = Object.keys(among(ofFormat));
+  const chosen: ChosenSender = { sender, format, secret, toleranceMs, needed, formatOptions };
   const preset = {
     ...(!sender.repeats && { keepFailed: true }),
     storeAfterMs: storeAfterMsOf(sender),

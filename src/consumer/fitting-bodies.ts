@@ -72,16 +72,9 @@ function isLostInJson(issue: StandardSchemaV1.Issue, json: unknown): boolean {
   const value = pathOf(issue).map(String).reduce(property, json);
   if (typeof value !== "string") return false;
   // Zod, Valibot and ArkType name a class in `expected`. Zod has none for a union or a check of your own.
-  const { expected, code, type } = issue as {
-    readonly expected?: unknown;
-    readonly code?: unknown;
-    readonly type?: unknown;
-  };
+  const { expected, code, type } = issue as Partial<Record<"expected" | "code" | "type", unknown>>;
   if (typeof expected === "string" && className.test(expected)) return true;
-  if (
-    type === "custom" ||
-    (code === "custom" && /^(?:Invalid input|Input not instance of .*)$/.test(issue.message))
-  )
-    return true;
+  if (type === "custom") return true;
+  if (code === "custom" && /^(?:Invalid input|Input not instance of .*)$/.test(issue.message)) return true;
   return isoTime.test(value) && (code === "invalid_union" || /\bdate\b/i.test(issue.message));
 }

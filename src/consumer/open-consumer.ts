@@ -54,17 +54,8 @@ export async function openConsumer(
 
 async function makeParts(definition: ConsumerDefinition, setup: Setup): Promise<Omit<OpenConsumer, "close">> {
   const { name, routes: defined, destinations = {}, pool: _, orm: makeOrm, ...rest } = definition;
-  const {
-    schema,
-    schemas,
-    payloadKeys,
-    prepare,
-    stopTimeoutMs,
-    workerLeaseMs,
-    stalledAfterMs,
-    listen,
-    ...options
-  } = rest;
+  const { schema, schemas, payloadKeys, prepare, ...ofRoutes } = rest;
+  const { stopTimeoutMs, workerLeaseMs, stalledAfterMs, listen, ...options } = ofRoutes;
   if (schemas !== undefined && typeof schema !== "function")
     throw invalidOption("schemas is for a consumer whose schema is a function.");
   const pool = await poolOf(definition, setup);

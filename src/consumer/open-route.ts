@@ -93,7 +93,7 @@ export class OpenRoute {
     this.#handler = read.bind(handler as Handler);
     this.#parts = parts;
     this.#ofRun = { ...parts.worker, mode, maxInHand, maxInHandBytes, kept };
-    const route: DeclaredRoute = {
+    this.#route = {
       name,
       names: this.names,
       storesAs: this.storesAs,
@@ -113,10 +113,9 @@ export class OpenRoute {
       transactions: transactions ?? (typeof handler === "function" ? "own" : "shared"),
       logger: log,
       [declared]: true,
-      [ofRoute]: route,
+      [ofRoute]: this.#route,
     } as const;
     this.options = options;
-    this.#route = route;
     this.inbox = this.#checked(() => this.#build(options, parts.share));
     parts.setup.onClose(() => requestsOf(this.inbox)!.close());
   }

@@ -87,22 +87,15 @@ export interface OpenReplay {
 export async function openReplay(
   given: RouteReplayPlanOptions & Pick<RouteReplayOptions, "handler">,
 ): Promise<OpenReplay> {
-  const {
-    consumer,
-    policy,
-    source: make,
-    handler,
-    allowMissingTenant,
-    allowDoubts,
-    allowMissingSchema,
-  } = given;
+  const { consumer, policy, source: make, handler, allowDoubts, allowMissingSchema } = given;
   const target = replayTarget(policy);
   const name = showValue(consumer.name);
-  if (consumer.name !== target.of && consumer.name !== target.consumer)
+  const isOwn = consumer.name === target.consumer;
+  if (consumer.name !== target.of && !isOwn)
     throw invalidOption(
       `The module declares ${name}, which is neither the original nor the consumer that the replay builds.`,
     );
-  if (handler !== undefined && consumer.name === target.consumer)
+  if (handler !== undefined && isOwn)
     throw invalidOption(
       `The replay runs as ${name}, whose messages must reach its own handler. Give no other handler.`,
     );
@@ -114,7 +107,6 @@ export async function openReplay(
   const home = isSchemaStores(all) ? { store: all.home, others: await all.list() } : undefined;
   const warn = given.onWarning ?? ((text: string) => log.warn(text));
   const parts = { route, routes: [...routes.values()], store, home, warn };
-  const isOwn = consumer.name === target.consumer;
   const isHistory = typeof make === "object" && make !== null && "history" in make;
   const source: ReplaySource & { readonly until?: Date } =
     typeof make === "function"
@@ -138,7 +130,7 @@ export async function openReplay(
         // The original's history has these messages already.
         ...(!isOwn && { historyMs: undefined }),
       }),
-      allowMissingTenant,
+      allowMissingTenant: given.allowMissingTenant,
     },
     basis: declaredBasis({ home, allowDoubts, allowMissingSchema }),
     warn,

@@ -136,14 +136,10 @@ function readAgain(
   const read = readByRoute(route, { body, headers: given.headers ?? headers }, format);
   const after = partsOf(route, read);
   const fault = given.payload === undefined ? undefined : faultIn(read);
-  if (entry.messageId === undefined)
-    return {
-      read,
-      fault,
-      found: { ...after, id: after.id ?? idWithoutTenant(read) },
-      doubtful: [],
-      time: after.time,
-    };
+  if (entry.messageId === undefined) {
+    const found = { ...after, id: after.id ?? idWithoutTenant(read) };
+    return { read, fault, found, doubtful: [], time: after.time };
+  }
   const old = readByRoute(route, { body: payload, headers }, format);
   const before = partsOf(route, old);
   const counted = partNames.filter((part) => (before[part] ?? "") === (arrived[part] ?? ""));
@@ -160,10 +156,8 @@ function readAgain(
 
 /** The id of a message that lacks only its tenant or its producer. */
 function idWithoutTenant(read: Received | undefined): string | undefined {
-  const id =
-    read !== undefined && isRejected(read) && read.rejected.code === "no-identity"
-      ? read.identity.id
-      : undefined;
+  if (read === undefined || !isRejected(read) || read.rejected.code !== "no-identity") return undefined;
+  const { id } = read.identity;
   return typeof id === "string" && id !== "" ? id : undefined;
 }
 

@@ -1,5 +1,6 @@
 import type { MessageInput } from "../message/message.ts";
 import { groupBy } from "../util/group-by.ts";
+import { chunksOf } from "../util/in-parallel.ts";
 import type { Play } from "./play.ts";
 
 /** Something that happens to messages in production. Afterwards all tables must hold what they hold when each message comes once. */
@@ -73,9 +74,7 @@ export const cases = {
   "at-once": {
     name: "different messages at once do not overwrite each other",
     async play(play) {
-      const lists = byKey(play.messages);
-      for (let from = 0; from < lists.length; from += mostAtOnce)
-        await play.overlap(lists.slice(from, from + mostAtOnce));
+      for (const lists of chunksOf(byKey(play.messages), mostAtOnce)) await play.overlap(lists);
     },
     problem: "Messages that are handled at the same time overwrite each other's changes.",
     fix: 'Read rows with "select … for update" before you change them, or change them in one statement: set balance = balance + $1. To insert a row only once, use a unique index and "on conflict".',

@@ -1,5 +1,7 @@
 import type { Table, Tables } from "./tables.ts";
 
+type Row = Table["rows"][number];
+
 /** How a table differs from what it should hold. */
 export interface Difference {
   readonly table: string;
@@ -24,7 +26,7 @@ export function differencesBetween(
     const got = found.get(table) ?? { ...want, rows: [] };
     if (except.has(table)) return [];
     const compared = want.columns.map((column) => !except.has(`${table}.${column}`));
-    const keyOf = (row: Table["rows"][number]): string => JSON.stringify(row.filter((_, at) => compared[at]));
+    const keyOf = (row: Row): string => JSON.stringify(row.filter((_, at) => compared[at]));
     const missing = without(want.rows, got.rows, keyOf);
     const extra = without(got.rows, want.rows, keyOf);
     if (missing.length + extra.length === 0) return [];
@@ -35,11 +37,7 @@ export function differencesBetween(
 }
 
 /** The rows that `others` does not have, or has less often. */
-function without(
-  rows: Table["rows"],
-  others: Table["rows"],
-  keyOf: (row: Table["rows"][number]) => string,
-): Table["rows"] {
+function without(rows: readonly Row[], others: readonly Row[], keyOf: (row: Row) => string): readonly Row[] {
   const counts = new Map<string, number>();
   for (const row of others) counts.set(keyOf(row), (counts.get(keyOf(row)) ?? 0) + 1);
   return rows.filter((row) => {
@@ -57,7 +55,7 @@ function placesOf(table: string, want: Table, got: Table): readonly string[] {
   return columns.length === 0 ? [table] : columns.map((column) => `${table}.${column}`);
 }
 
-function shown(columns: Table["columns"], row: Table["rows"][number]): string {
+function shown(columns: Table["columns"], row: Row): string {
   const text = columns.map((column, at) => `${column} ${row[at] ?? "null"}`).join(", ");
   return text.length > mostCharacters ? `${text.slice(0, mostCharacters)}…` : text;
 }

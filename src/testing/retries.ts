@@ -126,11 +126,8 @@ export class Retries {
     for (let round = 1; before !== ""; round++) {
       const running: Work[] = [];
       try {
-        const starts = [
-          ...this.#workers.values(),
-          ...(await this.#storage.workers()),
-          ...(work ? [work] : []),
-        ];
+        const starts = [...this.#workers.values(), ...(await this.#storage.workers())];
+        if (work) starts.push(work);
         for (const start of starts) running.push(start(draining));
         await this.#hurryUntil(Promise.all(running.map(({ finished }) => finished)));
       } finally {
@@ -194,11 +191,8 @@ export class Retries {
   async #hurry(store: StoreCore, destinations: readonly string[]): Promise<readonly Hurried[]> {
     const hurried = await transaction(store, async (connection) => {
       const rows = await connection.rows<Hurried>(hurrySql, [textArray(destinations.map(destinationQueue))]);
-      if (rows.length > 0)
-        await lookAgain(
-          connection,
-          rows.map(({ position }) => position),
-        );
+      const positions = rows.map(({ position }) => position);
+      if (positions.length > 0) await lookAgain(connection, positions);
       return rows;
     });
     for (const queue of new Set(hurried.map((row) => row.queue))) await hint(store, queue);

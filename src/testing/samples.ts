@@ -25,14 +25,7 @@ export function samplesFrom(given: readonly SampleMessage[], partsIn?: PartsIn):
     const id = sample.id ?? (ids.has(found.id) ? undefined : found.id) ?? plain.id;
     ids.add(id);
     const { tenant = found.tenant, key = found.key, type = found.type, time = found.time } = sample;
-    return {
-      ...plain,
-      id,
-      producer: sample.producer ?? found.producer ?? plain.producer,
-      tenant,
-      key,
-      type,
-      time,
-    };
+    const producer = sample.producer ?? found.producer ?? plain.producer;
+    return { ...plain, id, producer, tenant, key, type, time };
   });
 }

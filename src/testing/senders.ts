@@ -1,7 +1,7 @@
 import type { HttpReceiver } from "../webhooks/receiver.ts";
 import { firstSecret } from "../webhooks/verify/verify.ts";
 import type { OpenRoute } from "../consumer/open-route.ts";
-import { forRoute, partsFound } from "../consumer/route-message.ts";
+import { forRoute, partsFound, type Parts } from "../consumer/route-message.ts";
 import type { Route } from "../consumer/route.ts";
 import { receive } from "../inbox/calls/receive.ts";
 import type { MessageHandler } from "../inbox/handler.ts";
@@ -44,8 +44,7 @@ export class Senders {
   /** The same for a route. */
   async deliverTo(route: Route, parts: OpenRoute, given: TestMessage): Promise<Processed<unknown>> {
     const draft = receive({ producer: "test", ...given });
-    const found = isRejected(draft) ? {} : partsFound(parts, draft, parts.path);
-    const { producer = "test" } = found;
+    const { producer = "test" }: Parts = isRejected(draft) ? {} : partsFound(parts, draft, parts.path);
     const message = forRoute(parts, { producer, ...given });
     return this.#send(parts.inbox.consumer, message, () => route.process(message));
   }
@@ -84,10 +83,8 @@ export class Senders {
       secret = firstSecret((own ?? chosen)?.secret) || undefined,
       url = parts.path,
     } = webhook;
-    return this.#post(
-      receiver,
-      signedRequests({ ...webhook, scheme, secret, url } as RouteWebhook, false, chosen),
-    );
+    const request = signedRequests({ ...webhook, scheme, secret, url } as RouteWebhook, false, chosen);
+    return this.#post(receiver, request);
   }
 
   async #post(receiver: Receiver, request: () => Request): Promise<Response> {

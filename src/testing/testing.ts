@@ -85,12 +85,8 @@ export function certification(
   const { ignore = [], url = process.env["DATABASE_URL"] || undefined } = given;
   if (!Array.isArray(given.messages) || given.messages.length < 2)
     throw invalidOption("messages must be a list of at least two messages, best about the same rows.");
-  const { cases } = certify({
-    consumer,
-    messages: samplesFrom(given.messages, consumer.partsIn),
-    ignore: new Set(ignore),
-    url,
-  });
+  const messages = samplesFrom(given.messages, consumer.partsIn);
+  const { cases } = certify({ consumer, messages, ignore: new Set(ignore), url });
   return cases.map(({ name, check }) => ({
     name,
     async run() {

@@ -111,14 +111,12 @@ export async function dryRun(
   options: DryRunOptions = {},
 ): Promise<DryRun> {
   withKnownNames("dryRun: ", options, { values: true });
-  const item = itemOf(context, given, handler);
+  const message = receive(given);
+  if (isRejected(message)) throw new InboxError("decision-needs", message.rejected.text);
+  const item = newItem(context, message, { handler, onSettled: () => undefined });
   const ignored = ignoring(context, item);
-  if (ignored !== false)
-    return {
-      answer: ignored === true ? { kind: "done" } : failed(context, ignored),
-      statements: [],
-      effects: [],
-    };
+  if (ignored === true) return { answer: { kind: "done" }, statements: [], effects: [] };
+  if (ignored !== false) return { answer: failed(context, ignored), statements: [], effects: [] };
   for (;;) {
     const tried = await dryRunOnce(context, item, options);
     if (tried !== "again") return tried;
@@ -155,12 +153,6 @@ async function dryRunOnce(
     interrupt.close();
     await tx.rollback();
   }
-}
-
-function itemOf(context: LaneContext, given: Given, handler: Handler): Item {
-  const message = receive(given);
-  if (isRejected(message)) throw new InboxError("decision-needs", message.rejected.text);
-  return newItem(context, message, { handler, onSettled: () => undefined });
 }
 
 /** Runs the handler. `failure`: what would keep its work from being committed. */

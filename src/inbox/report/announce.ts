@@ -75,12 +75,9 @@ function compareRoutes({ settings, tally }: LaneContext, item: Item, { outcome, 
   const { watch, name: route } = settings.route!;
   const { digest, id } = item;
   if (item.ignoring === true) return;
+  const isStoredCopy = outcome === "stored" && waitsFor === undefined;
   if (outcome === "applied") watch.applied(tally.routeNotes!, route, digest);
-  else if (
-    outcome === "duplicate" ||
-    outcome === "superseded" ||
-    (outcome === "stored" && waitsFor === undefined)
-  )
+  else if (outcome === "duplicate" || outcome === "superseded" || isStoredCopy)
     watch.skipped(tally.routeNotes!, digest, { route, id });
 }
 
@@ -139,11 +136,8 @@ function logFailure(
     log.repeated("warn", kind, `${consumer} failed on ${which}: ${what}${inRoute(context)}`);
   else {
     const line = `${consumer} put ${which} into quarantine: ${what.replace(/\.$/, "")}`;
-    log.repeated(
-      "error",
-      kind,
-      `${line}${inRoute(context)}. See: ${printedCommand(context.store.schema, "quarantine list --groups", { route: route?.name })}`,
-    );
+    const command = printedCommand(context.store.schema, "quarantine list --groups", { route: route?.name });
+    log.repeated("error", kind, `${line}${inRoute(context)}. See: ${command}`);
   }
   // A conflict is a second message with the id of one that may be applied.
   if (context.recent.failed(outcome === "conflict" ? undefined : message, error))

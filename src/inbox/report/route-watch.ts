@@ -140,14 +140,8 @@ export class RouteWatch {
     const reports = this.#routes
       .flatMap(({ name: route, names, historyMs }) => {
         const own = sample.filter(([, seen]) => seen.route === route).map(([digest]) => shortDigest(digest));
-        return names.map((source, at) => ({
-          source,
-          route,
-          historyMs,
-          openMs,
-          turnsAway: this.#turnsAway.get(route),
-          applied: at === 0 ? own : [],
-        }));
+        const report = { route, historyMs, openMs, turnsAway: this.#turnsAway.get(route) };
+        return names.map((source, at) => ({ source, ...report, applied: at === 0 ? own : [] }));
       })
       .filter(({ applied }) => !isReported || applied.length > 0);
     if (reports.length > 0) await reportRoutes(store, consumer, reports);

@@ -29,10 +29,7 @@ export async function watchDuplicates(store: StoreCore, log: Log): Promise<void>
       log.warn(describeIdFault(facts));
     }
   } catch (error) {
-    log.repeated(
-      "warn",
-      "duplicates",
-      `The inbox could not find out whether a producer has stopped sending duplicates: ${log.textOf(error)}`,
-    );
+    const text = "The inbox could not find out whether a producer has stopped sending duplicates";
+    log.repeated("warn", "duplicates", `${text}: ${log.textOf(error)}`);
   }
 }

@@ -129,10 +129,7 @@ export function createProgress(parts: ProgressParts): Progress {
     const { acknowledged, oldestInHand } = counts();
     const done = (mark: Mark): boolean =>
       acknowledged >= mark.acknowledged && (oldestInHand === undefined || oldestInHand > mark.taken);
-    for (let first = marks[0]; first !== undefined && done(first); first = marks[0]) {
-      reachedAt = first.at;
-      marks.shift();
-    }
+    while (marks[0] !== undefined && done(marks[0])) reachedAt = marks.shift()!.at;
   }
 
   async function report(): Promise<void> {
@@ -195,22 +192,17 @@ export function createProgress(parts: ProgressParts): Progress {
       .catch((error: unknown) => {
         // Without a report, ids are kept longer. Nothing is lost. If the database is away, the run logs that.
         if (isStoreAway(error)) return;
-        log.repeated(
-          "warn",
-          "progress",
-          `The progress of ${source.name} was not reported: ${log.textOf(error)}`,
-        );
+        const text = `The progress of ${source.name} was not reported: ${log.textOf(error)}`;
+        log.repeated("warn", "progress", text);
       })
       .finally(() => (reporting = undefined));
   };
 
   return {
     start() {
-      timer = setInterval(tick, everyMs);
-      timer.unref();
+      timer = setInterval(tick, everyMs).unref();
       // Soon, so that a source does not look abandoned after a restart.
-      first = setTimeout(tick, everyMs / 15);
-      first.unref();
+      first = setTimeout(tick, everyMs / 15).unref();
       const quickMs = lookEveryMs(parts.stalledAfterMs);
       if (quickMs >= everyMs) return;
       quickTimer = setInterval(() => {

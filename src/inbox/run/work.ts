@@ -82,15 +82,8 @@ export interface WorkParts {
 }
 
 /** Handles the messages of one consumer that are in the waiting queue. */
-export function workPending({
-  context,
-  handler,
-  options,
-  wakers,
-  share,
-  routing,
-  createWorker,
-}: WorkParts): Work {
+export function workPending(parts: WorkParts): Work {
+  const { context, handler, options, wakers, share, routing, createWorker } = parts;
   const { name, settings, upkeep } = context;
   const outcomes = new OutcomeCounter();
   const startedAt = performance.now();
