@@ -3,9 +3,28 @@ import type { RunStats } from "../../inbox/run/run.ts";
 import { counted, countsOf } from "./table.ts";
 
 /** What `inbox run` prints at its end, in this order. */
-export type RunSummary = Readonly<ReturnType<typeof summaryOf>>;
+export interface RunSummary {
+  readonly deliveries: number;
+  readonly applied: number;
+  readonly duplicates: number;
+  /** Messages that came after a newer version. */
+  readonly superseded: number;
+  /** Deliveries of messages that were stored before. */
+  readonly stored: number;
+  /** Messages that this run stored: they wait for another attempt, or for an earlier message. */
+  readonly waiting: number;
+  readonly conflicts: number;
+  readonly rejected: number;
+  readonly late: number;
+  /** Attempts that are repeated. */
+  readonly busy: number;
+  readonly failed: number;
+  readonly durationMs: number;
+  /** Deliveries per second, without those that were returned at the end. */
+  readonly rate: number;
+}
 
-export function summaryOf({ deliveries, outcomes, pending, durationMs }: RunStats) {
+export function summaryOf({ deliveries, outcomes, pending, durationMs }: RunStats): RunSummary {
   const handled = Object.values(outcomes).reduce((sum, count) => sum + count, 0);
   const both = (outcome: Outcome): number => outcomes[outcome] + pending.outcomes[outcome];
   const { applied, duplicate, superseded, conflict, rejected, late } = pending.outcomes;
@@ -14,21 +33,16 @@ export function summaryOf({ deliveries, outcomes, pending, durationMs }: RunStat
     deliveries,
     applied: both("applied"),
     duplicates: both("duplicate"),
-    /** Messages that came after a newer version. */
     superseded: both("superseded"),
-    /** Deliveries of messages that were stored before. */
     stored: outcomes.stored - pending.stored,
-    // Messages that this run stored: they wait for another attempt, or for an earlier message.
     // What an earlier run had stored may be among what was finished.
     waiting: Math.max(0, pending.stored - finished),
     conflicts: both("conflict"),
     rejected: both("rejected"),
     late: both("late"),
-    /** Attempts that are repeated. */
     busy: both("busy"),
     failed: both("failed"),
     durationMs: Math.round(durationMs),
-    /** Deliveries per second, without those that were returned at the end. */
     rate: durationMs === 0 ? 0 : Math.round((handled * 1_000) / durationMs),
   };
 }

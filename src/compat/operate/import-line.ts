@@ -98,7 +98,14 @@ function jsonObject(text: string, refuse: Refuse): JsonObject {
   throw refuse("it is not a JSON object.");
 }
 
-function fieldsOf(value: JsonObject, refuse: Refuse) {
+interface Fields {
+  text(name: string, maxBytes: number, mayBeEmpty?: boolean): string;
+  optionalText(name: string, maxBytes: number): string | undefined;
+  count(name: string, least: number): number;
+  time(name: string): Date;
+}
+
+function fieldsOf(value: JsonObject, refuse: Refuse): Fields {
   const text = (name: string, maxBytes: number, mayBeEmpty = false): string => {
     const given = value[name];
     const fits =
@@ -111,15 +118,14 @@ function fieldsOf(value: JsonObject, refuse: Refuse) {
   };
   return {
     text,
-    optionalText: (name: string, maxBytes: number): string | undefined =>
-      value[name] === undefined ? undefined : text(name, maxBytes, true),
-    count(name: string, least: number): number {
+    optionalText: (name, maxBytes) => (value[name] === undefined ? undefined : text(name, maxBytes, true)),
+    count(name, least) {
       const given = value[name];
       if (typeof given === "number" && Number.isInteger(given) && given >= least && given <= maxCount)
         return given;
       throw refuse(`${name} must be a whole number from ${least} to ${maxCount}, not ${showValue(given)}.`);
     },
-    time(name: string): Date {
+    time(name) {
       const given = value[name];
       const fits = typeof given === "string" && /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/.test(given);
       const time = new Date(fits ? given : Number.NaN);
