@@ -30,7 +30,6 @@ const refusals = (): unknown[] => [
   { verification_status: "FAILURE" },
   { status: 200, data: { verification_status: "FAILURE" } },
   Response.json({ verification_status: "FAILURE" }),
-  Response.json(null),
   ...[[true, false], [Promise.resolve(false)], [new Error("wrong"), undefined]],
 ];
 

@@ -1,4 +1,4 @@
-import { readJson } from "../../message/json-document.ts";
+import { jsonOf } from "../../message/json-document.ts";
 import { isError } from "../../util/is-error.ts";
 import { holdsWhenCheckedAgain } from "./check-again.ts";
 import { isDecodedEvent } from "./decoded-event.ts";
@@ -63,6 +63,5 @@ async function whole(result: unknown): Promise<unknown> {
   if (Array.isArray(result)) return Promise.all(result);
   if (!isResponse(result) || saysNo(result) || result.bodyUsed) return result;
   const text = (await result.text()).trim();
-  const document = readJson(text);
-  return typeof document === "string" ? text || undefined : document.value;
+  return jsonOf(text) ?? (text || undefined);
 }
