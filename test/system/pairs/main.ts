@@ -137,8 +137,9 @@ function judge({ names: one, played, before, differences = [] }: Result): void {
 }
 
 try {
+  // Two players in all. More would overload two cores, and the cases would differ by their timing.
   for (const release of options.against ? [options.release, options.against] : [options.release])
-    stages.push(await openStage(release, server.url, directory));
+    stages.push(await openStage(release, server.url, directory, options.against ? 1 : 2));
   // These wait the longest, and would leave the machine idle at the end.
   const isLong = (one: Case): number => Number(one.includes("silent-database") || one.includes("slow"));
   const left = cases.toSorted((one, other) => isLong(other) - isLong(one));

@@ -17,8 +17,6 @@ export interface Stage {
   close(): void;
 }
 
-const processes = 2;
-
 /** The commands have no entry point that a program can import, so the player names their files. */
 const commandsOf = (root: string): Plugin => ({
   name: "commands",
@@ -33,6 +31,7 @@ export async function openStage(
   release: Released | undefined,
   server: string,
   directory: string,
+  processes: number,
 ): Promise<Stage> {
   const root = release ? releasedPackage(release) : join(import.meta.dirname, "../../..");
   const template = `pairs_${release ?? "tree"}`;

@@ -100,6 +100,15 @@ export const exceptions: readonly Exception[] = [
         .some(({ sentAt, answeredAt }) => sentAt < one!.sentAt && one!.sentAt < answeredAt),
   },
   {
+    promises: ["nothing is applied twice"],
+    guide: limits,
+    sentence: "With `idempotent()`, no id stops the second run.",
+    applies: (world, { deliveries }) =>
+      world.has("idempotent") &&
+      world.has("many-schemas") &&
+      deliveries.some((one) => met(world, one, "locked-schema")),
+  },
+  {
     promises: ["an answer is true", "a refusal is not a 2xx"],
     guide: limits,
     sentence: "the repeat of a stored webhook gets 202 even if no worker runs.",
