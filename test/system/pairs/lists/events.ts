@@ -45,10 +45,12 @@ async function lockOtherQueue(world: World): Promise<void> {
 const hasRun = ({ journal }: World): boolean =>
   journal.runs.some(({ phase, end }) => phase === "during" && end !== "broken");
 
-/** A correction needs applied letters, and `accept` only stores them. */
+/** A correction needs three applied letters. `accept` only stores them, and without a worker those that failed still wait. */
 const correcting: Event = {
   needs: ["history"],
-  prepare: async (world) => world.has("accept") && world.fleet.drain(),
+  async prepare(world) {
+    if (world.has("accept") || (await world.database.bookings()).length < 3) await world.fleet.drain();
+  },
 };
 
 export const events = {

@@ -26,13 +26,13 @@ export const drivers = {
     pool: (url, max) =>
       new pg.Pool({ connectionString: url, max, idleTimeoutMillis: 0 }).on("error", () => undefined),
   },
-  "postgres-js": { pool: (url, max) => postgresJs(url, { max, onnotice: () => undefined }) },
+  "postgres-js": { pool: (url, max) => postgresJs(url, { max, onnotice: () => undefined }), rareUnless: [] },
 } satisfies Record<string, Driver>;
 
 export const hosts = {
   service: { replicas: 1, worker: "service" },
   replicas: { replicas: 2, worker: "service", rareUnless: [] },
-  schedule: { replicas: 1, worker: "schedule" },
+  schedule: { replicas: 1, worker: "schedule", rareUnless: [] },
   function: { replicas: 2, worker: "nothing" },
 } satisfies Record<string, Host>;
 
@@ -72,7 +72,7 @@ export const features = {
     },
   },
   driver: drivers,
-  pool: { "usual-pool": {}, "small-pool": {} },
+  pool: { "usual-pool": { rareUnless: ["burst", "locked-table"] }, "small-pool": {} },
   host: hosts,
 } satisfies Record<string, Record<string, Feature | Way | Handler | Driver | Host>>;
 

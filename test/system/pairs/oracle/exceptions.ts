@@ -106,7 +106,8 @@ export const exceptions: readonly Exception[] = [
     applies: (world, { deliveries }) =>
       world.has("idempotent") &&
       world.has("many-schemas") &&
-      deliveries.some((one) => met(world, one, "locked-schema")),
+      world.has("locked-schema") &&
+      deliveries.some(({ answer }) => answer?.saysApplied === false),
   },
   {
     promises: ["an answer is true", "a refusal is not a 2xx"],
