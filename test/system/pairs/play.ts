@@ -136,9 +136,12 @@ async function course(world: World): Promise<void> {
   for (const name of new Set(pairsMetIn(world.job.names).flat()))
     if (entries[name].hasHappened?.(world) === false) oracle.fail("each entry happens", name);
   await noteRows(world, "at the end");
-  oracle.erased.clear();
-  for (const event of chosen) await event.finally?.(world);
-  await oracle.checkMarkers();
+  for (const event of chosen) {
+    // Letters that came after an erasure have its marker again.
+    oracle.erased.clear();
+    await event.finally?.(world);
+    await oracle.checkMarkers();
+  }
 }
 
 type Row = Awaited<ReturnType<World["operator"]["waiting"]>>[number];
