@@ -37,9 +37,9 @@ test("ignored messages are applied in order and once, whenever their sender repe
 
 test("another shape that is applied while the command runs is no conflict", async (t) => {
   const { open, bookings, admin } = await releases(t);
-  await open({ orders: ignoring })
-    .route("orders")
-    .processBatch([order("a"), order("b", { key: "b" })]);
+  const before = open({ orders: ignoring });
+  // In one batch, different keys would enter the history in any order.
+  for (const one of [order("a"), order("b", { key: "b" })]) await before.route("orders").process(one);
   const service = open({ orders: taking });
   const handler = async () =>
     void (await service.route("orders").process(order("b", { key: "b", payload: "2" })));
