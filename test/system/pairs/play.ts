@@ -136,10 +136,10 @@ async function course(world: World): Promise<void> {
   for (const name of new Set(pairsMetIn(world.job.names).flat()))
     if (entries[name].hasHappened?.(world) === false) oracle.fail("each entry happens", name);
   await noteRows(world, "at the end");
-  for (const event of chosen) {
+  for (const event of chosen.length > 0 ? chosen : [undefined]) {
     // Letters that came after an erasure have its marker again.
     oracle.erased.clear();
-    await event.finally?.(world);
+    await event?.finally?.(world);
     await oracle.checkMarkers();
   }
 }

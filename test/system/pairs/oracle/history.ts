@@ -44,8 +44,10 @@ const applied: Rule = function* (world, bookings) {
     const detail = `${statuses(world, letter)}, and is booked ${length} times`;
     if (isOwed(world, letter) && !isDone(world, bookings, letter))
       yield { promise: "nothing is lost", detail, about: letter };
-    if (length > (world.has("idempotent") ? journal.deliveriesOf(letter).length : 1))
-      yield { promise: "nothing is applied twice", detail, about: letter };
+    const tooMany = length - (world.has("idempotent") ? journal.deliveriesOf(letter).length : 1);
+    // Without `about`, no exception applies.
+    if (tooMany > 0)
+      yield { promise: "nothing is applied twice", detail, ...(tooMany === 1 && { about: letter }) };
 
     if (length > 0 && world.has("effects") && !journal.effects.has(letter.id))
       yield { promise: "each effect arrives", detail, about: letter };
@@ -73,7 +75,7 @@ const corrected: Rule = function* (world, bookings) {
     for (const letter of world.journal.letters) {
       const { length } = bookings.filter(({ by, id }) => by === name && id === letter.id);
       const detail = `the correction "${name}" has booked ${letter.id} ${length} times`;
-      if (length > 1) yield { promise: "nothing is applied twice", detail, about: letter };
+      if (length > 1) yield { promise: "nothing is applied twice", detail };
       if (length === 0 && ids.includes(letter.id))
         yield { promise: "a correction reaches each message", detail, about: letter };
     }
@@ -142,7 +144,10 @@ const answered: Rule = function* (world, bookings) {
     const wasRefused = journal.runs.some(
       (run) => request && run.request === request && run.end?.startsWith("refused"),
     );
-    if (wasRefused && answer.isTaken) yield { promise: "a refusal is not a 2xx", detail, about: delivery };
+    // A run that was rolled back has given no answer, and a newer version can come before the next one.
+    const isObsolete = answer.status === "204" && own.length === 0 && isSuperseded(world, bookings, letter);
+    if (wasRefused && answer.isTaken && !isObsolete)
+      yield { promise: "a refusal is not a 2xx", detail, about: delivery };
 
     // The run for a letter's last duplicate does not make up for an earlier copy.
     const dueAt =
