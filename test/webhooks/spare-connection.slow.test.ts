@@ -8,7 +8,7 @@ import { books, message, quietly, shop } from "../consumer/support.ts";
 import { cases, signed } from "../senders/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { faultProxy } from "../support/fault-proxy.ts";
-import { until } from "../support/wait.ts";
+import { gate, until } from "../support/wait.ts";
 
 async function counted(t: TestContext, storeAfterMs: number, connectTimeoutMs?: number) {
   const place = await shop(t);
@@ -88,6 +88,45 @@ test("a webhook is answered after one try to store it, and the second try still 
   ownPool.connect = () => silence.then(() => connect());
   const status = await send(1);
   answerAgain();
+  await consumer.close();
+  const { rows } = await pool.query("select message_id from inbox.waiting");
+  assert.deepEqual([status, rows], [503, [{ message_id: "evt_1" }]]);
+});
+
+/** What a pool with `connectionTimeoutMillis` does. */
+const timeOut = () => Promise.reject(new Error("timeout exceeded when trying to connect"));
+
+for (const limit of ["the inbox", "the pool"])
+  test(`webhooks that get no connection within the limit of ${limit} are stored afterwards, in order`, async (t) => {
+    const { consumer, send, pool, ownPool, logged } = await counted(t, 600_000, 2_000);
+    const connect = ownPool.connect.bind(ownPool);
+    const silence = gate();
+    ownPool.connect = limit === "the pool" ? timeOut : () => silence.opened.then(() => connect());
+    const statuses = [await send(1), await send(2), await send(3)];
+    ownPool.connect = connect;
+    silence.open();
+    await consumer.close();
+    const { rows } = await pool.query("select message_id from inbox.waiting order by position");
+    assert.deepEqual(statuses, [503, 503, 503]);
+    assert.deepEqual(
+      rows,
+      [1, 2, 3].map((n) => ({ message_id: `evt_${n}` })),
+    );
+    assert.match(logged.join("\n"), /"evt_1" could not be stored: .* tries again/);
+  });
+
+test("a webhook that meets a locked table, and then gets no connection, is still stored", async (t) => {
+  const { consumer, send, pool, ownPool } = await counted(t, 600_000);
+  const other = await pool.connect();
+  onTestEnd(t, () => other.release(true));
+  await other.query("begin; lock table inbox.message in exclusive mode");
+  const status = await send(1);
+  const connect = ownPool.connect.bind(ownPool);
+  const full = t.mock.fn(timeOut);
+  ownPool.connect = full;
+  await until(() => full.mock.callCount() >= 5);
+  ownPool.connect = connect;
+  await other.query("rollback");
   await consumer.close();
   const { rows } = await pool.query("select message_id from inbox.waiting");
   assert.deepEqual([status, rows], [503, [{ message_id: "evt_1" }]]);

@@ -1,30 +1,71 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { hasCode } from "../../errors.ts";
 import type { Inbox } from "../../inbox/inbox.ts";
 import type { Processed } from "../../inbox/outcome.ts";
 import type { Received } from "../../message/message.ts";
 import { delayAfter, type Delays } from "../../util/back-off.ts";
+import { Permits } from "../../util/permits.ts";
 
 const delays: Delays = { delayMs: 100, factor: 1.5, maxDelayMs: 10_000, jitter: 0.2 };
-/** About an hour. */
-const mostTries = 400;
+const longestMs = 3_600_000;
+/** Limits the memory that a silent database can fill. */
+const mostHeld = 1_000;
+
+/** Whether the wait for a connection has run out: ours, or that of the pool. A server that refuses, or a pool that has ended, fails at once. */
+function hasWaitedInVain({ error }: Processed): boolean {
+  if (!hasCode(error, "store-unavailable")) return false;
+  const { cause } = error as Error;
+  return cause === undefined || (cause instanceof Error && /timeout/i.test(cause.message));
+}
 
 /**
- * Stores a webhook whose id another transaction holds, as soon as that one has ended. Nothing says that it will apply the webhook: its process
- * may be killed, or it may have another event with this id. Resolves with the last outcome.
+ * Stores the webhooks of a route that found their id, a table or all connections held by others. Nothing says that the holder of an id will apply
+ * the webhook: its process may be killed, or it may have another event with this id.
  */
-export async function storeWhenFree<Data>(
-  inbox: Inbox<Data>,
-  one: Received,
-  source: string,
-): Promise<Processed> {
-  const leave = inbox.answers.inHand?.();
-  try {
-    for (let tries = 1; ; tries++) {
-      await sleep(delayAfter(delays, tries, Math.random));
-      const [kept] = await inbox.accept([one], { source });
-      if (kept!.outcome !== "busy" || tries === mostTries) return kept!;
+export class StoreWhenFree<Data> {
+  readonly #inbox: Inbox<Data>;
+  readonly #source: string;
+  /** Only the first webhook asks for a connection, and the others follow in order. */
+  readonly #turn = new Permits(1);
+  #held = 0;
+
+  constructor(inbox: Inbox<Data>, source: string) {
+    this.#inbox = inbox;
+    this.#source = source;
+  }
+
+  /** Whether to go on after this try to store a webhook. */
+  takes(tried: Processed): boolean {
+    return tried.outcome === "busy" || (hasWaitedInVain(tried) && this.#held < mostHeld);
+  }
+
+  /** Resolves with the outcome of the last try. */
+  async store(one: Received, tried: Processed): Promise<Processed> {
+    const leave = this.#inbox.answers.inHand?.();
+    const endAt = performance.now() + longestMs;
+    this.#held++;
+    try {
+      for (let tries = 1; ; tries++) {
+        if (hasWaitedInVain(tried)) tried = await this.#whenConnected(one, tried, endAt);
+        if (tried.outcome !== "busy" || performance.now() >= endAt) return tried;
+        await sleep(delayAfter(delays, tries, Math.random));
+        tried = await this.#try(one);
+      }
+    } finally {
+      this.#held--;
+      leave?.();
     }
-  } finally {
-    leave?.();
+  }
+
+  #whenConnected(one: Received, tried: Processed, endAt: number): Promise<Processed> {
+    return this.#turn.with(async () => {
+      while (performance.now() < endAt && hasWaitedInVain((tried = await this.#try(one))))
+        await sleep(delays.delayMs);
+      return tried;
+    });
+  }
+
+  async #try(one: Received): Promise<Processed> {
+    return (await this.#inbox.accept([one], { source: this.#source }))[0]!;
   }
 }

@@ -16,7 +16,7 @@ import type { HttpReceiverOptions, ReceiverSettings } from "../http-options.ts";
 import { storedResponse } from "../answer/stored-response.ts";
 import { webRequestOf, type AnyRequest } from "../read/served-request.ts";
 import { requestOf } from "./stored-request.ts";
-import { storeWhenFree } from "./store-when-free.ts";
+import { StoreWhenFree } from "./store-when-free.ts";
 import { keepRule, type Kept } from "./keep-rule.ts";
 import { troubleOf, waitingFor } from "./waiting-for.ts";
 
@@ -34,6 +34,7 @@ const foundNoConnection = ([one]: Outcome): boolean =>
 export class WaitingRequests<Data> {
   readonly #options: HttpReceiverOptions<Data>;
   readonly #settings: ReceiverSettings;
+  readonly #whenFree: StoreWhenFree<Data>;
   /** Unset for a declared receiver, whose name is its own. */
   readonly rivals: Rivals | undefined;
   /** The receiver's handler, for messages whose request is waiting. */
@@ -50,6 +51,7 @@ export class WaitingRequests<Data> {
   constructor(options: HttpReceiverOptions<Data>, settings: ReceiverSettings) {
     this.#options = options;
     this.#settings = settings;
+    this.#whenFree = new StoreWhenFree(options.inbox, settings.source);
     const { rivalsOf } = options.inbox.answers;
     this.rivals = rulesOf(options).infersHandlers
       ? rivalsOf?.(options as never, settings as never)
@@ -150,8 +152,11 @@ export class WaitingRequests<Data> {
     const messages = toStore.map(([one]) => one);
     for (const [i, kept] of (await inbox.accept(messages, { source })).entries()) {
       const [one, , rule] = toStore[i]!;
-      if (kept.outcome === "busy" && keepsAll) held.push(this.#keepWhenFree(one));
-      else if (kept.settle !== "ack") this.#reportLost(one, kept.error);
+      if (keepsAll && this.#whenFree.takes(kept)) {
+        const keeping = this.#keepWhenFree(one, kept);
+        if (kept.outcome === "busy") held.push(keeping);
+        else this.#reportLost(one, kept.error, true);
+      } else if (kept.settle !== "ack") this.#reportLost(one, kept.error);
       else if (rule.answer === "accepted") settled.set(one, kept);
       else if (rule.as !== "copy") this.#askForWorker();
     }
@@ -161,21 +166,28 @@ export class WaitingRequests<Data> {
   }
 
   /** Never rejects. */
-  async #keepWhenFree(one: Received): Promise<void> {
+  async #keepWhenFree(one: Received, tried: Processed): Promise<void> {
     try {
-      const { settle, error } = await storeWhenFree(this.#options.inbox, one, this.#settings.source);
+      const { settle, error } = await this.#whenFree.store(one, tried);
       if (settle !== "ack") this.#reportLost(one, error);
     } catch (error) {
       this.#reportLost(one, error);
     }
   }
 
-  #reportLost(one: Received, error: unknown): void {
+  #reportLost(one: Received, error: unknown, goesOn = false): void {
     const { log } = this.#options.inbox;
     const which = isRejected(one) ? "A webhook" : `Webhook ${showValue(one.id)}`;
     const text = `${which} could not be stored: ${log.textOf(error)}`;
-    if (!this.#settings.keepsCopy) log.error(`${text} Have its sender deliver it again.`);
-    else log.repeated("warn", "no copy", `${text} It is applied only if its sender repeats it.`);
+    const { keepsCopy } = this.#settings;
+    const ifLost = keepsCopy
+      ? "It is applied only if its sender repeats it."
+      : "Have its sender deliver it again.";
+    const advice = goesOn
+      ? "This process tries again. If it ends first, only the sender has the webhook."
+      : ifLost;
+    if (keepsCopy) log.repeated("warn", advice, `${text} ${advice}`);
+    else log.error(`${text} ${advice}`);
   }
 
   /** Without a worker, a copy that is sent by hand would otherwise be answered and never applied. */
