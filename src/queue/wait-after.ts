@@ -83,7 +83,7 @@ interface FailedInLine {
 }
 
 /** Decides whether the later webhooks of its key go on without it. */
-export function givesWay(failed: FailedInLine): boolean {
+export function letsOthersPass(failed: FailedInLine): boolean {
   if (failed.mayBePassed || failed.isRefused) return true;
   // A scheduled call would be over before its trials are.
   const isTooSlow = failed.isScheduled === true && failed.tookMs >= slowTryMs;

@@ -25,12 +25,10 @@ export function lineQuestion({ store, name, settings }: LaneContext, batch: Batc
   const asking = batch.filter(asks);
   const [first] = asking;
   if (first === undefined) return undefined;
-  const places = [{ schema: store.schema, queue: name.consumer }];
-  // They may have been kept in `home` while this tenant's schema was locked.
-  if (store.schemaFor !== undefined && store.schema !== homeName)
-    places.push({ schema: homeName, queue: detourName(name.consumer, store.schema) });
+  const isTenant = store.schemaFor !== undefined && store.schema !== homeName;
   return {
-    places,
+    own: { schema: store.schema, queue: name.consumer },
+    detour: isTenant ? { schema: homeName, queue: detourName(name.consumer, store.schema) } : undefined,
     sources: settings.route?.names ?? [first.source],
     failedToo: first.limit!.line!.failedToo,
     tenants: asking.map(({ tenant }) => tenant),

@@ -1,6 +1,6 @@
 import { errorToStore } from "../../message/error-text.ts";
 import { originText } from "../../message/origin.ts";
-import { givesWay, waitAfter } from "../../queue/wait-after.ts";
+import { letsOthersPass, waitAfter } from "../../queue/wait-after.ts";
 import { putOffMessage, type PutOffAnswer } from "../../store/queue/put-off.ts";
 import type { StoredMessage } from "../../store/queue/stored-message.ts";
 import { isOnTrial, type Item } from "../item.ts";
@@ -49,7 +49,7 @@ export async function putOff(
   const isFaultless = line !== undefined && (cause === "broken" || cause === "outside");
   const tookMs = line === undefined ? 0 : performance.now() - line.begunAt;
   const tried = { cause, tookMs, isScheduled: failure.isScheduled, isRefused: isRefusal(error) && !isTrial };
-  const isPassed = isFaultless && givesWay({ ...line, ...tried });
+  const isPassed = isFaultless && letsOthersPass({ ...line, ...tried });
   if (isFaultless && !isPassed) line.ofKey.isFailing = true;
   // Until it is passed, each later webhook of its key causes a try. These tries must not use up its days.
   const isPushed = line?.isFollowed === true && !isPassed && !isTrial;

@@ -4,10 +4,16 @@ import { onlyValue, queryCommitted, type StoreCore } from "../connection.ts";
 import { inSchema } from "../in-schema.ts";
 import type { Statement } from "../statement.ts";
 
+interface Place {
+  readonly schema: string;
+  readonly queue: string;
+}
+
 /** Asks whether stored webhooks come before some that have just arrived. */
 export interface LineQuestion {
-  /** The schemas and queues in which they may wait. */
-  readonly places: readonly { readonly schema: string; readonly queue: string }[];
+  readonly own: Place;
+  /** Where a tenant's webhooks were kept while its schema was locked. */
+  readonly detour?: Place | undefined;
   readonly sources: readonly string[];
   /** Whether those count that have failed, but not by themselves. */
   readonly failedToo: boolean;
@@ -17,20 +23,19 @@ export interface LineQuestion {
 
 /** Adds the question to a `select`, so that it costs no statement. */
 export function withLineColumn({ text, values = [] }: Statement, question: LineQuestion): Statement {
-  const { places, sources, failedToo, tenants, keys } = question;
+  const { own, detour, sources, failedToo, tenants, keys } = question;
   const $ = (n: number): string => `$${values.length + n}`;
   const given = `${$(1)}::text::text[], ${$(2)}::text::boolean, ${$(3)}::text::text[], ${$(4)}::text::text[]`;
-  const columns = places.map(
-    ({ schema }, i) =>
-      `, ${inSchema(i === 0 ? "inbox.first_waiting" : "inbox.first_kept", schema)}(${$(5 + i)}::text, ${given}) as line${i}`,
-  );
-  // Webhooks move from the second place to the first. Asked in that order, one of the two shows them.
-  columns.reverse();
+  const ask = (name: string, { schema }: Place, n: number): string =>
+    `${inSchema(name, schema)}(${$(n)}::text, ${given})`;
+  // Webhooks move from the detour to their own place. Asked in that order, one of the two shows them.
+  if (detour) text += `, ${ask("inbox.first_kept", detour, 6)} as line1`;
+  text += `, ${ask("inbox.first_waiting", own, 5)} as line0`;
   const more = [textArray(sources), String(failedToo), textArray(tenants), textArray(keys)];
-  return { text: text + columns.join(""), values: [...values, ...more, ...places.map(({ queue }) => queue)] };
+  return { text, values: [...values, ...more, own.queue, ...(detour ? [detour.queue] : [])] };
 }
 
-/** Reads the answer: for each key, the position of the first webhook that waits. 0: it waits in the second place. */
+/** Reads the answer: for each key, the position of the first webhook that waits. 0: it waits in the detour. */
 export function linesIn(rows: readonly unknown[], { keys }: LineQuestion): readonly (bigint | undefined)[] {
   const { line0, line1 } = rows[0] as Record<string, string | null | undefined>;
   const [own, other] = [line0, line1].map((text) => JSON.parse(text ?? "[]") as (string | null)[]);

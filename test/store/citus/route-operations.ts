@@ -74,13 +74,13 @@ export const routeOperations: Operations = {
     const failure = { code: "handler-failed", error: "no", delayMs: 600_000, attempts: 1 };
     for (const waiting of [{ failure }, { failure: undefined }])
       await acceptUnapplied(store, name, 100, [{ ...message, ...waiting, isCopy: true }]);
-    const places = [{ schema: store.schema, queue: name.consumer }];
+    const own = { schema: store.schema, queue: name.consumer };
     const tx = await store.begin(name, {
       isolation: "read committed",
       claimLockTimeoutMs: 100,
       workLockTimeoutMs: undefined,
       connectTimeoutMs: 60_000,
-      line: { places, sources: [""], failedToo: true, tenants: [""], keys: ["k"] },
+      line: { own, sources: [""], failedToo: true, tenants: [""], keys: ["k"] },
     });
     const held = await tx.holdCopies([message]);
     await Promise.all([tx.finish([message]), tx.commit()]);
