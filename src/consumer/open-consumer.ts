@@ -115,7 +115,7 @@ async function makeParts(definition: ConsumerDefinition, setup: Setup): Promise<
       const left = await webhooks.finish(store.driver, Math.max(...timeouts) + storingMs);
       if (left > 0)
         log.error(
-          `Consumer ${showValue(name)} stops with ${left} webhooks that are neither applied nor stored, because their statements hang. Have their senders deliver them again.`,
+          `Consumer ${showValue(name)} stops with ${left} webhooks that are neither applied nor stored. Have their senders deliver them again.`,
         );
     },
     async createRelay() {

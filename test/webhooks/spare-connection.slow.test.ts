@@ -10,7 +10,7 @@ import { onTestEnd } from "../support/cleanup.ts";
 import { faultProxy } from "../support/fault-proxy.ts";
 import { gate, until } from "../support/wait.ts";
 
-async function counted(t: TestContext, storeAfterMs: number, connectTimeoutMs?: number) {
+async function counted(t: TestContext, storeAfterMs: number, connectTimeoutMs?: number, more = {}) {
   const place = await shop(t);
   const url = new URL(place.url);
   const proxy = await faultProxy(t, { host: url.hostname, port: Number(url.port) });
@@ -20,7 +20,7 @@ async function counted(t: TestContext, storeAfterMs: number, connectTimeoutMs?: 
   // The pool's hooks also run for the connections beside it.
   const seen = { opened: 0 };
   pool.on("connect", () => seen.opened++);
-  const webhook = stripe({ secret: cases.stripe.secret, storeAfterMs });
+  const webhook = stripe({ secret: cases.stripe.secret, storeAfterMs, ...more });
   const consumer = place.closing(
     defineConsumer({
       ...place.options,
@@ -98,7 +98,7 @@ const timeOut = () => Promise.reject(new Error("timeout exceeded when trying to 
 
 for (const limit of ["the inbox", "the pool"])
   test(`webhooks that get no connection within the limit of ${limit} are stored afterwards, in order`, async (t) => {
-    const { consumer, send, pool, ownPool, logged } = await counted(t, 600_000, 2_000);
+    const { consumer, send, pool, ownPool, logged } = await counted(t, 600_000, 2_000, { keepFailed: true });
     const connect = ownPool.connect.bind(ownPool);
     const silence = gate();
     ownPool.connect = limit === "the pool" ? timeOut : () => silence.opened.then(() => connect());
@@ -112,7 +112,7 @@ for (const limit of ["the inbox", "the pool"])
       rows,
       [1, 2, 3].map((n) => ({ message_id: `evt_${n}` })),
     );
-    assert.match(logged.join("\n"), /"evt_1" could not be stored: .* tries again/);
+    assert.match(logged.join("\n"), /"evt_1" could not be stored: .* tries again[^]*"evt_1" is stored now/);
   });
 
 test("a webhook that meets a locked table, and then gets no connection, is still stored", async (t) => {

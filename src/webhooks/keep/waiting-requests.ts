@@ -27,6 +27,8 @@ type Outcome = readonly [Received, Processed];
 const catchUpMs = 3_000;
 const secondTryMs = 500;
 
+const nameOf = (one: Received): string => (isRejected(one) ? "A webhook" : `Webhook ${showValue(one.id)}`);
+
 const foundNoConnection = ([one]: Outcome): boolean =>
   !isRejected(one) && hasCode(notesOf(one)?.storing?.error, "store-unavailable");
 
@@ -170,6 +172,8 @@ export class WaitingRequests<Data> {
     try {
       const { settle, error } = await this.#whenFree.store(one, tried);
       if (settle !== "ack") this.#reportLost(one, error);
+      else if (tried.outcome !== "busy" && !this.#settings.keepsCopy)
+        this.#options.inbox.log.info(`${nameOf(one)} is stored now.`);
     } catch (error) {
       this.#reportLost(one, error);
     }
@@ -177,8 +181,7 @@ export class WaitingRequests<Data> {
 
   #reportLost(one: Received, error: unknown, goesOn = false): void {
     const { log } = this.#options.inbox;
-    const which = isRejected(one) ? "A webhook" : `Webhook ${showValue(one.id)}`;
-    const text = `${which} could not be stored: ${log.textOf(error)}`;
+    const text = `${nameOf(one)} could not be stored: ${log.textOf(error)}`;
     const { keepsCopy } = this.#settings;
     const ifLost = keepsCopy
       ? "It is applied only if its sender repeats it."
