@@ -107,7 +107,9 @@ export const exceptions: readonly Exception[] = [
       world.has("idempotent") &&
       world.has("many-schemas") &&
       world.has("locked-schema") &&
-      deliveries.some(({ answer }) => answer?.saysApplied === false),
+      deliveries.some(
+        ({ answer, phase }) => answer?.saysApplied === false && ["during", "after"].includes(phase),
+      ),
   },
   {
     promises: ["an answer is true", "a refusal is not a 2xx"],
@@ -148,6 +150,15 @@ export const exceptions: readonly Exception[] = [
     sentence: "The first failures of a bad release count as the messages' own",
     applies: (world, { letter }) =>
       !world.way.parksKeys && !world.has("versions") && world.journal.failedAlone.has(letter.id),
+  },
+  {
+    promises: ["a key keeps its order"],
+    guide: limits,
+    sentence: "Until its next call, a new webhook can pass the stored ones of its key.",
+    applies: (world) =>
+      world.fleet.hasMissedCalls &&
+      !world.has("versions") &&
+      world.journal.story.some((line) => line.includes("because no worker would apply it")),
   },
   {
     promises: ["the doctor's advice ends the problem"],

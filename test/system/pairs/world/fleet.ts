@@ -19,6 +19,8 @@ const everyMs = 2_000;
 export class Fleet {
   /** What applies stored messages now. */
   worker: Host["worker"];
+  /** Whether the schedule has had a call that failed, or that took the time of the next one. */
+  hasMissedCalls = false;
   readonly #world: World;
   #replicas: Replica[] = [];
   #stopped: Promise<unknown> = Promise.resolve();
@@ -82,10 +84,16 @@ export class Fleet {
       return { route, broker, fetch, stop };
     }
     let isStopped = this.worker === "nothing";
-    const call = () =>
-      consumer
-        .runDue({ timeLimitMs: 120_000, everyMs })
-        .catch((error: unknown) => world.journal.note(`runDue rejects: ${String(error)}`));
+    const call = async () => {
+      const beganAt = performance.now();
+      try {
+        await consumer.runDue({ timeLimitMs: 120_000, everyMs });
+        this.hasMissedCalls ||= performance.now() - beganAt > everyMs;
+      } catch (error) {
+        this.hasMissedCalls = true;
+        world.journal.note(`runDue rejects: ${String(error)}`);
+      }
+    };
     async function schedule(): Promise<void> {
       for (await sleep(everyMs); !isStopped; await sleep(everyMs)) await call();
     }
