@@ -161,6 +161,14 @@ export const exceptions: readonly Exception[] = [
       world.journal.story.some((line) => line.includes("because no worker would apply it")),
   },
   {
+    promises: ["what is turned away is seen"],
+    guide: limits,
+    sentence: "A process that stops before it can write again loses its counts of the outage.",
+    // An event that stops the replicas does so during the outage, or as its end cuts their connections.
+    applies: (world, { deliveries: [one] }) =>
+      met(world, one!, "read-only-database", "silent-database") && world.fleet.stoppedAt > one!.sentAt,
+  },
+  {
     promises: ["the doctor's advice ends the problem"],
     guide: limits,
     sentence: "After a consumer's rename, the finding stays for that day under the old name.",

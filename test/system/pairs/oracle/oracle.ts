@@ -21,17 +21,21 @@ export class Oracle {
     this.#world = world;
   }
 
-  fail(promise: PromiseName, detail: string, about?: Breach["about"], passers: Breach["passers"] = []): void {
+  fail(promise: PromiseName, detail: string, about?: Breach["about"], passers?: Breach["passers"]): void {
+    const isAllowed = this.#isAllowed(promise, about, passers);
+    this.#world.journal.note(`${isAllowed ? "allowed" : "FAILED"}: ${promise}: ${detail}`);
+    if (!isAllowed) this.failures.push({ promise, detail });
+  }
+
+  #isAllowed(promise: PromiseName, about: Breach["about"], passers: Breach["passers"] = []): boolean {
     const world = this.#world;
     const all = about === undefined ? [] : "letter" in about ? [about] : world.journal.deliveriesOf(about);
     const deliveries = all.filter(({ answer }) => answer !== unreachable);
     const letter = all[0]?.letter;
-    const exception = exceptions.find(
+    return exceptions.some(
       (one) =>
         letter && one.promises.includes(promise) && one.applies?.(world, { letter, deliveries, passers }),
     );
-    world.journal.note(`${exception ? "allowed" : "FAILED"}: ${promise}: ${detail}`);
-    if (exception === undefined) this.failures.push({ promise, detail });
   }
 
   /** Asks until nothing is left. It fails if no answer has been new for a long time, and in many rounds. */
@@ -111,7 +115,10 @@ export class Oracle {
     const { journal, operator, way, isHttp } = this.#world;
     const hasNotRun = (request: unknown): boolean => !journal.runs.some((run) => run.request === request);
     const turnedAway = journal.deliveries.filter(
-      ({ answer, request }) => answer?.status === "503" && hasNotRun(request),
+      (one) =>
+        one.answer?.status === "503" &&
+        hasNotRun(one.request) &&
+        !this.#isAllowed("what is turned away is seen", one),
     );
     const isCause = this.#world.has("pause-consumer", "pause-route", "read-only-database", "silent-database");
     if (!isHttp || way.keeps !== "nothing" || !isCause || turnedAway.length === 0) return;

@@ -21,6 +21,8 @@ export class Fleet {
   worker: Host["worker"];
   /** Whether the schedule has had a call that failed, or that took the time of the next one. */
   hasMissedCalls = false;
+  /** The place in the journal at which replicas were last told to stop. */
+  stoppedAt = 0;
   readonly #world: World;
   #replicas: Replica[] = [];
   #stopped: Promise<unknown> = Promise.resolve();
@@ -50,7 +52,7 @@ export class Fleet {
 
   async stop(): Promise<void> {
     const stopping = this.#replicas.splice(0).map((replica) => replica.stop());
-    if (stopping.length > 0) this.#world.journal.note("the replicas are told to stop");
+    if (stopping.length > 0) this.stoppedAt = this.#world.journal.note("the replicas are told to stop");
     await (this.#stopped = Promise.all([this.#stopped, ...stopping]));
   }
 
