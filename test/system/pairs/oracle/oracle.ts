@@ -180,5 +180,11 @@ export class Oracle {
     for (const rule of rules)
       for (const { promise, detail, about, passers } of rule(this.#world, bookings))
         this.fail(promise, detail, about, passers);
+    if (!this.#world.has("history")) return;
+    for (const schema of this.#world.schemas) {
+      const twice = `select message_id as id from ${schema}.inbox_history group by consumer, source, message_id, fingerprint having count(*) > 1`;
+      for (const { id } of await this.#world.database.rows<{ id: string }>(twice))
+        this.fail("the history has each event once", id);
+    }
   }
 }

@@ -5,6 +5,7 @@ export type PromiseName =
   | "a refused request is not applied"
   | "each copy runs an idempotent handler"
   | "a correction reaches each message"
+  | "the history has each event once"
   | "each effect arrives"
   | "work on a key does not overlap"
   | "a key keeps its order"
