@@ -91,7 +91,7 @@ export interface Item extends Claim {
   onSettled: (processed: Processed, item: Item) => void;
 }
 
-/** What the ids of its effects are made from. It is the same for a stored webhook and its repeat. */
+/** What its row in the history and the ids of its effects are made from. It is the same for a stored webhook and its repeat. */
 export const idDigestOf = ({ pending, digest }: Item): string => pending?.idDigest ?? digest;
 
 /** Messages that are tried in one transaction. All come the same way. */

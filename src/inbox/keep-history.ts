@@ -4,7 +4,7 @@ import { historyStatement, type HistoryOutcome } from "../store/history/keep.ts"
 import type { StoredMessage } from "../store/queue/stored-message.ts";
 import type { Statement } from "../store/statement.ts";
 import { storedMessage } from "./failure/put-off.ts";
-import type { Batch, Item } from "./item.ts";
+import { idDigestOf, type Batch, type Item } from "./item.ts";
 import type { LaneContext } from "./lane-context.ts";
 
 /** The statement that adds messages to the history of their route. Send it in their transaction. `undefined`: there is nothing to keep. */
@@ -29,7 +29,7 @@ const isCredential = (name: string): boolean => credentialHeaders.includes(name.
 
 /** A receiver has dropped the secret headers of a webhook already. A broker's message may still have some. */
 function kept(item: Item): StoredMessage {
-  const message = storedMessage(item);
+  const message = { ...storedMessage(item), digest: idDigestOf(item) };
   if (!Object.keys(message.headers).some(isCredential)) return message;
   const headers = Object.entries(message.headers).filter(([name]) => !isCredential(name));
   return { ...message, headers: Object.fromEntries(headers) };

@@ -179,3 +179,35 @@ test("without ids, a repeat is stored although its id is in the closed ledger, a
   await replica().runDue();
   assert.deepEqual([await bookings(), mails], [["ran", "ran"], 1]);
 });
+
+test("without ids, the stored repeats of an event share its row in the history, which stays erased", async (t) => {
+  const { replica, pause, admin, pool, bookings } = await vendorShop(t, {
+    protect: idempotent(),
+    history: "7d",
+  });
+  async function storeTwice() {
+    await pause();
+    assert.deepEqual([await replica().status(1), await replica().status(1)], [202, 202]);
+    await admin.resume("shop", by);
+    await replica().runDue();
+    return (await pool.query("select payload is null as erased from inbox.inbox_history")).rows;
+  }
+  assert.deepEqual(await storeTwice(), [{ erased: false }]);
+  await admin.erase("shop", { tenant: "", producer: "vendor", id: "1" }, by);
+  assert.deepEqual([await storeTwice(), (await bookings()).length], [[{ erased: true }], 4]);
+});
+
+test("without ids, erasing a key reaches the errors of each route's copy", async (t) => {
+  const { replica, state, admin, pool } = await vendorShop(t, { protect: idempotent(), history: "7d" });
+  const one = replica();
+  const sendBoth = async () => [await one.status(1), await one.status(1, { to: "b" })];
+  state.trouble = fail;
+  assert.deepEqual(await sendBoth(), [500, 500]);
+  state.trouble = undefined;
+  assert.deepEqual(await sendBoth(), [204, 204]);
+  await admin.eraseMatching("shop", { key: "k" }, by, { atMost: 9 });
+  assert.deepEqual((await pool.query("select error from inbox.attempt")).rows, [
+    { error: "erased" },
+    { error: "erased" },
+  ]);
+});

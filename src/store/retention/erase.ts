@@ -154,10 +154,10 @@ returning 1`;
 /** By primary key. A duplicate request then gets the answer of a message without a response. */
 const eraseResponseSql = `delete from inbox.response r where r.digest ${among("$1")} returning 1`;
 
-/** A scan. A repair may have changed the message's digest. */
+/** A scan. A repair may have changed the message's digest. The first 23 characters are the 20 digits of `siblingDigest`. */
 const eraseAttemptsSql = `
 update inbox.attempt a set error = 'erased'
- where (a.digest ${among("$1")} or a.awaited ${among("$1")}) and a.error <> 'erased' returning 1`;
+ where (left(a.digest::text, 23) in (select left(d::text, 23) from unnest($1::text::uuid[]) d) or a.awaited ${among("$1")}) and a.error <> 'erased' returning 1`;
 
 /** Scans: this is done rarely. */
 const eraseEffectsSql = [
@@ -207,7 +207,7 @@ async function eraseIn(
 ): Promise<Erased> {
   const reachesHistory = await mayEraseHistory(connection);
   const digests = new Set([digest]);
-  for (const table of ["inbox.ledger", "inbox.attempt", ...(reachesHistory ? ["inbox.inbox_history"] : [])])
+  for (const table of ["inbox.ledger", "inbox.attempt"])
     for (const row of await connection.rows<{ digest: string }>(siblingsSql(table), [digest, identity.id]))
       digests.add(row.digest);
   const targets = { digests: [...digests], entries: [], effects: [], named: effects };
