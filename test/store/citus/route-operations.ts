@@ -80,7 +80,7 @@ export const routeOperations: Operations = {
       claimLockTimeoutMs: 100,
       workLockTimeoutMs: undefined,
       connectTimeoutMs: 60_000,
-      line: { own, sources: [""], failedToo: true, tenants: [""], keys: ["k"] },
+      line: { own, detour: own, sources: [""], failedToo: true, tenants: [""], keys: ["k"] },
     });
     const held = await tx.holdCopies([message]);
     await Promise.all([tx.finish([message]), tx.commit()]);
