@@ -190,7 +190,7 @@ test("without ids, the stored repeats of an event share its row in the history, 
     assert.deepEqual([await replica().status(1), await replica().status(1)], [202, 202]);
     await admin.resume("shop", by);
     await replica().runDue();
-    return (await pool.query("select payload is null as erased from inbox.inbox_history")).rows;
+    return (await pool.query<object>("select payload is null as erased from inbox.inbox_history")).rows;
   }
   assert.deepEqual(await storeTwice(), [{ erased: false }]);
   await admin.erase("shop", { tenant: "", producer: "vendor", id: "1" }, by);
