@@ -30,6 +30,9 @@ export function createIdentityDigest(consumer: string): (identity: Identity) => 
   };
 }
 
+/** The digits that a digest shares with its siblings. */
+export const digestStem = (own: string): string => own.slice(0, 20);
+
 /** Another digest for a message with the same identity. Its first 20 digits stay, so that erasing finds all of them. */
 export const siblingDigest = (own: string, name: string): string =>
-  own.slice(0, 20) + hash("sha256", name, "hex").slice(0, 12);
+  digestStem(own) + hash("sha256", name, "hex").slice(0, 12);

@@ -1,7 +1,14 @@
 // The copy of a webhook takes nothing from its sender: neither an attempt nor an answer.
 import assert from "node:assert/strict";
 import test from "node:test";
-import { idempotent, PermanentError, sent, type MessageHandler } from "../../src/index.ts";
+import {
+  idempotent,
+  ids,
+  PermanentError,
+  sent,
+  type MessageHandler,
+  type RouteDefinition,
+} from "../../src/index.ts";
 import { gate, until } from "../support/wait.ts";
 import { by, fail, vendorShop } from "./kept-support.ts";
 
@@ -209,5 +216,44 @@ test("without ids, erasing a key reaches the errors of each route's copy", async
   assert.deepEqual((await pool.query("select error from inbox.attempt")).rows, [
     { error: "erased" },
     { error: "erased" },
+  ]);
+});
+
+test("without ids, erasing a text reaches each route's retried entry of quarantine, and no other", async (t) => {
+  const { replica, pause, state, admin, pool } = await vendorShop(t, {
+    protect: idempotent(),
+    history: "7d",
+  });
+  state.trouble = () => Promise.reject(new PermanentError("There is no such account."));
+  await pause();
+  const one = replica();
+  for (const to of ["a", "b"])
+    for (const key of ["ann", "bob"]) await one.status(key, { to, key, note: `${key}@example.org` });
+  await admin.resume("shop", by);
+  await replica().runDue();
+  state.trouble = undefined;
+  await admin.decideMany("retry", {}, { ...by, expected: await admin.countQuarantine() });
+  await replica().runDue();
+  await admin.eraseMatching("shop", { text: "ann@example.org" }, by, { atMost: 9 });
+  const entries =
+    "select message_key as key, error = 'erased' as erased from inbox.quarantine order by message_id";
+  const [ann, bob] = [
+    { key: null, erased: true },
+    { key: "bob", erased: false },
+  ];
+  assert.deepEqual((await pool.query(entries)).rows, [ann, ann, bob, bob]);
+});
+
+test("erasing an id reaches the history of repeats that were stored before the route had ids", async (t) => {
+  const route: Partial<RouteDefinition> = { protect: idempotent(), history: "7d" };
+  const { replica, pause, admin, pool } = await vendorShop(t, route);
+  await pause();
+  assert.deepEqual([await replica().status(1), await replica().status(1)], [202, 202]);
+  Object.assign(route, { protect: ids(), ignore: () => true });
+  await admin.resume("shop", by);
+  await replica().runDue();
+  await admin.erase("shop", { tenant: "", producer: "vendor", id: "1" }, by);
+  assert.deepEqual((await pool.query("select distinct payload from inbox.inbox_history")).rows, [
+    { payload: null },
   ]);
 });

@@ -2,7 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { notesOf } from "../../message/create-message.ts";
 import { scopeIn } from "../../message/id-scope.ts";
-import { identityDigest, siblingDigest } from "../../message/identity.ts";
+import { digestStem, identityDigest, siblingDigest } from "../../message/identity.ts";
 import type { Identity } from "../../message/message.ts";
 import { forgetAppliedNow } from "../../store/ledger/claim.ts";
 import { findPlaces } from "../../store/queue/webhook-copies.ts";
@@ -26,7 +26,7 @@ export function idDigestBehind(
   stored: Identity & Pick<Item, "digest">,
 ): string | undefined {
   const own = hasNoIds(context) ? identityDigest(context.name.consumer, stored) : undefined;
-  return own?.slice(0, 20) === stored.digest.slice(0, 20) ? own : undefined;
+  return own?.startsWith(digestStem(stored.digest)) === true ? own : undefined;
 }
 
 /** The digests under which a repeat looks for its copy: that of its id, and one of its route and payload. */

@@ -1,4 +1,5 @@
 import { storableKey } from "../../message/check-message.ts";
+import { digestStem } from "../../message/identity.ts";
 import { hexArray, textArray } from "../array.ts";
 import { query, transaction, undone, type Connection } from "../connection.ts";
 import { insertDecision, type Decider, type NewDecision } from "../quarantine/decision.ts";
@@ -110,7 +111,12 @@ export const erasePart = (
       for (const copy of copies) if (kept.has(copy) && !kept.has(digest)) kept.set(digest, kept.get(copy)!);
 
     const going = new Set([...digests, ...entries].filter((name) => !kept.has(name)));
-    const goingEntries = locked.entries.filter((entry) => namesOf(entry).some((name) => going.has(name)));
+    const stems = new Set([...going].map(digestStem));
+    const goingEntries = locked.entries.filter(
+      (entry) =>
+        namesOf(entry).some((name) => going.has(name)) ||
+        (entry.isGivenBack && stems.has(digestStem(entry.digests))),
+    );
     const positions = new Set(goingEntries.map(({ position }) => position));
     const conflicts = new Set(locked.entries.filter((one) => one.isConflict).map(({ position }) => position));
     const bodies = locked.bodies.filter(({ digest, position, waits }) =>

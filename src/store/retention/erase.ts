@@ -54,14 +54,21 @@ export const among = (parameter: string, type = "uuid"): string =>
 /** A digest as 32 hex digits. */
 export const hexOf = (digest: string): string => `replace(${digest}::text, '-', '')`;
 
+/** Whether a digest is in an array parameter, or a `siblingDigest` of one there. Its first 20 digits are 23 characters. */
+const amongSiblings = (digest: string, parameter: string): string =>
+  `left(${digest}::text, 23) in (select left(d::text, 23) from unnest(${parameter}::text::uuid[]) d)`;
+
+/** An entry that was given back no longer has the payload by which a search would find it. */
+const isGivenBack = "q.status in ('retried', 'repaired') and q.code <> 'payload-conflict'";
+
 /** A scan of quarantine, in the order in which everyone locks them. */
 const lockEntriesSql = `
-select q.id::text as id, q.position::text as position, q.status = 'open' as open,
+select q.id::text as id, q.position::text as position, q.status = 'open' as open, ${isGivenBack} as "isGivenBack",
        case when q.code <> 'payload-conflict' then q.digest::text end as "failedAs", q.code = 'payload-conflict' as "isConflict",
        replace(array_to_string(array[q.digest, q.repaired_digest] || q.reread_as, ' '), '-', '') as digests
   from inbox.quarantine q
  where q.digest ${among("$1")} or q.repaired_digest ${among("$1")} or q.reread_as && array(select unnest($1::text::uuid[]))
-    or q.id ${among("$2", "bigint")}
+    or q.id ${among("$2", "bigint")} or ${isGivenBack} and ${amongSiblings("q.digest", "$1")}
  order by q.id for update`;
 
 /** By primary keys. Waits for a worker that is handling the message. */
@@ -154,10 +161,10 @@ returning 1`;
 /** By primary key. A duplicate request then gets the answer of a message without a response. */
 const eraseResponseSql = `delete from inbox.response r where r.digest ${among("$1")} returning 1`;
 
-/** A scan. A repair may have changed the message's digest. The first 23 characters are the 20 digits of `siblingDigest`. */
+/** A scan. A repair may have changed the message's digest. */
 const eraseAttemptsSql = `
 update inbox.attempt a set error = 'erased'
- where (left(a.digest::text, 23) in (select left(d::text, 23) from unnest($1::text::uuid[]) d) or a.awaited ${among("$1")}) and a.error <> 'erased' returning 1`;
+ where (${amongSiblings("a.digest", "$1")} or a.awaited ${among("$1")}) and a.error <> 'erased' returning 1`;
 
 /** Scans: this is done rarely. */
 const eraseEffectsSql = [
@@ -207,7 +214,7 @@ async function eraseIn(
 ): Promise<Erased> {
   const reachesHistory = await mayEraseHistory(connection);
   const digests = new Set([digest]);
-  for (const table of ["inbox.ledger", "inbox.attempt"])
+  for (const table of ["inbox.ledger", "inbox.attempt", ...(reachesHistory ? ["inbox.inbox_history"] : [])])
     for (const row of await connection.rows<{ digest: string }>(siblingsSql(table), [digest, identity.id]))
       digests.add(row.digest);
   const targets = { digests: [...digests], entries: [], effects: [], named: effects };
@@ -335,6 +342,7 @@ interface Entry {
   readonly id: string;
   readonly position: string;
   readonly open: boolean;
+  readonly isGivenBack: boolean;
   /** The digest under which its attempts were recorded. A conflict has had no attempt. */
   readonly failedAs: string | undefined;
   readonly isConflict: boolean;
