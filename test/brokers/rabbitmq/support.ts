@@ -116,7 +116,7 @@ export async function drive(
       },
       end,
       room,
-      warn: (text) => void warnings.push(text),
+      warn: (text, cause) => void warnings.push(cause instanceof Error ? `${text}: ${cause.message}` : text),
     },
     facts,
   );
