@@ -46,3 +46,6 @@ export interface Event extends Entry {
   /** Runs when all messages are settled. */
   finally?(world: World): Promise<unknown>;
 }
+
+/** A pause reaches all processes within two seconds. */
+export const pauseMs = 2_500;

@@ -8,10 +8,8 @@ import { askForErasure, erase, eraseAll } from "../world/erasures.ts";
 import { destination } from "../world/service.ts";
 import { burst, prepareBurst, sendOthers, waitFor } from "../world/traffic.ts";
 import type { World } from "../world/world.ts";
-import { noResults, noRuns, outages, type Event } from "./entry.ts";
+import { noResults, noRuns, outages, pauseMs, type Event } from "./entry.ts";
 
-/** A pause reaches all processes within two seconds. */
-const pauseMs = 2_500;
 /** Long enough for a schema to count as silent. */
 const lockMs = 12_000;
 

@@ -83,6 +83,11 @@ export const accepting =
   async (replica, delivery) =>
     answerOf(await replica.route.accept({ ...messageOf(delivery), producer }));
 
+export const processing =
+  (producer = "bank"): Way["deliver"] =>
+  async (replica, delivery) =>
+    answerOf(await replica.route.process({ ...messageOf(delivery), producer }));
+
 export const ways = {
   stripe: {
     producer: "stripe",
@@ -173,7 +178,7 @@ export const ways = {
   process: {
     keeps: "nothing",
     repeats: true,
-    deliver: async (replica, delivery) => answerOf(await replica.route.process(messageOf(delivery))),
+    deliver: processing(),
   },
   accept: {
     keeps: "stored",

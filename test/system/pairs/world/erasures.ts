@@ -1,5 +1,8 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { pauseMs } from "../lists/entry.ts";
+import { accepting, processing } from "../lists/ways.ts";
 import { markerOf, type Letter } from "./journal.ts";
-import { isAnswered, send } from "./traffic.ts";
+import { deliver, isAnswered, send } from "./traffic.ts";
 import { moduleFor } from "./commands.ts";
 import type { World } from "./world.ts";
 
@@ -13,8 +16,25 @@ export async function erase(world: World): Promise<void> {
   if (code === 0 && !world.has("erasure-by-handler")) world.oracle.erased.add(marker);
 }
 
+/** Without ids, two customers' letters may have one id. The first is applied and erased while the second waits. */
+async function eraseBesideTwin(world: World): Promise<void> {
+  const { journal, operator, release, fleet, way, oracle } = world;
+  const first = journal.write("twin", "t1", "extra", "joan");
+  await deliver(world, first, processing(way.producer));
+  await operator.must("pause", release.name, "--why", "a trial");
+  await sleep(pauseMs);
+  await deliver(world, journal.write("twin", "t2", "extra"), accepting(way.producer));
+  const waits = async (): Promise<boolean> => (await operator.waiting()).some(({ key }) => key === "t2");
+  if (!(await waits())) oracle.fail("each entry happens", "no letter waits beside the erasure");
+  await operator.must(...wordsFor(first.marker), "--discard");
+  if (!(await waits())) oracle.fail("nothing is lost", "an erasure has discarded another customer's letter");
+  await operator.must("resume", release.name, "--why", "it is over");
+  await fleet.drain();
+}
+
 /** Erases all customers, when nothing waits any more. */
 export async function eraseAll(world: World): Promise<void> {
+  if (world.has("history") && !world.has("ids", "effects")) await eraseBesideTwin(world);
   if (world.has("history") && (await world.oracle.tablesWith(markerOf())).length === 0)
     world.oracle.fail(
       "each entry happens",
