@@ -257,3 +257,33 @@ test("erasing an id reaches the history of repeats that were stored before the r
     { payload: null },
   ]);
 });
+
+for (const [state, trouble] of [
+  ["waits", fail],
+  ["is in quarantine", () => Promise.reject(new PermanentError("There is no such account."))],
+] as const)
+  for (const search of [{ key: "bob" }, { text: "bob@example.org" }])
+    test(`without ids, erasing by ${Object.keys(search).join()} spares another customer's event that has the same id and ${state}`, async (t) => {
+      let isMended = false;
+      const { replica, pause, retryNow, admin, pool } = await vendorShop(t, {
+        protect: idempotent(),
+        history: "7d",
+        handler: ({ key }) => (key === "ann" && !isMended ? trouble() : []),
+      });
+      await pause();
+      for (const key of ["ann", "bob"]) await replica().status(1, { key, note: `${key}@example.org` });
+      await admin.resume("shop", by);
+      await replica().runDue();
+      const keys = "select message_key as key from inbox.inbox_history order by handled_at";
+      assert.deepEqual((await pool.query(keys)).rows, [{ key: "bob" }]);
+
+      const plan = await admin.eraseMatching("shop", search, by, { dryRun: true });
+      const done = await admin.eraseMatching("shop", search, by, { atMost: 1, discard: true });
+      assert.deepEqual([plan.left, done.isComplete, done.erased.bodies], [[], true, 0]);
+
+      isMended = true;
+      await admin.decideMany("retry", {}, { ...by, expected: await admin.countQuarantine() });
+      await retryNow();
+      await replica().runDue();
+      assert.deepEqual((await pool.query(keys)).rows, [{ key: null }, { key: "ann" }]);
+    });

@@ -4,7 +4,7 @@ import { hexArray, textArray } from "../array.ts";
 import { query, transaction, undone, type Connection } from "../connection.ts";
 import { insertDecision, type Decider, type NewDecision } from "../quarantine/decision.ts";
 import { comparable } from "../safe-text.ts";
-import { among, eraseLocked, hexOf, lockTargets, unsentEffects, type Erased } from "./erase.ts";
+import { among, eraseLocked, hexOf, lockTargets, unsentEffects, type Erased, type Locked } from "./erase.ts";
 import { digestsOf, type EraseSearch, type Match, type Place } from "./find-to-erase.ts";
 
 /** Something that matches, and was not erased. */
@@ -74,6 +74,20 @@ export interface Part {
   readonly dryRun: boolean;
 }
 
+/** An unprocessed message that has only the id of a match in the history may be another customer's event, so it is left out. */
+function withoutOthers({ entries, bodies }: Locked, messages: readonly Match[]): Locked {
+  const matched = new Map(messages.map(({ digest, fingerprints }) => [digest, fingerprints]));
+  const isOther = ({ digest, unprocessed }: Locked["bodies"][number]): boolean =>
+    unprocessed !== undefined && matched.get(digest)?.includes(unprocessed) === false;
+  const others = new Set(bodies.filter(isOther).map(({ position }) => position));
+  // A conflict has the digest too, but is a match of its own.
+  for (const { position, open, isConflict } of entries) if (open && isConflict) others.delete(position);
+  return {
+    entries: entries.filter(({ position }) => !others.has(position)),
+    bodies: bodies.filter(({ position }) => !others.has(position)),
+  };
+}
+
 /** Erases a part of what was found, but for the messages that an erase by id would refuse. */
 export const erasePart = (
   { store, reachesHistory }: Place,
@@ -85,7 +99,8 @@ export const erasePart = (
     const digests = digestsOf(messages);
     const entries = messages.flatMap(({ digest, entry }) => (digest === undefined ? (entry ?? []) : []));
     const ignored = messages.flatMap((one) => one.ignored ?? []);
-    const locked = await lockTargets(connection, { digests, entries, effects: [], named: [] });
+    const reached = await lockTargets(connection, { digests, entries, effects: [], named: [] });
+    const locked = withoutOthers(reached, messages);
     const requested = (await requestedWith(connection, digests)).filter(({ isShared }) => !isShared);
     const others = [
       ...effects.flatMap(({ digest }) => digest ?? []),

@@ -45,6 +45,8 @@ export interface Match {
   readonly owner?: string | undefined;
   /** Its digests in corrections, which keep no key, but may have requested effects. Under a former name, the id may be another event's. */
   readonly copies?: readonly string[];
+  /** Set if only the history has matched: the fingerprints of those rows. */
+  readonly fingerprints?: readonly string[] | undefined;
   /** See `Targets.ignored`. */
   readonly ignored?: string;
   readonly entry?: string | undefined;
@@ -199,15 +201,17 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
       { bodies: !!search },
     ))
       for (const entry of entries) {
-        const { digest, messageId: id, outcome } = entry.row;
+        const { digest, messageId: id, outcome, fingerprint } = entry.row;
         const { mode } = entry.fingerprint;
         if (!(await matches({ id, key: entry.row.key }, () => entry.open()))) continue;
         // It was ignored or applied before.
         if (held.has(digest)) found.inHand.add(id);
         // A fingerprint by bytes stores no scope, so the id may be another event's too.
-        else if (outcome === "applied" || (scopeIn(mode) === undefined && mode !== "b"))
-          found.messages.set(digest, { queue, digest, id, copies: copiesOf({ ...entry.row, id }) });
-        else found.messages.set(digest + mode, { queue, digest: undefined, ignored: digest + mode, id });
+        else if (outcome === "applied" || (scopeIn(mode) === undefined && mode !== "b")) {
+          const earlier = found.messages.has(digest) ? found.messages.get(digest)!.fingerprints : [];
+          const [copies, fingerprints] = [copiesOf({ ...entry.row, id }), earlier?.concat(fingerprint)];
+          found.messages.set(digest, { queue, digest, id, copies, fingerprints });
+        } else found.messages.set(digest + mode, { queue, digest: undefined, ignored: digest + mode, id });
       }
   return { ...found, errors: found.errors.filter(({ error }) => !lockedErrors.has(error)) };
 }
