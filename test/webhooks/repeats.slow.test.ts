@@ -268,7 +268,7 @@ for (const [state, trouble] of [
       const { replica, pause, retryNow, admin, pool } = await vendorShop(t, {
         protect: idempotent(),
         history: "7d",
-        handler: ({ key }) => (key === "ann" && !isMended ? trouble() : []),
+        handler: ({ key }) => (key === "ann" && !isMended ? trouble() : new Response(`${key}@example.org`)),
       });
       await pause();
       for (const key of ["ann", "bob"]) await replica().status(1, { key, note: `${key}@example.org` });
@@ -287,3 +287,23 @@ for (const [state, trouble] of [
       await replica().runDue();
       assert.deepEqual((await pool.query(keys)).rows, [{ key: null }, { key: "ann" }]);
     });
+
+test("without ids, an erasure spares another customer's event with the same id and payload, and takes its own", async (t) => {
+  const { replica, state, admin } = await vendorShop(t, { protect: idempotent(), history: "7d" });
+  const route = replica().consumer.route("a" as never);
+  const send = (id: string, key: string) => route.process({ producer: "vendor", id, key, payload: "{}" });
+  const refuse = () => Promise.reject(new PermanentError("There is no such account."));
+  state.trouble = refuse;
+  await send("1", "bob");
+  state.trouble = undefined;
+  await admin.decideMany("retry", {}, { ...by, expected: 1 });
+  await replica().runDue();
+  await send("2", "bob");
+  state.trouble = refuse;
+  await send("1", "ann");
+  await send("2", "bob");
+
+  const { isComplete } = await admin.eraseMatching("shop", { key: "bob" }, by, { atMost: 2, discard: true });
+  const open = await admin.listQuarantine({});
+  assert.deepEqual([isComplete, open.map(({ key }) => key)], [true, ["ann"]]);
+});

@@ -74,14 +74,12 @@ export interface Part {
   readonly dryRun: boolean;
 }
 
-/** An unprocessed message that has only the id of a match in the history may be another customer's event, so it is left out. */
+/** An unprocessed message that has only the id of a match may be another customer's event, so it is left out. A correction's copy has no key to match. */
 function withoutOthers({ entries, bodies }: Locked, messages: readonly Match[]): Locked {
-  const matched = new Map(messages.map(({ digest, fingerprints }) => [digest, fingerprints]));
-  const isOther = ({ digest, unprocessed }: Locked["bodies"][number]): boolean =>
-    unprocessed !== undefined && matched.get(digest)?.includes(unprocessed) === false;
+  const own = new Set(messages.flatMap(({ positions = [], copies = [] }) => [...positions, ...copies]));
+  const isOther = ({ position, digest = "", isDiscarded }: Locked["bodies"][number]): boolean =>
+    !isDiscarded && !own.has(position) && !own.has(digest);
   const others = new Set(bodies.filter(isOther).map(({ position }) => position));
-  // A conflict has the digest too, but is a match of its own.
-  for (const { position, open, isConflict } of entries) if (open && isConflict) others.delete(position);
   return {
     entries: entries.filter(({ position }) => !others.has(position)),
     bodies: bodies.filter(({ position }) => !others.has(position)),

@@ -74,7 +74,7 @@ select q.id::text as id, q.position::text as position, q.status = 'open' as open
 /** By primary keys. Waits for a worker that is handling the message. */
 const lockBodiesSql = `
 select w.position::text as position, w.state not in ('discarded', 'quarantined') as waits, ${hexOf("w.digest")} as digest,
-       case when w.state <> 'discarded' then encode(w.fingerprint, 'hex') end as unprocessed
+       w.state = 'discarded' as "isDiscarded"
   from inbox.waiting w
  where (w.digest ${among("$1")} or w.position ${among("$3", "bigint")})
    and w.position in (select unnest($2::text::bigint[])
@@ -354,8 +354,7 @@ interface Entry {
 interface Body {
   readonly position: string;
   readonly waits: boolean;
-  /** Its fingerprint, unless it was discarded. */
-  readonly unprocessed: string | undefined;
+  readonly isDiscarded: boolean;
   readonly digest: string | undefined;
 }
 

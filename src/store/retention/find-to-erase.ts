@@ -45,8 +45,8 @@ export interface Match {
   readonly owner?: string | undefined;
   /** Its digests in corrections, which keep no key, but may have requested effects. Under a former name, the id may be another event's. */
   readonly copies?: readonly string[];
-  /** Set if only the history has matched: the fingerprints of those rows. */
-  readonly fingerprints?: readonly string[] | undefined;
+  /** Of the rows in the queue and in quarantine that have matched. Another event may wait under the same digest. */
+  readonly positions?: readonly string[];
   /** See `Targets.ignored`. */
   readonly ignored?: string;
   readonly entry?: string | undefined;
@@ -84,28 +84,28 @@ const isConflict =
 const rowsSql = `
 declare to_erase no scroll cursor for
 select r.queue, r.tenant, r.producer, r.id, r.key, ${hexOf("r.digest")} as digest, ${hexOf("r.owner")} as owner, r.entry::text as entry,
-       r.headers, encode(r.payload, 'hex') as "payloadHex", r.key_id as "keyId", r.note, r.error
+       r.headers, encode(r.payload, 'hex') as "payloadHex", r.key_id as "keyId", r.note, r.error, r.position::text as position
   from (select ${name}, case when not ${isConflict} then e.digest end as digest, e.digest as owner, e.headers, e.payload, e.payload_key_id as key_id, null as note, e.last_error as error,
-               case when e.digest is null or ${isConflict} then (select max(q.id) from inbox.quarantine q where q.position = e.position) end as entry
+               case when e.digest is null or ${isConflict} then (select max(q.id) from inbox.quarantine q where q.position = e.position) end as entry, e.position
           from inbox.waiting e
          where e.payload is not null or e.headers <> '{}' or coalesce(e.last_error, e.message_key, e.message_type) is not null
         union all
-        select ${name}, coalesce(e.repaired_digest, case when e.code <> 'payload-conflict' then e.digest end), b.*, e.id
+        select ${name}, coalesce(e.repaired_digest, case when e.code <> 'payload-conflict' then e.digest end), b.*, e.id, e.position
           from inbox.quarantine e
          cross join lateral (values (e.digest, e.original_headers, e.original_payload, e.original_key_id, e.raw_identity, e.error),
                                     (e.repaired_digest, e.repaired_headers, e.repaired_payload, e.repaired_key_id, null, null)) b
          where e.error <> 'erased' or e.original_headers is not null
         union all
-        select e.consumer, m.tenant, m.producer, m.message_id, null, e.digest, e.digest, e.headers, e.body, e.payload_key_id, null, null, null
+        select e.consumer, m.tenant, m.producer, m.message_id, null, e.digest, e.digest, e.headers, e.body, e.payload_key_id, null, null, null, null
           from inbox.response e left join lateral (select m.* from inbox.ledger m where m.digest = e.digest limit 1) m on true
         union all
         select e.queue, e.tenant, e.producer, e.message_id, null, coalesce(e.digest, e.awaited), null, null, null, null,
-               case when e.outcome <> 'failed' then e.result end, e.error, null
+               case when e.outcome <> 'failed' then e.result end, e.error, null, null
           from inbox.attempt e where e.error <> 'erased' or e.result is not null and e.outcome <> 'failed'
         union all
-        select e.of_consumer, null, null, null, null, null, null, null, null, null, null, e.error, null from inbox.replay e where e.error <> 'erased'
+        select e.of_consumer, null, null, null, null, null, null, null, null, null, null, e.error, null, null from inbox.replay e where e.error <> 'erased'
         union all
-        select b.queue, e.tenant, e.producer, e.id, e.key, null, null, e.headers, decode(e.payload, 'base64'), null, null, null, null
+        select b.queue, e.tenant, e.producer, e.id, e.key, null, null, e.headers, decode(e.payload, 'base64'), null, null, null, null, null
           from inbox.effect_bundle b
          cross join unnest(b.tenants::text[], b.producers::text[], b.ids::text[], b.keys::text[], b.headers::text[], b.payloads::text[])
                as e (tenant, producer, id, key, headers, payload)) r
@@ -122,6 +122,7 @@ interface Row extends Match, Omit<BodyRow, "headers"> {
   /** What came in place of an id, or the answer of a destination. */
   readonly note: string | undefined;
   readonly error: string | undefined;
+  readonly position: string | undefined;
 }
 
 /** Finds all that matches in one place. It locks nothing. */
@@ -142,6 +143,11 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
 
   const copiesOf = (identity: Identity): readonly string[] =>
     place.corrections.map((name) => identityDigest(name, identity));
+
+  function add(name: string, match: Match, position?: string): void {
+    const positions = (found.messages.get(name)?.positions ?? []).concat(position ?? []);
+    found.messages.set(name, { ...match, positions });
+  }
 
   async function quotes(stored: string | undefined): Promise<boolean> {
     if (search === undefined || stored === undefined) return false;
@@ -179,7 +185,7 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
       if (!waits && (isMatch || isQuoted)) found.inHand.add(held.get(digest)!.id);
     } else if (isEffect && (isMatch || isQuoted)) found.effects.set(of ?? `${queue}/${id}`, match);
     else if (of !== undefined && (isMatch || (isQuoted && digest === undefined)))
-      found.messages.set(of, match);
+      add(of, match, row.position);
     else if (error !== undefined && (isMatch || isQuoted)) found.errors.push({ error, of: of ?? error });
   }
 
@@ -201,17 +207,15 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
       { bodies: !!search },
     ))
       for (const entry of entries) {
-        const { digest, messageId: id, outcome, fingerprint } = entry.row;
+        const { digest, messageId: id, outcome } = entry.row;
         const { mode } = entry.fingerprint;
         if (!(await matches({ id, key: entry.row.key }, () => entry.open()))) continue;
         // It was ignored or applied before.
         if (held.has(digest)) found.inHand.add(id);
         // A fingerprint by bytes stores no scope, so the id may be another event's too.
-        else if (outcome === "applied" || (scopeIn(mode) === undefined && mode !== "b")) {
-          const earlier = found.messages.has(digest) ? found.messages.get(digest)!.fingerprints : [];
-          const [copies, fingerprints] = [copiesOf({ ...entry.row, id }), earlier?.concat(fingerprint)];
-          found.messages.set(digest, { queue, digest, id, copies, fingerprints });
-        } else found.messages.set(digest + mode, { queue, digest: undefined, ignored: digest + mode, id });
+        else if (outcome === "applied" || (scopeIn(mode) === undefined && mode !== "b"))
+          add(digest, { queue, digest, id, copies: copiesOf({ ...entry.row, id }) });
+        else found.messages.set(digest + mode, { queue, digest: undefined, ignored: digest + mode, id });
       }
   return { ...found, errors: found.errors.filter(({ error }) => !lockedErrors.has(error)) };
 }
