@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import {
+  createAdmin,
   idempotent,
   ids,
   PermanentError,
@@ -306,4 +307,24 @@ test("without ids, an erasure spares another customer's event with the same id a
   const { isComplete } = await admin.eraseMatching("shop", { key: "bob" }, by, { atMost: 2, discard: true });
   const open = await admin.listQuarantine({});
   assert.deepEqual([isComplete, open.map(({ key }) => key)], [true, ["ann"]]);
+});
+
+test("without ids, each of two webhooks that share an id can be repaired, and keeps that id", async (t) => {
+  const payloadKey = { id: "k1", key: Buffer.alloc(32, 7) };
+  const { replica, pause, state, admin, bookings } = await vendorShop(
+    t,
+    { protect: idempotent() },
+    { payloadKeys: { current: () => payloadKey, byId: () => payloadKey } },
+  );
+  state.trouble = () => Promise.reject(new PermanentError("There is no such account."));
+  await pause();
+  for (const key of ["ann", "bob"]) await replica().status(1, { key });
+  await admin.resume("shop", by);
+  await replica().runDue();
+  state.trouble = undefined;
+  const sealing = createAdmin({ store: await replica().consumer.store() });
+  for (const { id, key } of await admin.listQuarantine({}))
+    await sealing.repair(id, { payload: JSON.stringify({ id: "1", key, note: "mended" }) }, by);
+  await replica().runDue();
+  assert.deepEqual([await bookings(), await admin.countQuarantine()], [["a1", "a1"], 0]);
 });

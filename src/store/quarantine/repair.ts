@@ -1,7 +1,8 @@
 import { InboxError } from "../../errors.ts";
 import type { Fingerprint } from "../../message/fingerprint.ts";
+import { digestStem } from "../../message/identity.ts";
 import type { Identity } from "../../message/message.ts";
-import { transaction, type Connection, type StoreCore } from "../connection.ts";
+import { query, transaction, type Connection, type StoreCore } from "../connection.ts";
 import { convertedEffectMode } from "../converted-effect.ts";
 import { reserve } from "../ledger/reserve.ts";
 import { lookAgain } from "../queue/parked.ts";
@@ -31,6 +32,10 @@ export interface Repair {
 
 /** An entry, and the body that it has so far. */
 type Repaired = QuarantineRow & { readonly body?: Body | undefined };
+
+/** By primary key. */
+const digestSql =
+  "select replace(q.digest::text, '-', '') as digest from inbox.quarantine q where q.id = $1::text::bigint";
 
 /** By primary key. Others who decide about this row wait here. */
 const lockSql = `
@@ -105,13 +110,16 @@ export async function repair(
   decider: Decider,
 ): Promise<string> {
   const queue = queueOf(entry)!;
-  const { digest, identity, key, type, fingerprint } = request;
+  const { identity, key, type, fingerprint } = request;
+  // An event that waits under a `siblingDigest` stays there, unless it gets another id.
+  const own = (await query<Pick<Locked, "digest">>(store, digestSql, [entry.id]))[0]?.digest;
+  const digest = own?.startsWith(digestStem(request.digest)) === true ? own : request.digest;
   const body = await store.sealer.seal({ consumer: queue, digest }, request);
   const places = await placesOfCopies(store, entry);
   return transaction(store, async (connection) => {
     await refuseOtherRepair(connection, entry, places);
     const [locked] = await connection.rows<Locked>(lockSql, [entry.id]);
-    const refused = await takeIdentity(connection, entry, request, locked);
+    const refused = await takeIdentity(connection, entry, { ...request, digest }, locked);
     if (refused !== undefined || locked === undefined)
       throw refused ?? new InboxError("entry-missing", "The entry is gone.");
     const { position } = locked;
