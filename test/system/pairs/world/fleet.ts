@@ -65,9 +65,11 @@ export class Fleet {
   async drain(): Promise<void> {
     const { oracle, operator } = this.#world;
     await oracle.eventually("nothing is lost", 400, async () => {
-      if (this.worker === "nothing") await operator.consumer.runDue({ timeLimitMs: 60_000, everyMs: 1_000 });
+      if (this.worker === "nothing") await operator.consumer.runDue({ timeLimitMs: 60_000, everyMs: 100 });
       return (await operator.waiting()).map(({ messageId }) => `${messageId} still waits`).sort();
     });
+    // Until it has missed two calls, that counts as a schedule, and a webhook may rightly get 202.
+    if (this.worker === "nothing") await sleep(300);
   }
 
   async #start(name: string): Promise<Replica> {
