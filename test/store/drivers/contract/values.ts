@@ -63,7 +63,7 @@ export function valuesContract({ contract, subject }: Contract): void {
     await connection.query("begin");
     await connection.query("select 1");
     await assert.rejects(connection.query("select $1::jsonb", [{ big: 1n }]), TypeError);
-    if (subject.name === "postgres.js 4") {
+    if (subject.name.startsWith("postgres.js 4")) {
       // It aborts the transaction on purpose. The connection stays usable.
       assert.equal(connection.status(), "failed");
       assert.equal((await connection.query("commit")).command, "ROLLBACK");
