@@ -141,9 +141,11 @@ const answered: Rule = function* (world, bookings) {
         about: delivery,
       };
 
-    const wasRefused = journal.runs.some(
-      (run) => request && run.request === request && run.end?.startsWith("refused"),
-    );
+    // After a shared transaction has failed, its handlers run again, and the last run gives the answer.
+    const wasRefused = journal.runs
+      .filter((run) => request && run.request === request)
+      .slice(world.has("shared", "auto") ? -1 : 0)
+      .some(({ end }) => end?.startsWith("refused"));
     // A run that was rolled back has given no answer, and a newer version can come before the next one.
     const isObsolete = answer.status === "204" && own.length === 0 && isSuperseded(world, bookings, letter);
     if (wasRefused && answer.isTaken && !isObsolete)
