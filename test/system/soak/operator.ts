@@ -1,4 +1,4 @@
-import { createAdmin } from "../../../src/index.ts";
+import { createAdmin, InboxError } from "../../../src/index.ts";
 import type { Store } from "../../../src/index.ts";
 import { isDiscarded, type Payment } from "./books.ts";
 
@@ -8,6 +8,17 @@ const decider = { by: "soak", why: "a person looked at it" };
 export function createOperator(store: Store) {
   const admin = createAdmin({ store });
   const surprises: Record<string, number> = {};
+
+  /** The broker may redeliver a payment after its repair. The inbox then refuses a second repair, and says to discard the entry. */
+  async function repair(id: string, payment: Payment): Promise<void> {
+    try {
+      await admin.repair(id, { payload: JSON.stringify({ ...payment, kind: "plain" }) }, decider);
+    } catch (error) {
+      if (!(error instanceof InboxError && error.code === "already-applied")) throw error;
+      await admin.decide("discard", id, decider);
+    }
+  }
+
   return {
     surprises,
     /** Resolves with how many entries were open. */
@@ -19,7 +30,7 @@ export function createOperator(store: Store) {
         const payment = JSON.parse(text) as Payment | number;
         if (typeof payment === "object" && payment.kind === "wrong" && code === "handler-rejected") {
           if (isDiscarded(payment)) await admin.decide("discard", id, decider);
-          else await admin.repair(id, { payload: JSON.stringify({ ...payment, kind: "plain" }) }, decider);
+          else await repair(id, payment);
         } else {
           // Such as a message that several processes had in hand when they were killed.
           surprises[code] = (surprises[code] ?? 0) + 1;

@@ -37,7 +37,8 @@ export async function openStage() {
     await manager.streams.add({
       name,
       subjects: [subject],
-      retention: "workqueue",
+      // Not a work queue: after a SIGKILL, NATS 2.9 keeps trying to redeliver messages that it has deleted, until it delivers no others.
+      retention: "limits",
       max_age: nanos(keepMessagesMs),
       duplicate_window: nanos(100),
     });
