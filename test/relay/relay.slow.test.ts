@@ -498,6 +498,29 @@ test("a call that takes too long is unclear, and so is one that a stop cuts off"
   assert.match(rows[1]!.error, /did not answer in 60 ms/);
 });
 
+test("a destination can copy its context, and replace the signal", async (t) => {
+  const place = await testOutbox(t);
+  const seen: boolean[] = [];
+  const relay = createRelay({
+    store: place.store,
+    destinations: {
+      wrapped: {
+        deliver(_, context) {
+          const descriptor = Object.getOwnPropertyDescriptor(context, "signal")!;
+          const copies = [{ ...context }, Object.defineProperty({}, "signal", descriptor) as typeof context];
+          seen.push(...copies.map(({ signal }) => signal === context.signal && !signal.aborted));
+          seen.push(Object.assign(context, { signal: AbortSignal.abort() }).signal.aborted);
+          return sent();
+        },
+      },
+    },
+  });
+  await relay.start();
+  await place.commit((client) => place.outbox.send(client, effect("one", { destination: "wrapped" })));
+  await until(() => seen.length > 0).finally(() => relay.stop());
+  assert.deepEqual(seen, [true, true, true]);
+});
+
 test("stop lets what is in flight come to its end and gives the rest back untouched", async (t) => {
   const place = await testOutbox(t);
   const { opened, open } = gate();
