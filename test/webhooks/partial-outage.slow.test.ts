@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { gate, until } from "../support/wait.ts";
 import { entries, fail, senders, vendorShop } from "./kept-support.ts";
 
@@ -52,6 +53,22 @@ test("requests that wait in memory stay behind one that meets an outage", async 
   await one.status(9, { key: "other" }).finally(goOn.open);
   await Promise.all([first, ...later]);
   assert.deepEqual(await booked(4), ["a9", ...entries(1, 3)]);
+});
+
+test("a request that has waited for another replica's key keeps its place when it meets an outage", async (t) => {
+  const { replica, state, booked } = await vendorShop(t, once);
+  const [one, other, held, begun, goOn] = [replica(), replica(), gate(), gate(), gate()];
+  await Promise.all([one.start(), other.start()]);
+  state.trouble = () => (held.open(), sleep(600));
+  const holder = other.status(1);
+  await held.opened;
+  state.trouble = () => ((state.trouble = undefined), begun.open(), goOn.opened.then(down));
+  const first = one.status(2);
+  await begun.opened;
+  const later = [one.status(3), one.status(4)];
+  await one.status(9, { key: "other" }).finally(goOn.open);
+  await Promise.all([holder, first, ...later]);
+  assert.deepEqual(await booked(5), ["a1", "a9", ...entries(2, 4)]);
 });
 
 test("the tries that later webhooks cause use none of an earlier one's attempts", async (t) => {
