@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { nats } from "../../src/brokers/nats/nats.ts";
 import { rabbitmq } from "../../src/brokers/rabbitmq/rabbitmq.ts";
-import { formats, quarantine, type Message, type RouteDefinition } from "../../src/index.ts";
+import { byType, formats, quarantine, type Message, type RouteDefinition } from "../../src/index.ts";
 import { quietly } from "../consumer/support.ts";
 import { correction, releases, replayed } from "../history/using.ts";
 import { until } from "../support/wait.ts";
@@ -32,6 +32,17 @@ const brokers: Record<string, (t: TestContext) => Promise<Published>> = {
     const topic = `${at.queue}.paid`;
     await at.admin.bindQueue(at.queue, "amq.topic", `${at.queue}.*`);
     at.admin.publish("amq.topic", topic, Buffer.from(body), { headers: { "inbox-origin-topic": "another" } });
+    return { topic, source: (route) => rabbitmq({ ...route, client: clientOf(at.url), queue: at.queue }) };
+  },
+  async "RabbitMQ, dead-lettered through the default exchange,"(t) {
+    const at = await testQueue(t);
+    if (at === undefined) return undefined;
+    const expiring = (queue: string) =>
+      testQueue(t, { "x-message-ttl": 1, "x-dead-letter-exchange": "", "x-dead-letter-routing-key": queue });
+    const first = (await expiring((await expiring(at.queue))!.queue))!;
+    const topic = `${at.queue}.paid`;
+    await at.admin.bindQueue(first.queue, "amq.topic", topic);
+    at.admin.publish("amq.topic", topic, Buffer.from(body));
     return { topic, source: (route) => rabbitmq({ ...route, client: clientOf(at.url), queue: at.queue }) };
   },
   async NATS(t) {
@@ -68,3 +79,20 @@ for (const [name, publish] of Object.entries(brokers))
       Array(4).fill([topic, topic, "17"]),
     );
   });
+
+test("ignoring a message whose type is the name of its queue is logged", async (t) => {
+  const at = await testQueue(t);
+  if (at === undefined) return;
+  const { open } = await releases(t);
+  const warnings: string[] = [];
+  const logger = { debug() {}, info() {}, error() {}, warn: (text: string) => void warnings.push(text) };
+  await at.publish(body);
+  const orders: RouteDefinition = {
+    source: (route) => rabbitmq({ ...route, client: clientOf(at.url), queue: at.queue }),
+    format: formats.json({ producer: "shop", idPath: "/id", typeFrom: "topic" }),
+    handler: byType({ "order.paid": () => [] }, { others: "ignore" }),
+  };
+  await open({ orders }, { logger }).start(quietly);
+  await until(() => warnings.some((text) => text.includes("lost their type")));
+  assert.ok(warnings.some((text) => text.includes(`ignores the type "${at.queue}"`)));
+});
