@@ -72,8 +72,11 @@ function isUnansweredRequest(link: unknown): boolean {
     // The errors of ky have `request`, and those of AWS have `$metadata`.
     if (error.name === "TimeoutError")
       return isSignalTimeout(link) || "request" in error || "$metadata" in error;
-    // axios
-    if (codeOf(link) === "ERR_CANCELED") return isSignalTimeout(error.config?.signal?.reason);
+    // axios, and gaxios in Google's clients
+    if (["ERR_CANCELED", "TimeoutError"].includes(codeOf(link)))
+      return isSignalTimeout(error.config?.signal?.reason);
+    // OpenAI's SDK sets no name.
+    if (error.constructor.name === "APIConnectionTimeoutError") return true;
     // node-fetch 2
     if (error.name === "FetchError") return error.type === "request-timeout" || error.type === "body-timeout";
     return (

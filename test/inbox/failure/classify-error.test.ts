@@ -42,6 +42,8 @@ test("the timeouts of HTTP clients are outages, and similar errors are not", () 
   const classOf = (fields: object): string => classifyError(Object.assign(new Error("failed"), fields));
   for (const fields of [
     canceled(new DOMException("late", "TimeoutError")),
+    { ...canceled(new DOMException("late", "TimeoutError")), code: "TimeoutError" },
+    { constructor: class APIConnectionTimeoutError extends Error {} },
     { name: "TimeoutError", request: {} },
     { name: "TimeoutError", $metadata: {} },
     { name: "FetchError", type: "request-timeout" },
