@@ -2,7 +2,7 @@
 // without `decodeJsonValues` recognize each other's duplicates, and wait for each other's keys.
 import type { Handler } from "../inbox/handler.ts";
 import { shownAs } from "../message/create-message.ts";
-import { decodeJsonValue } from "../message/formats/json-value.ts";
+import { decodeJsonValue, isJsonNull } from "../message/formats/json-value.ts";
 import type { Message } from "../message/message.ts";
 import type { Log } from "../observe/log.ts";
 
@@ -48,6 +48,10 @@ function decoded(message: Message): Message {
     id: decodeJsonValue(id),
     key: key && decodeJsonValue(key),
     type: type && decodeJsonValue(type),
-    headers: Object.fromEntries(Object.entries(headers).map(([name, text]) => [name, decodeJsonValue(text)])),
+    headers: Object.fromEntries(
+      Object.entries(headers)
+        .filter(([, text]) => !isJsonNull(text))
+        .map(([name, text]) => [name, decodeJsonValue(text)]),
+    ),
   });
 }

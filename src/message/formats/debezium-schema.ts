@@ -2,8 +2,8 @@ import { jsonParts } from "../json-parts.ts";
 import type { RawDelivery } from "./format.ts";
 
 /** Whether a delivery comes from a heartbeat topic, under Debezium's usual prefix. */
-export const isHeartbeat = ({ channel }: RawDelivery): boolean =>
-  channel?.startsWith("__debezium-heartbeat") === true;
+export const isHeartbeat = ({ channel, origin }: RawDelivery): boolean =>
+  [channel, origin?.topic].some((name) => name?.startsWith("__debezium-heartbeat"));
 
 /** Takes the payload out of a JSON converter's `{"schema": …, "payload": …}`. Returns `undefined` for other texts. */
 export function unwrapSchema(text: string): string | undefined {

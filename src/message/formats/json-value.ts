@@ -9,3 +9,6 @@ export function decodeJsonValue(text: string): string {
   const inner = text.startsWith("{") ? (unwrapSchema(text) ?? text) : text;
   return inner.startsWith('"') ? ((parseJson(inner) as string | undefined) ?? text) : inner;
 }
+
+/** Whether a header is JSON's `null`, with or without that wrapper. Debezium writes it for a column that is NULL. */
+export const isJsonNull = (text: string): boolean => (unwrapSchema(text) ?? text) === "null";

@@ -7,7 +7,7 @@ import { isFault, type RawDelivery } from "./format.ts";
 import { headerValue } from "./header-value.ts";
 import { jsonField } from "./json-field.ts";
 import { fieldNames, headerNames } from "./no-id.ts";
-import { decodeJsonValue } from "./json-value.ts";
+import { decodeJsonValue, isJsonNull } from "./json-value.ts";
 
 /** What a place is looked for in. */
 export interface Content {
@@ -69,7 +69,8 @@ export function headerPlace(name: string, option: string): Place {
     time(content) {
       // AMQP headers can be numbers, which the message has as text.
       const found = headerValue(content.headers, name) ?? text(content);
-      return isFault(found) ? "" : decodeJsonValue(found ?? "") || undefined;
+      if (isFault(found)) return "";
+      return found === undefined || isJsonNull(found) ? undefined : decodeJsonValue(found) || undefined;
     },
     neighbours: ({ delivery, headers }) => headerNames(delivery?.headers ?? headers),
   };

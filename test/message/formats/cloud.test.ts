@@ -208,6 +208,8 @@ test("Debezium: tombstones, heartbeats and transaction markers are ignored; othe
   const format = debeziumChange();
   assert.match(ignoreOne(format, { body: null, key: "1", channel: "t" }), /tombstone/);
   assert.match(ignoreOne(format, { body: '{"ts_ms":1}', channel: "__debezium-heartbeat.shop" }), /heartbeat/);
+  const origin = { source: "billing", position: "", topic: "__debezium-heartbeat.shop" };
+  assert.match(ignoreOne(format, { body: '{"ts_ms":1}', channel: "billing", origin }), /heartbeat/);
   assert.match(
     ignoreOne(format, {
       body: '{"status":"BEGIN","id":"571","event_count":null}',

@@ -185,3 +185,10 @@ test("null names no place", () => {
   const format = make("json", { keyHeader: null as never, typePath: null as never });
   assert.equal(readOne(format, { body: '{"id":"1"}' }).key, undefined);
 });
+
+test("a time header that is JSON's null gives no time", () => {
+  for (const none of ["null", '{"schema":{"type":"int64"},"payload":null}']) {
+    const delivery = { body: "{}", headers: { id: "1", at: none } };
+    assert.equal(readOne(make("header", { timeHeader: "at" }), delivery).time, undefined);
+  }
+});
