@@ -32,6 +32,8 @@ import { partPauses } from "./31-part-pauses.ts";
 import { openTransactions } from "./32-open-transactions.ts";
 import { tableSteps as tableSteps33 } from "./33-tables.ts";
 import { functionSteps as functionSteps38 } from "./38-functions.ts";
+import { tableSteps as tableSteps39 } from "./39-tables.ts";
+import { functionSteps as functionSteps40 } from "./40-functions.ts";
 
 /** The steps that databases may have already. They never change. */
 export const releasedSteps = (): readonly Step[] => [
@@ -69,4 +71,6 @@ export const releasedSteps = (): readonly Step[] => [
   step("open-transactions", [], openTransactions),
   ...tableSteps33(),
   ...functionSteps38(),
+  ...tableSteps39(),
+  ...functionSteps40(),
 ];
