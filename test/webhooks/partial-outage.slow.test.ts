@@ -42,6 +42,22 @@ for (const [name, more] of Object.entries({ "one schema": {}, "many schemas": { 
       assert.deepEqual(await booked(3), entries(1, 3));
     });
 
+for (const afterMs of [300, 7_000])
+  test(`a sender's repeat of a request that fails ${afterMs} ms later keeps that request's place`, async (t) => {
+    const webhook = senders.repeats({ secret: "s", storeAfterMs: 1_000, keepFailed: true });
+    const { replica, state, booked } = await vendorShop(t, { webhook });
+    const [one, begun, goOn] = [replica(), gate(), gate()];
+    await one.start();
+    state.trouble = () => ((state.trouble = undefined), begun.open(), goOn.opened.then(down));
+    const first = one.status(1);
+    await begun.opened;
+    assert.deepEqual(await one.statuses(2, 3), [202, 202]);
+    const repeat = one.status(1);
+    await sleep(afterMs).finally(goOn.open);
+    await Promise.all([first, repeat]);
+    assert.deepEqual(await booked(3), entries(1, 3));
+  });
+
 test("requests that wait in memory stay behind one that meets an outage", async (t) => {
   const { replica, state, booked } = await vendorShop(t, once);
   const [one, begun, goOn] = [replica(), gate(), gate()];

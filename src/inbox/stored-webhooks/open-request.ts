@@ -1,11 +1,22 @@
+import type { Message } from "../../message/message.ts";
 import { ReservedPlace } from "../../message/reserved-place.ts";
 
 /** Keeps the place of a webhook in the order of its key, from when its handler begins until the webhook is applied or stored. */
 export class OpenRequest {
   /** Set once its handler has begun. */
   place: ReservedPlace | undefined;
+  readonly #message: Message;
   #passKeyOn: (() => void) | undefined;
   #hasEnded = false;
+
+  constructor(message: Message) {
+    this.#message = message;
+  }
+
+  /** Whether another request of the same tenant and key delivers the same message. */
+  hasIdOf(other: OpenRequest): boolean {
+    return this.#message.id === other.#message.id && this.#message.producer === other.#message.producer;
+  }
 
   begin(): void {
     this.place ??= new ReservedPlace();
