@@ -77,7 +77,7 @@ export async function findPart(
     );
   const others =
     known.length === 0
-      ? "If no process has reported it yet, run the command with --module."
+      ? "If no process has reported it yet, run the command with the --module that declares it."
       : `There are: ${listOf(known.map((one) => one[kind]))}.`;
   const of = consumer === undefined ? "" : ` of ${showValue(consumer)}`;
   throw invalidOption(`No ${kind} ${showValue(given[kind])}${of} is known here. ${others}`);
