@@ -87,7 +87,7 @@ test("ignoring a message whose type is the name of its queue is logged", async (
   const warnings: string[] = [];
   const logger = { debug() {}, info() {}, error() {}, warn: (text: string) => void warnings.push(text) };
   await at.publish(body);
-  const orders: RouteDefinition = {
+  const orders: RouteDefinition<unknown, unknown, Record<string, unknown>> = {
     source: (route) => rabbitmq({ ...route, client: clientOf(at.url), queue: at.queue }),
     format: formats.json({ producer: "shop", idPath: "/id", typeFrom: "topic" }),
     handler: byType({ "order.paid": () => [] }, { others: "ignore" }),

@@ -505,7 +505,7 @@ test("a destination can copy its context, and replace the signal", async (t) => 
     store: place.store,
     destinations: {
       wrapped: {
-        deliver(_, context) {
+        async deliver(_, context) {
           const descriptor = Object.getOwnPropertyDescriptor(context, "signal")!;
           const copies = [{ ...context }, Object.defineProperty({}, "signal", descriptor) as typeof context];
           seen.push(...copies.map(({ signal }) => signal === context.signal && !signal.aborted));
