@@ -88,3 +88,21 @@ test("the error of an earlier attempt is not erased by its own handler, and the 
   await until(() => result !== undefined);
   assert.deepEqual([calls, result?.isComplete], [2, false]);
 });
+
+test("nor is another attempt's error that has the same text as the last error of the handler's message", async (t) => {
+  const { pool, admin, options, closing } = await shop(t);
+  let calls = 0;
+  let result: ErasedMatching | undefined;
+  const handler: MessageHandler = async () => {
+    if (++calls <= 2) throw new Error(`no account for ${email}`);
+    result = await admin.eraseMatching("shop", { text: email }, ann, { atMost: 9 });
+  };
+  // An outage leaves no attempt of its own.
+  const classifyError = () => (calls === 2 ? ("environment" as const) : undefined);
+  const consumer = closing(defineConsumer({ ...options, classifyError, routes: { requests: { handler } } }));
+  await consumer.route("requests").process(message("order"));
+  await consumer.route("requests").accept(message("redact"));
+  await consumer.start(quietly);
+  await until(async () => (await admin.countWaiting({ consumer: "shop" })) === 0);
+  assert.deepEqual([await leftIn(pool, email), result?.isComplete], [["inbox.attempt"], false]);
+});

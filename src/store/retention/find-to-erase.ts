@@ -137,8 +137,8 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
     unreadable,
   };
   const held = new Map(place.inHand?.items.map(({ digest, message }) => [digest, message]));
-  // Errors are erased by their text, so erasing one of these would wait for the caller.
-  const lockedErrors = new Set<string>();
+  // Errors are erased by their text, so erasing one of these would wait for the caller. Each maps to the id of its message.
+  const lockedErrors = new Map<string, string>();
   const search = text === undefined ? undefined : textSearch(text);
 
   const copiesOf = (identity: Identity): readonly string[] =>
@@ -181,7 +181,7 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
     if (digest !== undefined && held.has(digest)) {
       // The commit deletes the row that waits, but neither an attempt nor an entry of quarantine.
       const waits = owner !== undefined && entry === undefined;
-      if (waits && error !== undefined) lockedErrors.add(error);
+      if (waits && error !== undefined) lockedErrors.set(error, held.get(digest)!.id);
       if (!waits && (isMatch || isQuoted)) found.inHand.add(held.get(digest)!.id);
     } else if (isEffect && (isMatch || isQuoted)) found.effects.set(of ?? `${queue}/${id}`, match);
     else if (of !== undefined && (isMatch || (isQuoted && digest === undefined)))
@@ -217,6 +217,8 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
           add(digest, { queue, digest, id, copies: copiesOf({ ...entry.row, id }) });
         else found.messages.set(digest + mode, { queue, digest: undefined, ignored: digest + mode, id });
       }
+  for (const { error, of } of found.errors)
+    if (lockedErrors.has(error) && !found.messages.has(of)) found.inHand.add(lockedErrors.get(error)!);
   return { ...found, errors: found.errors.filter(({ error }) => !lockedErrors.has(error)) };
 }
 
