@@ -34,17 +34,6 @@ const brokers: Record<string, (t: TestContext) => Promise<Published>> = {
     at.admin.publish("amq.topic", topic, Buffer.from(body), { headers: { "inbox-origin-topic": "another" } });
     return { topic, source: (route) => rabbitmq({ ...route, client: clientOf(at.url), queue: at.queue }) };
   },
-  async "RabbitMQ, dead-lettered through the default exchange,"(t) {
-    const at = await testQueue(t);
-    if (at === undefined) return undefined;
-    const expiring = (queue: string) =>
-      testQueue(t, { "x-message-ttl": 1, "x-dead-letter-exchange": "", "x-dead-letter-routing-key": queue });
-    const first = (await expiring((await expiring(at.queue))!.queue))!;
-    const topic = `${at.queue}.paid`;
-    await at.admin.bindQueue(first.queue, "amq.topic", topic);
-    at.admin.publish("amq.topic", topic, Buffer.from(body));
-    return { topic, source: (route) => rabbitmq({ ...route, client: clientOf(at.url), queue: at.queue }) };
-  },
   async NATS(t) {
     const at = await testStream(t);
     if (at === undefined) return undefined;

@@ -39,21 +39,9 @@ export function rawDelivery(
     headers,
     tenant,
     channel: queue,
-    origin: { source: queue, position: "", topic: publishedKey(message) },
+    origin: { source: queue, position: "", topic: routingKey },
     key: readKey(key, { message, part: routingKey, headers }, warn),
   };
-}
-
-/**
- * The routing key that a message was published with. A dead letter that returns through the default exchange has only its queue's name
- * as its key, but the oldest entry of `x-death` has the original key.
- */
-function publishedKey({ exchange, routingKey, properties }: AmqpMessage): string {
-  const deaths = property(properties["headers"], "x-death");
-  if (exchange !== "" || !Array.isArray(deaths)) return routingKey;
-  const first: unknown = deaths.at(-1);
-  const key = property(property(first, "routing-keys"), "0");
-  return property(first, "exchange") !== "" && typeof key === "string" ? key : routingKey;
 }
 
 /** How often the message was returned to its queue. Only quorum queues count that. */
