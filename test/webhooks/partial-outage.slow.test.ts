@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import { idempotent } from "../../src/index.ts";
 import { gate, until } from "../support/wait.ts";
 import { entries, fail, senders, vendorShop } from "./kept-support.ts";
 
@@ -57,6 +58,21 @@ for (const afterMs of [300, 7_000])
     await Promise.all([first, repeat]);
     assert.deepEqual(await booked(3), entries(1, 3));
   });
+
+test("another event with the id of a slow request does not take that request's place", async (t) => {
+  const webhook = senders["sends once"]({ secret: "s", storeAfterMs: 1_000 });
+  const { replica, state, booked } = await vendorShop(t, { webhook, protect: idempotent() });
+  const [one, begun, goOn] = [replica(), gate(), gate()];
+  await one.start();
+  state.trouble = () => ((state.trouble = undefined), begun.open(), goOn.opened);
+  const first = one.status(1);
+  await begun.opened;
+  await one.status(2);
+  const other = one.status(1, { note: "another event" });
+  await sleep(300).finally(goOn.open);
+  await Promise.all([first, other]);
+  assert.deepEqual(await booked(3), ["a1", "a2", "a1"]);
+});
 
 test("requests that wait in memory stay behind one that meets an outage", async (t) => {
   const { replica, state, booked } = await vendorShop(t, once);

@@ -1,5 +1,6 @@
 import type { Message } from "../../message/message.ts";
 import { ReservedPlace } from "../../message/reserved-place.ts";
+import { fingerprintOf, hasPayload } from "../../message/same-payload.ts";
 
 /** Keeps the place of a webhook in the order of its key, from when its handler begins until the webhook is applied or stored. */
 export class OpenRequest {
@@ -13,9 +14,12 @@ export class OpenRequest {
     this.#message = message;
   }
 
-  /** Whether another request of the same tenant and key delivers the same message. */
-  hasIdOf(other: OpenRequest): boolean {
-    return this.#message.id === other.#message.id && this.#message.producer === other.#message.producer;
+  /** Whether a later request of the same tenant and key delivers the same message. Another event may have only its id. */
+  isRepeatedBy(later: OpenRequest): boolean {
+    const [own, other] = [this.#message, later.#message];
+    return (
+      own.id === other.id && own.producer === other.producer && hasPayload(other, fingerprintOf(own, "j"))
+    );
   }
 
   begin(): void {
