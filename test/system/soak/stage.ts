@@ -37,7 +37,7 @@ export async function openStage() {
     await manager.streams.add({
       name,
       subjects: [subject],
-      // Not a work queue: after a SIGKILL, NATS 2.9 keeps trying to redeliver messages that it has deleted, until it delivers no others.
+      // Not a work queue: with one, deliveries can stall after NATS 2.9 is killed, while it logs "deleted message". The cause is unconfirmed.
       retention: "limits",
       max_age: nanos(keepMessagesMs),
       duplicate_window: nanos(100),
