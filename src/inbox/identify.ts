@@ -30,3 +30,10 @@ export function createIdentify(
     sentAt: sentAt(earliestTime(message), brokerTime, idTimeOf?.(message.id)),
   });
 }
+
+/** Whether two deliveries are of one message. Another event may have only its id. */
+export const isSame = (one: Claim, other: Claim): boolean =>
+  one.fingerprint.digest === other.fingerprint.digest &&
+  one.id === other.id &&
+  one.producer === other.producer &&
+  one.tenant === other.tenant;

@@ -9,6 +9,7 @@ import type { Processed } from "./outcome.ts";
 import { notBegun } from "./run/acknowledgements.ts";
 import { settle } from "./settle.ts";
 import { ignoring } from "./handlers/ignoring.ts";
+import { isSame } from "./identify.ts";
 
 type Begin = (item: Item) => void;
 
@@ -163,9 +164,3 @@ const isFloodedConflict = (item: Item, leader: Item, { outcome }: Processed): bo
   item.position === undefined &&
   !hasSecondId(item) &&
   wholeDeliveryOf(item.message) !== undefined;
-
-const isSame = (one: Item, other: Item): boolean =>
-  one.fingerprint.digest === other.fingerprint.digest &&
-  one.id === other.id &&
-  one.producer === other.producer &&
-  one.tenant === other.tenant;

@@ -43,17 +43,22 @@ for (const [name, more] of Object.entries({ "one schema": {}, "many schemas": { 
       assert.deepEqual(await booked(3), entries(1, 3));
     });
 
-for (const afterMs of [300, 7_000])
-  test(`a sender's repeat of a request that fails ${afterMs} ms later keeps that request's place`, async (t) => {
+const withoutNote = { fingerprint: { by: "json", except: ["/note"] } } as const;
+for (const { name, afterMs, more, note } of [
+  { name: "repeat", afterMs: 300 },
+  { name: "repeat", afterMs: 7_000 },
+  { name: "repeat, different in an excluded field,", afterMs: 7_000, more: withoutNote, note: "second try" },
+])
+  test(`a sender's ${name} of a request that fails ${afterMs} ms later keeps that request's place`, async (t) => {
     const webhook = senders.repeats({ secret: "s", storeAfterMs: 1_000, keepFailed: true });
-    const { replica, state, booked } = await vendorShop(t, { webhook });
+    const { replica, state, booked } = await vendorShop(t, { webhook }, more);
     const [one, begun, goOn] = [replica(), gate(), gate()];
     await one.start();
     state.trouble = () => ((state.trouble = undefined), begun.open(), goOn.opened.then(down));
     const first = one.status(1);
     await begun.opened;
     assert.deepEqual(await one.statuses(2, 3), [202, 202]);
-    const repeat = one.status(1);
+    const repeat = one.status(1, { note });
     await sleep(afterMs).finally(goOn.open);
     await Promise.all([first, repeat]);
     assert.deepEqual(await booked(3), entries(1, 3));

@@ -23,6 +23,7 @@ import type { LaneContext } from "../lane-context.ts";
 import { checkReceiver } from "../protection.ts";
 import type { Rivals } from "../routing/rivals.ts";
 import { storedName } from "../routing/source-names.ts";
+import { isSame } from "../identify.ts";
 
 export type { Answer } from "../../store/ledger/responses.ts";
 export { mostPaths } from "../../store/queue/request-paths.ts";
@@ -51,6 +52,8 @@ export interface Answers {
   find(message: Identity): Promise<Answer | undefined>;
   /** Whether a stored message of a source is ready for a worker, with the key of this one. `queue`: by default, the consumer's. */
   waits(message: Message, source: string, queue?: string): Promise<boolean>;
+  /** Whether two requests deliver one message, as the consumer's `fingerprint` option compares payloads. */
+  isRepeat?(one: Message, other: Message): boolean;
   /** Tells a repeat what has become of its copy. `reopened`: process it again. `awaited`: its sender must send it again. */
   meetCopy?(message: Message, source: string): Promise<"reopened" | "awaited" | undefined>;
   /** Whether a worker for a source is running, in any process. */
@@ -84,6 +87,7 @@ export function createAnswers({ store, name, identify, settings }: LaneContext, 
     },
     waits: ({ tenant, key = "" }, source, queue = consumer) =>
       hasWaiting(storing, { consumer: queue, source: storedName(source), tenant, key }),
+    isRepeat: (one, other) => one.id === other.id && isSame(identify(one), identify(other)),
     meetCopy: (message, source) =>
       meetCopy(storing, placesOf({ ...identify(message), source: storedName(source) })),
     async hasWorker(source) {

@@ -1,25 +1,16 @@
 import type { Message } from "../../message/message.ts";
 import { ReservedPlace } from "../../message/reserved-place.ts";
-import { fingerprintOf, hasPayload } from "../../message/same-payload.ts";
 
 /** Keeps the place of a webhook in the order of its key, from when its handler begins until the webhook is applied or stored. */
 export class OpenRequest {
   /** Set once its handler has begun. */
   place: ReservedPlace | undefined;
-  readonly #message: Message;
+  readonly message: Message;
   #passKeyOn: (() => void) | undefined;
   #hasEnded = false;
 
   constructor(message: Message) {
-    this.#message = message;
-  }
-
-  /** Whether a later request of the same tenant and key delivers the same message. Another event may have only its id. */
-  isRepeatedBy(later: OpenRequest): boolean {
-    const [own, other] = [this.#message, later.#message];
-    return (
-      own.id === other.id && own.producer === other.producer && hasPayload(other, fingerprintOf(own, "j"))
-    );
+    this.message = message;
   }
 
   begin(): void {
