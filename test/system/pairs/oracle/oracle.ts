@@ -141,7 +141,13 @@ export class Oracle {
   async checkMarkers(): Promise<void> {
     const { journal } = this.#world;
     for (const marker of [...this.erased]) {
-      const tables = await this.tablesWith(marker);
+      // The letter that asks for an erasure has the marker too, and waits until its handler's transaction commits.
+      const isUncommitted = (await this.#world.operator.waiting()).some(
+        ({ messageId }) => messageId === "erase",
+      );
+      const tables = (await this.tablesWith(marker)).filter(
+        (table) => !(isUncommitted && table.endsWith(".waiting")),
+      );
       if (tables.length > 0 && this.erased.has(marker))
         this.fail("an erasure leaves nothing", `${marker} is in ${tables.join(", ")}`);
     }
