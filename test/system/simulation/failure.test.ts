@@ -37,6 +37,15 @@ test("a failure is shrunk to the steps that break the same promise, and shows on
   assert.doesNotMatch(text, /m2 is delivered/);
 });
 
+test("a failure shows the end of the log, even if that names no message", async () => {
+  const plan = planOf(7, "src");
+  const journal = await play(plan);
+  for (let n = 0; n < 100; n++) journal.note(`warning ${n}`, "log");
+  const text = describeHistory({ plan, journal });
+  assert.match(text, /warning 99/);
+  assert.doesNotMatch(text, /warning 0/);
+});
+
 test("the command refuses a wrong option, and says how it is used", async () => {
   const command = ["--import", "tsx", join(import.meta.dirname, "main.ts"), "--kills", "0"];
   await assert.rejects(promisify(execFile)(process.execPath, command), {

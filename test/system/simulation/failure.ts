@@ -13,14 +13,18 @@ export const brokenPromises = ({ violations }: Journal): Violation[] =>
     ({ promise }, index) => violations.findIndex((other) => other.promise === promise) === index,
   );
 
-/** Describes the seed and the steps. Of the events and the log, it shows only the lines about the messages that broke a promise, or `everything`. */
+/**
+ * Describes the seed and the steps. Of the events and the log, it shows only the lines about the messages that broke a promise, or `everything`.
+ * The end of the log often says why something stands still, so it is always shown.
+ */
 export function describeHistory({ plan, journal }: Played, everything = false): string {
   const broken = brokenPromises(journal);
   const ids = new Set(broken.map(({ id }) => id));
   const isNamedIn = (text: string): boolean => broken.some(({ id }) => text.includes(`"${id}"`));
-  const lines = journal.lines.filter(
-    ({ id, text }) => everything || id === undefined || ids.has(id) || (id === "log" && isNamedIn(text)),
-  );
+  const endOfLog = journal.lines.filter(({ id }) => id === "log").slice(-15);
+  const isRelevant = ({ id, text }: Journal["lines"][number]): boolean =>
+    id === undefined || ids.has(id) || (id === "log" && isNamedIn(text));
+  const lines = journal.lines.filter((line) => everything || isRelevant(line) || endOfLog.includes(line));
   const shown = everything || lines.length <= 100 ? lines : [...lines.slice(0, 70), ...lines.slice(-30)];
   const release = plan.release === "src" ? "" : ` --release ${plan.release}`;
   const kills = plan.kills === undefined ? "" : ` --kills ${plan.kills}`;
