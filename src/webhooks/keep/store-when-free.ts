@@ -5,6 +5,7 @@ import type { Processed } from "../../inbox/outcome.ts";
 import type { Received } from "../../message/message.ts";
 import { delayAfter, type Delays } from "../../util/back-off.ts";
 import { Permits } from "../../util/permits.ts";
+import { storeWebhooks } from "./store-webhooks.ts";
 
 const delays: Delays = { delayMs: 100, factor: 1.5, maxDelayMs: 10_000, jitter: 0.2 };
 const longestMs = 3_600_000;
@@ -66,6 +67,6 @@ export class StoreWhenFree<Data> {
   }
 
   async #try(one: Received): Promise<Processed> {
-    return (await this.#inbox.accept([one], { source: this.#source }))[0]!;
+    return (await storeWebhooks(this.#inbox, [one], this.#source))[0]!;
   }
 }

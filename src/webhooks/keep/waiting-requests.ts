@@ -20,6 +20,7 @@ import { StoreWhenFree } from "./store-when-free.ts";
 import { keepRule, type Kept } from "./keep-rule.ts";
 import { troubleOf, waitingFor } from "./waiting-for.ts";
 import type { ReservedPlace } from "../../message/reserved-place.ts";
+import { storeWebhooks } from "./store-webhooks.ts";
 
 /** A message of a request, and how it has ended. */
 type Outcome = readonly [Received, Processed];
@@ -159,7 +160,7 @@ export class WaitingRequests<Data> {
       addNotes(one, { unapplied: { ...waitingFor(one, processed, { ...rule, keepsCopy }), place } });
     const held: Promise<void>[] = [];
     const messages = toStore.map(([one]) => one);
-    for (const [i, kept] of (await inbox.accept(messages, { source })).entries()) {
+    for (const [i, kept] of (await storeWebhooks(inbox, messages, source)).entries()) {
       const [one, , rule] = toStore[i]!;
       if (keepsAll && this.#whenFree.takes(kept)) {
         const keeping = this.#keepWhenFree(one, kept);

@@ -1,0 +1,37 @@
+import { hasCode } from "../../errors.ts";
+import type { Inbox } from "../../inbox/inbox.ts";
+import type { Processed } from "../../inbox/outcome.ts";
+import type { Received } from "../../message/message.ts";
+
+/** Each failure removes one stale connection from the pool. */
+const mostRetries = 20;
+/** A stale connection fails at once. A slow failure is an outage, and a retry would only delay the response. */
+const retryWithinMs = 2_000;
+
+/** With postgres.js, a stale connection can fail while it is being reserved. Then only the code of the driver or the socket says so. */
+const lostCodes = ["connection-lost", "commit-unknown", "CONNECTION_CLOSED", "ECONNRESET", "EPIPE"];
+
+/** PgBouncer closes connections with 08P01 while it cannot reach the server, so another one would not help. */
+const hasLostConnection = ({ settle, error }: Processed): boolean =>
+  settle !== "ack" && lostCodes.some((code) => hasCode(error, code)) && !hasCode(error, "08P01");
+
+/**
+ * Stores webhooks that their sender may never repeat, and retries if the connection is lost. After a failover or a proxy's idle timeout,
+ * a pool can hold several stale connections although the server accepts writes.
+ */
+export async function storeWebhooks<Data>(
+  inbox: Inbox<Data>,
+  webhooks: readonly Received[],
+  source: string,
+): Promise<readonly Processed[]> {
+  const endAt = performance.now() + retryWithinMs;
+  const outcomes = [...(await inbox.accept(webhooks, { source }))];
+  for (let retries = 0; retries < mostRetries && performance.now() < endAt; retries++) {
+    const failed = outcomes.flatMap((outcome, i) => (hasLostConnection(outcome) ? i : []));
+    if (failed.length === 0) break;
+    const again = failed.map((i) => webhooks[i]!);
+    for (const [i, outcome] of (await inbox.accept(again, { source })).entries())
+      outcomes[failed[i]!] = outcome;
+  }
+  return outcomes;
+}
