@@ -124,8 +124,8 @@ export class Oracle {
   }
 
   /** The tables that have the text in some row. */
-  async tablesWith(marker: string, read = readWithKey): Promise<readonly string[]> {
-    const tables = await this.#world.database.dump(this.#world.schemas);
+  async tablesWith(marker: string, read = readWithKey, exceptWaiting?: string): Promise<readonly string[]> {
+    const tables = await this.#world.database.dump(this.#world.schemas, exceptWaiting);
     return tables.filter(({ text }) => read(text).includes(marker)).map(({ table }) => table);
   }
 
@@ -142,12 +142,7 @@ export class Oracle {
     const { journal } = this.#world;
     for (const marker of [...this.erased]) {
       // The letter that asks for an erasure has the marker too, and waits until its handler's transaction commits.
-      const isUncommitted = (await this.#world.operator.waiting()).some(
-        ({ messageId }) => messageId === "erase",
-      );
-      const tables = (await this.tablesWith(marker)).filter(
-        (table) => !(isUncommitted && table.endsWith(".waiting")),
-      );
+      const tables = await this.tablesWith(marker, readWithKey, "erase");
       if (tables.length > 0 && this.erased.has(marker))
         this.fail("an erasure leaves nothing", `${marker} is in ${tables.join(", ")}`);
     }

@@ -88,11 +88,19 @@ export class Database {
   }
 
   /** The rows of each table that has any, as text. */
-  async dump(schemas: readonly string[]): Promise<readonly { table: string; text: string }[]> {
+  async dump(
+    schemas: readonly string[],
+    exceptWaiting?: string,
+  ): Promise<readonly { table: string; text: string }[]> {
     const found = [];
     // One statement for all tables could deadlock with a rotation.
-    for (const table of await this.tablesOf(schemas, 1))
-      found.push({ table, text: JSON.stringify(await this.rows(`select r::text from ${table} r`)) });
+    for (const table of await this.tablesOf(schemas, 1)) {
+      const where =
+        exceptWaiting && table.endsWith(".waiting")
+          ? `where message_id is distinct from '${exceptWaiting}'`
+          : "";
+      found.push({ table, text: JSON.stringify(await this.rows(`select r::text from ${table} r ${where}`)) });
+    }
     return found;
   }
 
