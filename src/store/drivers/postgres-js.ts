@@ -219,7 +219,7 @@ function capture(handle: PostgresJsReserved, options: CaptureOptions): Held {
     },
     (error: unknown) => {
       onLost(error);
-      throw storeUnavailable("it was lost before it could be used", error);
+      throw storeUnavailable("it was lost before it could be used", connectionLost(error));
     },
   );
   usable.catch(ignore);

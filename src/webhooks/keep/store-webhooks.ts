@@ -8,16 +8,15 @@ const mostRetries = 20;
 /** A stale connection fails at once. A slow failure is an outage, and a retry would only delay the response. */
 const retryWithinMs = 2_000;
 
-/** With postgres.js, a stale connection can fail while it is being reserved. Then only the code of the driver or the socket says so. */
-const lostCodes = ["connection-lost", "commit-unknown", "CONNECTION_CLOSED", "ECONNRESET", "EPIPE"];
-
 /** PgBouncer closes connections with 08P01 while it cannot reach the server, so another one would not help. */
 const hasLostConnection = ({ settle, error }: Processed): boolean =>
-  settle !== "ack" && lostCodes.some((code) => hasCode(error, code)) && !hasCode(error, "08P01");
+  settle !== "ack" &&
+  (hasCode(error, "connection-lost") || hasCode(error, "commit-unknown")) &&
+  !hasCode(error, "08P01");
 
 /**
  * Stores webhooks that their sender may never repeat, and retries if the connection is lost. After a failover or a proxy's idle timeout,
- * a pool can hold several stale connections although the server accepts writes.
+ * a pool can hold several stale connections although the server accepts writes. A failure to connect is an outage, and is not retried.
  */
 export async function storeWebhooks<Data>(
   inbox: Inbox<Data>,
