@@ -1,10 +1,11 @@
-import { hasCode, InboxError } from "../errors.ts";
+import { InboxError } from "../errors.ts";
 import { checkConsumer, checkName, refuseInvisible } from "../message/check-name.ts";
 import { computeFingerprint, fingerprintMode, type FingerprintOptions } from "../message/fingerprint.ts";
 import { createIdentityDigest } from "../message/identity.ts";
 import { sentAt } from "../message/sent-at.ts";
 import { checkStore } from "../store/check-store.ts";
 import type { NotNew } from "../store/ledger/claim.ts";
+import { isConnectFailure, isConnectionLost } from "../store/outage.ts";
 import { accept } from "../store/queue/accept.ts";
 import { openSlots } from "../store/queue/slots.ts";
 import type { StoredMessage } from "../store/queue/stored-message.ts";
@@ -78,7 +79,7 @@ export function inboxDestination(options: InboxDestinationOptions): Destination 
         return messages.map((message) => answerOf(message, known.get(message.digest)));
       } catch (error) {
         // All messages are stored, or none.
-        const ambiguous = hasCode(error, "connection-lost") || hasCode(error, "commit-unknown");
+        const ambiguous = isConnectionLost(error) && !isConnectFailure(error);
         const answer = again(error, { fault: "destination", ambiguous });
         return messages.map(() => answer);
       }

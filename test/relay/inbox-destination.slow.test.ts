@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createInbox } from "../../src/compat/inference/create-inbox.ts";
-import { kindOf } from "../../src/relay/answer.ts";
+import { isAgain, kindOf } from "../../src/relay/answer.ts";
 import { effectOf } from "../../src/relay/effect.ts";
 import { inboxDestination } from "../../src/relay/inbox-destination.ts";
+import { connectionLost, storeUnavailable } from "../../src/store/drivers/pending.ts";
 import { migrate } from "../../src/store/schema/install.ts";
 import { postgres } from "../../src/store/postgres.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
@@ -150,4 +151,22 @@ test("options that break their rule are refused", async (t) => {
   ]) {
     assert.throws(() => inboxDestination(wrong as never), { code: "invalid-option" });
   }
+});
+
+test("a batch is ambiguous only if its connection was lost in use", async (t) => {
+  const place = await testOutbox(t);
+  const there = await receiver(t);
+  await openDestination(place.store);
+  await place.commit((client) => place.outbox.send(client, effect("m1")));
+  const effects = (await takeEffects(place.store)).map((taken) => effectOf("there", taken));
+  async function isAmbiguous(error: Error) {
+    const store = { ...there.store, connect: () => Promise.reject(error) };
+    const destination = inboxDestination({ store, consumer: "ledger" });
+    const [answer] = await destination.deliverBatch!(effects, undefined as never);
+    assert.ok(answer && isAgain(answer));
+    return answer.ambiguous;
+  }
+  const lost = connectionLost(new Error("read ECONNRESET"));
+  assert.equal(await isAmbiguous(lost), true);
+  assert.equal(await isAmbiguous(storeUnavailable("it was lost before it could be used", lost)), false);
 });

@@ -1,5 +1,6 @@
 import { hasCode } from "../../errors.ts";
 import { onlyValue, query, transaction, type StoreCore } from "../connection.ts";
+import { isConnectFailure } from "../outage.ts";
 import { citusColumn } from "./citus-placement.ts";
 
 /** What the server says about itself, and about the role that asks. */
@@ -44,7 +45,7 @@ export const collationChanged = async (store: StoreCore, { versionNumber }: Serv
 export const allowsTransactions = (store: StoreCore): Promise<boolean> =>
   transaction(store, async (connection) => (await connection.rows("select 1")).length === 1).catch(
     (error: unknown) => {
-      if (hasCode(error, "connection-lost")) return false;
+      if (hasCode(error, "connection-lost") && !isConnectFailure(error)) return false;
       throw error;
     },
   );

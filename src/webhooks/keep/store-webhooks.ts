@@ -2,6 +2,7 @@ import { hasCode } from "../../errors.ts";
 import type { Inbox } from "../../inbox/inbox.ts";
 import type { Processed } from "../../inbox/outcome.ts";
 import type { Received } from "../../message/message.ts";
+import { isConnectionLost } from "../../store/outage.ts";
 
 /** Each failure removes one stale connection from the pool. */
 const mostRetries = 20;
@@ -10,9 +11,7 @@ const retryWithinMs = 2_000;
 
 /** PgBouncer closes connections with 08P01 while it cannot reach the server, so another one would not help. */
 const hasLostConnection = ({ settle, error }: Processed): boolean =>
-  settle !== "ack" &&
-  (hasCode(error, "connection-lost") || hasCode(error, "commit-unknown")) &&
-  !hasCode(error, "08P01");
+  settle !== "ack" && isConnectionLost(error) && !hasCode(error, "08P01");
 
 /**
  * Stores webhooks that their sender may never repeat, and retries if the connection is lost. After a failover or a proxy's idle timeout,
