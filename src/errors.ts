@@ -163,6 +163,13 @@ export function hasCode(error: unknown, code: string): boolean {
   return false;
 }
 
+/** Whether an open database connection was lost, either in use or while it was idle in the pool. */
+export const isConnectionLost = (error: unknown): boolean =>
+  hasCode(error, "connection-lost") || hasCode(error, "commit-unknown");
+
+/** Whether the pool gave no usable connection, so that no statement was sent. */
+export const isConnectFailure = (error: unknown): boolean => codeOf(error) === "store-unavailable";
+
 /** The error and its causes, outermost first. At most eight, because causes may form a circle. Ends before one that cannot be read. */
 export function* causes(error: unknown): Generator {
   let link = error;

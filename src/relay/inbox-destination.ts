@@ -1,11 +1,10 @@
-import { InboxError } from "../errors.ts";
+import { InboxError, isConnectFailure, isConnectionLost } from "../errors.ts";
 import { checkConsumer, checkName, refuseInvisible } from "../message/check-name.ts";
 import { computeFingerprint, fingerprintMode, type FingerprintOptions } from "../message/fingerprint.ts";
 import { createIdentityDigest } from "../message/identity.ts";
 import { sentAt } from "../message/sent-at.ts";
 import { checkStore } from "../store/check-store.ts";
 import type { NotNew } from "../store/ledger/claim.ts";
-import { isConnectFailure, isConnectionLost } from "../store/outage.ts";
 import { accept } from "../store/queue/accept.ts";
 import { openSlots } from "../store/queue/slots.ts";
 import type { StoredMessage } from "../store/queue/stored-message.ts";

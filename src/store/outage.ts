@@ -1,4 +1,4 @@
-import { causes, codeOf, hasCode, InboxError } from "../errors.ts";
+import { causes, codeOf, InboxError } from "../errors.ts";
 
 const ownCodes: ReadonlySet<string> = new Set([
   ...["connection-lost", "store-unavailable", "commit-unknown"],
@@ -14,10 +14,3 @@ export const isOutage = (link: unknown): boolean =>
 
 /** Whether the database itself is away, so that other work would fail too. The inbox and the relay both go by this. */
 export const isStoreAway = (error: unknown): boolean => [...causes(error)].some(isOutage);
-
-/** Whether an open connection was lost, either in use or while it was idle in the pool. */
-export const isConnectionLost = (error: unknown): boolean =>
-  hasCode(error, "connection-lost") || hasCode(error, "commit-unknown");
-
-/** Whether the pool gave no usable connection, so that no statement was sent. */
-export const isConnectFailure = (error: unknown): boolean => codeOf(error) === "store-unavailable";

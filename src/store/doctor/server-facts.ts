@@ -1,6 +1,5 @@
-import { hasCode } from "../../errors.ts";
+import { hasCode, isConnectFailure } from "../../errors.ts";
 import { onlyValue, query, transaction, type StoreCore } from "../connection.ts";
-import { isConnectFailure } from "../outage.ts";
 import { citusColumn } from "./citus-placement.ts";
 
 /** What the server says about itself, and about the role that asks. */

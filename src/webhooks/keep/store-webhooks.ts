@@ -1,8 +1,7 @@
-import { hasCode } from "../../errors.ts";
+import { hasCode, isConnectionLost } from "../../errors.ts";
 import type { Inbox } from "../../inbox/inbox.ts";
 import type { Processed } from "../../inbox/outcome.ts";
 import type { Received } from "../../message/message.ts";
-import { isConnectionLost } from "../../store/outage.ts";
 
 /** Each failure removes one stale connection from the pool. */
 const mostRetries = 20;
