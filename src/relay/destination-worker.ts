@@ -1,9 +1,9 @@
 import { delayAfter, type Delays } from "../util/back-off.ts";
-import { setTimeout as sleep } from "node:timers/promises";
 import { showValue } from "../message/show-value.ts";
 import { publish } from "../observe/events.ts";
 import type { Unread } from "../queue/breaker-memory.ts";
 import { SlotLeases } from "../queue/slot-leases.ts";
+import { TakePlanner, type TakePlan } from "../queue/take-planner.ts";
 import { Wake } from "../util/wake.ts";
 import { retryNow } from "../store/queue/list-waiting.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
@@ -11,7 +11,7 @@ import type { TakenMessage } from "../store/queue/take.ts";
 import { chooseKeys } from "./choose-keys.ts";
 import type { DestinationHealth } from "./destination-health.ts";
 import { sharedCalls, type DestinationSettings } from "./destination-settings.ts";
-import { EffectsInHand } from "./effects-in-hand.ts";
+import { EffectsInHand, maxBytesInHand } from "./effects-in-hand.ts";
 import { PauseMemory } from "./pause-memory.ts";
 import { firstPauseMs, Pause } from "./pause.ts";
 import { keepProbe, probeCandidates } from "./probe.ts";
@@ -24,7 +24,6 @@ import { TrackRecord } from "./track-record.ts";
 import { givenUp } from "./verdict.ts";
 import { tuned } from "../util/tuning.ts";
 
-const maxBytesInHand = 64 * 1024 * 1024;
 /** The pause after a take grows by this time with each effect taken, up to `gatherMs`. So only a steady stream waits noticeably. */
 const gatherEachMs = 10;
 const longestPauseMs = 60_000;
@@ -32,9 +31,11 @@ const longestPauseMs = 60_000;
 const pausedLookMs = 5_000;
 const openDelays: Delays = { delayMs: firstPauseMs, factor: 2, maxDelayMs: longestPauseMs, jitter: 0 };
 
+const probePlan: TakePlan = { maxMessages: probeCandidates, maxOfSlot: probeCandidates, oldestFirst: false };
+
 /** What to take with one statement. */
 interface Wanted {
-  readonly most: number;
+  readonly plan: TakePlan;
   /** The tenants whose effects stay in the queue. */
   readonly passOver?: readonly string[];
   readonly isForProbe?: boolean;
@@ -55,6 +56,9 @@ export class DestinationWorker {
   readonly #settler: Settler;
   readonly #hand: EffectsInHand;
   readonly #sender: Sender;
+  readonly #planner = new TakePlanner();
+  /** Woken when slots of this relay are free again. */
+  readonly #freed = new Wake();
   /** Woken when there may be effects to take. */
   readonly #work = new Wake();
   /** Woken when there may be room for more. */
@@ -64,6 +68,8 @@ export class DestinationWorker {
   /** The last failure to read the pauses. It stands while the next read is running. */
   #reported: Unread | undefined;
   #emptyTakes = 0;
+  /** Whether the last take that found effects has probably left some in its slots. */
+  #hasBacklog = false;
   #gatherUntil = 0;
   #idle = false;
   #stopping = false;
@@ -99,8 +105,9 @@ export class DestinationWorker {
       context,
       destination: name,
       slots: this.#slots,
-      onSettled: (count) => {
+      onSettled: (count, hasFreedSlots) => {
         context.pace.stir();
+        if (hasFreedSlots && this.#hasBacklog) this.#takeAgain();
         this.#hand.settled(count);
         this.#recipients.settled(this.#hand.size === 0);
       },
@@ -224,15 +231,21 @@ export class DestinationWorker {
         this.#pause.waitMs(now, true),
         this.limiter?.waitMs() ?? this.#gatherUntil - now,
       );
-      const most = this.limiter?.mostToTake ?? Infinity;
-      const roomForProbe = this.#hand.size === 0 ? probeCandidates : 0;
-      const room = this.#pause.isOn ? roomForProbe : Math.min(this.#hand.room(), most);
+      const plan = this.#plan();
       if (unread !== undefined) await this.#waitForPauses(unread);
       else if (this.#memory.isPausedByOperator) await this.#waitForWork(pausedLookMs);
       else if (pausedMs > 0) await this.#room.wait(Math.min(pausedMs, pausedLookMs));
-      else if (room === 0) await this.#room.wait(firstPauseMs);
-      else if (!(await this.#take(room))) await this.#waitForWork();
+      else if (plan === undefined) await this.#room.wait(firstPauseMs);
+      else if (!(await this.#take(plan))) await this.#waitForWork();
     }
+  }
+
+  /** `undefined`: there is no room now. */
+  #plan(): TakePlan | undefined {
+    if (this.#pause.isOn) return this.#hand.size === 0 ? probePlan : undefined;
+    const plan = this.#planner.plan(this.#hand.describe(this.#sender.running));
+    const maxMessages = Math.min(plan?.maxMessages ?? 0, this.limiter?.mostToTake ?? Infinity);
+    return plan === undefined || maxMessages === 0 ? undefined : { ...plan, maxMessages };
   }
 
   /** Reads what other processes have learned about the destination. */
@@ -269,17 +282,20 @@ export class DestinationWorker {
   }
 
   /** Resolves with true if there may be more to take. */
-  async #take(most: number): Promise<boolean> {
+  async #take(plan: TakePlan): Promise<boolean> {
+    const most = plan.maxMessages;
     const isForProbe = this.#pause.isOn;
     try {
       const inTheWay = await this.limiter?.tendLines(this.#hand.size > 0 || !this.#slots.isEmpty);
       // A large backlog needs many turns until it is in its line. Other tenants do not wait for that.
       const passOver = !isForProbe && inTheWay?.length ? inTheWay : undefined;
-      const first = passOver === undefined ? 0 : (await this.#takeAndSend({ most, passOver })).count;
+      const first = passOver === undefined ? 0 : (await this.#takeAndSend({ plan, passOver })).count;
       if (first === most) return true;
-      const { count, more } = await this.#takeAndSend({ most: most - first, isForProbe });
-      // With a full hand, there is a backlog.
-      if (count < most && !more && !isForProbe)
+      const rest = { ...plan, maxMessages: most - first };
+      const { count, more } = await this.#takeAndSend({ plan: rest, isForProbe });
+      this.#planner.took(plan, count);
+      // With a full hand or a full slot, there is a backlog.
+      if (count < Math.min(most, plan.maxOfSlot) && !more && !isForProbe)
         this.#gatherUntil =
           performance.now() + Math.min(this.#context.limits.gatherMs, (count - 1) * gatherEachMs);
       return first + count > 0 || more;
@@ -289,9 +305,9 @@ export class DestinationWorker {
     }
   }
 
-  async #takeAndSend({ most, passOver, isForProbe }: Wanted): Promise<{ count: number; more: boolean }> {
+  async #takeAndSend({ plan, passOver, isForProbe }: Wanted): Promise<{ count: number; more: boolean }> {
     const { messages, more } = await this.#slots.take({
-      maxMessages: most,
+      ...plan,
       maxBytes: maxBytesInHand,
       passOver,
       // Slots are given back together with the verdicts. Before that, their effects would be taken again.
@@ -300,8 +316,9 @@ export class DestinationWorker {
     this.#context.watch.works();
     if (messages.length > 0) {
       this.#emptyTakes = 0;
+      this.#hasBacklog = messages.length >= Math.min(plan.maxMessages, plan.maxOfSlot);
       this.#context.pace.stir();
-      this.#hand.took(messages.length);
+      this.#hand.took(messages);
       publish("relay-taken", { destination: this.name, size: messages.length });
       this.#send(await this.#withKeys(isForProbe ? keepProbe(messages, this.#pause, this.#hand) : messages));
     }
@@ -363,9 +380,14 @@ export class DestinationWorker {
     this.#hand.leave(taken);
   }
 
+  #takeAgain(): void {
+    this.#freed.wake();
+    this.#work.wake();
+  }
+
   async #waitForWork(mostMs = this.limiter?.tendInMs): Promise<void> {
     // What waits may be in other hands. Asking for it at every turn would only cost time.
-    if (this.#emptyTakes > 0 && !this.#stopping) await sleep(Math.min(this.#emptyTakes * 5, 100));
+    if (this.#emptyTakes > 0 && !this.#stopping) await this.#freed.wait(Math.min(this.#emptyTakes * 5, 100));
     this.#emptyTakes++;
     this.#idle = true;
     await this.#work.wait(mostMs);

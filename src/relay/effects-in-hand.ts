@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { publish } from "../observe/events.ts";
 import type { SlotLeases } from "../queue/slot-leases.ts";
+import type { Hand } from "../queue/take-planner.ts";
 import type { Verdict } from "../store/effects/settle.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
 import { within } from "../util/within.ts";
@@ -37,6 +38,8 @@ export interface Answered {
 }
 
 const mostInHand = 1_000;
+/** The most payload bytes of one take. */
+export const maxBytesInHand = 64 * 1024 * 1024;
 const sendableMs = 100;
 const askAgainMs = 250;
 
@@ -44,7 +47,11 @@ const askAgainMs = 250;
 export class EffectsInHand {
   readonly #parts: EffectsInHandParts;
   #size = 0;
+  /** The effects that have no verdict yet, and the size of their payloads. */
+  #open = 0;
+  #openBytes = 0;
   #callMs: number | undefined;
+  #lastCallMs = 0;
   #closed = false;
 
   constructor(parts: EffectsInHandParts) {
@@ -55,17 +62,23 @@ export class EffectsInHand {
     return this.#size;
   }
 
-  /** How many effects to take now. 0: wait until some of these are done. */
-  room(): number {
-    const { settings } = this.#parts;
+  /** Describes the hand for a `TakePlanner`, while so many calls are running. */
+  describe(running: number): Hand {
+    const { batches, maxBatch, concurrency } = this.#parts.settings;
     const most = this.#most();
     const room = most - this.#size;
-    if (settings.batches) return room >= settings.maxBatch ? settings.maxBatch : 0;
-    return room >= most / 2 ? room : 0;
+    // A batch is one call, whatever its keys.
+    if (batches) return { most: maxBatch, isLow: room >= maxBatch, idle: 0, itemMs: 0 };
+    const isLow = room >= most / 2;
+    // If it is the verdicts that fill the hand, the database is the limit, and not the keys.
+    const mayGrow = this.#size - this.#open <= most / 2 && this.#openBytes <= maxBytesInHand / 2;
+    const itemMs = Math.max(this.#callMs ?? 0, this.#lastCallMs);
+    return { most: isLow ? room : most, isLow, idle: mayGrow ? concurrency - running : 0, itemMs };
   }
 
-  took(count: number): void {
-    this.#size += count;
+  took(effects: readonly TakenMessage[]): void {
+    this.#size += effects.length;
+    for (const taken of effects) this.#countOpen(taken, 1);
   }
 
   /** Whether an effect may be sent now. If not, `leave` it. */
@@ -98,6 +111,7 @@ export class EffectsInHand {
     const { settings, record, memory } = this.#parts;
     const tookMs = now - startedAt;
     this.#callMs = this.#callMs === undefined ? tookMs : this.#callMs + (tookMs - this.#callMs) / 32;
+    this.#lastCallMs = tookMs;
     recipient?.ended(tookMs, !isAgain(given));
     const answer = recipient === undefined ? given : withShortPause(given);
     const pause = recipient?.pause ?? this.#parts.pause;
@@ -128,6 +142,7 @@ export class EffectsInHand {
     record.add(taken, verdict, cause);
     if (verdict.action !== "settle") this.#holdKey(taken);
     settler.add(verdict);
+    this.#countOpen(taken, -1);
     slots.done(taken.lease);
   }
 
@@ -141,6 +156,7 @@ export class EffectsInHand {
   leaveLast(taken: TakenMessage): void {
     const { slots, onRoom } = this.#parts;
     this.#size--;
+    this.#countOpen(taken, -1);
     slots.done(taken.lease);
     onRoom();
   }
@@ -154,6 +170,11 @@ export class EffectsInHand {
   /** From now on no effect may be sent. */
   close(): void {
     this.#closed = true;
+  }
+
+  #countOpen({ payload }: TakenMessage, change: 1 | -1): void {
+    this.#open += change;
+    this.#openBytes += change * (payload?.byteLength ?? 0);
   }
 
   #holdKey(taken: TakenMessage): void {

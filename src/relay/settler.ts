@@ -10,8 +10,8 @@ export interface SettlerParts {
   readonly context: RelayContext;
   readonly destination: string;
   readonly slots: SlotLeases;
-  /** Called when so many verdicts are committed. */
-  readonly onSettled: (count: number) => void;
+  /** Called when so many verdicts are committed, and says whether slots were given back with them. */
+  readonly onSettled: (count: number, hasFreedSlots: boolean) => void;
 }
 
 const retryMs = 200;
@@ -79,7 +79,7 @@ export class Settler {
         await this.#settle(verdicts, done);
         this.#failing = false;
         context.watch.works();
-        onSettled(verdicts.length);
+        onSettled(verdicts.length, done.length > 0);
       } catch (error) {
         this.#failing = true;
         this.#verdicts = [...verdicts, ...this.#verdicts];

@@ -64,15 +64,15 @@ test("while nothing waits, one statement looks for all routes, and only a route 
   await consumer.start(quietly);
   const count = (word: string): number => sent.filter((text) => text.includes(word)).length;
   // Each worker takes three times at its start.
-  await until(() => count("take_from") >= 3 * names.length && count("hasUnread") >= 2);
+  await until(() => count("take_spread") >= 3 * names.length && count("hasUnread") >= 2);
   sent.length = 0;
   await until(() => count("hasUnread") >= 4);
-  assert.equal(count("take_from"), 0);
+  assert.equal(count("take_spread"), 0);
   await consumer.route("r5").accept(message("m"));
   await booked(1);
   // If the message is gone before the poll has found its route, the first route looks for keys to clear away.
   assert.deepEqual(
-    sent.filter((text) => text.includes("take_from") && !/\br[05]\b/.test(text)),
+    sent.filter((text) => text.includes("take_spread") && !/\br[05]\b/.test(text)),
     [],
   );
 });

@@ -6,15 +6,15 @@ import { bundle, testOutbox } from "../outbox/support.ts";
 import { testRandom } from "../support/seed.ts";
 import { effect, openDestination, settleEffects, takeEffects, verdict } from "./support.ts";
 
-const call = (name: string, most: number): string =>
-  `${name}('>there', '00000000-0000-0000-0000-000000000001', 60000, 64, ${most}, 1e9::bigint, '{}', '{}', null)`;
+const call = (name: string, most: number, spread = `${most}, false`): string =>
+  `${name}('>there', '00000000-0000-0000-0000-000000000001', 60000, 64, ${most}, 1e9::bigint, '{}', '{}', null, ${spread})`;
 
 /** What a function hands out and leases. Nothing of it remains. */
-async function outcomeOf(tx: pg.PoolClient, name: string): Promise<unknown> {
+async function outcomeOf(tx: pg.PoolClient, name: string, spread: string): Promise<unknown> {
   await tx.query("savepoint taking");
   const taken = await tx.query(
     `select slot, position, suspect, expired, message_id, message_key, headers, payload_hex, attempts
-       from ${call(name, 1_000)} where position is not null order by position::bigint`,
+       from ${call(name, 1_000, spread)} where position is not null order by position::bigint`,
   );
   const slots = await tx.query(
     "select slot, worker_id, taken_to, in_hand, suspect_to from slot where leased_until > now() order by slot",
@@ -23,7 +23,7 @@ async function outcomeOf(tx: pg.PoolClient, name: string): Promise<unknown> {
   return { taken: taken.rows, slots: slots.rows };
 }
 
-test("take_effects hands out and leases what take_from does, whatever has happened to the effects", async (t) => {
+test("take_effects_spread hands out and leases what take_spread does, whatever has happened to the effects", async (t) => {
   const place = await testOutbox(t);
   const { store, pool, outbox, commit } = place;
   await openDestination(store);
@@ -58,18 +58,19 @@ test("take_effects hands out and leases what take_from does, whatever has happen
   for (let round = 0; round < 200; round++) {
     await steps[pick(steps.length)]!();
     await commit(async (tx) => {
-      seen.push(await outcomeOf(tx, "take_from"));
-      assert.deepEqual(await outcomeOf(tx, "take_effects"), seen.at(-1), `round ${round}`);
+      const spread = ["1000, false", "2, false", "2, true"][round % 3]!;
+      seen.push(await outcomeOf(tx, "take_spread", spread));
+      assert.deepEqual(await outcomeOf(tx, "take_effects_spread", spread), seen.at(-1), `round ${round}`);
     });
   }
   assert.ok(seen.filter((one, at) => !isDeepStrictEqual(one, seen[at - 1])).length > 50);
 });
 
-test("ready effects, alone or in bundles, are taken from all slots without take_from", async (t) => {
+test("ready effects, alone or in bundles, are taken from all slots without take_spread", async (t) => {
   const place = await testOutbox(t);
   const { store, pool, outbox, commit } = place;
   await openDestination(store);
-  await pool.query("drop function take_from");
+  await pool.query("drop function take_spread");
   const effects = Array.from({ length: 200 }, (_, i) => effect(`${i}`, { key: `k${i % 90}` }));
   await commit((tx) => outbox.send(tx, effect("reminder", { key: "other", delayMs: 3_600_000 })));
   await commit((tx) => outbox.sendAll(tx, effects.slice(0, 100)));
@@ -92,7 +93,7 @@ for (const analyzed of ["before", "after"])
       await tx.query("analyze waiting");
       await outbox.send(tx, effect("first", { key: "k" }));
       await tx.query(
-        `select from ${call("take_effects", 10)}; update slot set leased_until = null, taken_to = null`,
+        `select from ${call("take_effects_spread", 10)}; update slot set leased_until = null, taken_to = null`,
       );
       await outbox.sendAll(
         tx,
@@ -100,14 +101,14 @@ for (const analyzed of ["before", "after"])
       );
       if (analyzed === "after") await tx.query("analyze waiting");
       const before = await rowsRead();
-      const { rowCount } = await tx.query(`select from ${call("take_effects", 10)}`);
+      const { rowCount } = await tx.query(`select from ${call("take_effects_spread", 10)}`);
       const read = (await rowsRead()) - before;
       assert.equal(rowCount, 10);
       assert.ok(read < 100, `${read} rows`);
     });
   });
 
-test("the functions that take_effects calls are not forced to use generic plans, which Citus lacks for them", async (t) => {
+test("the functions that take_effects_spread calls are not forced to use generic plans, which Citus lacks for them", async (t) => {
   const place = await testOutbox(t);
   const { store, pool, commit } = place;
   await openDestination(store);
@@ -118,7 +119,7 @@ test("the functions that take_effects calls are not forced to use generic plans,
     create trigger note after insert on effect for each row execute function note()`);
   await commit((tx) => bundle(place, tx, [effect("by unpack")]));
   const [first] = await takeEffects(store);
-  await commit((tx) => bundle(place, tx, [effect("by take_from")]));
+  await commit((tx) => bundle(place, tx, [effect("by take_spread")]));
   await takeEffects(store, "there", { done: [first!.lease] });
   assert.deepEqual((await pool.query("select mode from noted")).rows, [{ mode: "auto" }, { mode: "auto" }]);
 });

@@ -64,6 +64,11 @@ export class Pace {
     return Math.min(this.#options.maxBatch, Math.floor(this.#timed));
   }
 
+  /** The time that a message needs, in milliseconds. 0: not known yet. */
+  get messageMs(): number {
+    return this.#messageMs;
+  }
+
   /** The most messages in the next shared transaction. */
   get size(): number {
     return Math.min(this.fitting, this.#bound);

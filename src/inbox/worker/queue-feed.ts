@@ -8,6 +8,7 @@ import { restoredOrigin } from "../../message/origin.ts";
 import { showValue } from "../../message/show-value.ts";
 import { publish } from "../../observe/events.ts";
 import { SlotLeases, type HeldSlot } from "../../queue/slot-leases.ts";
+import { TakePlanner, type TakePlan } from "../../queue/take-planner.ts";
 import { Wake } from "../../util/wake.ts";
 import { within } from "../../util/within.ts";
 import type { TakenMessage } from "../../store/queue/take.ts";
@@ -20,16 +21,16 @@ import { webhookSources } from "../failure/webhook-rules.ts";
 import { quarantine, type Handler } from "../handler.ts";
 import { createItem, type Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
+import { Drain } from "./drain.ts";
 import type { DueWatch } from "./due-watch.ts";
 import type { Lanes } from "./lanes.ts";
+import { StoredInHand, type Taking } from "./stored-in-hand.ts";
 import type { LineRun } from "../stored-webhooks/line-run.ts";
 import { StoredLines } from "../stored-webhooks/stored-lines.ts";
 import type { Processed } from "../outcome.ts";
-import { Prober } from "../breaker/prober.ts";
+import { Prober, type LaneTime } from "../breaker/prober.ts";
 import type { RouteReport } from "../routing/route-report.ts";
 import type { Router } from "../routing/router.ts";
-import type { StoreCore } from "../../store/connection.ts";
-import { lastPosition } from "../../store/queue/waits.ts";
 
 const askForDecision: Handler = () => quarantine(needsDecisionText);
 
@@ -71,13 +72,15 @@ export class QueueFeed {
   readonly #drain: Drain;
   readonly #prober: Prober;
   readonly #lines: StoredLines | undefined;
+  readonly #inHand = new StoredInHand();
+  readonly #planner = new TakePlanner();
   readonly #wake = new Wake();
   readonly #timers = new Set<NodeJS.Timeout>();
   readonly #longestIdleMs: number;
   #feeding: Promise<void> = Promise.resolve();
   #stopped = false;
-  #inHand = 0;
-  #bytesInHand = 0;
+  /** Whether the last take found nothing. A message that ends then changes nothing, unless it frees its slot. */
+  #foundNothing = false;
 
   constructor(parts: QueueFeedParts) {
     const { context, workerId, leaseMs } = parts;
@@ -107,12 +110,12 @@ export class QueueFeed {
 
   /** Messages from the queue that are being handled, or wait for a lane. */
   get inHand(): number {
-    return this.#inHand;
+    return this.#inHand.size;
   }
 
   /** Whether it does nothing until it is woken or looks again. */
   get isIdle(): boolean {
-    return this.#wake.isWaiting && this.#inHand === 0 && this.#timers.size === 0;
+    return this.#wake.isWaiting && this.#inHand.size === 0 && this.#timers.size === 0;
   }
 
   async start(): Promise<void> {
@@ -136,12 +139,13 @@ export class QueueFeed {
     this.#timers.add(timer);
   }
 
-  /** A lane is done with a message, whatever became of it. */
-  done(item: Item): void {
-    const { pending, message, processed } = item;
+  /** A lane is done with a message, whatever became of it. `time` is missing if it has not run. */
+  done(item: Item, time?: LaneTime): void {
+    const { pending, processed } = item;
     if (pending === undefined) return;
     this.#parts.due?.released(pending.position, processed);
-    if (pending.run === undefined) this.#release(pending.grant, message.bytes);
+    if (time !== undefined) this.#prober.ran(pending.position, processed, time);
+    if (pending.run === undefined) this.#release({ position: pending.position, lease: pending.grant });
     else pending.run.done(processed);
   }
 
@@ -185,20 +189,31 @@ export class QueueFeed {
     if (report === undefined) await this.#wake.wait();
     while (!this.#stopped) {
       await this.#parts.context.pause.refresh();
-      const most = this.#mostInHand();
-      if (this.#inHand > most / 2 || this.#bytesInHand > maxBytesInHand / 2) {
+      const plan = this.#plan();
+      if (plan === undefined) {
+        this.#foundNothing = false;
         await this.#wake.wait(this.#longestIdleMs);
         continue;
       }
-      const mayHaveMore = await this.#take(most);
+      const mayHaveMore = await this.#take(plan);
       // A poll does not tell when other workers have finished what a drain waits for.
       const looksAgain = !isPolled || this.#drain.isWaiting;
       // Another route may have locked a slot for a moment, so a route's worker tries twice more.
       const triesAgain = context.settings.route !== undefined && idleMs <= 2 * shortestIdleMs;
       const waitMs = looksAgain ? idleMs : triesAgain ? idleMs * Math.random() : undefined;
-      const woken = mayHaveMore || (await this.#wake.wait(waitMs));
+      const forMs = Math.min(waitMs ?? Infinity, this.#prober.againInMs ?? Infinity);
+      const woken = mayHaveMore || (await this.#wake.wait(forMs === Infinity ? undefined : forMs));
       idleMs = woken ? shortestIdleMs : Math.min(looksAgain ? this.#longestIdleMs : Infinity, idleMs * 2);
     }
+  }
+
+  #plan(): TakePlan | undefined {
+    const { settings, pace } = this.#parts.context;
+    const { size, bytes, lanes } = this.#inHand;
+    if (bytes > maxBytesInHand / 2) return undefined;
+    const most = this.#mostInHand();
+    const idle = settings.mostLanes - lanes;
+    return this.#planner.plan({ most, isLow: size <= most / 2, idle, itemMs: pace.messageMs });
   }
 
   #mostInHand(): number {
@@ -207,12 +222,13 @@ export class QueueFeed {
       settings.lanes * pace.fitting,
       // With one, a webhook that keeps failing could be all that the worker takes.
       this.#lines === undefined ? 0 : 2,
-      settings.mostLanes > settings.lanes ? 2 * settings.mostLanes : 0,
+      // The lanes must not run out of work during a take.
+      settings.mostLanes > 1 ? 2 * settings.mostLanes : 0,
     );
   }
 
   /** Resolves with true if there may be more to take. */
-  async #take(maxMessages: number): Promise<boolean> {
+  async #take(plan: TakePlan): Promise<boolean> {
     const { context, router, isEnding, wakeOthers, due } = this.#parts;
     try {
       await router.refresh?.();
@@ -221,13 +237,16 @@ export class QueueFeed {
       const isPaused = context.pause.isOn;
       if (!isPaused) await this.#prober.probe(sources, isEnding());
       const done = this.#slots.finished();
-      const maxBytes = maxBytesInHand - this.#bytesInHand;
+      const maxBytes = maxBytesInHand - this.#inHand.bytes;
       const { messages, more } = await this.#slots.take({
-        maxMessages: isPaused ? 0 : maxMessages,
+        ...plan,
+        maxMessages: isPaused ? 0 : plan.maxMessages,
         maxBytes,
         done,
         sources,
       });
+      this.#planner.took(plan, messages.length);
+      this.#foundNothing = messages.length === 0;
       if (done.length > 0 && router.hasNeighbours) wakeOthers();
       if (messages.length > 0) publish("taken", { consumer: context.name.consumer, size: messages.length });
       for (const source of new Set(messages.map(({ source = "" }) => source))) {
@@ -238,10 +257,10 @@ export class QueueFeed {
         messages.map(({ position }) => position),
         isPaused || (this.#slots.isEmpty && !more),
       );
-      this.#inHand += messages.length;
-      for (const { payload } of messages) this.#bytesInHand += payload?.byteLength ?? 0;
-      if (this.#lines !== undefined) await this.#lines.start(messages);
-      else for (const message of messages) this.#submit(message, undefined);
+      for (const message of messages) this.#inHand.add(message);
+      const admitted = isEnding() ? messages : await this.#withinLimit(messages);
+      if (this.#lines !== undefined) await this.#lines.start(admitted);
+      else for (const message of admitted) this.#submit(message, undefined);
       await this.#drain.check();
       return messages.length > 0 || more;
     } catch (error) {
@@ -259,6 +278,16 @@ export class QueueFeed {
     }
   }
 
+  /** Gives back the retries that have no room, and resolves with the other messages. If that rejects, it gives back all. */
+  async #withinLimit(taken: readonly TakenMessage[]): Promise<readonly TakenMessage[]> {
+    const turnedAway = await this.#prober.turnAway(taken).catch((error: unknown) => {
+      for (const message of taken) this.#giveBack(message, true);
+      throw error;
+    });
+    for (const message of turnedAway) this.#giveBack(message, false);
+    return turnedAway.size === 0 ? taken : taken.filter((message) => !turnedAway.has(message));
+  }
+
   #submit(taken: TakenMessage, run: LineRun | undefined): void {
     const slot = this.#slots.of(taken.lease);
     const item = slot === undefined || this.#stopped ? undefined : this.#itemOf(taken, slot, run);
@@ -268,11 +297,11 @@ export class QueueFeed {
     else void this.#keepSealed(item, taken.sealed);
   }
 
-  #giveBack({ position, lease, payload }: TakenMessage, isHindered: boolean): void {
+  #giveBack({ position, lease }: TakenMessage, isHindered: boolean): void {
     const slot = isHindered ? this.#slots.of(lease) : undefined;
     if (slot !== undefined) slot.hindered = true;
     this.#parts.due?.released(position, undefined);
-    this.#release(lease, payload);
+    this.#release({ position, lease });
   }
 
   #itemOf(taken: TakenMessage, grant: HeldSlot, run: LineRun | undefined): Item | undefined {
@@ -321,46 +350,11 @@ export class QueueFeed {
     }
   }
 
-  #release(lease: TakenMessage["lease"], payload: Uint8Array | null): void {
-    this.#inHand--;
-    this.#bytesInHand -= payload?.byteLength ?? 0;
-    this.#slots.done(lease);
+  #release(taking: Taking): void {
+    this.#inHand.remove(taking);
+    this.#prober.released(taking.position);
+    this.#slots.done(taking.lease);
     // There may be room for more, in other slots.
-    this.#wake.wake();
-  }
-}
-
-/** Tells when every message for a worker that is stored by now is done or waits for a decision. */
-class Drain {
-  readonly #store: StoreCore;
-  readonly #router: Router;
-  #waiting: (() => void)[] = [];
-  #upTo: string | undefined;
-
-  constructor(store: StoreCore, router: Router) {
-    this.#store = store;
-    this.#router = router;
-  }
-
-  get isWaiting(): boolean {
-    return this.#waiting.length > 0;
-  }
-
-  wait(): Promise<void> {
-    return new Promise((resolve) => this.#waiting.push(resolve));
-  }
-
-  /** Asks the database, if anyone waits. Messages that are in hand, here or elsewhere, are not done. */
-  async check(): Promise<void> {
-    if (this.#waiting.length === 0) return;
-    // Others may go on storing messages. These are not waited for.
-    this.#upTo ??= await lastPosition(this.#store);
-    if (!(await this.#router.waits(this.#store, this.#upTo))) this.end();
-  }
-
-  /** Lets everyone go on. */
-  end(): void {
-    this.#upTo = undefined;
-    for (const resolve of this.#waiting.splice(0)) resolve();
+    if (!this.#foundNothing || this.#inHand.size === 0) this.#wake.wake();
   }
 }

@@ -273,10 +273,12 @@ export function createWorker({
 
   async function workPausedOrStored(batch: Batch, lane: Lane): Promise<Batch> {
     let left: Batch = [];
+    const beganAt = performance.now();
     if (paused.length === 0 && (!isPaused(ofPause) || (await waitOutPause(ofPause, batch))))
       left = (await workThrough(batch, lane)) ?? [];
     else paused.push(...batch.filter((item) => isOfSource(item) && item.processed === undefined));
-    for (const item of batch) if (!left.includes(item)) feed.done(item);
+    const time = { tookMs: performance.now() - beganAt, wasInTheWay: lane.isWanted() };
+    for (const item of batch) if (!left.includes(item)) feed.done(item, time);
     return left;
   }
 

@@ -38,6 +38,10 @@ export interface TakeRequest {
   readonly maxSlots: number;
   /** 0: only gives back. */
   readonly maxMessages: number;
+  /** The most messages of one slot. Default: `maxMessages`. */
+  readonly maxOfSlot?: number;
+  /** Whether the slot with the oldest message comes first. Default: the one that has waited longest for its turn. */
+  readonly oldestFirst?: boolean;
   readonly maxBytes: number;
   /** Whose messages to take. Default: all. */
   readonly sources?: Sources | undefined;
@@ -66,15 +70,15 @@ const columns = `slot, token, suspect, expired, waited_ms as "waitedMs", t."posi
  */
 const takeSql = `
 select ${columns}
-  from inbox.take_from($1::text, $2::text::uuid, $3::int, $4::int, $5::int, $6::text::bigint, $7::text::smallint[],
-                       $8::text::bigint[], $9::text::text[]) t`;
+  from inbox.take_spread($1::text, $2::text::uuid, $3::int, $4::int, $5::int, $6::text::bigint, $7::text::smallint[],
+                         $8::text::bigint[], $9::text::text[], $10::int, $11::boolean) t`;
 
 /** A function, because a join here would not see effects that were committed while the statement ran. */
 const takeEffectsSql = `
 with taken as materialized (
   select ${columns}, may_have_deadline
-    from inbox.take_effects($1::text, $2::text::uuid, $3::int, $4::int, $5::int, $6::text::bigint, $7::text::smallint[],
-                            $8::text::bigint[], $9::text::text[]) t)
+    from inbox.take_effects_spread($1::text, $2::text::uuid, $3::int, $4::int, $5::int, $6::text::bigint, $7::text::smallint[],
+                                   $8::text::bigint[], $9::text::text[], $10::int, $11::boolean) t)
 select t.*, d.left_ms as "leftMs", d.tried_ms as "triedMs", d.unclear
   from taken t
   left join inbox.deadlines(array(select "position"::bigint from taken where may_have_deadline),
@@ -103,11 +107,8 @@ interface TakenRow
 }
 
 /** Gives slots back, leases free ones that have work, and resolves with what can be processed in them, oldest first. */
-export async function take(
-  store: StoreCore,
-  queue: string,
-  { workerId, leaseMs, maxSlots, maxMessages, maxBytes, done, sources = "all", passOver }: TakeRequest,
-): Promise<Taken> {
+export async function take(store: StoreCore, queue: string, request: TakeRequest): Promise<Taken> {
+  const { workerId, leaseMs, maxSlots, maxMessages, maxBytes, done, sources = "all", passOver } = request;
   const askedAt = performance.now();
   const rows = await queryCommitted<TakenRow>(store, queue.startsWith(">") ? takeEffectsSql : takeSql, [
     queue,
@@ -119,6 +120,8 @@ export async function take(
     numberArray(done.map(({ slot }) => slot)),
     numberArray(done.map(({ token }) => token)),
     passOver === undefined ? sourcesParameter(sources) : textArray(passOver),
+    request.maxOfSlot ?? maxMessages,
+    request.oldestFirst === true,
   ]);
   // An empty row only says that there is more to look through.
   const taken = rows.filter(({ position }) => position !== undefined);

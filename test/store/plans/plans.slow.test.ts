@@ -141,8 +141,8 @@ for (const [driver, truncate] of [
         "hold",
         "finish",
         "settle",
-        "take_from",
-        "take_effects",
+        "take_spread",
+        "take_effects_spread",
         "retention/old-effects.ts",
       ])
         assert.ok(

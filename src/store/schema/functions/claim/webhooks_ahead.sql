@@ -1,4 +1,4 @@
--- For each key, the stored webhooks that a new one may have to wait for, as JSON: the oldest two of each type and state, up to the first untried one. Null: no key has any.
+-- For each key, the stored webhooks that a new one may have to wait for, as JSON: the oldest two of each type and state, up to the first untried one. The 100th of a key counts as untried, so that a worker decides behind a longer line. Null: no key has any.
 create or replace function inbox.webhooks_ahead(queue_name text, sources text[], tenants text[], keys text[])
 returns text
 language plpgsql
@@ -13,10 +13,12 @@ declare
   state_now text;
   kind text;
   kinds text[];
+  seen integer;
   ahead json[];
 begin
   for n in 1..cardinality(keys) loop
     kinds := '{}';
+    seen := 0;
     -- By waiting_key, which alone has this order. A parked key has its own line.
     for stored in
       select w.position, w.message_type, w.last_code, w.deferrals, w.attempts, w.failed_deliveries, w.overtaken_as
@@ -26,7 +28,10 @@ begin
          and w.message_key = keys[n] and w.tenant = tenants[n] and w.holds_key::int = 0
        order by w.position + 0
     loop
-      state_now := inbox.webhook_state(stored.last_code, stored.deferrals, stored.attempts, stored.failed_deliveries, stored.overtaken_as, true);
+      seen := seen + 1;
+      state_now := case when seen = 100 then 'untried'
+                        else inbox.webhook_state(stored.last_code, stored.deferrals, stored.attempts, stored.failed_deliveries,
+                                                 stored.overtaken_as, true) end;
       kind := concat_ws(' ', state_now, stored.failed_deliveries is null, stored.message_type);
       continue when cardinality(array_positions(kinds, kind)) = 2;
       kinds := kinds || kind;

@@ -17,6 +17,8 @@ declare
   later timestamptz := looked_at + interval '10 seconds';
   start bigint := from_position;
   keys integer := 0;
+  -- Each parked key costs three statements, so not many more are moved on than can be taken.
+  most_keys constant integer := least(500, greatest(32, 2 * most));
   parked record;
   seen record;
   blocked bigint[];
@@ -31,7 +33,7 @@ begin
     select k.tenant, k.message_key, k.due_at from inbox.parked_key k
      where k.queue = queue_name and k.slot = slot_number and k.due_at >= from_time and k.due_at <= looked_at
        and k.due_at < 'infinity'
-     order by k.due_at limit 500
+     order by k.due_at limit most_keys
   loop
     keys := keys + 1;
     first_due := coalesce(first_due, parked.due_at);
@@ -46,7 +48,7 @@ begin
                order by w.tenant, w.position limit 1);
     end if;
   end loop;
-  if keys = 500 then
+  if keys = most_keys then
     -- Keys that could not move on make room for others.
     update inbox.parked_key k set due_at = looked_at
      where k.queue = queue_name and k.slot = slot_number and k.due_at >= from_time and k.due_at <= parked.due_at

@@ -1,0 +1,46 @@
+import type { TakeRequest } from "../store/queue/take.ts";
+
+/** What a worker or a relay has in hand, and how fast it is. */
+export interface Hand {
+  /** How many items to take when the hand runs low. */
+  readonly most: number;
+  /** Whether it has run low. */
+  readonly isLow: boolean;
+  /** How many lanes or calls have nothing to do, because the items in hand have too few keys. */
+  readonly idle: number;
+  /** The time that one item takes, in milliseconds. 0: not known yet. */
+  readonly itemMs: number;
+}
+
+/** How much one take asks for, and of which slots. */
+export type TakePlan = Required<Pick<TakeRequest, "maxMessages" | "maxOfSlot" | "oldestFirst">>;
+
+/** A slot gives about this much work at a time. The gap between two of its leases then costs a single key little. */
+const slotTurnMs = 1_000;
+/** A hand must be able to fill from this many slots. */
+const mostSlots = 16;
+
+/**
+ * Decides when to take from a queue, and how much. The items of a slot may all have one key, and then need only one lane. So a slot gives
+ * a limited number, and more slots are taken while a lane is idle.
+ */
+export class TakePlanner {
+  #oldestFirst = false;
+
+  /** `undefined`: nothing should be taken now. */
+  plan({ most, isLow, idle, itemMs }: Hand): TakePlan | undefined {
+    if (!isLow && idle <= 0) return undefined;
+    const inTurn = Math.max(2, Math.ceil(most / mostSlots), Math.floor(slotTurnMs / itemMs));
+    const maxOfSlot = Math.min(most, inTurn);
+    const maxMessages = isLow ? most : Math.min(most, idle * maxOfSlot);
+    return { maxMessages, maxOfSlot, oldestFirst: this.#oldestFirst };
+  }
+
+  /**
+   * Call it after each take. In a backlog, every other take begins with the oldest items. With equal turns alone, a busy key would fall
+   * behind the others, and be left for one lane at the end.
+   */
+  took({ maxOfSlot, oldestFirst }: TakePlan, count: number): void {
+    this.#oldestFirst = !oldestFirst && count >= maxOfSlot;
+  }
+}

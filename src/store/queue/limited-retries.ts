@@ -1,0 +1,39 @@
+// A worker puts back the retries that it has no room for, and recalls them when it has. Neither counts as an attempt.
+import { numberArray } from "../array.ts";
+import { queryCommitted, transaction, type StoreCore } from "../connection.ts";
+import { lookAgain } from "./parked.ts";
+
+/** By primary key. After a lost lease, another worker may be applying a message, or may have given it a later time. */
+const putBackSql = `
+update inbox.waiting w
+   set state = 'scheduled', due_at = statement_timestamp() + $2::float8 * interval '1 millisecond'
+ where w.position = any (array(select o.position from inbox.waiting o
+                                where o.position = any (array(select unnest($1::text::bigint[])))
+                                  and (o.state || '' = 'ready' or o.due_at <= statement_timestamp())
+                                  for update skip locked))`;
+
+/** Makes messages that a worker has taken, and has not run, due again after `delayMs`. */
+export async function putBackRetries(
+  store: StoreCore,
+  positions: readonly string[],
+  delayMs: number,
+): Promise<void> {
+  await queryCommitted(store, putBackSql, [numberArray(positions), delayMs]);
+}
+
+/** By primary key. Another worker may have run a message since, and its handler may have asked for a delay. */
+const recallSql = `
+update inbox.waiting w set due_at = statement_timestamp()
+ where w.position = any (array(select o.position from inbox.waiting o
+                                where o.position = any (array(select unnest($1::text::bigint[])))
+                                  and o.due_at > statement_timestamp() and o.last_code || '' = $2::text
+                                  for update skip locked))`;
+
+/** Makes messages that were put back due now, if their last failure still has this code. */
+export const recallRetries = (store: StoreCore, positions: readonly string[], code: string): Promise<void> =>
+  transaction(store, async (connection) => {
+    await Promise.all([
+      connection.rows(recallSql, [numberArray(positions), code]),
+      lookAgain(connection, positions),
+    ]);
+  });
