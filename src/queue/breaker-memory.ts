@@ -9,6 +9,8 @@ import { troubleOf, type BreakerState, type Recalled, type Trouble } from "./bre
 /** What one process passes on to the next. Later releases read it, so only add optional fields. */
 export interface Lesson {
   readonly breaker?: BreakerState;
+  /** Whether other processes must save their successes, although the breaker counts no failure. */
+  readonly awaitsSuccess?: boolean;
 }
 
 /** A breaker, with whatever belongs to it. Its times come from `performance.now()`. */
@@ -67,6 +69,11 @@ const commitMs = 5_000;
 const mostTries = 10;
 const mostOutcomes = 100;
 const mostRows = 30_000;
+
+function troubleIn({ breaker, awaitsSuccess }: Lesson): Trouble {
+  const trouble = troubleOf(breaker);
+  return trouble === "none" && awaitsSuccess === true ? "fading" : trouble;
+}
 
 /** An outage, or a statement or lock that timed out. */
 const mayPass = (error: unknown): boolean =>
@@ -191,7 +198,7 @@ export class BreakerMemory {
     const savedAt = now - ageMs;
     const replaces = now > row.trustedUntil;
     const news = this.#news.get(name);
-    row.trouble = troubleOf(lesson.breaker);
+    row.trouble = troubleIn(lesson);
     learner.learn(lesson, { savedAt, replaces, isPaused: pausedForMs !== undefined });
     // A success from before those failures does not end them.
     if (news?.hasFailure === false && row.lastOutcomeAt < savedAt - toleranceMs) this.#news.delete(name);
@@ -211,9 +218,7 @@ export class BreakerMemory {
       const lesson = learner.lesson(now);
       const pausedForMs = Math.ceil(learner.pausedForMs?.(now) ?? 0) || undefined;
       const version = this.#rowOf(name).version + 1;
-      return [
-        { name, version, pausedForMs, state: JSON.stringify(lesson), trouble: troubleOf(lesson.breaker) },
-      ];
+      return [{ name, version, pausedForMs, state: JSON.stringify(lesson), trouble: troubleIn(lesson) }];
     });
     const unsaved = new Set(rows.map(({ name }) => name));
     try {

@@ -1,4 +1,4 @@
-import { causes, codeOf } from "../../errors.ts";
+import { causes, codeOf, ignore } from "../../errors.ts";
 import {
   BreakerMemory,
   type BreakerMemoryParts,
@@ -6,7 +6,9 @@ import {
   type Lesson,
 } from "../../queue/breaker-memory.ts";
 import { Breaker, shortDigest, toSave, type BreakerState, type Recalled } from "../../queue/breaker.ts";
+import type { Item } from "../item.ts";
 import type { InboxSettings } from "../options.ts";
+import { awaitsSuccess, WorkingTypes, type TypeTimes } from "./working-types.ts";
 
 /** So many different messages must fail in a row: usually, if none was applied before, and if SQL does not fit the tables. */
 const inARow = { usual: 10, fromStart: 5, schema: 3 };
@@ -30,6 +32,7 @@ export interface SeenFailure {
 interface HandlerLesson extends Lesson {
   readonly breaker: BreakerState;
   readonly hasRefused?: true | undefined;
+  readonly types?: TypeTimes | undefined;
   readonly misfits?:
     { readonly digests: readonly string[]; readonly first: number; readonly last: number } | undefined;
 }
@@ -50,6 +53,7 @@ export class HandlerBreaker implements Learner {
   readonly #trustsPast: boolean;
   /** Whether refusals are among the failures. They do not prove that the next caller may be told 202. */
   hasRefused = false;
+  readonly types: WorkingTypes = new WorkingTypes();
 
   /** `longestMs`: after so long, failures count although nothing is applied. */
   constructor(longestMs: number, now = (): number => performance.now(), trustsPast = true) {
@@ -111,15 +115,21 @@ export class HandlerBreaker implements Learner {
   lesson(now: number): HandlerLesson {
     const { first, last } = this.#misfitTimes;
     const misfits = { digests: toSave(this.#misfits), first: first - now, last: last - now };
-    const lesson = { breaker: this.#breaker.state(now), misfits: last === -Infinity ? undefined : misfits };
+    const types = this.types.times(now);
+    const lesson = {
+      breaker: this.#breaker.state(now),
+      misfits: last === -Infinity ? undefined : misfits,
+      ...(types && { types, awaitsSuccess: awaitsSuccess(types) }),
+    };
     return this.hasRefused ? { ...lesson, hasRefused: true } : lesson;
   }
 
   /** A lasting process would have probed in the meantime. So the time between two processes ends no evidence. */
-  learn({ breaker, misfits, hasRefused }: HandlerLesson, recalled: Recalled): void {
+  learn({ breaker, misfits, hasRefused, types }: HandlerLesson, recalled: Recalled): void {
     const { savedAt, replaces } = recalled;
     const now = this.#now();
     this.#breaker.learn(breaker, recalled);
+    if (types !== undefined) this.types.learn(types, savedAt);
     this.hasRefused = hasRefused ?? (!replaces && this.hasRefused);
     if (replaces) this.#appliedAt = breaker.followsSuccess ? now : -Infinity;
     if (misfits === undefined) return;
@@ -167,17 +177,27 @@ export class HandlerBreakers {
     return this.#recovered;
   }
 
-  applied(source: string, digest: string, wasSpared: boolean): void {
+  applied({ source, digest, message, pending }: Item): void {
+    this.of(source).types.applied(message.type ?? "", performance.now());
     const apply = (): void => this.of(source).applied(digest);
     apply();
     this.memory.note(source, "succeeded", apply);
-    if (wasSpared) this.#recovered++;
+    if (pending?.wasSpared === true) this.#recovered++;
   }
 
   failed(source: string, failure: SeenFailure): void {
     const fail = (): boolean => this.of(source).failed(failure);
     fail();
     this.memory.note(source, "failed", fail);
+  }
+
+  /** Notes that a call has timed out. Resolves with when a message of its type was last applied, in any process. */
+  async timedOut(source: string, type: string): Promise<number> {
+    const { types } = this.of(source);
+    types.timedOut(type, performance.now());
+    this.memory.note(source, "failed", ignore);
+    await this.memory.sync();
+    return types.appliedAt(type);
   }
 
   /** Whether a failure must not use up an attempt. Sources share their tables, so a quiet one believes a busy one about those. */

@@ -5,6 +5,7 @@ import { isRefusal, type Failure } from "../failure/failure-policy.ts";
 
 /** Returns the failure as it is, or one that uses up no attempt if nearly every message of the source fails. */
 export function spareIfAllFail(context: LaneContext, item: Item, failure: Failure): Failure {
+  if (failure.isProvenOwn === true) return failure;
   const seen = { digest: item.digest, error: failure.error, wasSpared: item.pending?.wasSpared === true };
   if (failure.counts) context.breakers.failed(item.source, { ...seen, isRefusal: isRefusal(failure.error) });
   return judged(context, item, failure);
@@ -17,7 +18,7 @@ export async function spareIfAllFailAnywhere(
   failure: Failure,
 ): Promise<Failure> {
   const own = spareIfAllFail(context, item, failure);
-  if (!own.counts) return own;
+  if (!own.counts || own.isProvenOwn === true) return own;
   await context.breakers.memory.sync();
   return judged(context, item, failure);
 }

@@ -5,7 +5,7 @@ import { KeyHeld } from "../../store/transaction/key-locks.ts";
 import { delayAfter, type Delays } from "../../util/back-off.ts";
 import { blameOf } from "./blame.ts";
 import { OutOfTurn } from "../handlers/turns.ts";
-import { classifyError, isStoreAway } from "./classify-error.ts";
+import { classifyError, isStoreAway, kindOfError } from "./classify-error.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Begun } from "../worker/pace.ts";
@@ -45,7 +45,7 @@ export async function afterRollback(
     failUncounted(context, batch, failure);
     return [];
   }
-  const kind = classifyError(failure, settings.classifyError);
+  const kind = kindOfError(failure, settings.classifyError);
   if (kind === "conflict" && batch.length > 1 && !isOutOfDate(failure)) {
     context.pace.conflicted(batch.length, begun);
     if (blame.item !== undefined) blame.item.conflicts++;

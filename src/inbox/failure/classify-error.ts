@@ -34,8 +34,17 @@ const networkCodes = new Set([
 /** The inbox's own codes for failures that no message causes, while the database is there. */
 const ownEnvironments = new Set(["interrupted", "lease-lost", "payload-key-missing", "provider-missing"]);
 
-/** Looks through the error's causes, because an ORM wraps the driver's error. The outermost known one decides. */
+/** An error's class, or `timeout` for a request that got no answer in time. That may be an outage, or the fault of its message. */
+export type ErrorKind = ErrorClass | "timeout";
+
+/** Returns the class of an error by itself. A timeout counts as `environment`, until `judgeTimeout` knows better. */
 export function classifyError(error: unknown, classifier?: ErrorClassifier): ErrorClass {
+  const kind = kindOfError(error, classifier);
+  return kind === "timeout" ? "environment" : kind;
+}
+
+/** Looks through the error's causes, because an ORM wraps the driver's error. The outermost known one decides. */
+export function kindOfError(error: unknown, classifier?: ErrorClassifier): ErrorKind {
   const own = classifier && ask(classifier, error);
   if (own !== undefined) return own;
   for (const link of causes(error)) {
@@ -49,7 +58,7 @@ export function classifyError(error: unknown, classifier?: ErrorClassifier): Err
     }
     if (conflicts.has(code) || isStalePlan(link, code)) return "conflict";
     if (isOutage(link) || environments.has(code) || networkCodes.has(code)) return "environment";
-    if (isUnansweredRequest(link)) return "environment";
+    if (isUnansweredRequest(link)) return isNetworkFailure(link) ? "environment" : "timeout";
   }
   return "failure";
 }
@@ -87,6 +96,15 @@ function isUnansweredRequest(link: unknown): boolean {
     // A getter has thrown.
     return false;
   }
+}
+
+/** Whether a request failed for a reason that the network has named, such as a refused connection. */
+function isNetworkFailure(link: unknown): boolean {
+  const hasCause = (error: unknown, except = ""): boolean =>
+    [...causes(error)].map(codeOf).some((code) => code !== except && networkCodes.has(code));
+  // Stripe's SDK gives its own timeout this code.
+  const { type, detail } = link as ClientError;
+  return hasCause(link) || (type === "StripeConnectionError" && hasCause(detail, "ETIMEDOUT"));
 }
 
 const errorClasses: readonly ErrorClass[] = ["permanent", "conflict", "environment", "failure"];

@@ -2,10 +2,11 @@ import { InboxError, PermanentError } from "../../errors.ts";
 import { listened, publish } from "../../observe/events.ts";
 import { reasonOf } from "../../observe/reason.ts";
 import { forgetAppliedNow } from "../../store/ledger/claim.ts";
+import { judgeTimeout } from "../breaker/judge-timeout.ts";
 import { claimingById } from "../claim/claiming.ts";
 import { needsOwnPlace, takeOwnPlace } from "../claim/own-place.ts";
 import { settleKnown } from "../claim/settle-known.ts";
-import { asError, isStoreAway, type ErrorClass } from "./classify-error.ts";
+import { asError, isStoreAway, type ErrorKind } from "./classify-error.ts";
 import { isQuarantine, isRetryIn } from "../handler.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -20,7 +21,7 @@ import { quarantineItem } from "./quarantine-item.ts";
  */
 export interface Thrown {
   readonly thrown: unknown;
-  readonly kind: ErrorClass;
+  readonly kind: ErrorKind;
 }
 
 /**
@@ -88,12 +89,13 @@ async function runsAgain(context: LaneContext, item: Item, { thrown, kind }: Thr
     });
     return false;
   }
-  const failure = failureOf(thrown, kind);
+  let failure = failureOf(thrown, kind);
   if (!failure.counts && context.signal?.aborted === true) {
     failUncounted(context, [item], failure.error);
     return false;
   }
   try {
+    if (kind === "timeout") failure = await judgeTimeout(context, item, failure);
     if (!failure.permanent) return await context.failures.failed(context, item, failure);
     const { attempts } = await countFailure(context, item, failure);
     const code = failure.code === "handler-failed" ? "handler-rejected" : failure.code;
@@ -106,7 +108,7 @@ async function runsAgain(context: LaneContext, item: Item, { thrown, kind }: Thr
   return false;
 }
 
-function failureOf(thrown: unknown, kind: ErrorClass): Failure {
+function failureOf(thrown: unknown, kind: ErrorKind): Failure {
   if (isRetryIn(thrown)) {
     const { afterMs } = thrown;
     const error = new InboxError("handler-deferred", `The handler asked to run again in ${afterMs} ms.`);

@@ -10,6 +10,8 @@ export interface Failure {
   readonly code: ErrorCode;
   /** Whether it uses up an attempt. */
   readonly counts: boolean;
+  /** Whether it is known to be no outage, so that the breaker must not spare it. */
+  readonly isProvenOwn?: boolean;
   /** Whether trying again cannot help. */
   readonly permanent: boolean;
   /** The wait that the handler asked for with `retryIn`, in milliseconds. */

@@ -61,8 +61,7 @@ export function announce(context: LaneContext, item: Item | undefined, announced
   if (outcome === "applied") {
     if (item !== undefined) reportIfIgnored(context, item);
     if (item?.ignoring === true || (message !== undefined && notesOf(message)?.ignored === true)) return;
-    if (item !== undefined)
-      context.breakers.applied(item.source, item.digest, item.pending?.wasSpared === true);
+    if (item !== undefined) context.breakers.applied(item);
     succeeded(context, message, outcome);
   } else if (outcome === "duplicate" || outcome === "superseded") logSkipped(context, message, outcome);
   else if (hasFailed) logFailure(context, message, outcome, error);

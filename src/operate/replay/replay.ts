@@ -1,6 +1,5 @@
 import type { CheckpointStore } from "../../brokers/files/checkpoint.ts";
 import { ignore, InboxError } from "../../errors.ts";
-import { classifyError } from "../../inbox/failure/classify-error.ts";
 import type { InboxOptions } from "../../inbox/options.ts";
 import type { Run, RunOptions } from "../../inbox/run/run.ts";
 import { quarantine } from "../../inbox/handler.ts";
@@ -285,7 +284,7 @@ function inboxOptionsFor(
     classifyError: (error) =>
       error instanceof InboxError && error.code === "effect-refused"
         ? "environment"
-        : classifyError(error, inbox?.classifyError),
+        : inbox?.classifyError?.(error),
   };
 }
 
