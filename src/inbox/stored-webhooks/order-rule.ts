@@ -1,4 +1,5 @@
 // Who waits for whom among the stored webhooks of one route and key, and what a failure changes. `Round` applies this in a worker.
+import type { RetryPolicies } from "../../queue/retry.ts";
 import type { Cause, WaitLimits } from "../../queue/wait-after.ts";
 import type { FailedState, StoredWebhook } from "../../store/queue/webhook-state.ts";
 
@@ -70,15 +71,29 @@ export function stateAfter({ state, type, dueInMs }: StoredWebhook, run: FailedR
 
 const hourMs = 3_600_000;
 
+/** The longest usual waits between two tries, in milliseconds. */
+export interface LongestWaits {
+  /** After a failure that has used an attempt. */
+  readonly maxDelayMs: number;
+  /** After any other failure. */
+  readonly maxRestMs: number;
+}
+
+/** Returns those of a route. An outage does not make a webhook rest for longer than any other message. */
+export const longestWaits = ({ counted, uncounted }: RetryPolicies): LongestWaits => ({
+  maxDelayMs: counted.maxDelayMs,
+  maxRestMs: Math.min(counted.maxDelayMs, uncounted.maxDelayMs),
+});
+
 /**
  * Limits the wait of a webhook that has just got its state. A run that waits for a timeout holds the key meanwhile, so such webhooks rest, and
- * the longer the further back they are. The first two of each state are due within `maxDelayMs`, and a success wakes the others. Two,
+ * the longer the further back they are. The first two of each state are due within `LongestWaits`, and a success wakes the others. Two,
  * because the first may be a bad event.
  */
 export function waitLimits(
   line: Line,
   { position, state, isCopy }: StoredWebhook,
-  run: FailedRun & { readonly maxDelayMs: number; readonly deferrals: number },
+  run: FailedRun & LongestWaits & { readonly deferrals: number },
 ): WaitLimits {
   const { cause, tookMs } = run;
   const none = { leastMs: 0, mostMs: Infinity };
@@ -92,11 +107,11 @@ export function waitLimits(
   const leastMs = state === "blocking" && earlier.length === 0 ? 0 : restMs(Math.max(rank, 1));
   const awaitsRepeat = isCopy && state !== "blocking";
   if (rank > 1 || awaitsRepeat) return { ...none, leastMs };
-  return { leastMs, mostMs: Math.max(run.maxDelayMs, slowRunMs) };
+  return { leastMs, mostMs: Math.max(cause === "own" ? run.maxDelayMs : run.maxRestMs, slowRunMs) };
 }
 
 /** Whether a resting webhook becomes due when an earlier one has recovered. A copy and a short backoff between attempts keep their time. */
-export const wakesUp = (webhook: StoredWebhook, maxDelayMs: number): boolean =>
+export const wakesUp = (webhook: StoredWebhook, { maxRestMs }: LongestWaits): boolean =>
   webhook.state === "blocking"
     ? webhook.dueInMs > 0
-    : hasFailed(webhook) && !webhook.isCopy && webhook.dueInMs > maxDelayMs;
+    : hasFailed(webhook) && !webhook.isCopy && webhook.dueInMs > maxRestMs;

@@ -11,6 +11,7 @@ import {
   waitLimits,
   wakesUp,
   type Line,
+  type LongestWaits,
 } from "./order-rule.ts";
 
 /** The result of a trial that has worked. It also speaks for the later webhooks of its type that had failed by then. */
@@ -55,7 +56,7 @@ export interface RoundParts {
   /** The positions that the worker has taken. */
   readonly due: readonly bigint[];
   readonly proofs: Proofs;
-  readonly maxDelayMs: number;
+  readonly waits: LongestWaits;
   /** In milliseconds. */
   readonly now: () => number;
 }
@@ -121,14 +122,14 @@ export class Round {
 
   /** Decides what a failure means. Call `failed` when that is stored. */
   judge(webhook: StoredWebhook, { isExcused }: Step, failure: RunFailure): Verdict {
-    const { proofs, maxDelayMs, now } = this.#parts;
+    const { proofs, waits, now } = this.#parts;
     const line = this.#line.filter(({ position }) => !this.#left.has(position));
     const workingTypes = [...proofs]
       .filter(([type, { from }]) => from > webhook.position && !unrelatedTypes(line, type).has(webhook.type))
       .map(([type]) => type);
     if (mixedTypes(line).has(webhook.type)) workingTypes.push(webhook.type);
     const isRefused = failure.isRefused && !isExcused;
-    const run = { ...failure, isRefused, workingTypes, maxDelayMs, tookMs: now() - this.#begunAt };
+    const run = { ...failure, isRefused, workingTypes, ...waits, tookMs: now() - this.#begunAt };
     const state = stateAfter(webhook, run);
     const isExtra = webhook.dueInMs > 0 && state === webhook.state;
     return { state, isExtra, ...waitLimits(line, { ...webhook, state }, run) };
@@ -148,7 +149,7 @@ export class Round {
     if (from === undefined) return [];
     return this.#line
       .filter(
-        (one) => one.position > from && !this.#left.has(one.position) && wakesUp(one, this.#parts.maxDelayMs),
+        (one) => one.position > from && !this.#left.has(one.position) && wakesUp(one, this.#parts.waits),
       )
       .map(({ position }) => position);
   }

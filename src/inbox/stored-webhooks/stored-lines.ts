@@ -3,7 +3,7 @@ import { readLines } from "../../store/queue/webhook-lines.ts";
 import { groupBy } from "../../util/group-by.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { LineRun, type RunEnd } from "./line-run.ts";
-import type { Line } from "./order-rule.ts";
+import { longestWaits, type Line } from "./order-rule.ts";
 import { Round, type Proofs, type Step } from "./round.ts";
 import { reschedule } from "../../store/queue/reschedule.ts";
 
@@ -78,12 +78,11 @@ export class StoredLines {
     const key = keyOf(hand.anchor);
     const proofs = this.#proofs.get(key) ?? (new Map() as Proofs);
     this.#proofs.delete(key);
-    const { maxDelayMs } = settings.retry.counted;
     const round = new Round({
       line,
       due: [...hand.open.keys()],
       proofs,
-      maxDelayMs,
+      waits: longestWaits(settings.retry),
       now: () => performance.now(),
     });
     let isHindered = true;

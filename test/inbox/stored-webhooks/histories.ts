@@ -14,6 +14,8 @@ export interface History {
   /** What happens after `afterRuns` runs of the handler. Unless that ends the cause, it ends after `lastRun` runs. */
   readonly event: "cause ends" | "restart";
   readonly afterRuns: number;
+  /** The option `retry.maxDelayMs`. Its default is above the longest wait in an outage, so the two limits differ only then. */
+  readonly maxDelayMs: number | undefined;
 }
 
 export const lastRun = 16;
@@ -36,5 +38,9 @@ function* circumstances(types: string, fails: History["fails"]): Generator<Histo
         for (const gapMs of [0, 1_000, 15_000])
           for (const event of ["cause ends", "restart"] as const)
             for (let afterRuns = 1; afterRuns <= lastRun; afterRuns++)
-              yield { types, fails, cause, failsAfterMs, host, gapMs, event, afterRuns };
+              // Only a service promises a time, and only a slow failure makes a webhook rest.
+              for (const maxDelayMs of host === "service" && failsAfterMs > 10
+                ? [30_000, undefined]
+                : [30_000])
+                yield { types, fails, cause, failsAfterMs, host, gapMs, event, afterRuns, maxDelayMs };
 }

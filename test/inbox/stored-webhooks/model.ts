@@ -1,8 +1,8 @@
 // Plays a history with the product's rule, its backoff and its answers to senders. Only the database, the clock and the breaker are modelled.
 import { limits } from "../../../src/inbox/limits.ts";
-import type { mustWait } from "../../../src/inbox/stored-webhooks/order-rule.ts";
+import { longestWaits, type mustWait } from "../../../src/inbox/stored-webhooks/order-rule.ts";
 import type { Proofs, Round, Step } from "../../../src/inbox/stored-webhooks/round.ts";
-import { retryPolicies } from "../../../src/queue/retry.ts";
+import { retryPolicies, type RetryPolicies } from "../../../src/queue/retry.ts";
 import { copyWaitMs, waitAfter, type Cause } from "../../../src/queue/wait-after.ts";
 import { columnsOf, type StoredWebhook, type WebhookState } from "../../../src/store/queue/webhook-state.ts";
 import { keepRule } from "../../../src/webhooks/keep/keep-rule.ts";
@@ -28,8 +28,7 @@ interface Row {
   deferrals: number;
 }
 
-export const maxDelayMs = 30_000;
-const retry = retryPolicies({ maxDelayMs }, limits);
+const policies = new Map([30_000, undefined].map((ms) => [ms, retryPolicies({ maxDelayMs: ms }, limits)]));
 const storeAfterMs = 3_000;
 const callEveryMs = 60_000;
 const probeMs = 1_000;
@@ -47,6 +46,7 @@ export const isAffected = ({ fails, types }: History, webhook: number): boolean 
 export class Model {
   readonly #rule: Rule;
   readonly #history: History;
+  readonly #retry: RetryPolicies;
   readonly #seen: Seen[] = [];
   readonly #rows: (Row | undefined)[] = [];
   readonly #failedInARow = new Set<number>();
@@ -59,6 +59,7 @@ export class Model {
   constructor(rule: Rule, history: History) {
     this.#rule = rule;
     this.#history = history;
+    this.#retry = policies.get(history.maxDelayMs)!;
   }
 
   play(): readonly Seen[] {
@@ -154,7 +155,13 @@ export class Model {
     const due = line
       .filter((one) => one.dueInMs === 0 && one.position > after)
       .map(({ position }) => position);
-    const round = new this.#rule.Round({ line, due, proofs, maxDelayMs, now: () => this.#now });
+    const round = new this.#rule.Round({
+      line,
+      due,
+      proofs,
+      waits: longestWaits(this.#retry),
+      now: () => this.#now,
+    });
     for (let step = round.next(); typeof step !== "string" && this.#runs < 200; step = round.next())
       for (const webhook of step.webhooks) {
         round.begin();
@@ -194,7 +201,7 @@ export class Model {
     // The jitter lets later webhooks come back first.
     const jitter = () => 1 - Number(webhook.position) / 4;
     const wait = waitAfter(
-      retry,
+      this.#retry,
       { work, cause, attempts: row.attempts, elapsedMs: this.#now, deferrals, isOvertaken, limits: verdict },
       jitter,
     );

@@ -1,6 +1,6 @@
 // What must hold in every history. These functions see only what happened, and none of the rule's states.
 import { histories, type History } from "./histories.ts";
-import { isAffected, maxDelayMs, Model, type Rule, type Seen } from "./model.ts";
+import { isAffected, Model, type Rule, type Seen } from "./model.ts";
 
 type Check = (history: History, seen: readonly Seen[]) => boolean;
 
@@ -68,6 +68,8 @@ export const promises = {
       return false;
     const end = seen[indexOf(seen, "cause ends")];
     if (history.host !== "service" || end === undefined) return true;
+    // In an outage, no message waits for more than a minute.
+    const maxDelayMs = history.maxDelayMs ?? (history.cause === "outage" ? 60_000 : 300_000);
     return applied.every(
       ({ webhook, at }) => at <= Math.max(end.at + maxDelayMs, webhook * history.gapMs) + 1_000,
     );
