@@ -5,6 +5,7 @@ import { errorToLog } from "../message/error-text.ts";
 import { publish } from "../observe/events.ts";
 import type { Log } from "../observe/log.ts";
 import type { StoreCore } from "../store/connection.ts";
+import { isPoolBusy } from "../store/drivers/pool-busy.ts";
 import { isStoreAway } from "../store/outage.ts";
 
 /** Logs once when the relay's database goes away, and once when it is back. */
@@ -57,6 +58,10 @@ export class StoreWatch {
       return this.#log.repeated("error", `statement ${codeOf(error)}`, text);
     }
     if (this.away) return;
+    if (isPoolBusy(error)) {
+      const text = `The pool is busy. The relay waits for a connection: ${this.#log.textOf(error)}`;
+      return this.#log.repeated("warn", "pool busy", text);
+    }
     this.#outage = `The database does not answer: ${errorToLog(error)}`;
     publish("relay-store", { schema: this.#schema, state: "away", error });
     this.#log.warn(`The database does not answer. The relay waits for it: ${this.#log.textOf(error)}`);

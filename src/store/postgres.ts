@@ -3,7 +3,7 @@ import { connectionOver, type StoreCore } from "./connection.ts";
 import { driverFor } from "./drivers/detect.ts";
 import type { Driver, DriverConnection } from "./drivers/driver.ts";
 import { leaveGoneServers } from "./drivers/gone-server.ts";
-import { beginTransaction } from "./transaction/lane-transaction.ts";
+import { beginTransaction, notWanted } from "./transaction/lane-transaction.ts";
 import { ownRoutes } from "./queue/route-names.ts";
 import { raiseSequences } from "./raise-sequences.ts";
 import { createSealer, type PayloadKeys } from "./sealer.ts";
@@ -163,6 +163,10 @@ function storeIn(
       const connect = (): Promise<DriverConnection> => this.connect(begin.connectTimeoutMs);
       const next = begin.chain?.next(connect) ?? connect();
       const connection = "then" in next ? await next : next;
+      if (begin.isWanted?.() === false) {
+        connection.release();
+        throw notWanted();
+      }
       const tx = beginTransaction(core, connection, name, begin);
       if (leads) void connection.query(`set local search_path = ${path}`);
       return tx;

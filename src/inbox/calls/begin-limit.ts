@@ -18,10 +18,15 @@ export interface WebhookLine {
   readonly request?: OpenRequest | undefined;
 }
 
+/** `connecting`: a message waits for a connection. `connected`: that wait is over. `begun`: its handler runs. */
+export type BeginStage = "connecting" | "connected" | "begun";
+
 /** The part of an `AbortSignal` that a limit needs. */
 export interface BeginSignal {
   readonly aborted: boolean;
   readonly line?: WebhookLine | undefined;
+  /** Told how far the messages have come. */
+  reached?(stage: BeginStage): void;
   addEventListener(type: "abort", listener: () => void): void;
   removeEventListener(type: "abort", listener: () => void): void;
 }
@@ -119,6 +124,12 @@ export class BeginLimit {
   begins(item: object): void {
     this.#running.add(item);
     this.line?.request?.begin();
+    this.reached("begun");
+  }
+
+  /** See `BeginSignal`. */
+  reached(stage: BeginStage): void {
+    this.#signal?.reached?.(stage);
   }
 
   /** Whether the handler of this message has begun. */
@@ -133,6 +144,9 @@ export class BeginLimit {
 }
 
 type Limited = readonly { readonly limit: BeginLimit | undefined }[];
+
+/** Whether the callers of all these messages have given up, so that a transaction would be in vain. */
+export const areAllOver = (batch: Limited): boolean => batch.every(({ limit }) => limit?.isOver === true);
 
 /** Whether the handlers of all these messages may begin. If so, their callers now wait for the outcome. */
 export function mayBegin(batch: Limited): boolean {

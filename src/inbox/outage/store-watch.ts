@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { delayAfter, type Delays } from "../../util/back-off.ts";
 import { publish } from "../../observe/events.ts";
+import { isPoolBusy } from "../../store/drivers/pool-busy.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { storeAnswers } from "./store-away.ts";
 
@@ -47,8 +48,17 @@ export function createStoreWatch(
     return false;
   }
 
+  /** The database works, so the other lanes go on. */
+  async function waitForPool(error: unknown): Promise<boolean> {
+    const text = `The pool is busy. Waiting for a connection: ${settings.log.textOf(error)}`;
+    settings.log.repeated("warn", "pool busy", text);
+    await sleep(delays.delayMs);
+    return !stop.aborted;
+  }
+
   return {
     wait(error) {
+      if (probing === undefined && isPoolBusy(error)) return waitForPool(error);
       probing ??= probe(error).finally(() => (probing = undefined));
       return probing;
     },

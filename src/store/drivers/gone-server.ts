@@ -1,5 +1,6 @@
 import type { Driver, DriverConnection } from "./driver.ts";
 import { hold, noteWaits, type Held } from "./held-connections.ts";
+import { hasWaitedInVain, PoolBusy } from "./pool-busy.ts";
 import { askActivity, endSessions, type Activity, type Session } from "./server-activity.ts";
 
 /** In milliseconds. Tests shorten them. */
@@ -54,6 +55,8 @@ class SilenceWatch {
   #timer: NodeJS.Timeout | undefined;
   /** How many idle connections of the pool may be silent, too. */
   #doubtful = 0;
+  /** When the pool last gave a connection. */
+  #connectedAt = -Infinity;
 
   constructor(driver: Driver, limits: SilenceLimits) {
     this.#driver = driver;
@@ -66,9 +69,17 @@ class SilenceWatch {
       this.#doubtful--;
       (await this.#driver.connect(timeoutMs)).discard();
     }
-    const connection = await this.#driver.connect(timeoutMs);
-    this.#lookLater();
-    return hold(this.#held, { connection, last: undefined, hasHandler: false, wait: undefined });
+    const askedAt = performance.now();
+    try {
+      const connection = await this.#driver.connect(timeoutMs);
+      this.#connectedAt = performance.now();
+      this.#lookLater();
+      return hold(this.#held, { connection, last: undefined, hasHandler: false, wait: undefined });
+    } catch (error) {
+      // Connections that were still changing hands in the second half of the wait are not silent.
+      const isMoving = this.#connectedAt > (askedAt + performance.now()) / 2;
+      throw isMoving && hasWaitedInVain(error) ? new PoolBusy(error as Error) : error;
+    }
   }
 
   /** See `Driver.endStalled`. */

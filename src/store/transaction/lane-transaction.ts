@@ -63,6 +63,8 @@ export interface BeginOptions {
   readonly keys?: readonly string[] | undefined;
   /** Travels in the first statement. See `webhooksAhead`. */
   readonly line?: LineQuestion | undefined;
+  /** Asked once there is a connection. If it returns false, the connection goes back unused, and `begin` rejects. */
+  readonly isWanted?: (() => boolean) | undefined;
   /** Ends the wait for a lane. */
   readonly signal?: AbortSignal | undefined;
   /** Where the transactions of a lane get their connections. Default: from the pool. */
@@ -185,6 +187,10 @@ export type ClaimTransaction = Pick<
   | "lockEntities"
   | "moveEntities"
 >;
+
+/** The error of a `begin` that is no longer wanted. */
+export const notWanted = (): InboxError =>
+  new InboxError("busy", "Nobody waits for this transaction any more.");
 
 const withCopiesSql = `${copiesColumn("$2")}, ${roleColumn}`;
 

@@ -8,6 +8,7 @@ import { leaveGoneServers } from "../drivers/gone-server.ts";
 import { poolOver } from "../drivers/pg/orm-pool.ts";
 import { pgDriver } from "../drivers/pg/pg.ts";
 import type { LanePool, Store } from "../store.ts";
+import { notWanted } from "./lane-transaction.ts";
 import { openedTransaction, type Opened } from "./opened-transaction.ts";
 
 /** The same store, whose transactions use the ORM's pool if the ORM takes no connection from ours, or has settings of its own. */
@@ -92,6 +93,8 @@ function openedBy(store: Store, orm: Orm): Store {
         { timeoutMs: connectTimeoutMs },
       );
       try {
+        // The ORM has begun already, but the claim can still be saved.
+        if (options.isWanted?.() === false) throw notWanted();
         return await openedTransaction(store, opened, name, options);
       } catch (error) {
         opened.end(error as Error);

@@ -1,10 +1,18 @@
-import type { BeginSignal, WebhookLine } from "../../inbox/calls/begin-limit.ts";
+import type { BeginSignal, BeginStage, WebhookLine } from "../../inbox/calls/begin-limit.ts";
 
 /** Fires when a webhook may no longer begin. Every request has one, and a real `AbortSignal` is slow to create. */
 export class OverdueSignal implements BeginSignal {
   aborted = false;
   line: WebhookLine | undefined;
+  stage: BeginStage | undefined;
+  /** Called when a handler begins. */
+  onBegun: (() => void) | undefined;
   readonly #listeners = new Set<() => void>();
+
+  reached(stage: BeginStage): void {
+    this.stage = stage;
+    if (stage === "begun") this.onBegun?.();
+  }
 
   addEventListener(_type: "abort", listener: () => void): void {
     this.#listeners.add(listener);

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { hasCode } from "../../errors.ts";
 import type { Inbox } from "../../inbox/inbox.ts";
 import type { Processed } from "../../inbox/outcome.ts";
 import type { Received } from "../../message/message.ts";
+import { hasWaitedInVain } from "../../store/drivers/pool-busy.ts";
 import { delayAfter, type Delays } from "../../util/back-off.ts";
 import { Permits } from "../../util/permits.ts";
 import { storeWebhooks } from "./store-webhooks.ts";
@@ -11,13 +11,6 @@ const delays: Delays = { delayMs: 100, factor: 1.5, maxDelayMs: 10_000, jitter: 
 const longestMs = 3_600_000;
 /** Limits the memory that a silent database can fill. */
 const mostHeld = 1_000;
-
-/** Whether the wait for a connection has run out: ours, or that of the pool. A server that refuses, or a pool that has ended, fails at once. */
-function hasWaitedInVain({ error }: Processed): boolean {
-  if (!hasCode(error, "store-unavailable")) return false;
-  const { cause } = error as Error;
-  return cause === undefined || (cause instanceof Error && /timeout/i.test(cause.message));
-}
 
 /**
  * Stores the webhooks of a route that found their id, a table or all connections held by others. Nothing says that the holder of an id will apply
@@ -37,7 +30,7 @@ export class StoreWhenFree<Data> {
 
   /** Whether to go on after this try to store a webhook. */
   takes(tried: Processed): boolean {
-    return tried.outcome === "busy" || (hasWaitedInVain(tried) && this.#held < mostHeld);
+    return tried.outcome === "busy" || (hasWaitedInVain(tried.error) && this.#held < mostHeld);
   }
 
   /** Resolves with the outcome of the last try. */
@@ -47,7 +40,7 @@ export class StoreWhenFree<Data> {
     this.#held++;
     try {
       for (let tries = 1; ; tries++) {
-        if (hasWaitedInVain(tried)) tried = await this.#whenConnected(one, tried, endAt);
+        if (hasWaitedInVain(tried.error)) tried = await this.#whenConnected(one, tried, endAt);
         if (tried.outcome !== "busy" || performance.now() >= endAt) return tried;
         await sleep(delayAfter(delays, tries, Math.random));
         tried = await this.#try(one);
@@ -60,7 +53,7 @@ export class StoreWhenFree<Data> {
 
   #whenConnected(one: Received, tried: Processed, endAt: number): Promise<Processed> {
     return this.#turn.with(async () => {
-      while (performance.now() < endAt && hasWaitedInVain((tried = await this.#try(one))))
+      while (performance.now() < endAt && hasWaitedInVain((tried = await this.#try(one)).error))
         await sleep(delays.delayMs);
       return tried;
     });

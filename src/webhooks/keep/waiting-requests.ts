@@ -1,4 +1,4 @@
-import { hasCode, ignore } from "../../errors.ts";
+import { hasCode, ignore, InboxError } from "../../errors.ts";
 import { mayHaveBeenRequest, webhookSources } from "../../inbox/failure/webhook-rules.ts";
 import type { MessageHandler } from "../../inbox/handler.ts";
 import type { Processed } from "../../inbox/outcome.ts";
@@ -117,6 +117,16 @@ export class WaitingRequests<Data> {
     const failed = all.filter(([, { settle }]) => settle !== "ack");
     const kept = failed.length > 0 ? await this.#keepInTime(failed, place) : undefined;
     return all.map(([one, processed]) => kept?.get(one) ?? processed);
+  }
+
+  /** Logs webhooks that are refused because storing has fallen behind. Returns the error that answers their request. */
+  refuse(all: readonly Received[]): InboxError {
+    const error = new InboxError(
+      "store-unavailable",
+      "Webhooks come faster than the database can store them.",
+    );
+    for (const one of all) this.#reportLost(one, error);
+    return error;
   }
 
   /** Whether a worker for this receiver's messages runs in this process. */

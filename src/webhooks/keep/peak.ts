@@ -1,0 +1,67 @@
+/** A peak ends when so many requests in a row have begun their handlers, or after this long without a sign of it. */
+const calmRequests = 5;
+const calmMs = 10_000;
+
+/** Storing has fallen behind if so many requests wait for it, and the oldest has waited this long. */
+const mostStoring = 1_000;
+const longestStoringMs = 5_000;
+
+/**
+ * Knows whether a route gets more webhooks than it can apply. In a peak, requests would fill the pool's queue, and many would use their
+ * connection only to find stored webhooks before them. So one request at a time tries to begin. The others are stored at once, and the worker
+ * gets the connections.
+ */
+export class Peak {
+  readonly #now: () => number;
+  #until = -Infinity;
+  #begunInARow = 0;
+  /** The request that tries to begin. */
+  #scout: object | undefined;
+  /** When each request began to wait until it is stored, oldest first. */
+  readonly #storing = new Map<object, number>();
+
+  constructor(now = (): number => performance.now()) {
+    this.#now = now;
+  }
+
+  get isOn(): boolean {
+    return this.#until > -Infinity && this.#now() < this.#until;
+  }
+
+  /** Whether new requests must be refused, because even storing does not keep up. */
+  get isOverwhelming(): boolean {
+    if (this.#storing.size < mostStoring) return false;
+    return this.#now() - this.#storing.values().next().value! >= longestStoringMs;
+  }
+
+  /** A request has found no connection in time. */
+  begin(): void {
+    this.#until = this.#now() + calmMs;
+    this.#begunInARow = 0;
+  }
+
+  /** Whether a request may try to begin. If so, call `tried` when that is decided. */
+  admits(request: object): boolean {
+    if (!this.isOn) return true;
+    this.#scout ??= request;
+    return this.#scout === request;
+  }
+
+  /** `begun`: its handler runs. `stored`: it had to wait. `other`: it says nothing, like a duplicate. May be called twice. */
+  tried(request: object, result: "begun" | "stored" | "other"): void {
+    if (this.#scout !== request) return;
+    this.#scout = undefined;
+    if (result === "stored") this.begin();
+    else if (result === "begun" && ++this.#begunInARow >= calmRequests) this.#until = -Infinity;
+  }
+
+  /** Counts a request while `store` runs. */
+  async storing<T>(request: object, store: () => Promise<T>): Promise<T> {
+    this.#storing.set(request, this.#now());
+    try {
+      return await store();
+    } finally {
+      this.#storing.delete(request);
+    }
+  }
+}
