@@ -29,7 +29,7 @@ if (name === "reconcile") {
   await benchIdSize(quick ? 5_000 : 100_000);
 } else {
   process.stderr.write(
-    `There is no benchmark "${name}". Choose from after-crash, cancel, cold-start, id-size, idle, reconcile, rekey and tenants, ` +
+    `There is no benchmark "${name}". Choose from after-crash, cancel, cold-start, id-size, idle, reconcile, recovery, rekey and tenants, ` +
       "or choose a workload with --only.\n",
   );
   process.exitCode = 2;

@@ -1,6 +1,26 @@
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
+import { createRequire } from "node:module";
 import { join, resolve } from "node:path";
+import type pg from "pg";
+
+interface Transaction {
+  executeSql(statement: unknown, values: unknown): Promise<unknown>;
+}
+
+interface Boss {
+  start(): Promise<unknown>;
+  getDb(): { readonly pool: pg.Pool };
+  createQueue(name: string, options?: object): Promise<void>;
+  send(name: string, data: object, options: object): Promise<unknown>;
+  insert(name: string, jobs: readonly object[]): Promise<unknown>;
+  work(
+    name: string,
+    options: object,
+    handler: (jobs: readonly { data: unknown }[], tx: Transaction) => Promise<void>,
+  ): Promise<string>;
+  notifyWorker(id: string): void;
+}
 
 const version = "12.40.0";
 
@@ -14,3 +34,7 @@ export function installPgBoss(): void {
   const install = ["install", "--prefix", directory, "--no-audit", "--no-fund", "--loglevel", "error"];
   execFileSync("npm", [...install, `pg-boss@${version}`], { stdio: ["ignore", "ignore", "inherit"] });
 }
+
+/** Returns the class of the installed pg-boss. */
+export const loadPgBoss = (): new (options: object) => Boss =>
+  (createRequire(join(directory, "package.json"))("pg-boss") as { PgBoss: new () => Boss }).PgBoss;

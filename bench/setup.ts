@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { resolve } from "node:path";
 import pg from "pg";
-import { startServer } from "../src/local-postgres/server.ts";
+import { startServer, type ServerOptions } from "../src/local-postgres/server.ts";
 import { killWithUs } from "../test/support/kill-with-us.ts";
 
 export interface Server {
@@ -10,12 +10,12 @@ export interface Server {
 }
 
 /** DATABASE_URL, or the PostgreSQL that npm ships, with its settings as they come: fsync and synchronous_commit on. */
-export async function benchServer(): Promise<Server> {
+export async function benchServer(settings: ServerOptions["settings"] = {}): Promise<Server> {
   const given = process.env["DATABASE_URL"];
   if (given !== undefined && given !== "") return { url: given, stop: () => Promise.resolve() };
   const server = await startServer({
     directory: resolve(".cache", "bench-server"),
-    settings: { shared_buffers: "256MB", max_wal_size: "4GB" },
+    settings: { shared_buffers: "256MB", max_wal_size: "4GB", ...settings },
   });
   const guard = killWithUs(server.pid);
   return {

@@ -14,6 +14,9 @@ if (first === undefined || first.startsWith("-")) {
 } else if (first === "cold-start") {
   const { benchColdStart } = await import("./cold-start.ts");
   await benchColdStart(newerNode());
+} else if (first === "recovery") {
+  const { benchRecovery } = await import("./recovery/main.ts");
+  await benchRecovery(others);
 } else if (first === "idle") {
   const { benchIdle } = await import("./idle.ts");
   await benchIdle(others);

@@ -1,33 +1,12 @@
 // The service on pg-boss: a webhook becomes a job with the event's id, whose transaction also creates the receipt's job.
-import { createRequire } from "node:module";
-import { join } from "node:path";
 import { drizzle } from "drizzle-orm/node-postgres";
 import type pg from "pg";
-import { directory } from "../pg-boss-package.ts";
+import { loadPgBoss } from "../pg-boss-package.ts";
 import { book, type Payment } from "./booking.ts";
 import { countStatements, finished, job, poll, serve } from "./serve.ts";
 import { listenForStripe } from "./stripe-server.ts";
 
-interface Transaction {
-  executeSql(statement: unknown, values: unknown): Promise<unknown>;
-}
-
-interface Boss {
-  start(): Promise<unknown>;
-  getDb(): { readonly pool: pg.Pool };
-  createQueue(name: string): Promise<void>;
-  send(name: string, data: object, options: object): Promise<unknown>;
-  work(
-    name: string,
-    options: object,
-    handler: (jobs: readonly { data: unknown }[], tx: Transaction) => Promise<void>,
-  ): Promise<string>;
-  notifyWorker(id: string): void;
-}
-
-const { PgBoss } = createRequire(join(directory, "package.json"))("pg-boss") as {
-  PgBoss: new (options: object) => Boss;
-};
+const PgBoss = loadPgBoss();
 
 // It gets two more connections than the other sides, since each of its ten workers holds one, and it does no maintenance.
 const boss = new PgBoss({

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { bundle } from "../../scripts/bundle.ts";
 import type * as Kafka from "../../src/brokers/kafka/kafka.ts";
+import type * as Rabbitmq from "../../src/brokers/rabbitmq/rabbitmq.ts";
 import type * as Index from "../../src/index.ts";
 import type * as Relay from "../../src/relay.ts";
 import type * as Senders from "../../src/senders.ts";
@@ -11,14 +12,16 @@ import type * as Senders from "../../src/senders.ts";
 /** The parts of the package that the measured programs use. */
 export type Library = typeof Index &
   Pick<typeof Kafka, "kafka" | "kafkajs"> &
+  Pick<typeof Rabbitmq, "rabbitmq"> &
   Pick<typeof Relay, "kafkaDestination" | "kafkajsProducer"> &
-  Pick<typeof Senders, "stripe">;
+  Pick<typeof Senders, "github" | "stripe">;
 
 const code = `
 export * from "./src/index.ts";
 export { kafka, kafkajs } from "./src/brokers/kafka/kafka.ts";
+export { rabbitmq } from "./src/brokers/rabbitmq/rabbitmq.ts";
 export { kafkaDestination, kafkajsProducer } from "./src/relay.ts";
-export { stripe } from "./src/senders.ts";`;
+export { github, stripe } from "./src/senders.ts";`;
 
 /** Makes one file of the package, as it is in the checkout or was at a commit, and returns its path. */
 export async function bundleLibrary(commit?: string): Promise<string> {

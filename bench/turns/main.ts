@@ -44,7 +44,8 @@ export async function benchWorkloads(args: string[]): Promise<void> {
   }
 }
 
-function countOf(flag: string, given: string | number): number {
+/** Reads the value of a flag that must be a whole number above 0. */
+export function countOf(flag: string, given: string | number): number {
   const count = Number(given);
   if (!Number.isInteger(count) || count < 1)
     throw new Error(`${flag} must be a whole number above 0, not "${given}".`);

@@ -6,13 +6,14 @@ import type { Sample } from "./running-side.ts";
 type Figure = (sample: Sample) => number;
 type Row = readonly [label: string, cell: (samples: readonly Sample[]) => string];
 
-const show = (value: number, digits = 0): string =>
+/** Shows a number with so many digits after the point. */
+export const show = (value: number, digits = 0): string =>
   Number.isNaN(value)
     ? "n/a"
     : value.toLocaleString("en", { minimumFractionDigits: digits, maximumFractionDigits: digits });
 
 /** Shows the median, and the range of the middle half of the values. */
-function spread(values: readonly number[], digits: number): string {
+export function spread(values: readonly number[], digits: number): string {
   if (values.some(Number.isNaN)) return "n/a";
   const [middle, low, high] = [0.5, 0.25, 0.75].map((part) => show(quantile(values, part), digits));
   return `${middle} (${low} to ${high})`;
