@@ -4,7 +4,7 @@ import type { RunningProgram } from "../start-program.ts";
 import { peakMegabytes } from "../turns/process-figures.ts";
 import type { Inlet } from "./inlets/inlet.ts";
 import type { WebhookSender } from "./inlets/webhook-sender.ts";
-import { instant, now, usual, type Behavior, type Request, type Way } from "./job.ts";
+import { instant, now, usual, type Behavior, type Event, type Request, type Way } from "./job.ts";
 import type { Ledger } from "./ledger.ts";
 import { ownKeys, type Mix } from "./mix.ts";
 
@@ -27,6 +27,7 @@ export class Service {
   readonly parts: ServiceParts;
   /** How many events have been offered so far. */
   offered = 0;
+  readonly #unsent: Event[] = [];
   #sending: Promise<unknown> = Promise.resolve();
   #traffic: NodeJS.Timeout | undefined;
 
@@ -54,9 +55,12 @@ export class Service {
     await this.ask({ kind: "behave", behavior: { ...usual, ...changes } });
   }
 
+  /** Events that gather during a slow send go together, so that the sender never falls behind. */
   async offer(count: number, mix: Mix): Promise<void> {
-    const events = Array.from({ length: count }, () => mix(++this.offered));
-    this.#sending = this.#sending.then(() => this.parts.inlet.send(events));
+    for (let left = count; left > 0; left--) this.#unsent.push(mix(++this.offered));
+    this.#sending = this.#sending.then(() =>
+      this.#unsent.length > 0 ? this.parts.inlet.send(this.#unsent.splice(0)) : undefined,
+    );
     await this.#sending;
   }
 
