@@ -1,19 +1,21 @@
 // Derives the cases from the two lists.
 import { seededRandom, type Random } from "../../../examples/demo/random.ts";
-import type { Entry } from "./lists/entry.ts";
+import { outages, type Entry } from "./lists/entry.ts";
 import { events, type EventName } from "./lists/events.ts";
 import { features, type FeatureName } from "./lists/features.ts";
 
-export type Name = FeatureName | EventName;
-/** A feature of each group, and up to two events, in the order of the lists. */
+export type Name = FeatureName | EventName | "backlog";
+/** A feature of each group, and up to two events, in the order of the lists. With `backlog`, it plays `catch-up.ts`. */
 export type Case = readonly Name[];
 export type Pair = readonly [Name, Name];
 
 const groups = Object.values(features).map((group) => Object.keys(group) as Name[]);
 const eventNames = Object.keys(events) as Name[];
-export const entries = Object.assign({}, ...Object.values(features), events) as Record<Name, Entry>;
+/** Its course knows the lanes of an ordinary service. */
+const backlog: Entry = { needs: ["ids", "own", "usual-pool", "service"] };
+export const entries = Object.assign({ backlog }, ...Object.values(features), events) as Record<Name, Entry>;
 const defaults: readonly Name[] = groups.map((group) => group[0]!);
-export const names: readonly Name[] = [...groups.flat(), ...eventNames];
+export const names: readonly Name[] = [...groups.flat(), ...eventNames, "backlog"];
 
 const groupOf = (name: string): readonly Name[] | undefined =>
   groups.find((group) => group.includes(name as Name));
@@ -47,7 +49,7 @@ export const whyApart = (pair: Pair): string | undefined =>
 
 const canMeet = (pair: Pair): boolean => (whyApart(pair) ?? refusalOfPair(pair)) === undefined;
 
-const allPairs = pairsIn(names).filter(([a, b]) => !groupOf(a)?.includes(b));
+const allPairs = pairsIn(names).filter(([a, b]) => !groupOf(a)?.includes(b) && b !== "backlog");
 export const pairs = {
   possible: allPairs.filter(canMeet),
   refused: allPairs.filter(refusalOfPair),
@@ -67,6 +69,7 @@ export const obstaclesOf = (name: Name, one: Case): readonly string[] =>
  * So `github,refuses,pause-route` covers a 403 after a pause, but not a 403 for GitHub.
  */
 export function pairsMetIn(one: Case): readonly Pair[] {
+  if (one.includes("backlog")) return [];
   const free = one.filter((name) => obstaclesOf(name, one).length === 0);
   const held = one
     .filter((name) => !free.includes(name))
@@ -128,6 +131,41 @@ const ordinaryCases: readonly Case[] = [
     caseWith(["github", event]),
   ),
 ];
+
+const routeEvents: Case = ["pause-consumer", "pause-route", "broken-release", "broken-type", "service-down"];
+const databaseOutages = outages as readonly EventName[];
+const withBacklog = (...cases: readonly Case[]): readonly Case[] =>
+  cases.map((one) => caseWith([...one, "backlog"]));
+
+/**
+ * The ordinary services that must catch up. With `effects`, the relay is behind, and otherwise the inbox. A paused `source` leaves its
+ * backlog at the broker, so `accept` stores one in its place.
+ */
+export const backlogCases = {
+  usual: withBacklog(
+    ["source", "broken-release"],
+    ["source", "service-down"],
+    ["accept", "pause-route", "silent-database"],
+    ["stripe", "pause-route"],
+    ["stripe", "broken-release"],
+    ["github", "service-down"],
+    ["source", "effects", "pause-destination"],
+    ["source", "effects", "failing-destination"],
+    ["source", "effects", "pause-destination", "read-only-database"],
+  ),
+  all: withBacklog(
+    ...(["stripe", "github", "source"] as const).flatMap((way) =>
+      routeEvents.map((event): Case => [way, event]),
+    ),
+    ...databaseOutages.flatMap((outage): readonly Case[] => [
+      ...(["stripe", "github", "accept"] as const).map((way): Case => [way, "pause-route", outage]),
+      ["source", outage],
+      ["source", "effects", "pause-destination", outage],
+    ]),
+    ["source", "effects", "pause-destination"],
+    ["source", "effects", "failing-destination"],
+  ),
+};
 
 /** Returns the ordinary cases, further cases that together have the wanted pairs, and one for each refusal. */
 export function casesOf(seed: number, wanted: readonly Pair[] = usualPairs): readonly Case[] {

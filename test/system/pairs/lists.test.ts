@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import {
+  backlogCases,
   caseForVersion,
   casesOf,
   caseWith,
@@ -42,6 +43,12 @@ test("a push plays the usual pairs, and each event with the defaults of a webhoo
   for (const event of Object.keys(events) as EventName[])
     for (const way of ["stripe", "source"] as const)
       assert.ok(cases.map(nameOf).includes(nameOf(caseWith([way, event]))), `${way},${event}`);
+});
+
+test("the cases with a backlog cover no pair, and --all has those of a push", () => {
+  const all = backlogCases.all.map(nameOf);
+  assert.equal(coveredBy(backlogCases.all), 0);
+  for (const name of backlogCases.usual.map(nameOf)) assert.ok(all.includes(name), name);
 });
 
 test("a release plays the default in place of a feature that it lacks", () => {

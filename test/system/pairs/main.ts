@@ -6,6 +6,7 @@ import { Command, InvalidArgumentError, Option } from "commander";
 import type { Released } from "../../releases/restore-dump.ts";
 import { debianHome, startTestServer } from "../../support/server.ts";
 import {
+  backlogCases,
   casesOf,
   caseWith,
   coveredBy,
@@ -46,7 +47,7 @@ function addNames(text: string, earlier: readonly Case[] = []): readonly Case[] 
 
 const command = new Command("npm run pairs --")
   .description("Plays short cases that have pairs of features and events, and checks the promises in each.")
-  .option("--all", "also plays the pairs of two rare entries")
+  .option("--all", "also plays the pairs of two rare entries, and more backlogs")
   .option("--seed <number>", "chooses other cases for the same pairs", whole, 1)
   .option(
     "--only <names>",
@@ -69,7 +70,10 @@ const isChosen = (one: Case): boolean =>
   options.only?.some((some) => some.every((name) => one.includes(name))) ?? true;
 const cases =
   options.case?.map(caseWith) ??
-  casesOf(options.seed, options.all ? pairs.possible : usualPairs).filter(isChosen);
+  [
+    ...casesOf(options.seed, options.all ? pairs.possible : usualPairs),
+    ...(options.all ? backlogCases.all : backlogCases.usual),
+  ].filter(isChosen);
 if (cases.length === 0)
   command.error("No case of this seed has these entries. To make such a case, use --case.");
 if (options.list) {
@@ -145,7 +149,7 @@ try {
     stages.push(await openStage(release, server.url, directory, options.against ? 1 : 2));
   // These wait the longest, and would leave the machine idle at the end.
   const isLong = (one: Case): number =>
-    Number(one.some((name) => ["silent-database", "slow", "service-down"].includes(name)));
+    Number(one.some((name) => ["silent-database", "slow", "service-down", "backlog"].includes(name)));
   const left = cases.toSorted((one, other) => isLong(other) - isLong(one));
   const lane = async (): Promise<void> => {
     for (let one = left.shift(); one !== undefined; one = left.shift()) {

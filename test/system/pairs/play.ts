@@ -1,8 +1,9 @@
-// The course of every case.
+// The course of a case.
 import { setTimeout as sleep } from "node:timers/promises";
 import { entries, obstaclesOf, pairsMetIn, refusalOf } from "./cases.ts";
+import { catchUp } from "./catch-up.ts";
 import type { Event } from "./lists/entry.ts";
-import { events, type EventName } from "./lists/events.ts";
+import { events, type Chosen, type EventName } from "./lists/events.ts";
 import { exceptions } from "./oracle/exceptions.ts";
 import type { Failure } from "./oracle/promises.ts";
 import type { Facts } from "./world/journal.ts";
@@ -57,8 +58,6 @@ export async function play(job: Job): Promise<Played> {
   return played;
 }
 
-type Chosen = Event & { readonly name: EventName };
-
 /** Plays both events at once. If one holds the other back, it ends first, and the other goes on with new traffic. */
 async function playEvents(world: World, chosen: readonly Chosen[]): Promise<void> {
   const { journal, oracle, operator, job } = world;
@@ -94,6 +93,7 @@ async function course(world: World): Promise<void> {
   const chosen = world.job.names
     .filter((name): name is EventName => name in events)
     .map((name) => ({ name, ...(events[name] as Event) }));
+  if (world.has("backlog")) return catchUp(world, chosen);
   await fleet.deploy({});
   for (const event of chosen) await event.longAgo?.(world);
   await sendBefore(world);

@@ -16,7 +16,7 @@ import { cancelWrongMails } from "../world/wrong-mails.ts";
 import { noResults, noRuns, outages, pauseMs, type Event } from "./entry.ts";
 
 /** Long enough for a schema to count as silent. */
-const lockMs = 12_000;
+export const lockMs = 12_000;
 
 function pause(finding: string, part: (world: World) => readonly string[]): Event {
   return {
@@ -171,3 +171,6 @@ export const events = {
 } satisfies Record<string, Event>;
 
 export type EventName = keyof typeof events;
+
+/** An event of a case. */
+export type Chosen = Event & { readonly name: EventName };

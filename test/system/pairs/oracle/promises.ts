@@ -13,6 +13,8 @@ export type PromiseName =
   | "letters that fail together keep their order"
   | "letters that work are not held up"
   | "stored letters continue in time"
+  | "a backlog uses the lanes"
+  | "a backlog shrinks"
   | "a working handler is not run again"
   | "a handler gets the plain type"
   | "each delivery is answered"

@@ -1,4 +1,5 @@
 // The consumer of a case, as its team would declare it.
+import { setTimeout as sleep } from "node:timers/promises";
 import {
   byType,
   defineConsumer,
@@ -13,6 +14,7 @@ import {
   type Source,
 } from "transactional-inbox";
 import { eraseFromHandler } from "./erasures.ts";
+import { callMs } from "./gate.ts";
 import { letterIn, markerOf, types, type Letter, type Run } from "./journal.ts";
 import { callService } from "./partial-failures.ts";
 import { changingKeys } from "./rekey.ts";
@@ -112,13 +114,15 @@ async function handle(world: World, release: Release, message: Message, context:
     run.end = "failed";
   if (run.end) throw new Error(`The tax service does not know ${letter.marker}.`);
   await callService(world, run);
+  await world.gates.handler?.pass();
 
   if (letter.trait === "erases") await eraseFromHandler(world, letter);
   try {
     const result = await world.handler.handle(run, tx, world);
     // A handler that has erased a customer does not write that customer down again.
     const json = letter.trait === "erases" ? { ...letter, marker: markerOf("john") } : letter;
-    if (world.has("effects")) outbox.send({ destination, json });
+    const key = world.has("backlog") ? letter.key : undefined;
+    if (world.has("effects")) outbox.send({ destination, key, json });
     return result;
   } catch (error) {
     if (/connection/i.test(String(error))) run.end = "cut off";
@@ -127,12 +131,15 @@ async function handle(world: World, release: Release, message: Message, context:
 }
 
 /** A mail server that is down refuses some mails for good, and quotes the address. */
-function receive(world: World, { id, marker, version }: Letter) {
+async function receive(world: World, { id, marker, version }: Letter) {
   const { journal } = world;
   const isDestinationDown = world.failuresDue-- > 0 || world.isDestinationDown;
+  const gate = world.gates.destination;
+  if (gate) await (isDestinationDown ? sleep(callMs) : gate.pass());
   journal.note(`the destination ${isDestinationDown ? "fails for" : "gets"} ${id}`);
   const error = new Error(`550 <${marker}>: Recipient address rejected`);
-  if (isDestinationDown && version % 2 === 0) return refused(error);
+  // A refusal would hold its key until someone decides, so a backlog gets none.
+  if (isDestinationDown && !gate && version % 2 === 0) return refused(error);
   if (isDestinationDown) throw error;
   journal.effects.add(id);
   return sent();

@@ -6,6 +6,7 @@ import type { Way } from "../lists/ways.ts";
 import { Oracle } from "../oracle/oracle.ts";
 import { Database, schemasOf } from "./database.ts";
 import { Fleet } from "./fleet.ts";
+import type { Gate } from "./gate.ts";
 import { Journal } from "./journal.ts";
 import { Operator } from "./operator.ts";
 import { firstRelease, type Release } from "./service.ts";
@@ -41,6 +42,8 @@ export class World {
   readonly oracle = new Oracle(this);
   /** The deliveries that have no answer yet. */
   readonly inFlight = new Set<Promise<unknown>>();
+  /** Only a case with `backlog` has a gate. */
+  readonly gates: { handler?: Gate; destination?: Gate } = {};
   release: Release = firstRelease;
   /** The ids of the payload keys that exist, the current one first. Only the event `rekey` uses them. */
   keyIds: readonly string[] = ["k1"];
