@@ -68,6 +68,7 @@ interface ClientError {
   readonly name?: unknown;
   readonly type?: unknown;
   readonly detail?: unknown;
+  readonly error?: ClientError;
   readonly config?: { readonly signal?: { readonly reason?: unknown } };
 }
 
@@ -81,7 +82,12 @@ function isUnansweredRequest(link: unknown): boolean {
     // The errors of ky have `request`, and those of AWS have `$metadata`.
     if (error.name === "TimeoutError")
       return isSignalTimeout(link) || "request" in error || "$metadata" in error;
-    // axios, and gaxios in Google's clients
+    // gaxios, in Google's clients, wraps the error of node-fetch or fetch. node-fetch reports every signal as a plain abort.
+    if (error.config !== undefined && error.error instanceof Error)
+      return error.error.name === "AbortError"
+        ? isSignalTimeout(error.config.signal?.reason)
+        : isUnansweredRequest(error.error);
+    // axios
     if (["ERR_CANCELED", "TimeoutError"].includes(codeOf(link)))
       return isSignalTimeout(error.config?.signal?.reason);
     // OpenAI's SDK sets no name.

@@ -4,7 +4,7 @@ import { createServer, get } from "node:http";
 import type { AddressInfo } from "node:net";
 import test from "node:test";
 import { InboxError } from "../../../src/errors.ts";
-import { classifyError } from "../../../src/inbox/failure/classify-error.ts";
+import { classifyError, kindOfError } from "../../../src/inbox/failure/classify-error.ts";
 
 test("a rule that names no class leaves the error to the built-in rules", () => {
   const refused = Object.assign(new Error("refused"), { code: "ECONNREFUSED" });
@@ -58,4 +58,37 @@ test("the timeouts of HTTP clients are outages, and similar errors are not", () 
     { type: "StripeConnectionError", detail: { code: "ERR_INVALID_CHAR" } },
   ])
     assert.equal(classOf(fields), "failure", JSON.stringify(fields));
+});
+
+const failed = (fields: object): Error => Object.assign(new Error("failed"), fields);
+const timedOut = { signal: AbortSignal.abort(new DOMException("late", "TimeoutError")) };
+
+test("the timeouts of gaxios 6 and 7 are timeouts, and its other aborts are failures", () => {
+  const aborted = failed({ name: "AbortError", type: "aborted" });
+  for (const fields of [
+    { config: {}, error: failed({ name: "FetchError", type: "request-timeout" }) },
+    { config: {}, error: failed({ name: "FetchError", type: "body-timeout" }) },
+    { config: timedOut, error: aborted },
+    { config: timedOut, error: aborted, cause: aborted },
+    { config: timedOut, error: new DOMException("late", "TimeoutError") },
+  ])
+    assert.equal(kindOfError(failed(fields)), "timeout");
+  for (const fields of [
+    { config: { signal: AbortSignal.abort() }, error: aborted },
+    { config: timedOut, error: failed({ name: "FetchError", type: "invalid-json" }) },
+    { config: timedOut, status: 500 },
+  ])
+    assert.equal(kindOfError(failed(fields)), "failure");
+});
+
+test("a request that the network has refused, or that the program calls an outage, is not a timeout", () => {
+  const stripe = (code: string) => failed({ type: "StripeConnectionError", detail: { code } });
+  assert.equal(kindOfError(stripe("ETIMEDOUT")), "timeout");
+  assert.equal(kindOfError(stripe("ECONNREFUSED")), "environment");
+  const cause = failed({ code: "UND_ERR_CONNECT_TIMEOUT" });
+  assert.equal(kindOfError(failed({ name: "TimeoutError", request: {}, cause })), "environment");
+  assert.equal(
+    kindOfError(timedOut.signal.reason, () => "environment"),
+    "environment",
+  );
 });
