@@ -15,8 +15,9 @@ export interface Hand {
 /** How much one take asks for, and of which slots. */
 export type TakePlan = Required<Pick<TakeRequest, "maxMessages" | "maxOfSlot" | "oldestFirst">>;
 
-/** A slot gives about this much work at a time. The gap between two of its leases then costs a single key little. */
-const slotTurnMs = 1_000;
+/** A slot gives a second of work at a time, or the time of ten takes. The gap between two of its leases then costs a single key little. */
+const turn = { leastMs: 1_000, takes: 10 };
+const slowestTakeMs = 2_000;
 /** A hand must be able to fill from this many slots. */
 const mostSlots = 16;
 
@@ -26,11 +27,26 @@ const mostSlots = 16;
  */
 export class TakePlanner {
   #oldestFirst = false;
+  #takeMs = 0;
+
+  /** How long recent takes have needed, in milliseconds. */
+  get takeMs(): number {
+    return this.#takeMs;
+  }
+
+  /** The part of its time that a lane would wait for a take, if that began only when the lane was idle. */
+  get gap(): number {
+    return this.#takeMs / this.#turnMs;
+  }
+
+  get #turnMs(): number {
+    return Math.max(turn.leastMs, turn.takes * this.#takeMs);
+  }
 
   /** `undefined`: nothing should be taken now. */
   plan({ most, isLow, idle, itemMs }: Hand): TakePlan | undefined {
     if (!isLow && idle <= 0) return undefined;
-    const inTurn = Math.max(2, Math.ceil(most / mostSlots), Math.floor(slotTurnMs / itemMs));
+    const inTurn = Math.max(2, Math.ceil(most / mostSlots), Math.floor(this.#turnMs / itemMs));
     const maxOfSlot = Math.min(most, inTurn);
     const maxMessages = isLow ? most : Math.min(most, idle * maxOfSlot);
     return { maxMessages, maxOfSlot, oldestFirst: this.#oldestFirst };
@@ -40,7 +56,12 @@ export class TakePlanner {
    * Call it after each take. In a backlog, every other take begins with the oldest items. With equal turns alone, a busy key would fall
    * behind the others, and be left for one lane at the end.
    */
-  took({ maxOfSlot, oldestFirst }: TakePlan, count: number): void {
+  took(
+    { maxOfSlot, oldestFirst }: TakePlan,
+    { count, ms }: { readonly count: number; readonly ms: number },
+  ): void {
+    // One take that waited out an outage says little about the next.
+    if (count > 0) this.#takeMs += (Math.min(ms, slowestTakeMs) - this.#takeMs) / 4;
     this.#oldestFirst = !oldestFirst && count >= maxOfSlot;
   }
 }

@@ -285,6 +285,7 @@ export class DestinationWorker {
   async #take(plan: TakePlan): Promise<boolean> {
     const most = plan.maxMessages;
     const isForProbe = this.#pause.isOn;
+    const beganAt = performance.now();
     try {
       const inTheWay = await this.limiter?.tendLines(this.#hand.size > 0 || !this.#slots.isEmpty);
       // A large backlog needs many turns until it is in its line. Other tenants do not wait for that.
@@ -293,7 +294,7 @@ export class DestinationWorker {
       if (first === most) return true;
       const rest = { ...plan, maxMessages: most - first };
       const { count, more } = await this.#takeAndSend({ plan: rest, isForProbe });
-      this.#planner.took(plan, count);
+      this.#planner.took(plan, { count, ms: performance.now() - beganAt });
       // With a full hand or a full slot, there is a backlog.
       if (count < Math.min(most, plan.maxOfSlot) && !more && !isForProbe)
         this.#gatherUntil =

@@ -212,24 +212,27 @@ export class QueueFeed {
     const { size, bytes, lanes } = this.#inHand;
     if (bytes > maxBytesInHand / 2) return undefined;
     const most = this.#mostInHand();
-    const idle = settings.mostLanes - lanes;
+    const idle = Math.round(settings.mostLanes * (1 + this.#planner.gap)) - lanes;
     return this.#planner.plan({ most, isLow: size <= most / 2, idle, itemMs: pace.messageMs });
   }
 
   #mostInHand(): number {
     const { settings, pace } = this.#parts.context;
+    // The lanes must not run out of work during a take.
+    const duringTake = pace.messageMs > 0 ? this.#planner.takeMs / pace.messageMs : 0;
+    const ofLane = Math.min(8, Math.max(2, Math.floor(4 * duringTake)));
     return Math.max(
       settings.lanes * pace.fitting,
       // With one, a webhook that keeps failing could be all that the worker takes.
       this.#lines === undefined ? 0 : 2,
-      // The lanes must not run out of work during a take.
-      settings.mostLanes > 1 ? 2 * settings.mostLanes : 0,
+      settings.mostLanes > 1 ? ofLane * settings.mostLanes : 0,
     );
   }
 
   /** Resolves with true if there may be more to take. */
   async #take(plan: TakePlan): Promise<boolean> {
     const { context, router, isEnding, wakeOthers, due } = this.#parts;
+    const beganAt = performance.now();
     try {
       await router.refresh?.();
       if (!this.#parts.isPolled) await this.#parts.report?.update();
@@ -245,7 +248,6 @@ export class QueueFeed {
         done,
         sources,
       });
-      this.#planner.took(plan, messages.length);
       this.#foundNothing = messages.length === 0;
       if (done.length > 0 && router.hasNeighbours) wakeOthers();
       if (messages.length > 0) publish("taken", { consumer: context.name.consumer, size: messages.length });
@@ -261,6 +263,7 @@ export class QueueFeed {
       const admitted = isEnding() ? messages : await this.#withinLimit(messages);
       if (this.#lines !== undefined) await this.#lines.start(admitted);
       else for (const message of admitted) this.#submit(message, undefined);
+      this.#planner.took(plan, { count: messages.length, ms: performance.now() - beganAt });
       await this.#drain.check();
       return messages.length > 0 || more;
     } catch (error) {
