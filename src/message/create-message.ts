@@ -133,6 +133,8 @@ export interface FormatNotes {
   readonly failedWith?: string | undefined;
   /** Set for a webhook that is stored if its handler fails. A stop may end its stalled statement for that. */
   readonly isInHand?: boolean | undefined;
+  /** Set for a webhook that is stored while its route gets more than it can apply. */
+  readonly isInPeak?: boolean | undefined;
   /** How the last try to store a webhook has ended. */
   readonly storing?: { readonly settle: string; readonly error?: unknown } | undefined;
   /** Set when a receiver stores a webhook that was not applied. */

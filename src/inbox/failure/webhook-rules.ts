@@ -20,6 +20,10 @@ export function isStoredWebhook({ message, handler, source }: Item): boolean {
   );
 }
 
+/** Whether a message belongs to a route that stores the webhooks for which it has no time. */
+export const mayBeStored = ({ limit, handler }: Item): boolean =>
+  limit?.line !== undefined || webhookSources.has(handler);
+
 /** Whether a message comes from the waiting queue, and nothing says that it reached its route without a request. */
 export const mayHaveBeenRequest = (message: Message): boolean =>
   notesOf(message)?.taken !== undefined && message.headers[requestHeader] !== noRequest;

@@ -33,8 +33,10 @@ export const createAcceptLanes = (context: LaneContext, onStored: () => void): L
     locks: Infinity,
     inTurns: false,
   };
+  // In a peak, each connection that stores webhooks is one less to apply them. One statement stores hundreds.
+  const gathered = { ...plan, lanes: 1, batches: 1 };
   return createLanes(
-    () => plan,
+    ({ message }) => (notesOf(message)?.isInPeak === true ? gathered : plan),
     (batch) => {
       for (const { message } of batch) {
         const place = notesOf(message)?.unapplied?.behind;
@@ -88,8 +90,7 @@ async function acceptById(context: LaneContext, batch: Batch): Promise<Batch> {
     return again;
   }
   const storing = storingOf(batch[0]!);
-  const other = batch.findIndex((item) => storingOf(item) !== storing);
-  const part = other < 0 ? batch : batch.slice(0, other);
+  const { part, rest } = storedAlike(batch, settings.keepsArrival);
   const apart = new Set<Item>();
   for (const item of part)
     if (needsOwnPlace(context, item) && (await takeOwnPlace(context, item, "stored"))) apart.add(item);
@@ -111,7 +112,23 @@ async function acceptById(context: LaneContext, batch: Batch): Promise<Batch> {
       settings.log.repeated("warn", "copy not due", text);
     });
   answerKnown(context, known);
-  return [...again, ...(await settleDoubtful(context, doubtful)), ...batch.slice(part.length)];
+  return [...again, ...(await settleDoubtful(context, doubtful)), ...rest];
+}
+
+/** Finds the messages that are stored in the same way as the first, and that overtake none with their key. */
+function storedAlike(batch: Batch, keepsArrival: boolean): { readonly part: Batch; readonly rest: Batch } {
+  const storing = storingOf(batch[0]!);
+  const [part, rest]: [Item[], Item[]] = [[], []];
+  const keys = new Set<string | undefined>();
+  for (const item of batch) {
+    const isBehind = rest.length > 0 && (keepsArrival || keys.has(item.order));
+    if (!isBehind && storingOf(item) === storing) part.push(item);
+    else {
+      rest.push(item);
+      if (item.order !== undefined) keys.add(item.order);
+    }
+  }
+  return { part, rest };
 }
 
 const storingOf = (item: Item): typeof acceptUnapplied =>
