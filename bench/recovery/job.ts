@@ -1,6 +1,6 @@
 // What the benchmark and its replicas tell each other.
 
-/** How work reaches a replica. `accept` stores messages through the route's method of that name. */
+/** How work reaches a replica. With `accept`, the replica stores the messages itself. */
 export type Way = "kafka" | "rabbitmq" | "webhooks" | "relay" | "pg-boss" | "accept";
 
 /** A message, an effect or a job. */

@@ -98,22 +98,26 @@ const start = () =>
 let service = job.startsLater ? undefined : await start();
 if (job.way === "relay") void recordDeliveries();
 
-async function store(events: readonly Event[]): Promise<void> {
-  const route = consumer.route("events");
-  const check = ({ settle, outcome }: { settle: string; outcome: string }): void => {
-    if (settle !== "ack") throw new Error(`An event was not stored. Its outcome is "${outcome}".`);
-  };
-  if (job.way === "relay") {
-    for (const json of chunksOf(events, 200))
-      check(await route.process({ producer: "shop", id: String(json[0]!.n), json }));
-  } else {
-    for (const json of events)
-      check(await route.accept({ producer: "shop", id: String(json.n), key: json.key, json }));
+async function requestEffects(events: readonly Event[]): Promise<void> {
+  for (const json of chunksOf(events, 200)) {
+    const id = String(json[0]!.n);
+    const { settle, outcome } = await consumer.route("events").process({ producer: "shop", id, json });
+    if (settle !== "ack") throw new Error(`Effects were not requested. The outcome is "${outcome}".`);
   }
 }
 
+async function acceptAll(events: readonly Event[]): Promise<void> {
+  const route = consumer.route("events");
+  const tx = await pool.connect();
+  await tx.query("begin");
+  for (const json of events)
+    await route.acceptInTransaction(tx, { producer: "shop", id: String(json.n), key: json.key, json });
+  await tx.query("commit");
+  tx.release();
+}
+
 serve(service?.port, async (request) => {
-  if (request.kind === "store") await store(request.events);
+  if (request.kind === "store") await (job.way === "relay" ? requestEffects : acceptAll)(request.events);
   if (request.kind === "start") service = await start();
   if (request.kind === "stop") {
     await service?.stop();

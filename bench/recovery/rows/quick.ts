@@ -18,15 +18,15 @@ export interface QuickCase {
 export const quickTitle = "a stored backlog with an instant handler or destination, in events a second";
 
 export const quickCases: readonly QuickCase[] = [
-  { name: "own transactions", way: "accept", tuning: { transactions: "own" }, turnSizes: [150, 300] },
+  { name: "own transactions", way: "accept", tuning: { transactions: "own" }, turnSizes: [100, 250] },
   {
     name: "shared transactions",
     way: "accept",
     tuning: { transactions: "shared" },
-    turnSizes: [1_000, 1_000],
+    turnSizes: [600, 600],
   },
-  { name: "relay", way: "relay", tuning: {}, turnSizes: [1_000, 2_000] },
-  { name: "relay with batches", way: "relay", tuning: { batches: true }, turnSizes: [10_000, 10_000] },
+  { name: "relay", way: "relay", tuning: {}, turnSizes: [1_000, 1_500] },
+  { name: "relay with batches", way: "relay", tuning: { batches: true }, turnSizes: [3_000, 3_000] },
 ];
 
 const manyKeys = 1_000;
