@@ -1,4 +1,5 @@
 // What the pages of 0.5.0 and later take for granted around their code blocks. A page's first block is a whole module, and later ones refer to it.
+import { releasesFrom } from "../releases/releases.ts";
 import type { Setting } from "./released-examples.ts";
 
 const zod = 'import { z } from "zod";';
@@ -75,6 +76,6 @@ declare const outbox: HandlerContext["outbox"], invoice: string, json: object;`,
 };
 
 /** Each has lines for two places of a program. */
-export const notPrograms: readonly string[] = ["02e4e385", "2f2d290d", "e3030e72", "c6d1c702"]
+export const notPrograms: readonly string[] = releasesFrom("02e4e385")
   .flatMap((commit) => [1, 2, 3, 4, 5, 6].map((i) => `${commit} drivers ${i}`))
-  .concat("c6d1c702 drivers 7");
+  .concat(releasesFrom("c6d1c702").map((commit) => `${commit} drivers 7`));

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import ts from "typescript";
 import { releasedPackage } from "../releases/build-release.ts";
-import type { Released } from "../releases/restore-dump.ts";
+import { releasesFrom, type Released } from "../releases/releases.ts";
 import { notPrograms, settingsOf050, settingsOf060, settingsOf070 } from "./examples-of-050.ts";
 
 /** A block as a program. It exports its variables as `declared`. */
@@ -312,32 +312,25 @@ const notAProgram = "1416288 drivers 5";
 /** The TypeScript and JavaScript blocks of all releases. From 0.2.0 on, only those that a release added or changed. */
 export function releasedExamples(): readonly Example[] {
   const examples = [...examplesOf("1416288"), ...examplesOf("4b8679f")];
-  for (const commit of [
-    "a35947f0",
-    "80943bf5",
-    "bdd1d3b9",
-    "02e4e385",
-    "2f2d290d",
-    "e3030e72",
-    "c6d1c702",
-  ] as const) {
+  for (const commit of releasesFrom("a35947f0")) {
     const known = new Set(examples.map(({ text }) => text));
     examples.push(...examplesOf(commit).filter(({ text }) => !known.has(text)));
   }
   return examples;
 }
 
-/** From 0.5.0 on, the examples are modules that import each other, so they are only compiled. */
+/** From 0.5.0 on, the examples are modules that import each other, so they are only compiled. Later releases inherit an entry. */
 const settingsOfModules: Partial<Record<Released, Readonly<Record<string, Setting>>>> = {
   "02e4e385": settingsOf050,
   "2f2d290d": settingsOf060,
   e3030e72: settingsOf070,
-  c6d1c702: settingsOf070,
 };
 
 function examplesOf(commit: Released): readonly Example[] {
   const folder = releasedPackage(commit);
-  const ofModules = settingsOfModules[commit];
+  const ofModules = releasesFrom("1416288", commit)
+    .map((release) => settingsOfModules[release])
+    .findLast(Boolean);
   const pages = readdirSync(join(folder, "docs"), { recursive: ofModules !== undefined, encoding: "utf8" })
     .filter((name) => name.endsWith(".md"))
     .map((name) => `docs/${name}`);

@@ -5,7 +5,7 @@ import { dirname, join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { build } from "esbuild";
 import { forNode } from "../../scripts/bundle.ts";
-import type { Released } from "./restore-dump.ts";
+import type { Released } from "./releases.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 

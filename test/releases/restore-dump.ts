@@ -2,38 +2,22 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import pg from "pg";
 import type { TestDatabase } from "../support/postgres.ts";
+import { releases, type Released } from "./releases.ts";
 
-/** The commits that were released. */
-export type Released =
-  | "1416288"
-  | "4b8679f"
-  | "a35947f0"
-  | "80943bf5"
-  | "bdd1d3b9"
-  | "02e4e385"
-  | "2f2d290d"
-  | "e3030e72"
-  | "c6d1c702";
+export type { Released };
 
-/** The days on which the dumps were made or an effect is due, and a time at which all of their leases had ended. */
-const timesOfDump =
-  /(?:2026-12-(?:2[5689]|3[01])|2027-03-(?:2[689]|3[01])|2027-01-0[12]|2027-04-01) [\d:.]+\+00/g;
-const afterDump: Readonly<Record<Released, string>> = {
-  "1416288": "2026-12-25T03:00:00Z",
-  "4b8679f": "2026-12-25T03:00:00Z",
-  a35947f0: "2026-12-25T22:00:00Z",
-  "80943bf5": "2026-12-26T16:15:00Z",
-  bdd1d3b9: "2026-12-28T04:40:00Z",
-  "02e4e385": "2026-12-29T13:50:00Z",
-  "2f2d290d": "2026-12-30T06:05:00Z",
-  e3030e72: "2026-12-31T17:37:00Z",
-  c6d1c702: "2027-01-01T22:34:00Z",
-};
+/** A `timestamptz` as pg_dump prints it in UTC. */
+const timesOfDump = /\d{4}-\d\d-\d\d [\d:.]+\+00/g;
+
+/** Returns the SQL of a release's dump. */
+export const readDump = (release: Released): string =>
+  readFileSync(join(import.meta.dirname, release, "dump.sql"), "utf8");
 
 /** Restores what a release stored into a test's schema. Times move with the clock, so that retention never finds the ids old. */
 export async function restoreDump(release: Released, { url, schema }: TestDatabase): Promise<void> {
-  const passedMs = Date.now() - Date.parse(afterDump[release]);
-  const script = readFileSync(join(import.meta.dirname, release, "dump.sql"), "utf8")
+  const { afterDump } = releases.find(({ commit }) => commit === release)!;
+  const passedMs = Date.now() - Date.parse(afterDump);
+  const script = readDump(release)
     .replace("CREATE SCHEMA inbox;", "")
     .replace(/"inbox"\.|\b(?:inbox|public)\./g, `${schema}.`)
     .replace(timesOfDump, (time) => new Date(Date.parse(time) + passedMs).toISOString())

@@ -8,6 +8,7 @@ import { processIo } from "../../src/cli/io.ts";
 import { createProgram } from "../../src/cli/program.ts";
 import { redactFor } from "../../src/cli/output/redact.ts";
 import { apiNames } from "./api-names.ts";
+import { releases } from "./releases.ts";
 
 type Names = ReadonlyMap<string, readonly string[]>;
 
@@ -42,17 +43,7 @@ const flagsOf = (command: Command, path: string): [string, string[]][] => [
 
 let api: Names | undefined;
 
-for (const release of [
-  "c6d1c702",
-  "e3030e72",
-  "2f2d290d",
-  "02e4e385",
-  "bdd1d3b9",
-  "80943bf5",
-  "a35947f0",
-  "4b8679f",
-  "1416288",
-]) {
+for (const { commit: release } of releases) {
   test(`the exports, types and options of ${release} are still there`, () => {
     assert.deepEqual(
       missing(

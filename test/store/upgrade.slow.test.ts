@@ -8,6 +8,7 @@ import type pg from "pg";
 import { createBroker, type Broker } from "../../examples/demo/broker.ts";
 import { seededRandom } from "../../examples/demo/random.ts";
 import { thisRelease } from "../../src/store/schema/release.ts";
+import { rollingReleases } from "../releases/releases.ts";
 import { check } from "./upgrade-load/check.ts";
 import { accounts, createMessages, type Messages } from "./upgrade-load/messages.ts";
 import { startOperator } from "./upgrade-load/operator.ts";
@@ -17,23 +18,14 @@ import { testDatabase } from "../support/postgres.ts";
 import { buildReleases } from "./releases.ts";
 import type { Told } from "./upgrade-process.ts";
 
-/** The releases that may run beside this one, with the number of their steps. */
-const stepsOf = {
-  "4b8679f": 1,
-  a35947f0: 8,
-  "80943bf5": 12,
-  bdd1d3b9: 19,
-  "02e4e385": 23,
-  "2f2d290d": 26,
-  e3030e72: 32,
-  c6d1c702: 38,
-} as const;
+for (const release of rollingReleases)
+  test(`from ${release.commit}, an upgrade and a rollback under load lose nothing, double nothing, and let messages go on`, (t) =>
+    upgradeAndRollBack(t, release));
 
-for (const commit of Object.keys(stepsOf) as (keyof typeof stepsOf)[])
-  test(`from ${commit}, an upgrade and a rollback under load lose nothing, double nothing, and let messages go on`, (t) =>
-    upgradeAndRollBack(t, commit));
-
-async function upgradeAndRollBack(t: Scope, commit: keyof typeof stepsOf): Promise<void> {
+async function upgradeAndRollBack(
+  t: Scope,
+  { commit, schemaVersion }: (typeof rollingReleases)[number],
+): Promise<void> {
   const steps = thisRelease.steps.map(({ name }) => name);
   const releases = await buildReleases(commit, join(import.meta.dirname, "upgrade-process.ts"));
   onTestEnd(t, releases.remove);
@@ -68,7 +60,7 @@ async function upgradeAndRollBack(t: Scope, commit: keyof typeof stepsOf): Promi
     }
   };
 
-  assert.deepEqual(await start(releases.now), { migrated: steps.slice(0, stepsOf[commit]) });
+  assert.deepEqual(await start(releases.now), { migrated: steps.slice(0, schemaVersion) });
   await Promise.all([start(releases.now), start(releases.now)]);
   const operator = startOperator(pool, schema);
   onTestEnd(t, () => operator.stop());
@@ -81,7 +73,7 @@ async function upgradeAndRollBack(t: Scope, commit: keyof typeof stepsOf): Promi
   await reader.query("begin");
   await reader.query("select count(*) from message");
   const report = longReport(reader, pool, schema);
-  await replaceAll(releases.next, [...steps.slice(stepsOf[commit]), "note"]);
+  await replaceAll(releases.next, [...steps.slice(schemaVersion), "note"]);
   await report;
   await replaceAll(releases.now, []);
   await stopFeed();

@@ -10,6 +10,7 @@ import { runHere } from "../../cli/in-process.ts";
 import { finished, saidBy, spawnInbox } from "../../cli/run-inbox.ts";
 import { shop } from "../../consumer/support.ts";
 import { importReleased } from "../../releases/build-release.ts";
+import { releasesFrom } from "../../releases/releases.ts";
 import { restoreDump } from "../../releases/restore-dump.ts";
 import { openShop, payloadKeys as keysOfDumps } from "../../releases/shop.ts";
 import { storedCases } from "../../releases/stored-cases.ts";
@@ -93,7 +94,7 @@ async function stage(t: TestContext, tenants: readonly string[] = []) {
   };
 }
 
-for (const release of ["this release", "c6d1c702"] as const)
+for (const release of ["this release", ...releasesFrom("c6d1c702")] as const)
   test(`${release} reads what rekey has written, without the old key`, async (t) => {
     const { old, serve, inbox, mails, pool, admin } = await stage(t);
     await old.orders.process(mailing("applied"));
@@ -126,7 +127,7 @@ for (const release of ["this release", "c6d1c702"] as const)
     assert.deepEqual(mails.sort(), ["applied", "stored"]);
   });
 
-for (const release of ["1416288", "c6d1c702"] as const)
+for (const release of ["1416288", ...releasesFrom("c6d1c702")] as const)
   test(`a database of ${release} opens with the new key alone`, async (t) => {
     const database = await testDatabase(t);
     const { pool, schema } = database;

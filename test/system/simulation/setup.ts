@@ -1,3 +1,4 @@
+import { rollingReleases } from "../../releases/releases.ts";
 import { randomFor, weightedFor } from "./chance.ts";
 import { isSince, type ReleaseName } from "./release-names.ts";
 
@@ -93,23 +94,18 @@ export const keepsHistory = ({ history, declared, forgets }: Setup): boolean =>
 export const waysOfIgnoredCopies = ({ ways, declared }: Pick<Setup, "ways" | "declared">): Way[] =>
   ways.filter((way) => way === "call" || (declared && (way === "http" || way === "accept")));
 
+/** How often a history begins with each earlier release. */
+const weightsOfReleases = Object.fromEntries(
+  rollingReleases.map(({ commit }) => [commit, commit === "bdd1d3b9" ? 2 : 1]),
+) as Record<Exclude<ReleaseName, "src">, number>;
+
 /** Chooses a setup, and leaves out the combinations that the docs rule out. */
 export function chooseSetup(seed: number, release: ReleaseName): Setup {
   const oneOf = <Value extends string>(field: string, weights: Record<Value, number>): Value =>
     weightedFor(seed, field, weights);
   const chance = (field: string, probability: number): boolean => randomFor(seed, field).chance(probability);
 
-  const older = oneOf("from", {
-    none: 16,
-    "4b8679f": 1,
-    a35947f0: 1,
-    "80943bf5": 1,
-    bdd1d3b9: 2,
-    "02e4e385": 1,
-    "2f2d290d": 1,
-    e3030e72: 1,
-    c6d1c702: 1,
-  });
+  const older = oneOf("from", { none: 16, ...weightsOfReleases });
   const from = older === "none" || isSince(older, release) ? undefined : older;
   // 4b8679f has neither `byType`, `around`, `afterCommit` nor many schemas.
   const recent = from !== "4b8679f";

@@ -1,0 +1,40 @@
+import assert from "node:assert/strict";
+import { test, type TestContext } from "node:test";
+import { migrate } from "../../src/index.ts";
+import { thisRelease } from "../../src/store/schema/release.ts";
+import { ownServer, testDatabase, testPool, type TestDatabase } from "../support/postgres.ts";
+import { releasesFrom, rollingReleases, type Released } from "./releases.ts";
+import { readDump, restoreDump } from "./restore-dump.ts";
+import { openShop, type Shop } from "./shop.ts";
+import { storedCases } from "./stored-cases.ts";
+
+type Cases = Readonly<Record<string, (shop: Shop, dump: string) => Promise<void>>>;
+
+/** Returns the cases that a release has added. Its `cases.ts` exports nothing else. */
+async function casesAddedBy(commit: Released): Promise<readonly Cases[]> {
+  return Object.values((await import(`./${commit}/cases.ts`)) as Record<string, Cases>);
+}
+
+/** The dumps after 4b8679f have the schemas of tenants, and stored rows name them. So each gets a server of its own. */
+async function databaseFor(t: TestContext, commit: Released): Promise<TestDatabase> {
+  if (commit === "4b8679f") return testDatabase(t);
+  const { url } = await ownServer(t);
+  const schema = "inbox";
+  const pool = await testPool(t, { url, schema });
+  await pool.query("create schema inbox");
+  return { url, schema, pool };
+}
+
+for (const { commit, schemaVersion } of rollingReleases)
+  test(`a database of ${commit} migrates, and is whole`, async (t) => {
+    const database = await databaseFor(t, commit);
+    await restoreDump(commit, database);
+    const { from, to } = await migrate(database.pool, { schema: database.schema });
+    assert.deepEqual([from, to], [schemaVersion, thisRelease.steps.length]);
+    const shop = openShop(database);
+    const dump = readDump(commit);
+    const added = await Promise.all(releasesFrom("4b8679f", commit).map(casesAddedBy));
+    const all: readonly Cases[] = [storedCases, ...added.flat()];
+    for (const [name, check] of all.flatMap((cases) => Object.entries(cases)))
+      await t.test(name, () => check(shop, dump));
+  });
