@@ -84,6 +84,7 @@ test("the command warns of processes and schedules that will not obey", async (t
   await pool.query(`
     insert into inbox.worker (id, queue, lease_until, release)
     values (md5('a')::uuid, 'shop', now() + interval '1 hour', '0.6.0'), (md5('b')::uuid, 'shop', now() - interval '1 hour', '0.6.0'),
+           (md5('e')::uuid, 'shop', now() + interval '1 hour', '0.10.0'),
            (md5('c')::uuid, '>', now() + interval '1 hour', null), (md5('c')::uuid, '>payouts', now() + interval '1 hour', null);
     insert into inbox.worker (id, queue, source, lease_until, closed_at, report)
     values (md5('d')::uuid, '>payouts', '(schedule)', now(), now(), '{"everyMs": 3600000}')`);
