@@ -75,6 +75,12 @@ declare const outbox: HandlerContext["outbox"], invoice: string, json: object;`,
   "vendors 0": { before: "declare const message: Message;" },
 };
 
+/** The same for 0.9.0. */
+export const settingsOf090: Readonly<Record<string, Setting>> = {
+  ...settingsOf070,
+  "migration-tools 0": { untyped },
+};
+
 /** Each has lines for two places of a program. */
 export const notPrograms: readonly string[] = releasesFrom("02e4e385")
   .flatMap((commit) => [1, 2, 3, 4, 5, 6].map((i) => `${commit} drivers ${i}`))

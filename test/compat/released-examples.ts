@@ -4,7 +4,13 @@ import { basename, join } from "node:path";
 import ts from "typescript";
 import { releasedPackage } from "../releases/build-release.ts";
 import { releasesFrom, type Released } from "../releases/releases.ts";
-import { notPrograms, settingsOf050, settingsOf060, settingsOf070 } from "./examples-of-050.ts";
+import {
+  notPrograms,
+  settingsOf050,
+  settingsOf060,
+  settingsOf070,
+  settingsOf090,
+} from "./examples-of-050.ts";
 
 /** A block as a program. It exports its variables as `declared`. */
 export interface Example extends Setting {
@@ -324,6 +330,7 @@ const settingsOfModules: Partial<Record<Released, Readonly<Record<string, Settin
   "02e4e385": settingsOf050,
   "2f2d290d": settingsOf060,
   e3030e72: settingsOf070,
+  c9d4734a: settingsOf090,
 };
 
 function examplesOf(commit: Released): readonly Example[] {

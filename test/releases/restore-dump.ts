@@ -9,15 +9,11 @@ export type { Released };
 /** A `timestamptz` as pg_dump prints it in UTC. */
 const timesOfDump = /\d{4}-\d\d-\d\d [\d:.]+\+00/g;
 
-/** Returns the SQL of a release's dump. */
-export const readDump = (release: Released): string =>
-  readFileSync(join(import.meta.dirname, release, "dump.sql"), "utf8");
-
 /** Restores what a release stored into a test's schema. Times move with the clock, so that retention never finds the ids old. */
 export async function restoreDump(release: Released, { url, schema }: TestDatabase): Promise<void> {
   const { afterDump } = releases.find(({ commit }) => commit === release)!;
   const passedMs = Date.now() - Date.parse(afterDump);
-  const script = readDump(release)
+  const script = readFileSync(join(import.meta.dirname, release, "dump.sql"), "utf8")
     .replace("CREATE SCHEMA inbox;", "")
     .replace(/"inbox"\.|\b(?:inbox|public)\./g, `${schema}.`)
     .replace(timesOfDump, (time) => new Date(Date.parse(time) + passedMs).toISOString())

@@ -15,13 +15,33 @@ import { createRelay, httpDestination } from "../../src/relay.ts";
 import { until } from "../support/wait.ts";
 import { allFields, body, longAgo, mended, payment, type Shop } from "./shop.ts";
 
-const applied = [
+/** The messages that the consumer of each fingerprint mode has applied. */
+export const applied = [
   payment("json"),
   payment("json", { tenant: "acme", payload: '{"amount":6}' }),
   payment("größe/€", { payload: "plain text" }),
   payment("bytes", { payload: Uint8Array.of(0, 255, 1) }),
   payment("tombstone", { payload: null }),
 ];
+
+/** One webhook of each format. */
+export const webhooks = [
+  [
+    "cloudevents",
+    {
+      headers: {
+        "ce-specversion": "1.0",
+        "ce-id": "cloudevents",
+        "ce-source": "/shop",
+        "ce-type": "paid",
+      },
+    },
+  ],
+  ["github", { headers: { "x-github-delivery": "github", "x-github-hook-id": "12" } }],
+  ["shopify", { headers: { "x-shopify-webhook-id": "shopify", "x-shopify-shop-domain": "shop.test" } }],
+  ["standard-webhooks", { headers: { "webhook-id": "standard-webhooks" } }],
+  ["stripe", { body: '{"id":"evt_stripe","object":"event","type":"paid","data":{"object":{"id":"in_1"}}}' }],
+] as const;
 
 async function knowsIds({ outcome }: Shop, consumer: string, fingerprint?: object): Promise<void> {
   for (const message of applied) {
@@ -35,7 +55,8 @@ async function knowsIds({ outcome }: Shop, consumer: string, fingerprint?: objec
   assert.equal(await outcome(consumer, payment("json", { tenant: "other" }), { fingerprint }), "applied");
 }
 
-const post = (receiver: HttpReceiver, path: string, init: RequestInit): Promise<Response> =>
+/** Posts to a receiver, by default with a small JSON body. */
+export const post = (receiver: HttpReceiver, path: string, init: RequestInit): Promise<Response> =>
   receiver(new Request(`http://shop.test${path}`, { method: "POST", body: '{"amount":5}', ...init }));
 
 const textOf = (stored?: { readonly payload: Uint8Array | null }): string =>
@@ -43,7 +64,7 @@ const textOf = (stored?: { readonly payload: Uint8Array | null }): string =>
 const idsOf = (all: readonly { readonly id: string }[]): string[] => all.map(({ id }) => id);
 
 /** A log that delivers all of its records, from the first. */
-function log(records: number): Source {
+export function log(records: number): Source {
   let intake: Intake;
   let settled = 0;
   return {
@@ -105,26 +126,6 @@ export const storedCases: Readonly<Record<string, (shop: Shop) => Promise<void>>
     }
   },
   async "webhooks with the default producer of their format"({ inbox, book, booked }) {
-    const webhooks = [
-      [
-        "cloudevents",
-        {
-          headers: {
-            "ce-specversion": "1.0",
-            "ce-id": "cloudevents",
-            "ce-source": "/shop",
-            "ce-type": "paid",
-          },
-        },
-      ],
-      ["github", { headers: { "x-github-delivery": "github", "x-github-hook-id": "12" } }],
-      ["shopify", { headers: { "x-shopify-webhook-id": "shopify", "x-shopify-shop-domain": "shop.test" } }],
-      ["standard-webhooks", { headers: { "webhook-id": "standard-webhooks" } }],
-      [
-        "stripe",
-        { body: '{"id":"evt_stripe","object":"event","type":"paid","data":{"object":{"id":"in_1"}}}' },
-      ],
-    ] as const;
     const before = await booked("hooks");
     for (const [identity, init] of webhooks) {
       const receiver = httpReceiver({

@@ -4,15 +4,16 @@ import { migrate } from "../../src/index.ts";
 import { thisRelease } from "../../src/store/schema/release.ts";
 import { ownServer, testDatabase, testPool, type TestDatabase } from "../support/postgres.ts";
 import { releasesFrom, rollingReleases, type Released } from "./releases.ts";
-import { readDump, restoreDump } from "./restore-dump.ts";
+import { restoreDump } from "./restore-dump.ts";
 import { openShop, type Shop } from "./shop.ts";
 import { storedCases } from "./stored-cases.ts";
 
-type Cases = Readonly<Record<string, (shop: Shop, dump: string) => Promise<void>>>;
+type Cases = Readonly<Record<string, (shop: Shop) => Promise<void>>>;
 
-/** Returns the cases that a release has added. Its `cases.ts` exports nothing else. */
-async function casesAddedBy(commit: Released): Promise<readonly Cases[]> {
-  return Object.values((await import(`./${commit}/cases.ts`)) as Record<string, Cases>);
+/** Returns the cases that a release has added. Its `cases.ts` exports them under a name such as `since4b8679f`. */
+async function casesAddedBy(commit: Released): Promise<Cases> {
+  const exported = (await import(`./${commit}/cases.ts`)) as Record<string, Cases>;
+  return exported[`since${commit[0]!.toUpperCase()}${commit.slice(1)}`]!;
 }
 
 /** The dumps after 4b8679f have the schemas of tenants, and stored rows name them. So each gets a server of its own. */
@@ -32,9 +33,8 @@ for (const { commit, schemaVersion } of rollingReleases)
     const { from, to } = await migrate(database.pool, { schema: database.schema });
     assert.deepEqual([from, to], [schemaVersion, thisRelease.steps.length]);
     const shop = openShop(database);
-    const dump = readDump(commit);
     const added = await Promise.all(releasesFrom("4b8679f", commit).map(casesAddedBy));
-    const all: readonly Cases[] = [storedCases, ...added.flat()];
+    const all: readonly Cases[] = [storedCases, ...added];
     for (const [name, check] of all.flatMap((cases) => Object.entries(cases)))
-      await t.test(name, () => check(shop, dump));
+      await t.test(name, () => check(shop));
   });

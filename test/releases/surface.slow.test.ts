@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import type { Command } from "commander";
 import { entryPoints } from "../../scripts/entry-points.ts";
 import { processIo } from "../../src/cli/io.ts";
 import { createProgram } from "../../src/cli/program.ts";
 import { redactFor } from "../../src/cli/output/redact.ts";
 import { apiNames } from "./api-names.ts";
+import { flagsOf } from "./flags-of.ts";
 import { releases } from "./releases.ts";
 
 type Names = ReadonlyMap<string, readonly string[]>;
@@ -32,14 +32,6 @@ const missing = (file: string, today: Names, excused?: Names): string[] =>
       )
       .map((name) => `${owner}: ${name}`),
   );
-
-/** Hidden commands and flags count too. */
-const flagsOf = (command: Command, path: string): [string, string[]][] => [
-  [path, ["-h", "--help", ...command.options.flatMap(({ flags }) => flags.split(/[ ,]+/))]],
-  ...command.commands.flatMap((below) =>
-    [below.name(), ...below.aliases()].flatMap((name) => flagsOf(below, `${path} ${name}`)),
-  ),
-];
 
 let api: Names | undefined;
 

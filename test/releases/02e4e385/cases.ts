@@ -8,7 +8,7 @@ type Route = ConsumerDefinition["routes"][string];
 const define = defineConsumer as (definition: ConsumerDefinition) => Consumer;
 
 /** The declared consumer "till". Each of its routes books under its own name, and requests a notice. */
-function openTill({ pool, schema, book }: Shop, notices: string[] = []) {
+export function openTill({ pool, schema, book }: Shop, notices: string[] = []) {
   const routeOf = (name: string): Route => ({
     async handler(message, { tx, outbox }) {
       await book(`till-${name}`)(message, { tx });

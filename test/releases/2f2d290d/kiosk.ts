@@ -9,13 +9,14 @@ const define = defineConsumer as (definition: ConsumerDefinition) => Consumer;
 
 const secret = "whsec_kiosk";
 
-/** The declared consumer "kiosk". Its routes book under "kiosk", and note what they have seen. */
-export function openKiosk({ pool, schema, book }: Shop) {
+/** The declared consumer "kiosk". Its routes book under "kiosk", and note what they have seen. `instead` replaces the handler of its webhooks. */
+export function openKiosk({ pool, schema, book }: Shop, instead?: Route["handler"]) {
   const seen: string[] = [];
-  const handler: Route["handler"] = async (message, { tx, request }) => {
+  const note: Route["handler"] = async (message, { tx, request }) => {
     await book("kiosk")(message, { tx });
     seen.push(`${message.id} ${message.type} ${request?.url} ${JSON.stringify(message.json())}`);
   };
+  const handler = instead ?? note;
   const remind: Route["handler"] = (_, { outbox }) =>
     void outbox.send({ destination: "letters", id: "reminder", json: "pay" });
   const deliver = () => sent();

@@ -11,14 +11,17 @@ import { until } from "../../support/wait.ts";
 import { mended, type Shop } from "../shop.ts";
 
 /** The consumer "ledger" applied the first. The second was discarded, the third was repaired, and both entries were purged. */
-const history = [
+export const history = [
   { id: "good", amount: 5 },
   { id: "fraud", amount: 7_000 },
   { id: "typo", amount: 120_000 },
 ];
 
+/** The rate limit of the destination "texts". */
+export const textsLimit = { max: 100, maxPerTenant: 2, perMs: 6 * 3_600_000 };
+
 /** Replays the history under a name, and returns all that was ever booked under that name. */
-async function rebuild(shop: Shop, of: string, consumer: string): Promise<string[]> {
+export async function rebuild(shop: Shop, of: string, consumer: string): Promise<string[]> {
   const folder = mkdtempSync(join(tmpdir(), "inbox-release-"));
   try {
     const from = join(folder, "history.ndjson");
@@ -80,8 +83,7 @@ export const sinceBdd1d3b9: Readonly<Record<string, (shop: Shop) => Promise<void
     await request({ destination: "texts", id: "text-6", tenant: "other" });
     const ids: string[] = [];
     const deliver = ({ id }: Effect) => (ids.push(id), Promise.resolve(sent()));
-    const rateLimit = { max: 100, maxPerTenant: 2, perMs: 6 * 3_600_000 };
-    const relay = createRelay({ store, destinations: { texts: { deliver, rateLimit } } });
+    const relay = createRelay({ store, destinations: { texts: { deliver, rateLimit: textsLimit } } });
     await relay.start();
     const waiting = await until(
       () => admin.listWaiting({ destination: "texts" }),

@@ -10,9 +10,8 @@ const define = defineConsumer as (definition: ConsumerDefinition) => Consumer;
 const secret = "whsec_kiosk";
 
 /** The declared consumer "bazaar", which encrypts. Its routes book under "bazaar", and "sales" requests a transfer. */
-export function openBazaar({ pool, schema, book }: Shop) {
+export function openBazaar({ pool, schema, book }: Shop, handler: Route["handler"] = book("bazaar")) {
   const transfers: string[] = [];
-  const handler: Route["handler"] = book("bazaar");
   const routes: Record<string, Route> = {
     stripe: { webhook: stripe({ secret }), history: "30d", handler },
     shopify: { webhook: shopify({ secret }), handler },

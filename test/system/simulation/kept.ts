@@ -1,4 +1,6 @@
+import { rollingReleases } from "../../releases/releases.ts";
 import type { StepKind } from "./history.ts";
+import { isSince } from "./release-names.ts";
 import type { Setup } from "./setup.ts";
 
 /** A history that found a fault, or that shows a promise of each release. It stays as it was, whatever the simulation learns. */
@@ -40,60 +42,42 @@ const declared = {
 const numbered = (...kinds: readonly StepKind[]): Kept["steps"] =>
   kinds.map((kind, index) => [kind, index + 1]);
 
+/** Returns the two histories that upgrade from a release and roll back to it. For 0.9.0, their seeds are 900001 and 900002. */
+function movesFrom({ commit: from, version }: (typeof rollingReleases)[number]): [number, Kept][] {
+  const [major, minor, patch] = version.split(".").map(Number) as [number, number, number];
+  const seed = major * 100_000_000 + minor * 100_000 + patch * 1_000;
+  // The release and the working tree share a backlog: forward, back, and forward again.
+  const sharedBacklog: Kept = {
+    setup: { ...declared, from, history: true },
+    steps: numbered("send", "migrate", "move", "kill", "send", "move-back", "send", "move", "redrive"),
+  };
+  // A sender gives up. The release and the working tree each apply some of the copies that the other has kept.
+  const sharedCopies: Kept = {
+    setup: { ...declared, from, ways: ["orders", "http"], webhook: "shopify" },
+    steps: numbered(
+      "give-up",
+      "move",
+      "take-copies",
+      "give-up",
+      "move-back",
+      "take-copies",
+      "give-up",
+      "move",
+      "take-copies",
+    ),
+  };
+  return [
+    [seed + 1, sharedBacklog],
+    [seed + 2, sharedCopies],
+  ];
+}
+
 /** By seed. `--cover` plays them all. `--kept` leaves out the moves from releases before the last. */
 export const keptHistories: ReadonlyMap<number, Kept> = new Map<number, Kept>([
-  [
-    // 0.8.0 and the working tree share a backlog: forward, back, and forward again.
-    800001,
-    {
-      setup: { ...declared, from: "c6d1c702", history: true },
-      steps: numbered("send", "migrate", "move", "kill", "send", "move-back", "send", "move", "redrive"),
-    },
-  ],
-  [
-    // A sender gives up. 0.8.0 and the working tree each apply some of the copies that the other has kept.
-    800002,
-    {
-      setup: { ...declared, from: "c6d1c702", ways: ["orders", "http"], webhook: "shopify" },
-      steps: numbered(
-        "give-up",
-        "move",
-        "take-copies",
-        "give-up",
-        "move-back",
-        "take-copies",
-        "give-up",
-        "move",
-        "take-copies",
-      ),
-    },
-  ],
-  [
-    // 0.7.0 and the working tree share a backlog: forward, back, and forward again.
-    700001,
-    {
-      setup: { ...declared, from: "e3030e72", history: true },
-      steps: numbered("send", "migrate", "move", "kill", "send", "move-back", "send", "move", "redrive"),
-    },
-  ],
-  [
-    // A sender gives up. 0.7.0 and the working tree each apply some of the copies that the other has kept.
-    700002,
-    {
-      setup: { ...declared, from: "e3030e72", ways: ["orders", "http"], webhook: "shopify" },
-      steps: numbered(
-        "give-up",
-        "move",
-        "take-copies",
-        "give-up",
-        "move-back",
-        "take-copies",
-        "give-up",
-        "move",
-        "take-copies",
-      ),
-    },
-  ],
+  ...rollingReleases
+    .filter(({ commit }) => isSince(commit, "e3030e72"))
+    .toReversed()
+    .flatMap(movesFrom),
   [
     // 0.6.0 and the working tree share a backlog: forward, back, and forward again.
     600001,

@@ -1,0 +1,26 @@
+// Writes dump.sql, api.txt and commands.txt of the last release in releases.ts, with that release's own code. See RELEASING.md.
+import { existsSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { lastRelease } from "./releases.ts";
+import { dumpOf } from "./writer/dump-of.ts";
+import { apiOf, commandsOf } from "./writer/surface-of.ts";
+
+/** Every lease in the dump ends within this time. */
+const leasesMs = 120_000;
+
+const pathOf = (file: string): string => join(import.meta.dirname, lastRelease, file);
+
+if (existsSync(pathOf("dump.sql"))) {
+  console.error(
+    `${lastRelease} has a dump already. Add the new release to releases.ts, or delete that dump.`,
+  );
+  process.exit(1);
+}
+writeFileSync(pathOf("api.txt"), await apiOf(lastRelease));
+writeFileSync(pathOf("commands.txt"), await commandsOf(lastRelease));
+writeFileSync(pathOf("dump.sql"), await dumpOf(lastRelease));
+const afterDump = new Date(Date.now() + leasesMs).toISOString().replace(/\.\d+/, "");
+// The release logs its last warnings at the end of the process, and this line must come after them.
+process.once("exit", () =>
+  console.log(`Put this in the row of ${lastRelease} in releases.ts: afterDump: "${afterDump}"`),
+);

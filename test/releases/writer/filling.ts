@@ -1,0 +1,86 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import type pg from "pg";
+import { createOutbox, quarantine, type Outbox } from "../../../src/index.ts";
+import { createRelay, type RelayOptions } from "../../../src/relay.ts";
+import { until } from "../../support/wait.ts";
+import { openShop, type Shop } from "../shop.ts";
+
+/** Where a dump is made. */
+export interface Workplace {
+  readonly url: string;
+  /** A temporary folder, in which commands run. */
+  readonly folder: string;
+  /** The release's command `inbox`. */
+  readonly program: string;
+}
+
+/** The shop, with what it needs to fill a database. */
+export interface Filling extends Shop {
+  readonly folder: string;
+  /** Runs the command `inbox`, and returns its exit code or the signal that ended it. */
+  readonly command: (...args: string[]) => Promise<number | string>;
+  /** Commits what `work` does with the outbox of a producer. */
+  readonly withOutbox: (
+    work: (outbox: Outbox, client: pg.PoolClient) => Promise<unknown>,
+    options?: { readonly producer?: string; readonly store?: Shop["store"] },
+  ) => Promise<void>;
+  /** Runs a relay until `isDone` holds. */
+  readonly relayUntil: (
+    destinations: RelayOptions["destinations"],
+    isDone: () => Promise<boolean>,
+  ) => Promise<void>;
+}
+
+/** The steps that store what the cases of a release look for, by what they store. They run in order. */
+export type Fill = Readonly<Record<string, (filling: Filling) => Promise<void>>>;
+
+/** Returns a decision of the operator Ann. */
+export const ann = (why: string): { readonly by: string; readonly why: string } => ({ by: "ann", why });
+
+/** A handler that fails, and uses up an attempt. */
+export const notNow = (): Promise<never> => Promise.reject(new Error("not now"));
+
+/** A handler whose service is down. That uses up no attempt. */
+export const refusedConnection = (): Promise<never> =>
+  Promise.reject(Object.assign(new Error("connect ECONNREFUSED"), { code: "ECONNREFUSED" }));
+
+/** A handler that sends its message to quarantine. */
+export const reject = (): ReturnType<typeof quarantine> => quarantine("no such account");
+
+/** With these options, a failed message has no second attempt while the dump is written. */
+export const slowRetries = { retry: { delayMs: 200_000 } };
+
+/** Opens the shop in the schema `inbox`. */
+export function openFilling(pool: pg.Pool, { url, folder, program }: Workplace): Filling {
+  const shop = openShop({ url, pool, schema: "inbox" });
+  return {
+    ...shop,
+    folder,
+    async command(...args) {
+      const env = { ...process.env, DATABASE_URL: url };
+      const child = spawn(process.execPath, [program, ...args], {
+        cwd: folder,
+        env,
+        stdio: ["ignore", 2, 2],
+      });
+      const [code, signal] = (await once(child, "exit")) as [number | null, string];
+      return code ?? signal;
+    },
+    async withOutbox(work, { producer = "shop", store = shop.store } = {}) {
+      const client = await pool.connect();
+      try {
+        await client.query("begin");
+        await work(createOutbox({ store, producer }), client);
+        await client.query("commit");
+      } finally {
+        client.release(true);
+      }
+    },
+    async relayUntil(destinations, isDone) {
+      const relay = createRelay({ store: shop.store, destinations });
+      await relay.start();
+      await until(isDone).finally(() => relay.stop());
+    },
+  };
+}
