@@ -15,7 +15,7 @@ import { restoreDump } from "../../releases/restore-dump.ts";
 import { openShop, payloadKeys as keysOfDumps } from "../../releases/shop.ts";
 import { storedCases } from "../../releases/stored-cases.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
-import { testDatabase } from "../../support/postgres.ts";
+import { ownServer, testDatabase } from "../../support/postgres.ts";
 import { until } from "../../support/wait.ts";
 import { keysOf } from "./support.ts";
 
@@ -129,7 +129,8 @@ for (const release of ["this release", ...releasesFrom("c6d1c702")] as const)
 
 for (const release of ["1416288", ...releasesFrom("c6d1c702")] as const)
   test(`a database of ${release} opens with the new key alone`, async (t) => {
-    const database = await testDatabase(t);
+    // Several dumps have the schema tenant_7.
+    const database = await testDatabase(t, { url: (await ownServer(t)).url });
     const { pool, schema } = database;
     await restoreDump(release, database);
     await today.migrate(pool, { schema });
