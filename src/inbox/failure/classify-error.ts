@@ -3,6 +3,7 @@ import { errorToStore } from "../../message/error-text.ts";
 import { isOutOfDate } from "../../store/drivers/pending.ts";
 import { isOutage } from "../../store/outage.ts";
 
+export { hasWaitedInVain } from "../../store/drivers/pool-busy.ts";
 export { isStoreAway } from "../../store/outage.ts";
 
 /**

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { hasWaitedInVain } from "../../inbox/failure/classify-error.ts";
 import type { Inbox } from "../../inbox/inbox.ts";
 import type { Processed } from "../../inbox/outcome.ts";
 import type { Received } from "../../message/message.ts";
-import { hasWaitedInVain } from "../../store/drivers/pool-busy.ts";
 import { delayAfter, type Delays } from "../../util/back-off.ts";
 import { Permits } from "../../util/permits.ts";
 import { storeWebhooks } from "./store-webhooks.ts";

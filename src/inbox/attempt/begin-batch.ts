@@ -1,0 +1,54 @@
+import { notesOf } from "../../message/create-message.ts";
+import { publish } from "../../observe/events.ts";
+import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
+import { areAllOver } from "../calls/begin-limit.ts";
+import type { Batch } from "../item.ts";
+import type { LaneContext } from "../lane-context.ts";
+import type { Way } from "../sharing/sharing.ts";
+import { lineQuestion } from "../stored-webhooks/give-way.ts";
+import type { Lane } from "../worker/lanes.ts";
+import type { KeyTurn } from "./key-turn.ts";
+
+/**
+ * How long a shared transaction waits for a lock. It holds the rows of many messages in no order, so it can deadlock where each handler
+ * alone could not. It must give way long before PostgreSQL looks for a victim (deadlock_timeout), which may be the application.
+ */
+const sharedLockWaitMs = 15;
+
+interface Beginning {
+  readonly way: Way;
+  readonly lane: Lane | undefined;
+  /** Set if the transaction must lock the keys of the batch. */
+  readonly turn: KeyTurn | undefined;
+}
+
+/** Begins the transaction of a batch. Rejects without one if all its callers have given up by the time that there is a connection. */
+export function beginBatch(
+  context: LaneContext,
+  batch: Batch,
+  { way, lane, turn }: Beginning,
+): Promise<LaneTransaction> {
+  const { store, name, settings, signal } = context;
+  publish("begun", { consumer: name.consumer, size: batch.length });
+  const { isolation, claimLockTimeoutMs, connectTimeoutMs } = settings.transaction;
+  const workLockTimeoutMs = way.shared ? sharedLockWaitMs : undefined;
+  const { limit } = batch[0]!;
+  limit?.reached("connecting");
+  const isWanted = (): boolean => {
+    limit?.reached("connected");
+    return !areAllOver(batch);
+  };
+  return store.begin(name, {
+    isWanted,
+    isolation,
+    claimLockTimeoutMs,
+    connectTimeoutMs,
+    workLockTimeoutMs,
+    chain: lane?.chain,
+    shared: way.shared,
+    hasWebhook: batch.some(({ message }) => notesOf(message)?.isInHand === true),
+    keys: turn?.locks,
+    line: lineQuestion(context, batch),
+    signal,
+  });
+}
