@@ -2,6 +2,7 @@ import { delayAfter, type Delays } from "../util/back-off.ts";
 import { showValue } from "../message/show-value.ts";
 import { publish } from "../observe/events.ts";
 import type { Unread } from "../queue/breaker-memory.ts";
+import { RetryGate } from "../queue/retry-gate.ts";
 import { SlotLeases } from "../queue/slot-leases.ts";
 import { TakePlanner, type TakePlan } from "../queue/take-planner.ts";
 import { Wake } from "../util/wake.ts";
@@ -56,6 +57,7 @@ export class DestinationWorker {
   readonly #settler: Settler;
   readonly #hand: EffectsInHand;
   readonly #sender: Sender;
+  readonly #retries: RetryGate;
   readonly #planner = new TakePlanner();
   /** Woken when slots of this relay are free again. */
   readonly #freed = new Wake();
@@ -112,7 +114,17 @@ export class DestinationWorker {
         this.#recipients.settled(this.#hand.size === 0);
       },
     });
+    // A batch is one call, and each recipient has a limit of its own.
+    const hasOwnLimits = settings.batches || settings.destination.recipientOf !== undefined;
+    this.#retries = new RetryGate({
+      store,
+      lanes: settings.concurrency,
+      isExempt: ({ expired }) => hasOwnLimits || expired || this.#pause.isOn,
+      longestWaitMs: ({ deferrals }) => settings.retry[deferrals > 0 ? "uncounted" : "counted"].maxDelayMs,
+    });
     this.#hand = new EffectsInHand({
+      retryLimit: this.#retries.limit,
+      isWanted: () => this.#sender.isWanted,
       settings,
       slots: this.#slots,
       pause: this.#pause,
@@ -236,7 +248,7 @@ export class DestinationWorker {
       else if (this.#memory.isPausedByOperator) await this.#waitForWork(pausedLookMs);
       else if (pausedMs > 0) await this.#room.wait(Math.min(pausedMs, pausedLookMs));
       else if (plan === undefined) await this.#room.wait(firstPauseMs);
-      else if (!(await this.#take(plan))) await this.#waitForWork();
+      else if (!(await this.#take(plan))) await this.#waitForWork(this.#takeAgainInMs());
     }
   }
 
@@ -287,6 +299,7 @@ export class DestinationWorker {
     const isForProbe = this.#pause.isOn;
     const beganAt = performance.now();
     try {
+      await this.#retries.recall();
       const inTheWay = await this.limiter?.tendLines(this.#hand.size > 0 || !this.#slots.isEmpty);
       // A large backlog needs many turns until it is in its line. Other tenants do not wait for that.
       const passOver = !isForProbe && inTheWay?.length ? inTheWay : undefined;
@@ -326,10 +339,14 @@ export class DestinationWorker {
     return { count: messages.length, more };
   }
 
-  /** If the database fails, this gives the effects back and rejects. */
+  /** Resolves with the effects to send now, and their keys. If the database fails, this gives the effects back and rejects. */
   async #withKeys(effects: readonly TakenMessage[]): Promise<readonly TakenMessage[]> {
     try {
-      const keyed = await chooseKeys(this.#context.store, this.#settings, effects);
+      const turnedAway = await this.#retries.turnAway(effects);
+      const admitted = turnedAway.size === 0 ? effects : effects.filter((taken) => !turnedAway.has(taken));
+      const keyed = await chooseKeys(this.#context.store, this.#settings, admitted);
+      // They are the last of their keys, so the earlier ones may still be sent.
+      for (const taken of turnedAway) this.#hand.leaveLast(taken);
       for (const taken of keyed) if (taken.sharesId) this.#record.sharesId(taken);
       return keyed;
     } catch (error) {
@@ -379,6 +396,11 @@ export class DestinationWorker {
     const slot = this.#slots.of(taken.lease);
     if (slot !== undefined) slot.hindered = true;
     this.#hand.leave(taken);
+  }
+
+  #takeAgainInMs(): number | undefined {
+    const ms = Math.min(this.limiter?.tendInMs ?? Infinity, this.#retries.againInMs ?? Infinity);
+    return ms === Infinity ? undefined : ms;
   }
 
   #takeAgain(): void {

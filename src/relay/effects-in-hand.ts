@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { publish } from "../observe/events.ts";
+import type { RetryLimit } from "../queue/retry-limit.ts";
 import type { SlotLeases } from "../queue/slot-leases.ts";
 import type { Hand } from "../queue/take-planner.ts";
 import type { Verdict } from "../store/effects/settle.ts";
@@ -23,6 +24,9 @@ export interface EffectsInHandParts {
   readonly memory: PauseMemory;
   readonly record: TrackRecord;
   readonly settler: Settler;
+  readonly retryLimit: RetryLimit;
+  /** Whether effects wait for a free call. */
+  readonly isWanted: () => boolean;
   /** Called when there is room for more. */
   readonly onRoom: () => void;
 }
@@ -113,6 +117,9 @@ export class EffectsInHand {
     this.#callMs = this.#callMs === undefined ? tookMs : this.#callMs + (tookMs - this.#callMs) / 32;
     this.#lastCallMs = tookMs;
     recipient?.ended(tookMs, !isAgain(given));
+    // The pause limits the calls of a destination that is down, so a quick failure needs no limit here.
+    const end = isAgain(given) ? "own" : "applied";
+    this.#parts.retryLimit.ran(taken.position, { end, tookMs, wasInTheWay: this.#parts.isWanted() });
     const answer = recipient === undefined ? given : withShortPause(given);
     const pause = recipient?.pause ?? this.#parts.pause;
     const destination = settings.name;
@@ -172,7 +179,8 @@ export class EffectsInHand {
     this.#closed = true;
   }
 
-  #countOpen({ payload }: TakenMessage, change: 1 | -1): void {
+  #countOpen({ payload, position }: TakenMessage, change: 1 | -1): void {
+    if (change < 0) this.#parts.retryLimit.release(position);
     this.#open += change;
     this.#openBytes += change * (payload?.byteLength ?? 0);
   }

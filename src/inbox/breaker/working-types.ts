@@ -9,6 +9,9 @@ const mostTypes = 1_000;
 /** A stored webhook may rest for an hour between two tries. */
 const watchMs = 2 * 3_600_000;
 
+/** Times from two processes cannot be compared more exactly. */
+const toleranceMs = 1_000;
+
 /** A type is the user's text, so only its hash is stored. */
 const hashOf = (type: string): string => hash("sha256", type, "hex").slice(0, 12);
 
@@ -66,4 +69,6 @@ export class WorkingTypes {
 
 /** Whether a type has timed out since it last worked. Its next success must then be saved. */
 export const awaitsSuccess = (times: TypeTimes | undefined): boolean =>
-  Object.values(times ?? {}).some(({ timedOutAt, appliedAt = -Infinity }) => appliedAt < timedOutAt);
+  Object.values(times ?? {}).some(
+    ({ timedOutAt, appliedAt = -Infinity }) => appliedAt < timedOutAt + toleranceMs,
+  );

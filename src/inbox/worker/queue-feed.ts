@@ -88,7 +88,7 @@ export class QueueFeed {
     this.#parts = parts;
     this.#longestIdleMs = settings.limits.lookEveryMs;
     this.#drain = new Drain(store, parts.router);
-    this.#prober = new Prober(context);
+    this.#prober = new Prober(context, webhookSources.has(parts.handler));
     const ofWebhooks = settings.order === "skip" ? undefined : webhookSources.get(parts.handler);
     this.#lines =
       ofWebhooks &&
@@ -201,7 +201,7 @@ export class QueueFeed {
       // Another route may have locked a slot for a moment, so a route's worker tries twice more.
       const triesAgain = context.settings.route !== undefined && idleMs <= 2 * shortestIdleMs;
       const waitMs = looksAgain ? idleMs : triesAgain ? idleMs * Math.random() : undefined;
-      const forMs = Math.min(waitMs ?? Infinity, this.#prober.againInMs ?? Infinity);
+      const forMs = Math.min(waitMs ?? Infinity, this.#prober.gate.againInMs ?? Infinity);
       const woken = mayHaveMore || (await this.#wake.wait(forMs === Infinity ? undefined : forMs));
       idleMs = woken ? shortestIdleMs : Math.min(looksAgain ? this.#longestIdleMs : Infinity, idleMs * 2);
     }
@@ -283,7 +283,7 @@ export class QueueFeed {
 
   /** Gives back the retries that have no room, and resolves with the other messages. If that rejects, it gives back all. */
   async #withinLimit(taken: readonly TakenMessage[]): Promise<readonly TakenMessage[]> {
-    const turnedAway = await this.#prober.turnAway(taken).catch((error: unknown) => {
+    const turnedAway = await this.#prober.gate.turnAway(taken).catch((error: unknown) => {
       for (const message of taken) this.#giveBack(message, true);
       throw error;
     });
@@ -355,7 +355,7 @@ export class QueueFeed {
 
   #release(taking: Taking): void {
     this.#inHand.remove(taking);
-    this.#prober.released(taking.position);
+    this.#prober.gate.limit.release(taking.position);
     this.#slots.done(taking.lease);
     // There may be room for more, in other slots.
     if (!this.#foundNothing || this.#inHand.size === 0) this.#wake.wake();

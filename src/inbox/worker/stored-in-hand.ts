@@ -1,13 +1,9 @@
-import type { TakenMessage } from "../../store/queue/take.ts";
+import { tenantKeyOf, type TakenMessage } from "../../store/queue/take.ts";
 
 interface Entry {
   readonly key: string | undefined;
   readonly bytes: number;
 }
-
-/** A tenant never contains NUL. */
-export const tenantKeyOf = ({ tenant, key }: TakenMessage): string | undefined =>
-  key === undefined ? undefined : `${tenant}\0${key}`;
 
 /** Names a message under one lease. After a lost lease, a worker may have the same message twice. */
 export type Taking = Pick<TakenMessage, "position" | "lease">;

@@ -21,12 +21,13 @@ export async function putBackRetries(
   await queryCommitted(store, putBackSql, [numberArray(positions), delayMs]);
 }
 
-/** By primary key. Another worker may have run a message since, and its handler may have asked for a delay. */
+/** By primary key. Another worker may have run a message since, and its handler may have asked for a delay. An effect may be waiting for its rate limit. */
 const recallSql = `
 update inbox.waiting w set due_at = statement_timestamp()
  where w.position = any (array(select o.position from inbox.waiting o
                                 where o.position = any (array(select unnest($1::text::bigint[])))
                                   and o.due_at > statement_timestamp() and o.last_code || '' = $2::text
+                                  and o.due_at is distinct from o.held_until
                                   for update skip locked))`;
 
 /** Makes messages that were put back due now, if their last failure still has this code. */

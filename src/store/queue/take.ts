@@ -32,6 +32,10 @@ export interface TakenMessage extends StoredMessage, InHand {
   readonly sealed: Error | undefined;
 }
 
+/** Names a key within its tenant. A tenant never contains NUL. */
+export const tenantKeyOf = ({ tenant, key }: TakenMessage): string | undefined =>
+  key === undefined ? undefined : `${tenant}\0${key}`;
+
 export interface TakeRequest {
   readonly workerId: string;
   readonly leaseMs: number;

@@ -1,4 +1,4 @@
-import type { TakenMessage } from "../../store/queue/take.ts";
+import type { TakenMessage } from "../store/queue/take.ts";
 
 /** What the limit knows of a message that a worker has taken. */
 export type Retry = Pick<TakenMessage, "position" | "type" | "lastCode" | "attempts" | "deferrals">;
@@ -44,7 +44,7 @@ export const putBackMs = 60_000;
 const notFailures: readonly unknown[] = [undefined, "handler-deferred", "payload-key-missing"];
 
 /**
- * Gives retries that keep failing a limited part of a worker's lanes. Each failure halves the room of its group, and each success doubles
+ * Gives retries that keep failing a limited part of a worker's lanes, or of a relay's calls. Each failure halves the room of its group, and each success doubles
  * it. A group without room only gets probes, which all groups share. The other retries go back to the queue, until there is room.
  * It does no I/O.
  */
