@@ -5,6 +5,8 @@ import { changeRoutes, changeSource, forgetRoute, nextSources } from "../../../s
 import { readSources } from "../../../src/store/queue/read-bodies.ts";
 import { findTenantIds } from "../../../src/store/replay/find-tenant-ids.ts";
 import { recallSpared } from "../../../src/store/queue/spared.ts";
+import { putBackRetries, recallRetries } from "../../../src/store/queue/limited-retries.ts";
+import { recordLoneTimeout } from "../../../src/store/queue/lone-timeouts.ts";
 import { storedSources } from "../../../src/store/queue/stored-sources.ts";
 import { findPlaces, meetCopy } from "../../../src/store/queue/webhook-copies.ts";
 import { readLines } from "../../../src/store/queue/webhook-lines.ts";
@@ -21,6 +23,8 @@ const ann = { by: "ann", why: "a test" };
 const consumer = "routed";
 
 /** Several handlers of one consumer, and what people do in an incident. */
+const takeNothing = "'00000000-0000-0000-0000-000000000001', 1000, 64, 10, 1000, '{}', '{}', null";
+
 export const routeOperations: Operations = {
   "take the messages of one source": async ({ inboxWith, admin, store }) => {
     const inbox = inboxWith({ consumer });
@@ -158,6 +162,21 @@ export const routeOperations: Operations = {
     await admin.pause(consumer, ann),
     await admin.resume(consumer, ann),
     await recallSpared(store, consumer, { source: "a", most: 3 }),
+  ],
+  "put a retry back, and recall it": async ({ store }) => {
+    await putBackRetries(store, ["0"], 1_000);
+    await recallRetries(store, ["0"], "handler-failed");
+  },
+  "count the timeouts of a message": async ({ store }) => {
+    const timeout = { digest: "0".repeat(32), producer: "shop", appliedAgoMs: 3_600_000 };
+    return [
+      await recordLoneTimeout(store, consumer, timeout),
+      await recordLoneTimeout(store, consumer, timeout),
+    ];
+  },
+  "take as the releases before 0.10.0 do": async ({ store }) => [
+    await query(store, `select slot from inbox.take_from('nobody', ${takeNothing})`),
+    await query(store, `select slot from inbox.take_effects('>nobody', ${takeNothing})`),
   ],
   "make a scheduled call": async ({ inboxWith, admin }) => {
     const inbox = inboxWith({ consumer: "scheduled" });

@@ -1,0 +1,111 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Inbox, MessageHandler } from "../../../src/index.ts";
+import { onTestEnd } from "../../support/cleanup.ts";
+import { testRandom } from "../../support/seed.ts";
+import { until } from "../../support/wait.ts";
+import { message, testInbox } from "../support.ts";
+
+const timeOut = (): never => {
+  throw new DOMException("The operation timed out.", "TimeoutError");
+};
+const handler: MessageHandler = ({ id }) => (id.startsWith("huge") ? timeOut() : undefined);
+const deliver = (inbox: Inbox, id: string, type = "invoice") => inbox.process(message(id, { type }), handler);
+
+for (const where of ["one process", "a new process for each delivery"])
+  test(`a message that times out while its type works reaches quarantine after 17 runs, in ${where}`, async (t) => {
+    const { inbox, inboxWith, quarantined } = await testInbox(t);
+    const next = () => (where === "one process" ? inbox : inboxWith({}));
+    let runs = 0;
+    await deliver(next(), "small");
+    while (++runs < 25 && (await deliver(next(), "huge")).settle === "retry")
+      await deliver(next(), `small ${runs}`);
+    // A success is shared only after its type has had a timeout.
+    assert.equal(runs, where === "one process" ? 17 : 18);
+    assert.deepEqual(
+      (await quarantined()).map(({ code, attempts }) => [code, attempts]),
+      [["attempts-exhausted", 5]],
+    );
+  });
+
+test("forty such messages are not taken for a broken handler", async (t) => {
+  const { inbox, quarantined } = await testInbox(t);
+  for (let run = 0; run < 17; run++) {
+    await deliver(inbox, `small ${run}`);
+    await Promise.all(Array.from({ length: 40 }, (_, n) => deliver(inbox, `huge ${n}`)));
+  }
+  assert.equal((await quarantined()).length, 40);
+});
+
+test("a stored message that times out while its type works reaches quarantine", async (t) => {
+  const { inbox, quarantined } = await testInbox(t, { retry: { delayMs: 0 } });
+  let runs = 0;
+  let applied = 0;
+  const worker = inbox.work(async ({ id }, { afterCommit }) => {
+    if (id !== "huge") return afterCommit(() => void applied++);
+    await inbox.accept(message(`small ${++runs}`, { type: "invoice", key: "small" }));
+    await until(() => applied === runs);
+    await sleep(20);
+    timeOut();
+  });
+  onTestEnd(t, async () => void (await worker.stop()));
+  await inbox.accept(message("huge", { type: "invoice", key: "huge" }));
+  await until(async () => (await quarantined()).length === 1);
+  assert.equal(runs, 17);
+});
+
+for (const [which, isOtherDown] of [
+  ["all calls", true],
+  ["all calls of one type", false],
+] as const)
+  test(`no attempt is used if ${which} time out`, async (t) => {
+    const { inbox } = await testInbox(t);
+    await deliver(inbox, "before the outage");
+    for (let run = 0; run < 25; run++) {
+      await deliver(inbox, `${isOtherDown ? "huge" : "small"} mail ${run}`, "mail");
+      const { settle, attempts } = await deliver(inbox, "huge");
+      assert.deepEqual([settle, attempts], ["retry", undefined]);
+    }
+  });
+
+test("nothing reaches quarantine if a random third of the calls time out, also after a long outage", async (t) => {
+  const { inbox } = await testInbox(t);
+  const random = testRandom();
+  let open = Array.from({ length: 150 }, (_, n) => message(`${n}`));
+  for (let run = 0; run < 20; run++)
+    await Promise.all(open.slice(0, 10).map((one) => inbox.process(one, timeOut)));
+  while (open.length > 0) {
+    const outcomes = await Promise.all(
+      open.map((one) => inbox.process(one, () => (random.whole(0, 2) === 0 ? timeOut() : undefined))),
+    );
+    assert.deepEqual(
+      outcomes.filter(({ outcome, attempts }) => outcome === "rejected" || attempts !== undefined),
+      [],
+    );
+    open = open.filter((_, n) => outcomes[n]!.outcome !== "applied");
+  }
+});
+
+for (const [retry, runs] of [
+  [{ maxAttempts: 1 }, 1],
+  [{ maxAttempts: 3 }, 3],
+  [{ maxElapsedMs: 0 }, 1],
+] as const)
+  test(`a timeout uses an attempt with ${JSON.stringify(retry)}`, async (t) => {
+    const { inbox } = await testInbox(t, { retry });
+    const settles: string[] = [];
+    for (let run = 0; run < runs; run++) settles.push((await deliver(inbox, "huge")).settle);
+    assert.equal(settles.indexOf("ack"), runs - 1);
+  });
+
+test("with a stated limit, the breaker spares the timeouts of an outage", async (t) => {
+  const { inbox, quarantined } = await testInbox(t, { retry: { maxAttempts: 2 } });
+  for (let run = 0; run < 4; run++) for (let n = 0; n < 6; n++) await deliver(inbox, `huge ${n}`);
+  assert.deepEqual(await quarantined(), []);
+});
+
+test("classifyError can call a timeout an outage, although a limit is stated", async (t) => {
+  const { inbox } = await testInbox(t, { retry: { maxAttempts: 1 }, classifyError: () => "environment" });
+  assert.equal((await deliver(inbox, "huge")).settle, "retry");
+});

@@ -1,0 +1,129 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
+import pg from "pg";
+import postgresJs from "postgres";
+import { isPoolBusy } from "../../src/store/drivers/pool-busy.ts";
+import { createStoreWatch } from "../../src/inbox/outage/store-watch.ts";
+import { busyLoop } from "../../src/util/busy-loop.ts";
+import { Peak } from "../../src/webhooks/keep/peak.ts";
+import { listen, testInbox } from "../inbox/support.ts";
+import { gate, until } from "../support/wait.ts";
+import { fail, senders, vendorShop } from "./kept-support.ts";
+
+const range = (from: number, count: number) => Array.from({ length: count }, (_, n) => from + n);
+
+for (const [driver, pool] of Object.entries({
+  pg: (url: string) => new pg.Pool({ connectionString: url, max: 5 }),
+  "postgres.js": (url: string) => postgresJs(url, { max: 5 }),
+}))
+  test(`in a peak, no transaction is spent on an answered request, and the excess is stored at once, with ${driver}`, async (t) => {
+    const webhook = senders["sends once"]({ secret: "s", storeAfterMs: 3_000 });
+    const more = { pool: () => pool(shop.url), connectTimeoutMs: 180_000 };
+    const shop: Awaited<ReturnType<typeof vendorShop>> = await vendorShop(t, { webhook }, more as never);
+    const replica = shop.replica();
+    await replica.start();
+    const [begun, claims] = [listen(t, "begun", "shop"), listen(t, "claimed", "shop")];
+    const { opened, open } = gate();
+    let runs = 0;
+    shop.state.trouble = () => (runs++, opened);
+    const send = (n: number) => replica.status(n, { key: `k${n}` });
+    const first = range(0, 20).map(send);
+    await until(async () => (await shop.waiting()).length + runs >= 20);
+
+    const waited = begun.length;
+    const second = await Promise.all(range(20, 30).map(send));
+    assert.deepEqual(second, Array(30).fill(202));
+    // One request tries to begin, and so do the worker's three other lanes.
+    assert.ok(begun.length - waited <= 5, `${begun.length - waited} have asked for a connection`);
+
+    open();
+    await Promise.all([...first, shop.booked(50)]);
+    assert.deepEqual([claims.length, runs], [50, 50]);
+    for (const n of range(50, 5)) assert.equal(await send(n), 204);
+    assert.deepEqual(await Promise.all(range(55, 3).map(send)), [204, 204, 204]);
+  });
+
+test("a peak ends after five requests have begun in a row, or after ten seconds", () => {
+  let now = 0;
+  const peak = new Peak(() => now);
+  const scout = (result: "begun" | "stored") => {
+    const request = {};
+    assert.deepEqual([peak.admits(request), peak.admits({})], [true, false]);
+    peak.tried(request, result);
+  };
+  peak.begin();
+  for (const result of ["begun", "begun", "stored", "begun", "begun", "begun", "begun", "begun"] as const)
+    scout(result);
+  assert.equal(peak.isOn, false);
+  peak.begin();
+  now += 10_000;
+  assert.equal(peak.isOn, false);
+});
+
+test("requests are refused only while a thousand have waited to be stored for five seconds", async () => {
+  let now = 0;
+  const peak = new Peak(() => now);
+  const { opened, open } = gate();
+  const storing = range(0, 1_000).map(() => peak.storing({}, () => opened));
+  assert.equal(peak.isOverwhelming, false);
+  now += 5_000;
+  assert.equal(peak.isOverwhelming, true);
+  open();
+  await Promise.all(storing);
+  assert.equal(peak.isOverwhelming, false);
+});
+
+test("a pool whose connections change hands is busy, and that is no outage", async (t) => {
+  const { store, pool } = await testInbox(t, {}, { max: 1 });
+  const held = await store.connect();
+  const next = store.connect();
+  const late = store.connect(1_000).catch((error: unknown) => error);
+  await sleep(600);
+  held.release();
+  const busy = await late;
+  const silent = await store.connect(200).catch((error: unknown) => error);
+  (await next).release();
+  assert.deepEqual([isPoolBusy(busy), isPoolBusy(silent)], [true, false]);
+
+  const lines: string[] = [];
+  const log = { repeated: (_level: string, _kind: string, text: string) => lines.push(text), textOf: String };
+  const watch = createStoreWatch(
+    { store, name: {}, settings: { log } } as never,
+    new AbortController().signal,
+  );
+  const waiting = watch.wait(busy);
+  assert.deepEqual([watch.away(), await waiting], [false, true]);
+  assert.match(lines.join(), /^The pool is busy/);
+  await pool.query("select");
+});
+
+test("handlers rest only if the event loop has not been idle, and go on when it has", async () => {
+  await sleep(250);
+  assert.equal(busyLoop.rest(), undefined);
+  for (const end = performance.now() + 250; performance.now() < end;) await nextTurn();
+  const resting = busyLoop.rest();
+  assert.ok(resting instanceof Promise);
+  await resting;
+  await sleep(250);
+  assert.equal(busyLoop.rest(), undefined);
+});
+
+test("a new webhook reads at most 100 of its key's stored webhooks, and is applied by the worker behind more", async (t) => {
+  const shop = await vendorShop(t);
+  const replica = shop.replica();
+  shop.state.trouble = (id) => (id === "good" ? undefined : fail());
+  await replica.status("bad");
+  await shop.pool.query(`
+    insert into inbox.waiting
+    select r.* from inbox.waiting w, generate_series(1, 400) n, jsonb_populate_record(w, jsonb_build_object(
+      'position', nextval('inbox.position'), 'digest', md5(n::text), 'failed_deliveries', null, 'attempts', 1)) r`);
+  const { rows } = await shop.pool.query<{ read: number }>(`
+    with before as materialized (select idx_tup_fetch as n from pg_stat_xact_user_tables where relid = 'inbox.waiting'::regclass),
+         line as materialized (select inbox.webhooks_ahead('shop', '{a}', '{""}', '{k}') as webhooks from before)
+    select (pg_stat_get_xact_tuples_fetched('inbox.waiting_key'::regclass))::int as read from line where webhooks like '%"untried"%'`);
+  assert.ok(rows[0]!.read >= 100 && rows[0]!.read < 200, `${rows[0]!.read} rows`);
+  await replica.start();
+  assert.equal(await replica.status("good"), 202);
+  assert.deepEqual(await shop.booked(1), ["agood"]);
+});
