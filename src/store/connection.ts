@@ -62,6 +62,18 @@ export async function withDriverConnection<T>(
   store: StoreCore,
   use: (connection: DriverConnection) => Promise<T>,
 ): Promise<T> {
+  const end = store.driver.brief?.add();
+  try {
+    return await withRetries(store, use);
+  } finally {
+    end?.();
+  }
+}
+
+async function withRetries<T>(
+  store: StoreCore,
+  use: (connection: DriverConnection) => Promise<T>,
+): Promise<T> {
   for (let triesLeft = 20; ; triesLeft--) {
     const connection = await store.connect();
     try {

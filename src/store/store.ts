@@ -10,7 +10,7 @@ export interface ConsumerName {
 }
 
 /** What lanes know of the pool that gives them their connections. */
-export type LanePool = Pick<Driver, "pool" | "maxConnections" | "demand" | "locksEach">;
+export type LanePool = Pick<Driver, "pool" | "maxConnections" | "demand" | "brief" | "locksEach">;
 
 // TypeScript cannot hide a member that programs may still read. `@deprecated` makes editors strike it out and list it last.
 

@@ -74,7 +74,10 @@ export class PoolShare {
       reserved += Math.max(other.#least, other.connections);
     }
     // If the driver does not tell, the application gets one more.
-    const ofApplication = Math.max(0, (this.#driver.demand?.() ?? ofLanes + 1) - ofLanes);
+    const demand = this.#driver.demand?.();
+    // Takes, claims and the storing of messages use the connection that stays free. In a backlog they never stop, and would cost lanes.
+    const ofApplication =
+      demand === undefined ? 1 : Math.max(0, demand - ofLanes - (this.#driver.brief?.count ?? 0));
     const spare = (this.#driver.maxConnections ?? 0) - 1 - ofApplication;
     const room = spare - reserved;
     const now = performance.now();

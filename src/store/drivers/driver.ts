@@ -1,3 +1,4 @@
+import type { BriefUses } from "./brief-uses.ts";
 import type { HandlerFormat, QueryResult } from "../statement.ts";
 
 /**
@@ -14,6 +15,8 @@ export interface Driver {
   readonly pool?: object;
   /** How many connections of the pool are in use or asked for. Missing if the driver does not tell. */
   demand?(): number;
+  /** The part of that demand which the inbox's own statements make. */
+  readonly brief?: BriefUses | undefined;
   /** The server's `max_locks_per_transaction`, once a connection has told it. */
   readonly locksEach?: (() => number | undefined) | undefined;
   /** Says where the driver's warnings go. It may repeat them. */

@@ -1,3 +1,4 @@
+import { BriefUses } from "./brief-uses.ts";
 import type { Driver, DriverConnection } from "./driver.ts";
 import { hold, noteWaits, type Held } from "./held-connections.ts";
 import { hasWaitedInVain, PoolBusy } from "./pool-busy.ts";
@@ -43,6 +44,7 @@ export function leaveGoneServers(driver: Driver, limits: SilenceLimits = usualLi
   const watch = new SilenceWatch(driver, limits);
   return {
     ...driver,
+    brief: new BriefUses(),
     connect: (timeoutMs) => watch.connect(timeoutMs),
     endStalled: () => watch.endStalled(),
   };
