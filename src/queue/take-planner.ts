@@ -46,10 +46,13 @@ export class TakePlanner {
   /** `undefined`: nothing should be taken now. */
   plan({ most, isLow, idle, itemMs }: Hand): TakePlan | undefined {
     if (!isLow && idle <= 0) return undefined;
-    const inTurn = Math.max(2, Math.ceil(most / mostSlots), Math.floor(this.#turnMs / itemMs));
-    const maxOfSlot = Math.min(most, inTurn);
-    const maxMessages = isLow ? most : Math.min(most, idle * maxOfSlot);
-    return { maxMessages, maxOfSlot, oldestFirst: this.#oldestFirst };
+    const least = Math.max(2, Math.ceil(most / mostSlots));
+    const inTurn = Math.max(least, Math.floor(this.#turnMs / itemMs));
+    const oldestFirst = this.#oldestFirst;
+    if (isLow) return { maxMessages: most, maxOfSlot: Math.min(most, inTurn), oldestFirst };
+    // Work that seems quick may be about to hang. A whole hand for each lane would then stay here, where nobody can cancel or take it.
+    const maxOfSlot = itemMs === 0 ? least : inTurn < most ? inTurn : Math.max(least, Math.ceil(most / 4));
+    return { maxMessages: Math.min(most, idle * maxOfSlot), maxOfSlot, oldestFirst };
   }
 
   /**

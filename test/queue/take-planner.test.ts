@@ -14,6 +14,12 @@ test("a full hand takes a slot's work for each idle lane, and nothing without on
   assert.deepEqual([plan(0), plan(3)?.maxMessages], [undefined, 6]);
 });
 
+test("an idle lane gets little of the work that is quick or unknown", () => {
+  const ofSlot = (itemMs: number) =>
+    new TakePlanner().plan({ most: 32, isLow: false, idle: 1, itemMs })!.maxOfSlot;
+  assert.deepEqual([0, 1, 100].map(ofSlot), [2, 8, 10]);
+});
+
 test("slow takes make a slot's turn longer", () => {
   const planner = new TakePlanner();
   const plan = () => planner.plan({ ...low, itemMs: 1_000 })!;
