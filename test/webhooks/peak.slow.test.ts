@@ -20,7 +20,7 @@ for (const [driver, pool] of Object.entries({
   test(`in a peak, no transaction is spent on an answered request, and the excess is stored at once, with ${driver}`, async (t) => {
     const webhook = senders["sends once"]({ secret: "s", storeAfterMs: 3_000 });
     const more = { pool: () => pool(shop.url), connectTimeoutMs: 180_000 };
-    const shop: Awaited<ReturnType<typeof vendorShop>> = await vendorShop(t, { webhook }, more as never);
+    const shop: Awaited<ReturnType<typeof vendorShop>> = await vendorShop(t, { webhook }, more);
     const replica = shop.replica();
     await replica.start();
     const [begun, claims] = [listen(t, "begun", "shop"), listen(t, "claimed", "shop")];
