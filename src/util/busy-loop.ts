@@ -37,7 +37,8 @@ class BusyLoop {
     const before = this.#idleMs;
     this.#idleMs = performance.eventLoopUtilization().idle;
     this.#checkedAt = performance.now();
-    return this.#idleMs !== before;
+    // Bun and Deno always report 0.
+    return this.#idleMs !== before || this.#idleMs === 0;
   }
 }
 
