@@ -18,7 +18,7 @@ for (const [driver, pool] of Object.entries({
   "postgres.js": (url: string) => postgresJs(url, { max: 5 }),
 }))
   test(`in a peak, no transaction is spent on an answered request, and the excess is stored at once, with ${driver}`, async (t) => {
-    const webhook = senders["sends once"]({ secret: "s", storeAfterMs: 3_000 });
+    const webhook = senders["sends once"]({ secret: "s", storeAfterMs: 6_000 });
     const more = { pool: () => pool(shop.url), connectTimeoutMs: 180_000 };
     const shop: Awaited<ReturnType<typeof vendorShop>> = await vendorShop(t, { webhook }, more);
     const replica = shop.replica();
@@ -26,7 +26,8 @@ for (const [driver, pool] of Object.entries({
     const [begun, claims] = [listen(t, "begun", "shop"), listen(t, "claimed", "shop")];
     const { opened, open } = gate();
     let runs = 0;
-    shop.state.trouble = () => (runs++, opened);
+    // One handler ends while the others wait, so the pool is busy, and not stalled.
+    shop.state.trouble = () => (++runs === 1 ? sleep(3_500) : opened);
     const send = (n: number) => replica.status(n, { key: `k${n}` });
     const first = range(0, 20).map(send);
     await until(async () => (await shop.waiting()).length + runs >= 20);
@@ -43,6 +44,28 @@ for (const [driver, pool] of Object.entries({
     for (const n of range(50, 5)) assert.equal(await send(n), 204);
     assert.deepEqual(await Promise.all(range(55, 3).map(send)), [204, 204, 204]);
   });
+
+test("webhooks that are stored in a peak keep the order of their key", async (t) => {
+  const webhook = senders["sends once"]({ secret: "s", storeAfterMs: 4_000 });
+  const shop = await vendorShop(t, { webhook }, { connectTimeoutMs: 180_000 });
+  const replica = shop.replica();
+  await replica.start();
+  const { opened, open } = gate();
+  let runs = 0;
+  shop.state.trouble = () => (++runs === 1 ? sleep(2_500) : opened);
+  await Promise.any(
+    range(100, 12).map(async (n) => assert.equal(await replica.status(n, { key: `k${n}` }), 202)),
+  );
+  // The first of these tries to begin, and waits for a connection. The second is stored at once.
+  const first = replica.status(1);
+  await sleep(300);
+  assert.deepEqual(await Promise.all([first, replica.status(2)]), [202, 202]);
+  open();
+  assert.deepEqual(
+    (await shop.booked(14)).filter((entry) => entry.length === 2),
+    ["a1", "a2"],
+  );
+});
 
 test("a peak ends after five requests have begun in a row, or after ten seconds", () => {
   let now = 0;

@@ -5,13 +5,12 @@ export class OverdueSignal implements BeginSignal {
   aborted = false;
   line: WebhookLine | undefined;
   stage: BeginStage | undefined;
-  /** Called when a handler begins. */
-  onBegun: (() => void) | undefined;
+  onStage: ((stage: BeginStage) => void) | undefined;
   readonly #listeners = new Set<() => void>();
 
   reached(stage: BeginStage): void {
     this.stage = stage;
-    if (stage === "begun") this.onBegun?.();
+    this.onStage?.(stage);
   }
 
   addEventListener(_type: "abort", listener: () => void): void {
