@@ -1,7 +1,11 @@
+import { causes, codeOf } from "../errors.ts";
 import type { TakenMessage } from "../store/queue/take.ts";
 
 /** What the limit knows of a message that a worker has taken. */
-export type Retry = Pick<TakenMessage, "position" | "type" | "lastCode" | "attempts" | "deferrals">;
+export type Retry = Pick<
+  TakenMessage,
+  "position" | "digest" | "type" | "lastCode" | "attempts" | "deferrals"
+>;
 
 /** How a retry has ended. `outside`: it has failed without using an attempt. `own`: it has used one. */
 export interface RetryRun {
@@ -18,19 +22,28 @@ export interface Recall {
   readonly positions: readonly string[];
 }
 
+interface PutBack {
+  readonly failures: number;
+  /** When it is due without a recall. */
+  readonly dueAt: number;
+}
+
 /** The retries of messages with one type and one kind of failure. They probably fail or succeed together. */
 interface Group {
   readonly code: string;
   /** How many may be in hand, besides probes. */
   room: number;
   inHand: number;
-  /** The positions of those that were put back, oldest first, with the time at which they are due anyway. */
-  readonly putBack: Map<string, number>;
+  /** Those that were put back, by position, the one that has waited longest first. */
+  readonly putBack: Map<string, PutBack>;
+  /** Whether the next probe is that one. It takes turns with the one that has failed least often. */
+  probesOldest: boolean;
 }
 
 /** A group with this much room has no limit. */
 const unlimited = 1_024;
 const mostGroups = 1_000;
+const mostCauses = 10_000;
 /** The part of the lanes that probes may use. */
 const probeShare = 1 / 4;
 /** A failure that uses an attempt cannot repeat for long, so it is limited only if it takes this long. */
@@ -57,6 +70,8 @@ export class RetryLimit {
   readonly #admitted = new Map<string, { readonly group: Group; readonly isProbe: boolean }>();
   /** The positions that were recalled as probes. */
   readonly #chosen = new Set<string>();
+  /** What the last failure in this process was, by digest. */
+  readonly #causes = new Map<string, string>();
   #probes = 0;
   #nextProbeAt = -Infinity;
 
@@ -77,22 +92,33 @@ export class RetryLimit {
     const { position } = retry;
     if (notFailures.includes(retry.lastCode) || this.#admitted.has(position)) return true;
     const group = this.#groupOf(retry);
-    group.putBack.delete(position);
     const isChosen = this.#chosen.delete(position);
     if (group.room >= unlimited || group.inHand < group.room) {
+      group.putBack.delete(position);
       group.inHand++;
       this.#admitted.set(position, { group, isProbe: false });
       return true;
     }
     // A large group always has a retry that is just due. It must not take the probes of the others.
     if (this.#mayProbe() && (isChosen || !this.holdsBack())) {
+      group.putBack.delete(position);
       this.#probes++;
       if (retry.deferrals > 0) this.#nextProbeAt = this.#now() + probeEveryMs;
       this.#admitted.set(position, { group, isProbe: true });
       return true;
     }
-    group.putBack.set(position, this.#now() + putBackMs);
+    // One that was put back before keeps its turn.
+    group.putBack.set(position, {
+      failures: retry.attempts + retry.deferrals,
+      dueAt: this.#now() + putBackMs,
+    });
     return false;
+  }
+
+  /** Notes why a message has failed, such as an error's code. A single reset connection then does not wait behind a host that hangs. */
+  failed(digest: string, cause: string): void {
+    if (this.#causes.size >= mostCauses) this.#causes.clear();
+    this.#causes.set(digest, cause);
   }
 
   /** A message has run. Call it before `release`. */
@@ -121,7 +147,7 @@ export class RetryLimit {
     let mayProbe = this.#mayProbe();
     for (const [name, group] of [...this.#groups]) {
       const room = Math.max(0, group.room - group.inHand);
-      const positions = this.#takeOldest(group, room > 0 ? room : mayProbe ? 1 : 0);
+      const positions = room > 0 || mayProbe ? this.#choose(group, room) : [];
       if (positions.length === 0) continue;
       recalls.push({ code: group.code, positions });
       if (room > 0) continue;
@@ -140,24 +166,33 @@ export class RetryLimit {
     return this.#probes < most && this.#now() >= this.#nextProbeAt;
   }
 
-  #takeOldest({ putBack }: Group, most: number): readonly string[] {
+  /** Takes out as many retries as there is room for, or one for a probe. Of those that have failed equally often, the newest go first. */
+  #choose(group: Group, room: number): readonly string[] {
+    const { putBack } = group;
     const now = this.#now();
-    const positions: string[] = [];
-    for (const [position, dueAt] of putBack) {
-      if (dueAt > now && positions.length === most) break;
-      putBack.delete(position);
-      if (dueAt > now) positions.push(position);
-    }
+    for (const [position, { dueAt }] of putBack) if (dueAt <= now) putBack.delete(position);
+    const waiting = [...putBack];
+    if (waiting.length === 0) return [];
+    const isOldest = room === 0 && group.probesOldest;
+    if (room === 0) group.probesOldest = !isOldest;
+    if (!isOldest)
+      waiting.sort(([a, one], [b, other]) => one.failures - other.failures || Number(b) - Number(a));
+    const positions = waiting.slice(0, Math.max(1, room)).map(([position]) => position);
+    for (const position of positions) putBack.delete(position);
     return positions;
   }
 
-  #groupOf({ type, lastCode, deferrals }: Retry): Group {
-    const name = JSON.stringify([type, lastCode, deferrals > 0]);
+  #groupOf({ digest, type, lastCode, deferrals }: Retry): Group {
+    const name = JSON.stringify([type, lastCode, deferrals > 0, this.#causes.get(digest)]);
     let group = this.#groups.get(name);
     if (group !== undefined) return group;
     if (this.#groups.size >= mostGroups) this.#groups.clear();
-    group = { code: lastCode!, room: unlimited, inHand: 0, putBack: new Map() };
+    group = { code: lastCode!, room: unlimited, inHand: 0, putBack: new Map(), probesOldest: true };
     this.#groups.set(name, group);
     return group;
   }
 }
+
+/** Names the cause of an error for `RetryLimit.failed`, without its text, which may differ for each message. */
+export const causeName = (error: unknown): string =>
+  [...causes(error)].map((link) => codeOf(link) || (link instanceof Error ? link.name : "")).join(" ");

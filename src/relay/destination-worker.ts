@@ -74,6 +74,7 @@ export class DestinationWorker {
   #hasBacklog = false;
   #gatherUntil = 0;
   #idle = false;
+  #isScheduled = false;
   #stopping = false;
 
   constructor(settings: DestinationSettings, context: RelayContext) {
@@ -119,7 +120,7 @@ export class DestinationWorker {
     this.#retries = new RetryGate({
       store,
       lanes: settings.concurrency,
-      isExempt: ({ expired }) => hasOwnLimits || expired || this.#pause.isOn,
+      isExempt: ({ expired }) => hasOwnLimits || expired || this.#isScheduled || this.#pause.isOn,
       longestWaitMs: ({ deferrals }) => settings.retry[deferrals > 0 ? "uncounted" : "counted"].maxDelayMs,
     });
     this.#hand = new EffectsInHand({
@@ -166,7 +167,9 @@ export class DestinationWorker {
     return this.limiter?.hasTurnSoon === true || this.#recipients.hasTurnSoon;
   }
 
-  start(): void {
+  /** A scheduled call ends when nothing is due, so it must not put retries back. */
+  start({ isScheduled } = { isScheduled: false }): void {
+    this.#isScheduled = isScheduled;
     this.#running = this.#run();
   }
 

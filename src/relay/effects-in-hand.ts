@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { publish } from "../observe/events.ts";
-import type { RetryLimit } from "../queue/retry-limit.ts";
+import { causeName, type RetryLimit } from "../queue/retry-limit.ts";
 import type { SlotLeases } from "../queue/slot-leases.ts";
 import type { Hand } from "../queue/take-planner.ts";
 import type { Verdict } from "../store/effects/settle.ts";
@@ -120,6 +120,8 @@ export class EffectsInHand {
     // The pause limits the calls of a destination that is down, so a quick failure needs no limit here.
     const end = isAgain(given) ? "own" : "applied";
     this.#parts.retryLimit.ran(taken.position, { end, tookMs, wasInTheWay: this.#parts.isWanted() });
+    if (isAgain(given))
+      this.#parts.retryLimit.failed(taken.digest, `${given.status} ${causeName(given.error)}`);
     const answer = recipient === undefined ? given : withShortPause(given);
     const pause = recipient?.pause ?? this.#parts.pause;
     const destination = settings.name;

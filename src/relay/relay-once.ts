@@ -194,7 +194,7 @@ async function sendDue({ call, stopping, unopened }: Sending, relay: RelayParts)
     await guard.start();
     stopReporting = reportRegularly(report, context.limits);
     if (call.effects.isUsedUp()) return;
-    for (const worker of workers) worker.start();
+    for (const worker of workers) worker.start({ isScheduled: true });
     stopPolling = pollForWork(context, workers);
     await call.until(call.effects, isDone);
   } finally {

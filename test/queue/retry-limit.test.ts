@@ -4,6 +4,7 @@ import { probeEveryMs, putBackMs, RetryLimit } from "../../src/queue/retry-limit
 
 const retry = (position: number, type = "crm") => ({
   position: String(position),
+  digest: `digest ${position}`,
   type,
   lastCode: "handler-failed",
   attempts: 0,
@@ -52,7 +53,25 @@ test("probes are spaced, and use a quarter of the lanes at most", () => {
   clock.now += 10 * probeEveryMs;
   assert.deepEqual(recalled(), []);
   end(1, timeout);
-  assert.deepEqual(recalled(), [3]);
+  assert.deepEqual(recalled(), [9]);
+});
+
+test("probes take turns between the retry that has waited longest, and the newest that has failed least often", () => {
+  const { limit, clock, end, recalled } = limitAfterTimeouts("crm");
+  limit.admits(retry(1));
+  for (const n of [2, 3, 4, 5, 2]) limit.admits({ ...retry(n), deferrals: n === 5 ? 3 : 1 });
+  end(1, timeout);
+  clock.now += probeEveryMs;
+  assert.deepEqual([recalled(), recalled(), recalled(), recalled()], [[2], [4], [3], [5]]);
+});
+
+test("a retry whose last failure had another cause is not limited", () => {
+  const { limit } = limitAfterTimeouts("crm");
+  limit.failed("digest 3", "ECONNRESET");
+  assert.deepEqual(
+    [1, 2, 3].map((n) => limit.admits(retry(n))),
+    [true, false, true],
+  );
 });
 
 test("a probe that was in the way of other messages is followed by a rest of its length", () => {

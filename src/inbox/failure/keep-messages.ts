@@ -22,6 +22,8 @@ export interface Keeper {
   readonly stash: Stash;
   /** Called when a message in the waiting queue will be due in so many milliseconds. */
   readonly soon: (delayMs: number) => void;
+  /** Called when a failed message has been stored for a retry. */
+  readonly onStored?: (item: Item, error: Error) => void;
   /** Whether the worker ends when its messages are done. It then does not wait for a broken handler to be mended. */
   readonly isEnding?: () => boolean;
   /** Whether the worker belongs to a scheduled call. */
@@ -52,6 +54,7 @@ export const keepMessages = (keeper: Keeper): FailurePolicy => ({
       return waitInLane(keeper, context, { item, failure });
     const answer = await putOff(context, item, { ...failure, isScheduled: keeper.isScheduled });
     const { error } = failure;
+    if (answer.kind === "stored") keeper.onStored?.(item, error);
     if (answer.kind === "stored") keeper.soon(answer.delayMs);
     else if (answer.kind === "late") await quarantineDoubtful(context, { item, doubt: "late" });
     else if (answer.kind === "exhausted")

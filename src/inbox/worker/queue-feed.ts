@@ -7,6 +7,7 @@ import { needsDecisionText } from "../../message/needs-decision.ts";
 import { restoredOrigin } from "../../message/origin.ts";
 import { showValue } from "../../message/show-value.ts";
 import { publish } from "../../observe/events.ts";
+import { causeName } from "../../queue/retry-limit.ts";
 import { SlotLeases, type HeldSlot } from "../../queue/slot-leases.ts";
 import { TakePlanner, type TakePlan } from "../../queue/take-planner.ts";
 import { Wake } from "../../util/wake.ts";
@@ -41,6 +42,8 @@ export interface QueueFeedParts {
   readonly router: Router;
   /** Whether the worker ends when its messages are done. */
   readonly isEnding: () => boolean;
+  /** Whether it belongs to a scheduled call. Such a call ends when nothing is due, so it must not put retries back. */
+  readonly isScheduled: boolean;
   /** Tells the other workers of the consumer to look. */
   readonly wakeOthers: () => void;
   readonly workerId: string;
@@ -137,6 +140,11 @@ export class QueueFeed {
       this.wake();
     }, delayMs + 1);
     this.#timers.add(timer);
+  }
+
+  /** A message has failed, and waits for a retry. */
+  failed({ digest }: Item, error: Error): void {
+    this.#prober.gate.limit.failed(digest, causeName(error));
   }
 
   /** A lane is done with a message, whatever became of it. `time` is missing if it has not run. */
@@ -260,7 +268,7 @@ export class QueueFeed {
         isPaused || (this.#slots.isEmpty && !more),
       );
       for (const message of messages) this.#inHand.add(message);
-      const admitted = isEnding() ? messages : await this.#withinLimit(messages);
+      const admitted = isEnding() || this.#parts.isScheduled ? messages : await this.#withinLimit(messages);
       if (this.#lines !== undefined) await this.#lines.start(admitted);
       else for (const message of admitted) this.#submit(message, undefined);
       this.#planner.took(plan, { count: messages.length, ms: performance.now() - beganAt });

@@ -186,6 +186,7 @@ export function createWorker({
       isScheduled: call !== undefined,
       givesBack,
       soon: (delayMs) => feed.soon(delayMs),
+      onStored: (item, error) => feed.failed(item, error),
     }),
   };
   let stopListening: (() => void) | undefined;
@@ -219,6 +220,7 @@ export function createWorker({
     lanes,
     router,
     isEnding,
+    isScheduled: call !== undefined,
     wakeOthers: wakers.wakeAll,
     workerId: guard.workerId,
     leaseMs,
