@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { RetryLimit } from "../../src/queue/retry-limit.ts";
 import { SlotLeases } from "../../src/queue/slot-leases.ts";
 import { EffectsInHand, type EffectsInHandParts } from "../../src/relay/effects-in-hand.ts";
 import { destinationQueue } from "../../src/store/queue/queue-name.ts";
@@ -65,7 +66,13 @@ test("an effect that is left while its lease looks over still holds its key when
   const lease = { queue: destinationQueue("there"), workerId: relayId, leaseMs: 60_000, maxSlots: 64 };
   const slots = new SlotLeases({ store, ...lease, onFree: nothing, onError: nothing });
   t.after(() => slots.stop());
-  const parts = { slots, onRoom: nothing, memory: { isPausedByOperator: false }, pause: { waitMs: () => 0 } };
+  const parts = {
+    retryLimit: new RetryLimit(1),
+    slots,
+    onRoom: nothing,
+    memory: { isPausedByOperator: false },
+    pause: { waitMs: () => 0 },
+  };
   const hand = new EffectsInHand(parts as unknown as EffectsInHandParts);
   const [a, b] = (await slots.take({ maxMessages: 2, maxBytes: 1e6, done: [] })).messages;
   assert.equal(hand.maySend(b!), true);
