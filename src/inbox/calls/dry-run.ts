@@ -7,7 +7,7 @@ import { blameOf } from "../failure/blame.ts";
 import { Interrupt } from "../handlers/interrupt.ts";
 import { readPayloads } from "../attempt/read-payloads.ts";
 import { firstFailed, runHandlers, type Stage } from "../handlers/run-handlers.ts";
-import { classifyError, isStoreAway, type ErrorClass } from "../failure/classify-error.ts";
+import { isStoreAway, kindOfError, type ErrorClass } from "../failure/classify-error.ts";
 import { SecondLook } from "../handlers/dropped-work.ts";
 import { isQuarantine, isRetryIn, type Handler } from "../handler.ts";
 import type { Given } from "../inbox.ts";
@@ -183,9 +183,16 @@ function answerOf(context: LaneContext, failure: unknown): DryRunAnswer {
 const failed = (context: LaneContext, failure: unknown): DryRunAnswer => ({
   kind: "failed",
   code: codeOf(failure),
-  class: classifyError(failure, context.settings.classifyError),
+  class: classOf(context, failure),
   error: errorToStore(failure),
 });
+
+/** A timeout uses an attempt if the program has stated a limit. */
+function classOf({ settings }: LaneContext, failure: unknown): ErrorClass {
+  const kind = kindOfError(failure, settings.classifyError);
+  if (kind !== "timeout") return kind;
+  return settings.retry.hasStatedLimit ? "failure" : "environment";
+}
 
 /** Two statements of one transaction get the same mark. */
 async function transactionMark(tx: LaneTransaction): Promise<string> {

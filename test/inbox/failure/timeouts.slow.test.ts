@@ -109,3 +109,13 @@ test("classifyError can call a timeout an outage, although a limit is stated", a
   const { inbox } = await testInbox(t, { retry: { maxAttempts: 1 }, classifyError: () => "environment" });
   assert.equal((await deliver(inbox, "huge")).settle, "retry");
 });
+
+test("a dry run says whether a timeout would use an attempt", async (t) => {
+  const { inbox, inboxWith } = await testInbox(t);
+  const classes: unknown[] = [];
+  for (const one of [inbox, inboxWith({ retry: { maxAttempts: 2 } })]) {
+    const { answer } = await one.dryRun(message("huge"), handler);
+    classes.push(answer.kind === "failed" && answer.class);
+  }
+  assert.deepEqual(classes, ["environment", "failure"]);
+});
