@@ -54,7 +54,7 @@ test("webhooks that are stored in a peak keep the order of their key", async (t)
   let runs = 0;
   shop.state.trouble = () => (++runs === 1 ? sleep(2_500) : opened);
   await Promise.any(
-    range(100, 12).map(async (n) => assert.equal(await replica.status(n, { key: `k${n}` }), 202)),
+    range(100, 20).map(async (n) => assert.equal(await replica.status(n, { key: `k${n}` }), 202)),
   );
   // The first of these tries to begin, and waits for a connection. The second is stored at once.
   const first = replica.status(1);
@@ -62,12 +62,12 @@ test("webhooks that are stored in a peak keep the order of their key", async (t)
   assert.deepEqual(await Promise.all([first, replica.status(2)]), [202, 202]);
   open();
   assert.deepEqual(
-    (await shop.booked(14)).filter((entry) => entry.length === 2),
+    (await shop.booked(22)).filter((entry) => entry.length === 2),
     ["a1", "a2"],
   );
 });
 
-test("a peak ends after five requests have begun in a row, or after ten seconds", () => {
+test("a peak begins with the tenth late request, and ends after five requests have begun in a row, or after ten seconds", () => {
   let now = 0;
   const peak = new Peak(() => now);
   const scout = (result: "begun" | "stored") => {
@@ -75,13 +75,18 @@ test("a peak ends after five requests have begun in a row, or after ten seconds"
     assert.deepEqual([peak.admits(request), peak.admits({})], [true, false]);
     peak.tried(request, result);
   };
-  peak.begin();
+  assert.equal(
+    range(0, 10)
+      .map(() => peak.late())
+      .indexOf(true),
+    9,
+  );
   for (const result of ["begun", "begun", "stored", "begun", "begun", "begun", "begun", "begun"] as const)
     scout(result);
   assert.equal(peak.isOn, false);
-  peak.begin();
+  assert.equal(peak.late(), true);
   now += 10_000;
-  assert.equal(peak.isOn, false);
+  assert.deepEqual([peak.isOn, peak.late()], [false, false]);
 });
 
 test("requests are refused only while a thousand have waited to be stored for five seconds", async () => {

@@ -1,3 +1,5 @@
+/** A peak begins when so many requests have found no connection within `calmMs`. A few are only a burst, and must not cost others their answers. */
+const lateRequests = 10;
 /** A peak ends when so many requests in a row have begun their handlers, or after this long without a sign of it. */
 const calmRequests = 5;
 const calmMs = 10_000;
@@ -15,6 +17,8 @@ export class Peak {
   readonly #now: () => number;
   #until = -Infinity;
   #begunInARow = 0;
+  /** When the last requests found no connection. */
+  #lateAt: readonly number[] = [];
   /** The request that tries to begin. */
   #scout: object | undefined;
   /** When each request began to wait until it is stored, oldest first. */
@@ -34,8 +38,15 @@ export class Peak {
     return this.#now() - this.#storing.values().next().value! >= longestStoringMs;
   }
 
-  /** A request has found no connection in time. */
-  begin(): void {
+  /** A request has found no connection in time. Returns whether there is a peak now. */
+  late(): boolean {
+    const now = this.#now();
+    this.#lateAt = [...this.#lateAt.filter((at) => now - at < calmMs), now].slice(-lateRequests);
+    if (this.isOn || this.#lateAt.length === lateRequests) this.#prolong();
+    return this.isOn;
+  }
+
+  #prolong(): void {
     this.#until = this.#now() + calmMs;
     this.#begunInARow = 0;
   }
@@ -51,7 +62,7 @@ export class Peak {
   tried(request: object, result: "begun" | "stored" | "other"): void {
     if (this.#scout !== request) return;
     this.#scout = undefined;
-    if (result === "stored") this.begin();
+    if (result === "stored") this.#prolong();
     else if (result === "begun" && ++this.#begunInARow >= calmRequests) this.#until = -Infinity;
   }
 
