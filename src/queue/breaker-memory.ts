@@ -59,7 +59,7 @@ interface News {
 }
 
 /** Times from two processes cannot be compared more exactly. */
-const toleranceMs = 1_000;
+export const toleranceMs = 1_000;
 const longestWaitMs = 2_000;
 /** Scheduled calls may be a day apart. */
 const outdatedMs = 36 * 3_600_000;

@@ -1,4 +1,5 @@
 import { hash } from "node:crypto";
+import { toleranceMs } from "../../queue/breaker-memory.ts";
 
 /** For each type with a recent timeout, by its hash: when that was, and when a message of the type was last applied. */
 export type TypeTimes = Readonly<
@@ -8,9 +9,6 @@ export type TypeTimes = Readonly<
 const mostTypes = 1_000;
 /** A stored webhook may rest for an hour between two tries. */
 const watchMs = 2 * 3_600_000;
-
-/** Times from two processes cannot be compared more exactly. */
-const toleranceMs = 1_000;
 
 /** A type is the user's text, so only its hash is stored. */
 const hashOf = (type: string): string => hash("sha256", type, "hex").slice(0, 12);

@@ -10,7 +10,7 @@ export interface Failure {
   readonly code: ErrorCode;
   /** Whether it uses up an attempt. */
   readonly counts: boolean;
-  /** Whether it is known to be no outage, so that the breaker must not spare it. */
+  /** Whether it is known not to be an outage, so that the breaker must not spare it. */
   readonly isProvenOwn?: boolean;
   /** Whether trying again cannot help. */
   readonly permanent: boolean;

@@ -54,9 +54,10 @@ export const keepMessages = (keeper: Keeper): FailurePolicy => ({
       return waitInLane(keeper, context, { item, failure });
     const answer = await putOff(context, item, { ...failure, isScheduled: keeper.isScheduled });
     const { error } = failure;
-    if (answer.kind === "stored") keeper.onStored?.(item, error);
-    if (answer.kind === "stored") keeper.soon(answer.delayMs);
-    else if (answer.kind === "late") await quarantineDoubtful(context, { item, doubt: "late" });
+    if (answer.kind === "stored") {
+      keeper.onStored?.(item, error);
+      keeper.soon(answer.delayMs);
+    } else if (answer.kind === "late") await quarantineDoubtful(context, { item, doubt: "late" });
     else if (answer.kind === "exhausted")
       await quarantineItem(context, item, { code: "attempts-exhausted", error, attempts: answer.attempts });
     return false;

@@ -1,4 +1,4 @@
-import { takeAlso, type TakenMessage } from "../../store/queue/take.ts";
+import { takeAlso, tenantKeyOf, type TakenMessage } from "../../store/queue/take.ts";
 import { readLines } from "../../store/queue/webhook-lines.ts";
 import { groupBy } from "../../util/group-by.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -25,8 +25,6 @@ interface Hand {
 
 const mostProofs = 1_000;
 
-const keyOf = ({ tenant, key }: TakenMessage): string => `${tenant}\0${key}`;
-
 /** Carries out a `Round` for each key of which a worker has taken webhooks. */
 export class StoredLines {
   readonly #context: LaneContext;
@@ -49,7 +47,7 @@ export class StoredLines {
     const sources = this.#sources;
     const isInLine = ({ key, source = "" }: TakenMessage): boolean =>
       key !== undefined && sources.includes(source);
-    const hands = [...groupBy(taken.filter(isInLine), keyOf).values()];
+    const hands = [...groupBy(taken.filter(isInLine), tenantKeyOf).values()];
     const lines =
       hands.length === 0
         ? []
@@ -75,7 +73,7 @@ export class StoredLines {
   async #play(taken: readonly TakenMessage[], line: Line): Promise<void> {
     const { store, settings } = this.#context;
     const hand: Hand = { anchor: taken[0]!, open: new Map(taken.map((one) => [BigInt(one.position), one])) };
-    const key = keyOf(hand.anchor);
+    const key = tenantKeyOf(hand.anchor)!;
     const proofs = this.#proofs.get(key) ?? (new Map() as Proofs);
     this.#proofs.delete(key);
     const round = new Round({
