@@ -20,6 +20,8 @@ export const drain: Row = {
   measure: (plan, { keys, scale }) =>
     withService(plan, { retry: { maxDelayMs: 1_000 } }, async (service) => {
       const lines: Line[] = [];
+      // Node.js compiles the code for stored messages during the first outage, which doubles a replica's processor time.
+      await afterOutage(service, skewedKeys(keys[0]!, service.parts.lanes), scale);
       for (const count of keys) lines.push(await compare(service, count, scale));
       return lines;
     }),
@@ -47,14 +49,13 @@ async function compare(service: Service, keys: number, scale: number): Promise<L
   };
 }
 
-async function offerBacklog(service: Service, mix: Mix, scale: number): Promise<void> {
-  await service.offer(Math.ceil(service.capacity * backlogSeconds * scale), mix);
-  service.startTraffic(service.capacity / 2, mix);
-}
+const offerBacklog = (service: Service, mix: Mix, scale: number): Promise<void> =>
+  service.offer(Math.ceil(service.capacity * backlogSeconds * scale), mix);
 
 async function withoutFailure(service: Service, mix: Mix, scale: number): Promise<Watched> {
   await service.behave();
   await offerBacklog(service, mix, scale);
+  service.startTraffic(service.capacity / 2, mix);
   return measureRate(service, scale);
 }
 
@@ -65,7 +66,10 @@ async function afterOutage(
 ): Promise<Watched & { resumedMs: number }> {
   await service.behave({ fault: "error" });
   await offerBacklog(service, mix, scale);
-  await Promise.all([service.untilStored(), sleep(shortestOutageMs * scale)]);
+  // Earlier traffic would queue at the sender behind the backlog, and double the traffic of the measurement.
+  await service.untilStored();
+  service.startTraffic(service.capacity / 2, mix);
+  await sleep(shortestOutageMs * scale);
   await service.behave();
   const ended = now();
   const watched = await measureRate(service, scale);
