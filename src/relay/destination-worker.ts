@@ -30,6 +30,10 @@ const gatherEachMs = 10;
 const longestPauseMs = 60_000;
 /** How often a worker that sends nothing asks whether someone has paused or resumed it, for its health. Effects wake it sooner. */
 const pausedLookMs = 5_000;
+/** How often a worker that waits out a pause asks whether another relay has reached the destination. */
+const recoveryLookMs = 1_000;
+/** Twice that of a route's worker, because a relay needs one statement to give a slot back, and another to take it. */
+const turnMs = 2_000;
 const openDelays: Delays = { delayMs: firstPauseMs, factor: 2, maxDelayMs: longestPauseMs, jitter: 0 };
 
 const probePlan: TakePlan = { maxMessages: probeCandidates, maxOfSlot: probeCandidates, oldestFirst: false };
@@ -58,7 +62,7 @@ export class DestinationWorker {
   readonly #hand: EffectsInHand;
   readonly #sender: Sender;
   readonly #retries: RetryGate;
-  readonly #planner = new TakePlanner();
+  readonly #planner = new TakePlanner(turnMs);
   /** Woken when slots of this relay are free again. */
   readonly #freed = new Wake();
   /** Woken when there may be effects to take. */
@@ -249,7 +253,8 @@ export class DestinationWorker {
       const plan = this.#plan();
       if (unread !== undefined) await this.#waitForPauses(unread);
       else if (this.#memory.isPausedByOperator) await this.#waitForWork(pausedLookMs);
-      else if (pausedMs > 0) await this.#room.wait(Math.min(pausedMs, pausedLookMs));
+      else if (pausedMs > 0)
+        await this.#room.wait(Math.min(pausedMs, this.#pause.isOn ? recoveryLookMs : pausedLookMs));
       else if (plan === undefined) await this.#room.wait(firstPauseMs);
       else if (!(await this.#take(plan))) await this.#waitForWork(this.#takeAgainInMs());
     }

@@ -62,11 +62,11 @@ export async function withDriverConnection<T>(
   store: StoreCore,
   use: (connection: DriverConnection) => Promise<T>,
 ): Promise<T> {
-  const end = store.driver.brief?.add();
+  const briefUse = store.driver.brief?.add();
   try {
     return await withRetries(store, use);
   } finally {
-    end?.();
+    briefUse?.end();
   }
 }
 

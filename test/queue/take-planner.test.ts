@@ -36,3 +36,14 @@ test("only in a backlog, every other take begins with the oldest", () => {
   });
   assert.deepEqual(oldestFirst, [false, false, false, true, false, true]);
 });
+
+test("one take gives each idle lane its turn", () => {
+  const plan = new TakePlanner().plan({ most: 18, isLow: false, idle: 7, itemMs: 100 });
+  assert.deepEqual([plan?.maxMessages, plan?.maxOfSlot], [70, 10]);
+});
+
+test("keys with little work in hand are replaced sooner", () => {
+  const planner = new TakePlanner();
+  planner.took(planner.plan({ ...low, itemMs: 100 })!, { count: 1, ms: 200 });
+  assert.deepEqual([planner.gap(200), planner.gap(5_000), planner.gap(0)], [0.25, 0.05, 0.05]);
+});

@@ -79,7 +79,9 @@ export class PoolShare {
     const ofApplication =
       demand === undefined ? 1 : Math.max(0, demand - ofLanes - (this.#driver.brief?.count ?? 0));
     const spare = (this.#driver.maxConnections ?? 0) - 1 - ofApplication;
-    const room = spare - reserved;
+    // A webhook's handler needs its connection only once, so no lane need wait after its end.
+    const ofCalls = demand === undefined ? 0 : Math.min(ofApplication, this.#driver.brief?.handlers ?? 0);
+    const room = spare - reserved + ofCalls;
     const now = performance.now();
     if (room <= this.#allowed || now - this.#allowedAt > rememberMs) {
       this.#allowed = room;
@@ -88,6 +90,6 @@ export class PoolShare {
     // A busy application does not take the last lanes.
     const forAll = Math.max(this.#least, spare);
     const part = Math.min(this.#least, Math.floor(forAll / busyRuns), forAll - (ofLanes - this.connections));
-    return Math.max(1, part, Math.min(this.#most, this.#allowed));
+    return Math.max(1, part, Math.min(this.#most, this.#allowed - ofCalls));
   }
 }

@@ -220,7 +220,8 @@ export class QueueFeed {
     const { size, bytes, lanes } = this.#inHand;
     if (bytes > maxBytesInHand / 2) return undefined;
     const most = this.#mostInHand();
-    const idle = Math.round(settings.mostLanes * (1 + this.#planner.gap)) - lanes;
+    const gap = this.#planner.gap((pace.messageMs * size) / Math.max(1, lanes));
+    const idle = Math.round(settings.mostLanes * (1 + 2 * gap)) - lanes;
     return this.#planner.plan({ most, isLow: size <= most / 2, idle, itemMs: pace.messageMs });
   }
 

@@ -1,18 +1,36 @@
-/** Counts the connections of a pool that the inbox has, or has asked for, without running a handler on them. */
-export class BriefUses {
-  #count = 0;
+/** One connection that `BriefUses` counts. */
+export interface BriefUse {
+  /** The handler of a call, such as a webhook's, begins on it. */
+  beginHandler(): void;
+  /** Call it once. */
+  end(): void;
+}
 
+/** Counts the connections of a pool that the inbox has, or has asked for, outside its lanes. */
+export class BriefUses {
+  readonly #counts = { brief: 0, handlers: 0 };
+
+  /** Those on which no handler runs. */
   get count(): number {
-    return this.#count;
+    return this.#counts.brief;
   }
 
-  /** Counts one more until the returned function is called. It may be called twice. */
-  add(): () => void {
-    let isCounted = true;
-    this.#count++;
-    return () => {
-      if (isCounted) this.#count--;
-      isCounted = false;
+  /** Those on which the handler of a call runs. */
+  get handlers(): number {
+    return this.#counts.handlers;
+  }
+
+  /** Counts one more. */
+  add(): BriefUse {
+    const counts = this.#counts;
+    let kind: keyof typeof counts = "brief";
+    counts[kind]++;
+    return {
+      beginHandler() {
+        counts[kind]--;
+        counts[(kind = "handlers")]++;
+      },
+      end: () => void counts[kind]--,
     };
   }
 }
