@@ -15,8 +15,8 @@ export interface Hand {
 /** How much one take asks for, and of which slots. */
 export type TakePlan = Required<Pick<TakeRequest, "maxMessages" | "maxOfSlot" | "oldestFirst">>;
 
-/** A slot gives work for the time of at least so many takes. The gap between two of its leases then costs a single key little. */
-const takesInTurn = 10;
+/** A slot gives two seconds of work at a time, or the time of ten takes. The gap between two of its leases then costs a single key little. */
+const turn = { leastMs: 2_000, takes: 10 };
 const slowestTakeMs = 2_000;
 /** A hand must be able to fill from this many slots. */
 const mostSlots = 16;
@@ -26,14 +26,8 @@ const mostSlots = 16;
  * a limited number, and more slots are taken while a lane is idle.
  */
 export class TakePlanner {
-  readonly #leastTurnMs: number;
   #oldestFirst = false;
   #takeMs = 0;
-
-  /** `leastTurnMs`: how much work a slot gives at a time. */
-  constructor(leastTurnMs = 1_000) {
-    this.#leastTurnMs = leastTurnMs;
-  }
 
   /** How long recent takes have needed, in milliseconds. */
   get takeMs(): number {
@@ -47,7 +41,7 @@ export class TakePlanner {
   }
 
   get #turnMs(): number {
-    return Math.max(this.#leastTurnMs, takesInTurn * this.#takeMs);
+    return Math.max(turn.leastMs, turn.takes * this.#takeMs);
   }
 
   /** `undefined`: nothing should be taken now. */
@@ -58,7 +52,7 @@ export class TakePlanner {
     const oldestFirst = this.#oldestFirst;
     if (isLow) return { maxMessages: most, maxOfSlot: Math.min(most, inTurn), oldestFirst };
     // One take serves all idle lanes. With a take for each, the last lane would wait for all of them.
-    if (inTurn < most) return { maxMessages: idle * inTurn, maxOfSlot: inTurn, oldestFirst };
+    if (inTurn < 2 * most) return { maxMessages: idle * inTurn, maxOfSlot: inTurn, oldestFirst };
     // Work that seems quick may be about to hang. A whole hand for each lane would then stay here, where nobody can cancel or take it.
     const maxOfSlot = itemMs === 0 ? least : Math.max(least, Math.ceil(most / 4));
     return { maxMessages: Math.min(most, idle * maxOfSlot), maxOfSlot, oldestFirst };

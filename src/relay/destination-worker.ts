@@ -32,8 +32,6 @@ const longestPauseMs = 60_000;
 const pausedLookMs = 5_000;
 /** How often a worker that waits out a pause asks whether another relay has reached the destination. */
 const recoveryLookMs = 1_000;
-/** Twice that of a route's worker, because a relay needs one statement to give a slot back, and another to take it. */
-const turnMs = 2_000;
 const openDelays: Delays = { delayMs: firstPauseMs, factor: 2, maxDelayMs: longestPauseMs, jitter: 0 };
 
 const probePlan: TakePlan = { maxMessages: probeCandidates, maxOfSlot: probeCandidates, oldestFirst: false };
@@ -62,7 +60,7 @@ export class DestinationWorker {
   readonly #hand: EffectsInHand;
   readonly #sender: Sender;
   readonly #retries: RetryGate;
-  readonly #planner = new TakePlanner(turnMs);
+  readonly #planner = new TakePlanner();
   /** Woken when slots of this relay are free again. */
   readonly #freed = new Wake();
   /** Woken when there may be effects to take. */
