@@ -33,17 +33,20 @@ export {
   type TypeDefinition,
   type TypeHandler,
 } from "./inbox/handlers/by-type.ts";
-export { batch, quarantine, retryIn } from "./inbox/handler.ts";
+export { batch, ignored, quarantine, retryIn } from "./inbox/handler.ts";
 export type {
   BatchHandler,
   Handler,
   HandlerContext,
   HandlerTx,
+  Ignored,
   MessageHandler,
   OrmHandler,
   Quarantine as QuarantineResult,
   RetryIn,
 } from "./inbox/handler.ts";
+export { afterCommit, detached } from "./orm/joined/after-commit.ts";
+export { joined } from "./orm/joined/joined.ts";
 export type { DbOf } from "./orm/db-of.ts";
 export type { ErrorClass, ErrorClassifier } from "./inbox/failure/classify-error.ts";
 export type {

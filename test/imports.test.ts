@@ -30,6 +30,15 @@ test("a service that consumes loads no command line and no local PostgreSQL", as
   }
 });
 
+test("the entry point that every page imports loads no engine", async () => {
+  const { sources, packages, bytes } = await loadedBy(["joined"]);
+  assert.deepEqual(
+    [sources.filter((path) => !/^src\/(?:orm|util|errors|joined)\b/.test(path)), packages],
+    [[], []],
+  );
+  assert.ok(bytes < 50_000, `${bytes} bytes`);
+});
+
 // Under tsx, `import()` in a required module loads the package a second time, with other classes and other state.
 test("no module of the package is loaded with import()", async () => {
   const { metafile } = await build({

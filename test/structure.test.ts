@@ -146,7 +146,7 @@ function importsOf(file: string): Import[] {
 
 const nameOf = (file: string): string => relative(src, file).replaceAll("\\", "/").replace(/\.ts$/, "");
 /** Files of `src/` itself that users import by name: `transactional-inbox`, `transactional-inbox/relay` and so on. */
-const entryPoints = ["edi", "index", "relay", "retention", "replay", "senders"];
+const entryPoints = ["edi", "index", "joined", "relay", "retention", "replay", "senders"];
 
 /** Entry points in other layers. Besides the others and the command line, only they import `src/compat`. */
 const takeOldCalls = ["kafka", "nats", "rabbitmq", "sqs"]
@@ -401,6 +401,7 @@ const sharedState: Readonly<Record<string, string>> = {
   "observe/log: unflushed": "written when the process exits",
   "observe/messaging-system: systems": "the broker of each queue, for spans",
   "options/known-options: warnedOf": "each warning is given once in a process",
+  "orm/handler-scope: tasks": "a service function finds its handler without an argument",
   "orm/handler-scope: neededBy": "promise hooks are on or off for the whole process",
   "store/built-work: watching": "sql must find the handler that calls it",
   "store/effects/effect-gate: gates": "any outbox must find the replay that owns its transaction",

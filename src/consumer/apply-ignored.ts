@@ -169,9 +169,10 @@ async function findKnown(
   return new Set(messages.filter((message, at) => payloads[at]!.some((one) => hasPayload(message, one))));
 }
 
-/** Whether a `byType` inside the handler has ignored the message. A wrapper that did work has taken it nevertheless. */
+/** Whether the handler, or a `byType` inside it, has ignored the message. A wrapper that did work has taken it nevertheless. */
 async function isPassedOver(history: RouteHistory, message: Message): Promise<boolean> {
-  const { ignored, hasHandler } = notesOf(message) ?? {};
+  const { ignored, hasHandler, isDeclined } = notesOf(message) ?? {};
+  if (isDeclined === true) return true;
   return ignored === true && hasHandler !== true && (await findKnown(history, [message])).size === 0;
 }
 

@@ -1,12 +1,6 @@
 import { InboxError } from "../errors.ts";
 import type { Answer, Answers, RequestMark } from "../inbox/calls/answers.ts";
-import {
-  isQuarantine,
-  isRetryIn,
-  statementsOf,
-  type HandlerContext,
-  type MessageHandler,
-} from "../inbox/handler.ts";
+import { rollsBack, statementsOf, type HandlerContext, type MessageHandler } from "../inbox/handler.ts";
 import { Refused } from "../inbox/failure/failure-policy.ts";
 import { slipIn } from "../inbox/handlers/dropped-work.ts";
 import { isNotTaken, notTakenResult } from "../inbox/handlers/ignoring.ts";
@@ -98,7 +92,7 @@ export function bindHandler<Data, Context extends HandlerContext>(
     const finish = (value: unknown): unknown => {
       const result = read(value);
       // Nothing will be committed.
-      if (isRetryIn(result) || isQuarantine(result)) return result;
+      if (rollsBack(result)) return result;
       const answer = keeping.answerFor(isResponse(value) ? value : undefined);
       if (answer === undefined) return result;
       return keep(message, { context, keeping, answer, result });

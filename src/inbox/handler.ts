@@ -60,6 +60,18 @@ export interface Quarantine {
   readonly reason: string;
 }
 
+/** Says that there is nothing to do for the message. Its work is rolled back, it is acknowledged, and its id stays free. */
+export interface Ignored {
+  readonly [word]: "ignored";
+  readonly reason: string;
+}
+
+export const isIgnoredResult = (value: unknown): value is Ignored => wordOf(value) === "ignored";
+
+/** Whether a handler's result asks for a rollback. */
+export const rollsBack = (value: unknown): value is RetryIn | Quarantine | Ignored =>
+  wordOf(value) !== undefined;
+
 export const isRetryIn = (value: unknown): value is RetryIn => wordOf(value) === "retry-in";
 
 export const isQuarantine = (value: unknown): value is Quarantine => wordOf(value) === "quarantine";
@@ -83,16 +95,25 @@ export const retryIn = (afterMs: number): RetryIn => {
 export const quarantine = (reason: string): Quarantine =>
   noted("quarantine", { [word]: "quarantine", reason });
 
+/**
+ * Return this from a handler if there is nothing to do yet, for example because its row is missing. The handler's work is rolled back,
+ * and the message is acknowledged. Its id stays free, so a resend runs the handler again. `reason` is logged.
+ */
+export const ignored = (reason: string): Ignored => noted("ignored", { [word]: "ignored", reason });
+
 /** Tells the running handler's watch, which notices if the handler succeeds instead of returning this. */
-function noted<Word extends RetryIn | Quarantine>(kind: "retryIn" | "quarantine", value: Word): Word {
-  const called = kind === "retryIn" ? retryIn : quarantine;
+function noted<Word extends RetryIn | Quarantine | Ignored>(
+  kind: "retryIn" | "quarantine" | "ignored",
+  value: Word,
+): Word {
+  const called = { retryIn, quarantine, ignored }[kind];
   openWatch()?.add({ kind, place: callPlace(called), text: "", isRead: false });
   return value;
 }
 
-/** What a handler may return: nothing, a result, statements to run, `retryIn(…)` or `quarantine(…)`. */
+/** What a handler may return: nothing, a result, statements to run, `retryIn(…)`, `quarantine(…)` or `ignored(…)`. */
 export type HandlerReturn<Result> =
-  Result | BuiltStatement | readonly BuiltStatement[] | RetryIn | Quarantine;
+  Result | BuiltStatement | readonly BuiltStatement[] | RetryIn | Quarantine | Ignored;
 
 /**
  * Handles one message. It either runs its statements on `tx`, or returns them. The inbox sends returned
@@ -184,6 +205,8 @@ function ignoredWorkIn(list: readonly unknown[], depth: number): string | undefi
       return depth === 0
         ? "in which only some entries are statements. Return only statements."
         : "of lists of statements. Return one flat list: use flatMap in place of map.";
+    } else if (isIgnoredResult(entry)) {
+      return "that contains ignored(…). Return that alone.";
     } else if (word in entry) {
       return "that contains retryIn(…) or quarantine(…). Return that alone.";
     } else if (isUnfinished(entry)) {

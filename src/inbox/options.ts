@@ -267,7 +267,7 @@ export function settingsFrom(
   }
   const orm = options.orm === undefined ? undefined : ormFrom(options.orm, options.store.driver.name);
   // Its statements run on the store's connections, so its own settings and transforms would be ignored.
-  if (orm?.name === "postgres.js" && options.orm !== options.store.driver.pool)
+  if (orm?.name === "postgres.js" && orm.source !== options.store.driver.pool)
     throw invalidOption("orm must be the same client of postgres.js that you gave to postgres(…).");
   const route = routeIn(options);
   const fixed = options.lanes !== undefined;

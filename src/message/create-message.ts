@@ -121,6 +121,8 @@ export interface FormatNotes {
   readonly isWrapped?: boolean | undefined;
   /** Set by `byType` if a handler takes the message. */
   readonly hasHandler?: boolean | undefined;
+  /** Set if its handler has returned `ignored(…)`. */
+  readonly isDeclined?: boolean | undefined;
   /** Whether its sender keeps back the later messages of its key until this one is acknowledged. Quarantine must then keep them back too. */
   readonly sentInOrder?: boolean | undefined;
   /** How often its sender has delivered it, if that sender gives up after a number of deliveries. `unknown`: the sender may do so. */

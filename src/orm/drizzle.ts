@@ -1,4 +1,7 @@
 import { invalidOption } from "../errors.ts";
+import { chooseReader, type WithReplicas } from "./drizzle-replicas.ts";
+import { isInHandler } from "./handler-task.ts";
+import { isJoined, plainOf } from "./joined-mark.ts";
 import { callBefore, hasMethods, type DbWork, type OrmKind, type Queries } from "./orm-kind.ts";
 import { pgClientOn } from "./pg-client-on.ts";
 import { ifConfigured } from "./pg-pool.ts";
@@ -22,7 +25,7 @@ interface Prepared {
   readonly queryString?: string;
 }
 
-interface Database {
+interface Database extends WithReplicas<Database> {
   readonly _: { readonly session: Session };
   transaction(work: DbWork<Database>): Promise<void>;
 }
@@ -37,10 +40,11 @@ export const drizzle: OrmKind<Database, Database> = {
   isOrm: (given) => isDatabase(given) && !hasMethods(given, "rollback"),
   isTransaction: (given) => isDatabase(given) && hasMethods(given, "rollback"),
   connectionOf: (db) => db._.session.client,
+  sourceOf: (db) => plainOf(db._.session.client),
   driverOf: (db) => driverOf(db._.session),
   // Drizzle changes how a client of postgres.js converts times and JSON, so that one always has settings.
   configured(db) {
-    const { client } = db._.session;
+    const client = plainOf(db._.session.client);
     return typeof client === "function" ? client : ifConfigured(client);
   },
   on(db, tx, work) {
@@ -62,10 +66,11 @@ export const drizzle: OrmKind<Database, Database> = {
     const session = sessionOn(db, tx, true);
     return new Transaction(session.dialect, session, session.schema);
   },
-  watch({ _: { session } }, calls) {
+  watch(db, calls) {
+    const { session } = db._;
     // Statements that were prepared earlier have the session's logger and client. A second database on the pool has another logger.
     const strays = (text: string, client?: object): void => {
-      if (client === session.client) calls.strays(text);
+      if (client === plainOf(session.client)) calls.strays(text);
     };
     families.add(session.logger, { ...calls, strays });
     families.callBefore<Prepared>(classOf(session.prepareQuery({ sql: "", params: [] })), "execute", (own) =>
@@ -74,10 +79,16 @@ export const drizzle: OrmKind<Database, Database> = {
     // The sessions of its other transactions have its dialect.
     families.add(session.dialect, calls);
     families.callBefore<Session>(classOf(session), "prepareQuery", (own, [query]) => {
-      if (!("ofInbox" in Object(own.client))) families.strays(own.dialect, (query as { sql: string }).sql);
+      if (!("ofInbox" in Object(own.client) || isJoined(own.client)))
+        families.strays(own.dialect, (query as { sql: string }).sql);
     });
-    callBefore(session, "prepareQuery", calls.borrows);
-    callBefore(session, "transaction", calls.leaves);
+    callBefore(session, "prepareQuery", () => isJoined(session.client) || calls.borrows());
+    callBefore(session, "transaction", () => isJoined(session.client) || calls.leaves());
+    chooseReader(db, () => {
+      if (isJoined(session.client)) return isInHandler();
+      calls.strays("select");
+      return false;
+    });
   },
   transaction: (db, work) => db.transaction(work),
 };
@@ -106,7 +117,7 @@ function driverOf(session: Session): "pg" | "postgres" {
 function sessionOn({ _: { session } }: Database, tx: Queries, begun: boolean): Session {
   const client: object & { ofInbox?: true } =
     typeof session.client === "function"
-      ? begunAlready(postgresJsOn(session.client as PostgresJs, tx))
+      ? begunAlready(postgresJsOn(plainOf(session.client) as PostgresJs, tx))
       : pgClientOn(tx, begun);
   client.ofInbox = true;
   return Object.assign(Object.create(classOf(session)) as Session, session, { client });

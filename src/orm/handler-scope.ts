@@ -15,6 +15,8 @@ export interface HandlerWatch {
   sends(text: string): Answered | void;
   /** Called before the ORM takes a connection outside the handler's transaction. Throws if it must not. */
   leaves(): void;
+  /** Called when the ORM asks its pool for another connection. */
+  borrows?(): void;
   /** Called before a statement is sent outside the handler's transaction. Throws if it must not be. */
   strays(text: string): void;
 }
@@ -26,6 +28,8 @@ interface Scope {
   readonly turn: object | undefined;
   /** The `WorkWatch` of the handler. */
   readonly watch: object | undefined;
+  /** The `Task` of the handler. */
+  readonly task: object | undefined;
 }
 
 /** The only storage on a message's path. Before Node 24, every promise of the process takes 0.2 µs longer while it is in use. */
@@ -33,18 +37,69 @@ const scope = new AsyncLocalStorage<Scope>();
 /** Who needs the storage now. An ORM always does, for statements that come after their handler's end. */
 const neededBy = { orm: false, turns: false, watches: false };
 
+const noHandler: Scope = {
+  orm: undefined,
+  tx: undefined,
+  turn: undefined,
+  watch: undefined,
+  task: undefined,
+};
+
+/** Where the tasks of handlers are found. See handler-task.ts. */
+interface Tasks {
+  readonly storage: Omit<WatchStorage<object | undefined>, "disable">;
+  /** Whether the program uses joined clients or the importable `afterCommit`. Every handler is followed then. */
+  areWanted: boolean;
+  /** The task of a handler that is not followed, during its first, synchronous part. */
+  unfollowed: object | undefined;
+  /** How many such handlers are past that part. */
+  outOfSight: number;
+}
+
+/** One for the process. A bundler or a hot reload may give a client's module and its consumer two copies of this package. */
+export const tasks: Tasks = ((globalThis as Record<symbol, Tasks | undefined>)[
+  Symbol.for("transactional-inbox.tasks")
+] ??= {
+  storage: {
+    run(task, work) {
+      const { orm, tx, turn, watch } = scope.getStore() ?? noHandler;
+      return scope.run({ orm, tx, turn, watch, task }, work);
+    },
+    getStore: () => scope.getStore()?.task,
+  },
+  areWanted: false,
+  unfollowed: undefined,
+  outOfSight: 0,
+});
+
+/** From now on, each handler is followed through its `await`s, and so is the work that it leaves behind. */
+export const followHandlers = (): void => void (tasks.areWanted = true);
+
+/** Runs work that has nothing to do with its caller's handler or keys. */
+export function outsideScope<T>(work: () => T): T {
+  const { unfollowed } = tasks;
+  tasks.unfollowed = undefined;
+  try {
+    return scope.run(noHandler, () => tasks.storage.run(undefined, work));
+  } finally {
+    tasks.unfollowed = unfollowed;
+  }
+}
+
 /** Runs a handler. Whatever it calls or awaits belongs to it. */
 export function inHandler<T>(orm: object, tx: HandlerWatch, handler: () => T): T {
   neededBy.orm = true;
   const caller = scope.getStore();
-  return scope.run({ orm, tx, turn: caller?.turn, watch: caller?.watch }, handler);
+  return scope.run({ orm, tx, turn: caller?.turn, watch: caller?.watch, task: caller?.task }, handler);
 }
 
 /** Runs work of the inbox, which may have been called by a handler. */
 export function outsideHandlers<T>(work: () => T): T {
+  if (tasks.storage.getStore() !== undefined)
+    return tasks.storage.run(undefined, () => outsideHandlers(work));
   const caller = scope.getStore();
   if (caller?.tx === undefined) return work();
-  return scope.run({ orm: undefined, tx: undefined, turn: caller.turn, watch: caller.watch }, work);
+  return scope.run({ ...noHandler, turn: caller.turn, watch: caller.watch }, work);
 }
 
 /** The handler that the current call belongs to, if it has this ORM. */
@@ -58,7 +113,10 @@ export function inTurn<T>(turn: object | undefined, work: () => T): T {
   const caller = scope.getStore();
   if (turn !== undefined) neededBy.turns = true;
   if (turn === caller?.turn) return work();
-  return scope.run({ orm: caller?.orm, tx: caller?.tx, turn, watch: caller?.watch }, work);
+  return scope.run(
+    { orm: caller?.orm, tx: caller?.tx, turn, watch: caller?.watch, task: caller?.task },
+    work,
+  );
 }
 
 /** The turn that the current call belongs to. */
@@ -67,7 +125,7 @@ export const callingTurn = (): object | undefined => scope.getStore()?.turn;
 /** Says that one user no longer needs the storage. After the last one, Node's promise hooks are turned off. */
 export function restScope(user: "turns" | "watches"): void {
   neededBy[user] = false;
-  if (!neededBy.orm && !neededBy.turns && !neededBy.watches) scope.disable();
+  if (!neededBy.orm && !neededBy.turns && !neededBy.watches && !tasks.areWanted) scope.disable();
 }
 
 /** The methods of an `AsyncLocalStorage` that watches use. */
@@ -83,7 +141,10 @@ export function watchStorage<Watch extends object>(): WatchStorage<Watch> {
     run(watch, work) {
       neededBy.watches = true;
       const caller = scope.getStore();
-      return scope.run({ orm: caller?.orm, tx: caller?.tx, turn: caller?.turn, watch }, work);
+      return scope.run(
+        { orm: caller?.orm, tx: caller?.tx, turn: caller?.turn, watch, task: caller?.task },
+        work,
+      );
     },
     getStore: () => scope.getStore()?.watch as Watch | undefined,
     disable: () => restScope("watches"),

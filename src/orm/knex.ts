@@ -1,4 +1,5 @@
 import { outsideHandlers } from "./handler-scope.ts";
+import { isJoined } from "./joined-mark.ts";
 import {
   callBefore,
   hasMethods,
@@ -49,6 +50,7 @@ export const knex: OrmKind<Knex, Knex> = {
     query: async (text: string, values?: readonly unknown[]) =>
       (await client.acquireConnection()).query(text, values),
   }),
+  sourceOf: ({ client }) => client,
   driverOf: () => "pg",
   on: (db, tx, work) => db.transaction(work, { connection: pgClientOn(tx) }),
   configured({ client }): OwnConnections | undefined {
@@ -72,7 +74,7 @@ export const knex: OrmKind<Knex, Knex> = {
     });
   },
   watch({ client }, calls) {
-    callBefore(client, "acquireConnection", calls.borrows);
+    callBefore(client, "acquireConnection", () => isJoined(client) || calls.borrows());
     families.add(client, calls);
     // `withUserParams` makes another client on the same pool. The client of a transaction has no pool, so the
     // connection is noted.
@@ -83,6 +85,7 @@ export const knex: OrmKind<Knex, Knex> = {
     });
     families.callBefore<object>(classOf(client), "_query", (self, args) => {
       const [connection, { sql }] = args as [object, { readonly sql: string }];
+      if ("ofInbox" in connection) return;
       families.strays(families.has(self) ? self : connection, sql, connection);
     });
   },

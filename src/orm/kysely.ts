@@ -1,23 +1,9 @@
+import { isJoined } from "./joined-mark.ts";
+import { kyselyConnectionOn, type Answer, type CompiledQuery, type Connection } from "./kysely-connection.ts";
 import { callBefore, hasMethods, type DbWork, type OrmKind } from "./orm-kind.ts";
 import { classOf, families } from "./watch-family.ts";
 
-interface CompiledQuery {
-  readonly sql: string;
-  readonly parameters: readonly unknown[];
-}
-
-interface Answer {
-  readonly rows: unknown[];
-  readonly numAffectedRows?: bigint | undefined;
-}
-
-interface Connection {
-  readonly ofInbox?: true;
-  executeQuery(query: CompiledQuery): Promise<Answer>;
-  streamQuery(query: CompiledQuery): AsyncIterable<Answer>;
-}
-
-interface Executor {
+export interface Executor {
   /** The same for all objects that are derived from one database. */
   readonly adapter: object;
   provideConnection<T>(use: (connection: Connection) => Promise<T>): Promise<T>;
@@ -38,7 +24,6 @@ export interface Kysely {
 const isDatabase = (given: object): given is Kysely =>
   hasMethods(given, "selectFrom", "insertInto", "getExecutor", "executeQuery");
 
-const changes = new Set(["INSERT", "UPDATE", "DELETE", "MERGE"]);
 const nothing = (): Promise<void> => Promise.resolve();
 
 /** Kysely: `db.transaction().execute((trx) => …)`. */
@@ -59,18 +44,7 @@ export const kysely: OrmKind<Kysely, Kysely> = {
     },
   }),
   on(db, tx, work) {
-    const connection: Connection = {
-      async executeQuery({ sql, parameters }) {
-        const { rows, rowCount, command, all } = await tx.query(sql as never, parameters);
-        // Kysely finds no rows in a list of results.
-        if (all !== undefined) return { rows: [] };
-        return changes.has(command) ? { rows, numAffectedRows: BigInt(rowCount ?? 0) } : { rows };
-      },
-      async *streamQuery(query) {
-        yield await connection.executeQuery(query);
-      },
-      ofInbox: true,
-    };
+    const connection = kyselyConnectionOn(tx);
     const createIntrospector = (trx: Kysely): object =>
       new (db.introspection.constructor as new (db: Kysely) => object)(trx);
     // The same plugins and compiler on our connection. Our driver sends no BEGIN.
@@ -81,11 +55,12 @@ export const kysely: OrmKind<Kysely, Kysely> = {
       .transaction()
       .execute(work);
   },
+  sourceOf: (db) => db.getExecutor().adapter,
   watch(db, calls) {
     const executor = db.getExecutor();
     families.add(executor.adapter, calls);
     families.callBefore(classOf(executor), "provideConnection", watchConnection);
-    callBefore(executor, "provideConnection", calls.borrows);
+    callBefore(executor, "provideConnection", () => isJoined(executor) || calls.borrows());
   },
   transaction: (db, work) => db.transaction().execute(work),
 };

@@ -12,8 +12,16 @@ export interface Answer {
   readonly native?: unknown;
 }
 
+const nativeKey: unique symbol = Symbol.for("transactional-inbox.native-query") as never;
+
 /** The only value of a statement that postgres.js builds itself. `on` makes it on a connection. */
 export class NativeQuery {
+  /** A joined client may come from another copy of this package than the driver. */
+  static [Symbol.hasInstance](value: unknown): value is NativeQuery {
+    return typeof value === "object" && value !== null && nativeKey in value;
+  }
+
+  readonly [nativeKey] = true;
   readonly on: (connection: never) => object;
   /** Returns its values, to show them. */
   readonly values: () => readonly unknown[];
@@ -100,6 +108,8 @@ export interface OrmKind<Orm = object, Db = object> {
   on?(orm: Orm, tx: Queries, work: DbWork<Db>): PromiseLike<unknown>;
   /** Makes the same `db` as `on`, in less time. `undefined` if it cannot. */
   onAtOnce?(orm: Orm, tx: Queries): Db | undefined;
+  /** What it has in common with the joined clients that may use its handlers' transactions, such as its pool. */
+  sourceOf?(orm: Orm): object;
   /** Which driver the ORM uses: `on` needs a store with the same one. */
   driverOf?(orm: Orm): "pg" | "postgres" | undefined;
   /** With `on`: its pool or client, or its connections, if they have settings that a handler must get, such as a search path. */
@@ -169,4 +179,11 @@ export function callBefore(
   before: (args: readonly unknown[]) => void,
 ): void {
   followCalls(owner, name, (args) => void before(args));
+}
+
+/** The text of a statement that is given to a driver. */
+export function textOf(query: unknown): string {
+  if (typeof query === "string") return query;
+  const { text, sql } = Object(query) as { readonly text?: string; readonly sql?: string };
+  return text ?? sql ?? "";
 }

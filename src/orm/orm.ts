@@ -5,6 +5,7 @@ import { callingTurn, inHandler, inTurn, type HandlerWatch } from "./handler-sco
 import { knex } from "./knex.ts";
 import { kysely } from "./kysely.ts";
 import { mikroOrm } from "./mikro-orm.ts";
+import { followNesting } from "./nesting.ts";
 import type { Connecting, DbWork, OrmKind, PoolUse, Queries } from "./orm-kind.ts";
 import { pgPool } from "./pg-pool.ts";
 import { postgresJs } from "./postgres-js-on.ts";
@@ -34,6 +35,8 @@ export interface Orm extends Pick<
    */
   readonly on?:
     ((tx: Queries, afterCommit: (callback: () => void) => void) => object | Promise<object>) | undefined;
+  /** See `OrmKind.sourceOf`. */
+  readonly source: object | undefined;
   /** See `OrmKind.configured`. */
   configured(): object | undefined;
   /** See `OrmKind.schemaWarning`. */
@@ -78,6 +81,7 @@ export function ormFrom(given: unknown, driver: string): Orm {
   const opened = new WeakMap<object, Opened>();
   return {
     ...kind,
+    source: kind.sourceOf?.(orm),
     configured: () => kind.configured?.(orm),
     schemaWarning: (schema) => kind.schemaWarning?.(orm, schema),
     on: kind.on && ((tx, afterCommit) => kind.onAtOnce?.(orm, tx) ?? on(tx, afterCommit)),
@@ -93,13 +97,14 @@ export function ormFrom(given: unknown, driver: string): Orm {
     poolUse: () => kind.poolUse?.(orm),
     call(tx, db, handler) {
       const call = (): unknown =>
-        inHandler(orm, tx, () => started(handler(kind.lazy === true ? noticing(db, tx) : db)));
+        inHandler(orm, tx, () => handler(kind.lazy === true ? noticing(db, tx) : db));
       const context = opened.get(db)?.context;
       return context === undefined ? call() : context.runInAsyncScope(inTurn, undefined, callingTurn(), call);
     },
     forHandler(db, tx) {
       const transaction = opened.get(db)!;
       const own = kind.forHandler?.(db, tx, transaction.shared) ?? db;
+      if (kind.lazy !== true) followNesting(own);
       opened.set(own, transaction);
       return own;
     },
@@ -112,16 +117,6 @@ interface Opened {
   /** The async context of the ORM's callback. Handlers run in it, as they would by hand. */
   readonly context: AsyncResource | undefined;
   readonly shared: boolean;
-}
-
-/** A lazy query is sent by its `then`. That must be called in the handler's scope, or the query would not count as the handler's. */
-function started(value: unknown): unknown {
-  if (
-    value instanceof Promise ||
-    typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then !== "function"
-  )
-    return value;
-  return new Promise((resolve, reject) => void (value as PromiseLike<unknown>).then(resolve, reject));
 }
 
 /**

@@ -1,6 +1,5 @@
-import { callBefore, hasMethods, hasSettings, type OrmKind } from "./orm-kind.ts";
+import { callBefore, hasMethods, hasSettings, textOf, type OrmKind } from "./orm-kind.ts";
 import { pgClientOn, type PgClientLike } from "./pg-client-on.ts";
-import { textOf } from "./watch-orm.ts";
 
 interface Pool {
   readonly options?: object;

@@ -1,10 +1,11 @@
 import { readFileSync } from "node:fs";
 import { ignore, InboxError } from "../errors.ts";
 import { unwatched } from "../util/unwatched.ts";
+import { plainOf } from "./joined-mark.ts";
 import { hasMethods, NativeQuery, type OrmKind, type Queries } from "./orm-kind.ts";
 
 /** A query of postgres.js. It calls its `handler` when someone waits for it, and never if it is a fragment of another. */
-interface Query extends PromiseLike<unknown> {
+export interface Query extends PromiseLike<unknown> {
   readonly tagged: boolean;
   readonly strings: readonly string[];
   readonly args: readonly unknown[];
@@ -38,7 +39,7 @@ const modifiers = ["options", "isRaw", "forEachFn", "onlyDescribe", "ownParsers"
  */
 export function postgresJsOn(client: PostgresJs, tx: Queries): PostgresJs {
   const handler = (query: Query): void =>
-    void run(client, tx, query).then(ignore, (error) => query.reject(error));
+    void runQuery(client, tx, query).then(ignore, (error) => query.reject(error));
   const redirected = (made: object): Query => {
     const query = made as Query;
     if (isQuery(query)) query.handler = Object.assign(handler, query.handler);
@@ -77,10 +78,11 @@ export function postgresJsOn(client: PostgresJs, tx: Queries): PostgresJs {
   });
 }
 
-const isQuery = (value: unknown): value is Query => value instanceof Promise && "strings" in value;
+/** Whether a value is a query, and not a helper such as `sql(name)`. */
+export const isQuery = (value: unknown): value is Query => value instanceof Promise && "strings" in value;
 
 /** Runs a copy of the query on the transaction's connection. A cursor reads all rows at once, so that its loop may send statements. */
-async function run(client: PostgresJs, tx: Queries, query: Query): Promise<void> {
+export async function runQuery(client: PostgresJs, tx: Queries, query: Query): Promise<void> {
   if (query.streaming === true)
     throw new InboxError(
       "invalid-handler",
@@ -134,8 +136,9 @@ export const postgresJs: OrmKind<PostgresJs, PostgresJs> = {
   isTransaction: () => false,
   connectionOf: (sql) => sql,
   driverOf: () => "postgres",
-  on: (client, tx, work) => work(postgresJsOn(client, tx)),
-  onAtOnce: postgresJsOn,
+  sourceOf: plainOf,
+  on: (client, tx, work) => work(postgresJsOn(plainOf(client), tx)),
+  onAtOnce: (client, tx) => postgresJsOn(plainOf(client), tx),
   // The client is a function, so its calls cannot be watched.
   watch: ignore,
   transaction: () => Promise.reject(new Error("The inbox opens the transactions of postgres.js.")),

@@ -2,8 +2,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { EventEmitter } from "node:events";
 import { invalidOption } from "../errors.ts";
 import { onlyCounts } from "../util/sql-text/statement-kind.ts";
-import { callBefore, hasMethods, type DbWork, type OrmKind } from "./orm-kind.ts";
-import { textOf } from "./watch-orm.ts";
+import { callBefore, hasMethods, textOf, type DbWork, type OrmKind } from "./orm-kind.ts";
 
 interface Transaction {
   readonly invalidated: boolean;

@@ -1,5 +1,6 @@
 import { followCalls } from "./follow-calls.ts";
 import type { Answered } from "./handler-scope.ts";
+import { isJoined } from "./joined-mark.ts";
 import { callBefore, demandOf, hasMethods, type DbWork, type OrmKind, type PgCounts } from "./orm-kind.ts";
 import { loneCall, onlyCounts } from "../util/sql-text/statement-kind.ts";
 
@@ -111,6 +112,8 @@ export const prisma: OrmKind<Client, Transaction> = {
       const { transaction, action = "", args } = request as Request;
       const text = wordFor(action) ?? textOf(args);
       if (transaction?.kind === "itx") return sends(text, transaction.id);
+      // A joined client makes this call again, with the handler's transaction.
+      if (transaction === undefined && isJoined(client)) return;
       // Extensions put other calls into a batch, and those do not come by here.
       if (transaction !== undefined) leaves();
       borrows();
@@ -150,6 +153,7 @@ export const prisma: OrmKind<Client, Transaction> = {
     // The claim is a call. If it was not counted, this version of Prisma works in another way.
     return calls !== undefined && calls.made > 0 && calls.made === calls.succeeded;
   },
+  sourceOf: (client) => client._engine,
   idOf: (tx) => tx[scope]?.txId,
   isNested: (tx) => (tx[scope]?.scopeState?.stack.length ?? 1) > 1,
   poolOf: (client) => client._engineConfig?.adapter?.externalPool ?? undefined,

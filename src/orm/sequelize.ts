@@ -1,4 +1,5 @@
 import type { HandlerWatch } from "./handler-scope.ts";
+import { followNesting } from "./nesting.ts";
 import { callBefore, endingThrough, hasMethods, type DbWork, type OrmKind } from "./orm-kind.ts";
 
 const handler: unique symbol = Symbol("the handler of a transaction");
@@ -36,6 +37,7 @@ export const sequelize: OrmKind<Sequelize, Transaction> = {
     hasMethods(given, "commit", "rollback", "prepareEnvironment") && "sequelize" in given,
   connectionOf: ({ finished, connection }) => (finished === undefined ? connection : undefined),
   watch(db, { borrows, strays }) {
+    followNesting(db);
     callBefore(db.connectionManager, "getConnection", borrows);
     db.addHook("beforeQuery", ({ transaction }, query) =>
       callBefore(query, "run", ([text]) => {

@@ -1,6 +1,7 @@
 import { followCalls } from "./follow-calls.ts";
 import { callingHandler, outsideHandlers, type HandlerWatch } from "./handler-scope.ts";
-import type { Connecting, OrmKind, Sender } from "./orm-kind.ts";
+import { callNesting, nestingMethods, runInOrder } from "./nesting.ts";
+import { textOf, type Connecting, type OrmKind, type Sender } from "./orm-kind.ts";
 import { onlyReads } from "./only-reads.ts";
 
 /** The ORMs and connections whose methods already tell what they do. */
@@ -22,6 +23,7 @@ export function watchOrm(orm: object, kind: OrmKind): void {
     borrows() {
       const tx = running();
       if (tx !== undefined) borrowers.add(tx);
+      tx?.borrows?.();
     },
     sends(text, id) {
       const tx = callingHandler(orm);
@@ -46,7 +48,11 @@ export const noticing = (db: object, tx: HandlerWatch): object =>
       if (typeof value !== "function" || name === "constructor") return value;
       // Kysely's methods need the real object. Unlike `bind`, a proxy keeps the members of a function, such as those of `db.fn`.
       return new Proxy(value, {
-        apply: (method, _this, args): unknown => Reflect.apply(method, target, args),
+        apply(method, _this, args): unknown {
+          const call = (given: unknown[]): unknown => Reflect.apply(method, target, given);
+          if (!nestingMethods.has(name)) return call(args);
+          return callNesting(call, withCallback(args), (inner) => noticing(inner, tx));
+        },
       });
     },
     apply(target, _this, args) {
@@ -54,6 +60,12 @@ export const noticing = (db: object, tx: HandlerWatch): object =>
       return Reflect.apply<unknown, unknown[], unknown>(target as () => unknown, undefined, args);
     },
   });
+
+/** Prisma would run the array form of `$transaction` outside the handler's transaction. */
+function withCallback(args: unknown[]): unknown[] {
+  const [queries] = args;
+  return Array.isArray(queries) ? args.with(0, () => runInOrder(queries)) : args;
+}
 
 /** The connections that an ORM uses for a transaction of the inbox, each with that ORM. Several ORMs may share a pool. */
 const inTransaction = new WeakMap<object, { readonly orm: object }>();
@@ -94,11 +106,4 @@ function watchSender([connection, method]: Sender): void {
     // This includes handlers that have ended: their statements would run behind the COMMIT or ROLLBACK.
     if (holder !== undefined) return callingHandler(holder.orm)?.sends(textOf(query));
   });
-}
-
-/** The text of a statement that is given to a driver. */
-export function textOf(query: unknown): string {
-  if (typeof query === "string") return query;
-  const { text, sql } = Object(query) as { readonly text?: string; readonly sql?: string };
-  return text ?? sql ?? "";
 }

@@ -5,7 +5,7 @@ import { watchStorage, type WatchStorage } from "../orm/handler-scope.ts";
 
 /** A statement, `quarantine(…)` or `retryIn(…)` that a handler has built. */
 export interface BuiltWork {
-  readonly kind: "statement" | "quarantine" | "retryIn";
+  readonly kind: "statement" | "quarantine" | "retryIn" | "ignored";
   readonly place: Place;
   /** The text of a statement. */
   text: string;
@@ -52,6 +52,8 @@ export class WorkWatch {
   isOpen = true;
   /** Called when the handler sends a statement through a pool that `watchPool` was given. */
   onPoolUse: ((use: PoolUse) => void) | undefined;
+  /** Called when the handler asks such a pool for a connection. */
+  onBorrow: ((pool: object) => void) | undefined;
   /** Called with the answer when the handler calls `process` or `processBatch`. */
   onCall: ((answer: Promise<unknown>) => void) | undefined;
   /** Set if the transaction has locked a stored message, or will keep one. An erasure that the handler calls must know that. */
@@ -64,6 +66,11 @@ export class WorkWatch {
     // Otherwise the work of an inner handler would count as that of the handler that called the inbox.
     this.#follows = kind === "following" || openWatch() !== undefined;
     if (this.#follows) watching.followers++;
+  }
+
+  /** Whether it sees what the handler does after an `await`. */
+  get follows(): boolean {
+    return this.#follows;
   }
 
   run<T>(handler: () => T): T {
@@ -87,6 +94,17 @@ export class WorkWatch {
     // The next handler of a shared transaction begins before the tick.
     watching.willRest = true;
     process.nextTick(rest);
+  }
+}
+
+/** Runs work that no handler's watch sees. */
+export function withoutWatch<T>(work: () => T): T {
+  const outer = watching.current;
+  watching.current = undefined;
+  try {
+    return watching.storage.run(undefined as never, work);
+  } finally {
+    watching.current = outer;
   }
 }
 

@@ -10,6 +10,7 @@ import {
   createAdmin,
   defineConsumer,
   formats,
+  ignored,
   ndjson,
   postgres,
   quarantine,
@@ -58,6 +59,7 @@ const deeds: Record<string, [isCommitted: boolean, act: (entry: string, context:
   "answers 503": [false, answers(503)],
   "returns retryIn": [false, afterWriting(() => retryIn(1))],
   "returns quarantine": [false, afterWriting(() => quarantine("It is wrong."))],
+  "returns ignored": [false, afterWriting(() => ignored("No such team."))],
   "returns an error": [false, afterWriting(() => new Error("It went wrong."))],
   throws: [false, afterWriting(() => Promise.reject(new Error("It went wrong.")))],
   "drops a statement": [false, afterWriting((_, entry) => void book(entry))],
@@ -230,8 +232,8 @@ const ways: Record<string, Way> = {
   "dry run": {
     request: "none",
     async bring(scene) {
-      const { answer, effects } = await payments(scene).dryRun(given);
-      return { isCommitted: answer.kind === "done", effects: effects.length };
+      const { answer, statements, effects } = await payments(scene).dryRun(given);
+      return { isCommitted: answer.kind === "done" && statements.length > 0, effects: effects.length };
     },
   },
   replay: {

@@ -1,13 +1,16 @@
 import { notesOf } from "../../message/create-message.ts";
 import { publish } from "../../observe/events.ts";
-import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
+import type { BeginOptions, LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import { areAllOver } from "../calls/begin-limit.ts";
+import { isNested } from "../calls/lane-limit.ts";
 import type { Batch } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { Way } from "../sharing/sharing.ts";
 import { lineQuestion } from "../stored-webhooks/give-way.ts";
 import type { Lane } from "../worker/lanes.ts";
 import type { KeyTurn } from "./key-turn.ts";
+import { LastConnection } from "./last-connection.ts";
+import type { TransactionEnd } from "./transaction-end.ts";
 
 /**
  * How long a shared transaction waits for a lock. It holds the rows of many messages in no order, so it can deadlock where each handler
@@ -20,13 +23,17 @@ interface Beginning {
   readonly lane: Lane | undefined;
   /** Set if the transaction must lock the keys of the batch. */
   readonly turn: KeyTurn | undefined;
+  readonly end: TransactionEnd;
 }
 
-/** Begins the transaction of a batch. Rejects without one if all its callers have given up by the time that there is a connection. */
+/**
+ * Begins the transaction of a batch. Rejects with `notWanted` if all its callers have given up by the time that there is a connection, or if
+ * that connection must stay free.
+ */
 export function beginBatch(
   context: LaneContext,
   batch: Batch,
-  { way, lane, turn }: Beginning,
+  { way, lane, turn, end }: Beginning,
 ): Promise<LaneTransaction> {
   const { store, name, settings, signal } = context;
   publish("begun", { consumer: name.consumer, size: batch.length });
@@ -34,11 +41,17 @@ export function beginBatch(
   const workLockTimeoutMs = way.shared ? sharedLockWaitMs : undefined;
   const { limit } = batch[0]!;
   limit?.reached("connecting");
+  const last = LastConnection.of(store);
+  // A call from a handler is what the last connection is kept for, and a chain has its connection already.
+  const mayTakeLast = isNested() || lane?.chain.open === true;
+  const hasRoom = (): boolean => mayTakeLast || last.hasRoom || signal?.aborted === true;
   const isWanted = (): boolean => {
     limit?.reached("connected");
-    return !areAllOver(batch);
+    if (areAllOver(batch) || !hasRoom()) return false;
+    last.count(end);
+    return true;
   };
-  return store.begin(name, {
+  const options: BeginOptions = {
     isWanted,
     isolation,
     claimLockTimeoutMs,
@@ -50,5 +63,7 @@ export function beginBatch(
     keys: turn?.locks,
     line: lineQuestion(context, batch),
     signal,
-  });
+  };
+  if (hasRoom()) return store.begin(name, options);
+  return last.untilRoom(() => !hasRoom() && !areAllOver(batch)).then(() => store.begin(name, options));
 }

@@ -9,7 +9,7 @@ import { readPayloads } from "../attempt/read-payloads.ts";
 import { firstFailed, runHandlers, type Stage } from "../handlers/run-handlers.ts";
 import { isStoreAway, kindOfError, type ErrorClass } from "../failure/classify-error.ts";
 import { SecondLook } from "../handlers/dropped-work.ts";
-import { isQuarantine, isRetryIn, type Handler } from "../handler.ts";
+import { isIgnoredResult, isQuarantine, isRetryIn, type Handler } from "../handler.ts";
 import type { Given } from "../inbox.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -144,6 +144,7 @@ async function dryRunOnce(
       return end(failed(context, new InboxError("invalid-handler", text)));
     }
     if (failure instanceof SecondLook) return "again";
+    if (isIgnoredResult(failure)) return { answer: { kind: "done" }, statements: [], effects: [] };
     if (failure !== undefined) return end(answerOf(context, failure));
     return end(tried.result === undefined ? { kind: "done" } : { kind: "done", result: tried.result });
   } catch (error) {

@@ -4,8 +4,10 @@ import { isRejected, type Message, type Received } from "../../message/message.t
 import { validateData } from "../../message/schema.ts";
 import { userTransaction } from "../../store/drivers/user-transaction.ts";
 import { unexpectedRows, type BuiltStatement } from "../../store/statement.ts";
-import { isQuarantine, isRetryIn, statementsOf } from "../handler.ts";
+import { rollsBack, statementsOf } from "../handler.ts";
 import { controlIn, endsTransaction } from "../../util/sql-text/transaction-control.ts";
+import { callAsTask } from "../handlers/running-handler.ts";
+import { CallersRun } from "./callers-run.ts";
 import { announce } from "../report/announce.ts";
 import { joinedClaiming } from "../claim/claiming.ts";
 import { quarantineDoubtful } from "../failure/quarantine-doubtful.ts";
@@ -70,15 +72,18 @@ export async function processInTransaction<Result>(
     if (keepResults || protect.kind === "versions" || route?.historyMs !== undefined)
       await joined.rememberRole();
     const watch = context.dropped.watch(true);
+    const run = new CallersRun();
     let value: Result | undefined;
     let statements: readonly BuiltStatement[] | undefined;
     try {
-      value = await watch.run(() => work(message));
-      if (isRetryIn(value) || isQuarantine(value)) throw new InboxError("invalid-handler", cannotPutOff);
+      value = (await watch.run(() => callAsTask(run, watch.follows, () => work(message)))) as Result;
+      if (rollsBack(value)) throw new InboxError("invalid-handler", cannotPutOff);
       statements = statementsOf(hasPromises(value) ? await Promise.all(value) : value);
     } finally {
       watch.close();
+      run.state = "committed";
     }
+    if (run.fault !== undefined) throw run.fault;
     if (statements !== undefined && statements.length > 0) {
       await runStatements(tx, statements);
       value = undefined;
@@ -107,7 +112,7 @@ const pauseUnknown =
 const seePause = "Call it at the start of the transaction, or leave a connection of the pool free.";
 
 const cannotPutOff =
-  "The work of processInTransaction returned retryIn(…) or quarantine(…), but the inbox cannot roll back your transaction. Roll back. " +
+  "The work of processInTransaction returned ignored(…), retryIn(…) or quarantine(…), but the inbox cannot roll back your transaction. Roll back. " +
   "To fail the message, throw an error, or use inbox.process.";
 
 /** Runs the statements that the work returned, in the caller's transaction. */

@@ -3,6 +3,8 @@ import { hasCode } from "../../errors.ts";
 import { isOutOfDate } from "../../store/drivers/pending.ts";
 import { KeyHeld } from "../../store/transaction/key-locks.ts";
 import { delayAfter, type Delays } from "../../util/back-off.ts";
+import { isIgnoredResult } from "../handler.ts";
+import { afterIgnored } from "./after-ignored.ts";
 import { blameOf } from "./blame.ts";
 import { OutOfTurn } from "../handlers/turns.ts";
 import { classifyError, isStoreAway, kindOfError } from "./classify-error.ts";
@@ -45,6 +47,8 @@ export async function afterRollback(
     failUncounted(context, batch, failure);
     return [];
   }
+  if (isIgnoredResult(failure))
+    return batch.length > 1 ? split(context, batch, blame) : afterIgnored(context, batch[0]!, failure);
   const kind = kindOfError(failure, settings.classifyError);
   if (kind === "conflict" && batch.length > 1 && !isOutOfDate(failure)) {
     context.pace.conflicted(batch.length, begun);

@@ -67,6 +67,7 @@ export function kindOfError(error: unknown, classifier?: ErrorClassifier): Error
 /** The fields by which HTTP clients report a timeout without a network code. */
 interface ClientError {
   readonly name?: unknown;
+  readonly message?: unknown;
   readonly type?: unknown;
   readonly detail?: unknown;
   readonly error?: ClientError;
@@ -75,6 +76,10 @@ interface ClientError {
 
 const isSignalTimeout = (reason: unknown): boolean =>
   reason instanceof DOMException && reason.name === "TimeoutError";
+
+/** In older versions of Stripe's SDK, `type` is the name of the class, which a minifier changes. */
+const isStripeConnectionError = (error: ClientError): boolean =>
+  error.type === "StripeConnectionError" || ("rawType" in error && error.detail !== undefined);
 
 /** The name `TimeoutError` is not enough, because libraries also use it for work that one message makes slow. */
 function isUnansweredRequest(link: unknown): boolean {
@@ -91,12 +96,14 @@ function isUnansweredRequest(link: unknown): boolean {
     // axios
     if (["ERR_CANCELED", "TimeoutError"].includes(codeOf(link)))
       return isSignalTimeout(error.config?.signal?.reason);
-    // OpenAI's SDK sets no name.
+    // OpenAI's SDK sets no name, and a minifier renames its class.
     if (error.constructor.name === "APIConnectionTimeoutError") return true;
+    if (error.message === "Request timed out." && "status" in error && "headers" in error)
+      return error.status === undefined;
     // node-fetch 2
     if (error.name === "FetchError") return error.type === "request-timeout" || error.type === "body-timeout";
     return (
-      error.type === "StripeConnectionError" &&
+      isStripeConnectionError(error) &&
       [...causes(error.detail)].some((cause) => networkCodes.has(codeOf(cause)))
     );
   } catch {
@@ -110,8 +117,8 @@ function isNetworkFailure(link: unknown): boolean {
   const hasCause = (error: unknown, except = ""): boolean =>
     [...causes(error)].map(codeOf).some((code) => code !== except && networkCodes.has(code));
   // Stripe's SDK gives its own timeout this code.
-  const { type, detail } = link as ClientError;
-  return hasCause(link) || (type === "StripeConnectionError" && hasCause(detail, "ETIMEDOUT"));
+  const error = link as ClientError;
+  return hasCause(link) || (isStripeConnectionError(error) && hasCause(error.detail, "ETIMEDOUT"));
 }
 
 const errorClasses: readonly ErrorClass[] = ["permanent", "conflict", "environment", "failure"];

@@ -2,7 +2,7 @@ import { ignore, InboxError } from "../../errors.ts";
 import type { Message } from "../../message/message.ts";
 import { refuseOption } from "../../message/refuse-option.ts";
 import { markWaiter } from "../../util/awaited.ts";
-import { isQuarantine, isRetryIn, type HandlerContext } from "../handler.ts";
+import { rollsBack, type HandlerContext } from "../handler.ts";
 
 /** What `around` gets: the handler's context, and its messages. */
 export interface AroundContext<Db = unknown> extends HandlerContext<Db> {
@@ -43,7 +43,7 @@ export async function callAround(
   };
   try {
     const own: unknown = await around(context, next);
-    if (isRetryIn(own) || isQuarantine(own)) return own;
+    if (rollsBack(own)) return own;
   } finally {
     ended = true;
   }

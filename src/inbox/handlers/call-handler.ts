@@ -1,14 +1,16 @@
 import { ignore, InboxError } from "../../errors.ts";
 import type { Message } from "../../message/message.ts";
+import { tasks } from "../../orm/handler-scope.ts";
 import type { WorkWatch } from "../../store/built-work.ts";
 import type { BuiltStatement } from "../../store/statement.ts";
 import { isThenable } from "../../util/is-thenable.ts";
 import { within } from "../../util/within.ts";
 import { shortWaitMs } from "../attempt/key-turn.ts";
+import { LastConnection } from "../attempt/last-connection.ts";
 import { obstacles } from "../sharing/handler-profile.ts";
 import { callAround } from "./around.ts";
 import type { SealedOutbox } from "./handler-outbox.ts";
-import { isQuarantine, isRetryIn, statementsOf, type HandlerContext } from "../handler.ts";
+import { rollsBack, statementsOf, type HandlerContext } from "../handler.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
 import { markWaiter } from "../../util/awaited.ts";
@@ -16,6 +18,7 @@ import { controlIn, endsTransaction } from "../../util/sql-text/transaction-cont
 import { commitCallback } from "./after-commit.ts";
 import { Blame } from "../failure/blame.ts";
 import type { Stage } from "./run-handlers.ts";
+import { callAsTask, RunningHandler } from "./running-handler.ts";
 import { SealedTx } from "./sealed-tx.ts";
 import { OutOfTurn } from "./turns.ts";
 import { isNotTaken, leavesNoTrace } from "./ignoring.ts";
@@ -43,14 +46,15 @@ export const mustRunAlone: unique symbol = Symbol("must run alone");
  */
 export async function callHandler<Subject>(
   context: LaneContext,
-  { tx, interrupt, statements, turns, callbacks, way, profile, inHand }: Stage,
+  { tx, interrupt, statements, turns, callbacks, way, profile, inHand, end }: Stage,
   { handler, subject, item, first, outbox, turn }: HandlerCall<Subject>,
 ): Promise<unknown> {
   const { orm, around, log, transactions } = context.settings;
   const unasked = way.plain !== undefined;
   const mayOverlap = transactions === "shared";
   const use = unasked ? "refused" : mayOverlap ? "watched" : "free";
-  const sealed = new SealedTx({ transaction: tx, outbox, log, turns, turn, use });
+  const onBorrow = (pool?: object): void => noteBorrow(context, interrupt, pool);
+  const sealed = new SealedTx({ transaction: tx, outbox, log, turns, turn, use, onBorrow });
   const isBatch = Array.isArray(subject);
   const tenant = isBatch ? anyTenant(subject as readonly Message[]) : (subject as Message).tenant;
   outbox.call = { context, tx: sealed, item, tenant, isBatch };
@@ -66,9 +70,12 @@ export async function callHandler<Subject>(
   };
   const watch = context.dropped.watch(!unasked, inHand);
   watch.inHand = inHand;
+  watch.onBorrow = onBorrow;
   watch.onPoolUse = context.dropped.watchOf(context.store.driver.pool);
   if (way.shared && item !== undefined) watch.onCall = (answer) => void giveWayTo(answer, watch, interrupt);
-  const run = (db: unknown): unknown => watch.run(() => runWith(db));
+  const own = new RunningHandler({ tx: sealed, orm, log, afterCommit, end });
+  const isFollowed = watch.follows || orm !== undefined;
+  const run = (db: unknown): unknown => watch.run(() => callAsTask(own, isFollowed, () => runWith(db)));
   const runWith = (db: unknown): unknown => {
     // For many handlers, one signal is cheaper than a getter each.
     const given =
@@ -92,7 +99,7 @@ export async function callHandler<Subject>(
     if (obstacle !== undefined && unasked) {
       sealed.abandon();
       if (isThenable(value)) context.sharing.abandon(item!, value);
-      return mustRunAlone;
+      return runAlone(own);
     }
     if (isThenable(value)) {
       sealed.watch();
@@ -100,12 +107,13 @@ export async function callHandler<Subject>(
     }
     if (orm?.flush !== undefined) await interrupt.race(orm.call(sealed, db!, orm.flush) as Promise<void>);
   } catch (thrown) {
+    own.finish("failed");
     throw new Blame(thrown ?? new Error("The handler threw nothing at all."), item);
   } finally {
     watch.close();
     running = Math.max(sealed.seal(), outbox.seal());
   }
-  if (isRetryIn(value) || isQuarantine(value)) throw new Blame(value, item);
+  if (rollsBack(value)) throw new Blame(value, item);
   const byOrm = tx.db !== undefined;
   if (running === 0 && (byOrm || (sealed.touched && !sealed.used))) {
     // A handler that catches the error of a Promise.all leaves the other calls running. They count if nothing follows them.
@@ -114,21 +122,26 @@ export async function callHandler<Subject>(
     // An ORM needs several promises to get from a call to its statement. They have all run by the next tick.
     await new Promise(nextTick);
     running = sealed.late;
+  } else if (running === 0 && tasks.areWanted) {
+    await new Promise(nextTick);
+    running = own.late;
   }
+  own.finish("succeeded");
   if (running > 0) throw new Blame(floatingQuery(running), item);
   if (sealed.fault !== undefined) throw new Blame(sealed.fault, item);
-  if (tx.db !== undefined && orm?.isNested?.(tx.db) === true) throw new Blame(leftNested(), item);
+  if (own.openTransactions > 0 || (tx.db !== undefined && orm?.isNested?.(tx.db) === true))
+    throw new Blame(leftNested(), item);
   const returned = returnedStatements(value, item);
   context.usage.settled(sealed.used || outbox.asked > 0 || returned !== undefined, sealed.touched);
   // What a handler does through such an ORM is not seen here, so it never runs beside others.
   if (mayOverlap && !byOrm) profile.note(sealed.atOnce ? undefined : obstacles.waits);
   else if (transactions === "auto" && obstacle === undefined && typeof item?.handler === "function") {
-    if (!profile.noteReturned(returned ?? [], way.plain) && unasked) return mustRunAlone;
+    if (!profile.noteReturned(returned ?? [], way.plain) && unasked) return runAlone(own);
   }
   const healthy = !(byOrm || sealed.used) || tx.healthy(byOrm || sealed.failed !== undefined);
   if (healthy !== true && !(await healthy)) throw new Blame(swallowedError(sealed.failed), item);
   if (sealed.overlooked !== undefined) throw new Blame(sealed.overlooked, item);
-  if (context.dropped.isInDoubt(watch, returned)) return mustRunAlone;
+  if (context.dropped.isInDoubt(watch, returned)) return runAlone(own);
   const ran = watch.built && [...sealed.texts, ...(returned ?? []).map(({ text }) => String(text))];
   const dropped =
     context.dropped.faultOf(watch, item ?? first, ran) ??
@@ -152,6 +165,23 @@ export async function callHandler<Subject>(
 }
 
 markWaiter(callHandler);
+
+/** The transaction may commit, but without this handler's work. */
+function runAlone(run: RunningHandler): typeof mustRunAlone {
+  run.finish("failed");
+  return mustRunAlone;
+}
+
+/** `pool`: the one that a handler has asked for a connection. `undefined` for the pool of its ORM. */
+function noteBorrow(
+  { store, settings }: LaneContext,
+  interrupt: Stage["interrupt"],
+  pool: object | undefined,
+): void {
+  const isOwn =
+    pool === undefined ? store.lanePool !== undefined : pool === (store.lanePool ?? store.driver).pool;
+  if (isOwn) LastConnection.of(store).borrow(settings.log, (error) => interrupt.end(error));
+}
 
 /**
  * A handler's call of the inbox runs in another transaction, and may need a row that a neighbour in this shared one has locked. PostgreSQL

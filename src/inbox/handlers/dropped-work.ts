@@ -35,6 +35,7 @@ export class DroppedWork {
   readonly #lookedAt = new WeakSet<object>();
   #followed = 0;
   #mayBeQuick = true;
+  #isPoolWatched = false;
   #onPoolUse: WorkWatch["onPoolUse"];
 
   constructor(settings: Settings) {
@@ -98,6 +99,9 @@ export class DroppedWork {
 
   /** Returns a function that warns when a handler writes through the pool of its own store, if the rules ask for that. */
   watchOf(pool: object | undefined): WorkWatch["onPoolUse"] {
+    // `LastConnection` needs to know when an ORM asks this pool for a connection.
+    if (pool !== undefined && this.#settings.orm !== undefined && !this.#isPoolWatched) watchPool(pool);
+    this.#isPoolWatched = true;
     if (pool === undefined || !this.#settings.rules.watchesPool) return undefined;
     if (this.#onPoolUse !== undefined) return this.#onPoolUse;
     watchPool(pool);

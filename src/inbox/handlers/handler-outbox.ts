@@ -228,6 +228,7 @@ export function collectEffects({ producer, headers, gate, check }: GatedSettings
           const derived = givenId === undefined || givenId === null;
           add({ index, position: own.asked, effect, derived, call: own.call });
           own.asked++;
+          own.call?.tx.askedForEffect();
           return id;
         },
       };

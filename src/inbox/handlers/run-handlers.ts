@@ -17,6 +17,7 @@ import type { Claimed } from "../claim/claiming.ts";
 import { Blame } from "../failure/blame.ts";
 import type { Interrupt } from "./interrupt.ts";
 import type { Readable, Unreadable } from "../attempt/read-payloads.ts";
+import type { TransactionEnd } from "../attempt/transaction-end.ts";
 import { sendEffects, sent } from "./send-effects.ts";
 import { sendResults } from "./send-results.ts";
 import { superviseOrm } from "./supervise-orm.ts";
@@ -59,12 +60,14 @@ export interface Stage {
   readonly way: Way;
   readonly profile: HandlerProfile;
   readonly inHand: InHand | undefined;
+  /** Missing if the transaction never commits. */
+  readonly end?: TransactionEnd | undefined;
 }
 
 /** Runs the handlers of a batch. Throws a `Blame` for the first that fails. */
 export async function runHandlers(
   context: LaneContext,
-  { tx, interrupt, way = ownWay }: Pick<Stage, "tx" | "interrupt"> & { readonly way?: Way },
+  { tx, interrupt, end, way = ownWay }: Pick<Stage, "tx" | "interrupt" | "end"> & { readonly way?: Way },
   readable: Readable,
 ): Promise<Ran> {
   const statements: SentStatement[] = [];
@@ -86,6 +89,7 @@ export async function runHandlers(
     way,
     profile,
     inHand: inHandOf(context, items),
+    end,
   };
   try {
     let done: Done;

@@ -1,5 +1,6 @@
 import { hasCode } from "../../errors.ts";
 import type { SealedOutbox } from "./handler-outbox.ts";
+import type { HandlerWrites, Ticks, Write } from "./handler-writes.ts";
 import type { SavepointCommand, SavepointUse } from "../../util/sql-text/transaction-control.ts";
 
 /**
@@ -8,14 +9,16 @@ import type { SavepointCommand, SavepointUse } from "../../util/sql-text/transac
  */
 export class Savepoints {
   readonly #outbox: SealedOutbox;
+  readonly #writes: HandlerWrites;
   /** Innermost last. `asked`: how many effects the handler had asked for before it. */
-  readonly #open: { readonly name: string; readonly asked: number }[] = [];
+  readonly #open: { readonly name: string; readonly asked: number; readonly ticks: Ticks }[] = [];
   /** How many texts that make a savepoint have no answer yet. */
   #coming = 0;
   /** How many effects the handler had asked for when a statement aborted the transaction. Later ones report that failure, and stay. */
   #abortedAt: number | undefined;
 
-  constructor(outbox: SealedOutbox) {
+  constructor(outbox: SealedOutbox, writes: HandlerWrites) {
+    this.#writes = writes;
     this.#outbox = outbox;
   }
 
@@ -42,22 +45,26 @@ export class Savepoints {
     const { asked } = this.#outbox;
     const makes = has(use, "savepoint") ? 1 : 0;
     this.#coming += makes;
+    const sent = this.#writes.sent("");
+    this.#writes.expectRollbacks();
     return (error) => {
       this.#coming -= makes;
       // In an aborted transaction, no statement ran.
       if (hasCode(error, "25P02")) return;
       for (const { command, name } of use) {
         // Of several statements in a text, a later one may have failed.
-        if (command === "savepoint") this.#open.push({ name, asked });
-        else if (error === undefined) this.#leave(name, command === "rollback", asked);
+        if (command === "savepoint") this.#open.push({ name, asked, ticks: this.#writes.savepoint(sent) });
+        else if (error === undefined) this.#leave(name, command === "rollback" ? sent : undefined, asked);
       }
     };
   }
 
-  #leave(name: string, undone: boolean, asked: number): void {
+  #leave(name: string, rollback: Write | undefined, asked: number): void {
+    const undone = rollback !== undefined;
     const at = this.#open.findLastIndex((savepoint) => savepoint.name === name);
     // A savepoint that the handler has not made is older than all of its own, and than all of its effects.
     if (undone) this.#outbox.drop(this.#open[at]?.asked ?? 0, Math.min(asked, this.#abortedAt ?? asked));
+    if (undone && at >= 0) this.#writes.rolledBack(rollback, this.#open[at]!.ticks);
     this.#abortedAt = undefined;
     this.#open.length = undone ? at + 1 : Math.max(at, 0);
   }

@@ -8,6 +8,7 @@ import { refuseStatementsIn } from "../../store/fragments.ts";
 import { unexpectedRows, type QueryResult, type Statement } from "../../store/statement.ts";
 import type { HandlerTx } from "../handler.ts";
 import type { SealedOutbox } from "./handler-outbox.ts";
+import { HandlerWrites } from "./handler-writes.ts";
 import { Savepoints } from "./savepoints.ts";
 import { controlIn, endsTransaction, type SavepointUse } from "../../util/sql-text/transaction-control.ts";
 import { OutOfTurn, type Turns } from "./turns.ts";
@@ -23,6 +24,8 @@ export interface SealedTxParts {
   readonly turn: number;
   /** `refused`: the transaction is shared unasked, so the handler may only return statements. `watched`: `atOnce` is needed. */
   readonly use: "free" | "refused" | "watched";
+  /** Called when the handler's ORM asks its pool for another connection. */
+  readonly onBorrow: () => void;
 }
 
 /** A handler's `tx`, which notes how it is used. */
@@ -42,9 +45,8 @@ export class SealedTx implements HandlerTx, HandlerWatch {
   #abandoned = false;
   #late = 0;
   #savepoints: Savepoints | undefined;
-  /** One function for all statements that the ORM sends itself. */
-  #answered: Answered | undefined;
-  /** How many of those have no answer yet, and who waits for that. */
+  readonly #writes = new HandlerWrites();
+  /** How many statements that the ORM has sent itself have no answer yet, and who waits for that. */
   #ofOrm = 0;
   #onOrmIdle: (() => void) | undefined;
 
@@ -72,6 +74,7 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     this.#used = true;
     this.#running++;
     const answer = transaction.query<Row>(statement);
+    const write = use === undefined ? this.#writes.sent(String(statement.text)) : undefined;
     if (use !== undefined) {
       const answered = this.#ownSavepoints.sent(use);
       answer.then(() => answered(), answered);
@@ -83,6 +86,7 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     answer.then(
       () => {
         this.#running--;
+        if (write !== undefined) this.#writes.succeeded(write);
         this.watch();
       },
       (error: unknown) => {
@@ -114,7 +118,7 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     }
     // The driver refuses a text that is not a string.
     const { ends, savepoints: use } = controlIn(String(text));
-    if (ends) throw this.#refused(endsTransaction);
+    if (ends) throw this.refuse(endsTransaction);
     // Handlers often give their savepoints the same name. A transaction that an earlier message has aborted would
     // work again from that message's savepoint, and everything since then would be lost.
     if (use !== undefined && this.#ownSavepoints.lacksOneFor(use, this.#parts.turn === 0))
@@ -124,7 +128,7 @@ export class SealedTx implements HandlerTx, HandlerWatch {
   }
 
   /** Also fails the message if the handler never sees this error: Knex's `rollback()` resolves. */
-  #refused(reason: string): InboxError {
+  refuse(reason: string): InboxError {
     return (this.#fault ??= new InboxError("invalid-handler", reason));
   }
 
@@ -136,10 +140,11 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     const use = this.#allow(text);
     this.#used = true;
     this.#ofOrm++;
-    if (use === undefined) return (this.#answered ??= (error) => this.#ormAnswered(error));
-    const answered = this.#ownSavepoints.sent(use);
+    const answered = use && this.#ownSavepoints.sent(use);
+    const write = this.#writes.sent(String(text));
     return (error) => {
-      answered(error);
+      if (answered !== undefined) answered(error);
+      else if (error === undefined) this.#writes.succeeded(write);
       this.#ormAnswered(error);
     };
   }
@@ -154,8 +159,17 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     return this.#ofOrm === 0 ? undefined : new Promise((resolve) => (this.#onOrmIdle = resolve));
   }
 
+  borrows(): void {
+    this.#parts.onBorrow();
+  }
+
+  /** Called when the handler has asked its outbox for an effect. A rollback to a savepoint drops that too. */
+  askedForEffect(): void {
+    this.#writes.succeeded(this.#writes.sent(undefined));
+  }
+
   leaves(): never {
-    throw this.#refused(leavesTransaction);
+    throw this.refuse(leavesTransaction);
   }
 
   strays(text: string): void {
@@ -164,7 +178,7 @@ export class SealedTx implements HandlerTx, HandlerWatch {
   }
 
   get #ownSavepoints(): Savepoints {
-    return (this.#savepoints ??= new Savepoints(this.#parts.outbox));
+    return (this.#savepoints ??= new Savepoints(this.#parts.outbox, this.#writes));
   }
 
   /** Takes note of a statement that the handler has returned. Nothing is committed if it fails. */
@@ -209,6 +223,10 @@ export class SealedTx implements HandlerTx, HandlerWatch {
     this.#abandoned = true;
   }
 
+  get isAbandoned(): boolean {
+    return this.#abandoned;
+  }
+
   get ended(): boolean {
     return this.#sealed;
   }
@@ -239,7 +257,9 @@ export class SealedTx implements HandlerTx, HandlerWatch {
 
   /** An error that fails the message even if the handler has caught it. */
   get fault(): InboxError | undefined {
-    return this.#fault;
+    return (
+      this.#fault ?? (this.#writes.hasLostOne ? new InboxError("handler-failed", undidNeighbour) : undefined)
+    );
   }
 
   /** The error of a statement that the handler has not awaited. If the driver refused it, the transaction would commit without it. */
@@ -269,14 +289,18 @@ const queryObject = (text: string | Statement, values: readonly unknown[] | unde
 const noSavepoint =
   "The handler rolls back to a savepoint, but it has none: the savepoint failed, was released, or belongs to another message.";
 
+const undidNeighbour =
+  "A nested transaction rolled back, and undid a write that another task of the handler had made meanwhile. So nothing is committed. " +
+  "Await the transaction before or after the other writes, and not beside them.";
+
 const usedTooLate =
   "A handler used its transaction after it had settled or was interrupted. That statement was not run.";
 
 const readsOutside =
-  "A handler ran a query through the ORM outside its transaction. It does not see the handler's changes, and is not rolled back with them. Use the db that the handler gets.";
+  "A handler ran a query through the ORM outside its transaction. It does not see the handler's changes, and is not rolled back with them. Use the db that the handler gets, or joined(…).";
 
 const leavesTransaction =
-  "A handler used the ORM outside its transaction. Such a change would stay if the handler runs again. Use the db that the handler gets.";
+  "A handler used the ORM outside its transaction. Such a change would stay if the handler runs again. Use the db that the handler gets, or joined(…).";
 
 /** Rejects the call. If nothing awaits it, the process does not end. */
 function rejected(error: InboxError): Promise<never> {

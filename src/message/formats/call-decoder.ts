@@ -73,7 +73,7 @@ function isOutage(error: unknown): boolean | undefined {
         status ?? statusCode ?? response?.status ?? response?.statusCode ?? $metadata?.httpStatusCode;
       if (typeof http !== "number") continue;
       // @kafkajs/confluent-schema-registry says this if no registry has answered, with status 400 for a network error.
-      if (name === "ResponseError" && /^\S* - Error, status \d/.test(String(message))) return true;
+      if (/^\S* - Error, status \d/.test(String(message))) return true;
       return http >= 500 || [401, 403, 407, 408, 429].includes(http) || name === "ThrottlingException";
     }
   } catch {

@@ -1,4 +1,5 @@
 import { invalidOption, type InboxError } from "../../errors.ts";
+import { plainOf } from "../../orm/joined-mark.ts";
 import { hasMethods } from "../../orm/orm-kind.ts";
 import { kindOf } from "../../orm/orm.ts";
 import type { Driver } from "./driver.ts";
@@ -9,7 +10,8 @@ import type { PostgresJsLike } from "./postgres-js-client.ts";
 import { describeGiven, otherClientOf, shapeOf } from "./shapes.ts";
 
 /** The driver for a pool of `pg` or a client of `postgres`. Throws `invalid-option` for anything else, saying what to give. */
-export function driverFor(given: unknown, options: PgDriverOptions = {}): Driver {
+export function driverFor(pool: unknown, options: PgDriverOptions = {}): Driver {
+  const given = plainOf(pool);
   const shape = shapeOf(given);
   switch (shape) {
     case "pg pool":

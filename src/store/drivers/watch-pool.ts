@@ -1,5 +1,5 @@
 import { ignore } from "../../errors.ts";
-import { textOf } from "../../orm/watch-orm.ts";
+import { textOf } from "../../orm/orm-kind.ts";
 import { replaced, unwatched } from "../../util/unwatched.ts";
 import { openWatch } from "../built-work.ts";
 
@@ -36,6 +36,7 @@ const watchQueries = (
     name,
     (method) =>
       function (...args) {
+        if (!where.isOnClient) openWatch()?.onBorrow?.(where.pool);
         openWatch()?.onPoolUse?.({ ...where, text: textOf(args[0]), trace: () => new Error() });
         return method.apply(this, args);
       },
@@ -63,6 +64,7 @@ function watchPg(pool: object): void {
     "connect",
     (connect) =>
       function (...args) {
+        openWatch()?.onBorrow?.(pool);
         const taken = connect.apply(this, args);
         const isOfHandler = taken instanceof Promise && openWatch()?.onPoolUse !== undefined;
         return isOfHandler ? (taken as Promise<PgClient>).then(watchClient) : taken;
@@ -94,6 +96,7 @@ function watchPostgresJs(sql: object, pool: object): void {
     "begin",
     (begin) =>
       function (...args) {
+        openWatch()?.onBorrow?.(pool);
         const work = args.at(-1) as Method;
         if (openWatch()?.onPoolUse === undefined || typeof work !== "function")
           return begin.apply(this, args);
@@ -108,6 +111,7 @@ const watchingTemplates = (handle: Method): Method =>
     const query = this as LazyQuery;
     const pool = query.tagged ? poolsByHandler.get(query.handler) : undefined;
     if (pool !== undefined) {
+      openWatch()?.onBorrow?.(pool);
       const trace = (): unknown => Object.assign(new Error(), { stack: query.origin });
       openWatch()?.onPoolUse?.({ pool, text: query.strings.join(" $1 "), isOnClient: false, trace });
     }

@@ -188,9 +188,13 @@ export type ClaimTransaction = Pick<
   | "moveEntities"
 >;
 
+class NotWanted extends InboxError {}
+
 /** The error of a `begin` that is no longer wanted. */
 export const notWanted = (): InboxError =>
-  new InboxError("busy", "Nobody waits for this transaction any more.");
+  new NotWanted("busy", "Nobody waits for this transaction any more.");
+
+export const isNotWanted = (error: unknown): boolean => error instanceof NotWanted;
 
 const withCopiesSql = `${copiesColumn("$2")}, ${roleColumn}`;
 

@@ -1,0 +1,125 @@
+import { ignore, InboxError } from "../../errors.ts";
+import type { Log } from "../../observe/log.ts";
+import { outsideScope, tasks } from "../../orm/handler-scope.ts";
+import { currentTask, inTask, type HandlerRun, type Task } from "../../orm/handler-task.ts";
+import type { Orm } from "../../orm/orm.ts";
+import { withoutWatch } from "../../store/built-work.ts";
+import { isThenable } from "../../util/is-thenable.ts";
+import type { TransactionEnd } from "../attempt/transaction-end.ts";
+import type { SealedTx } from "./sealed-tx.ts";
+
+export interface RunningHandlerParts {
+  readonly tx: SealedTx;
+  readonly orm: Orm | undefined;
+  readonly log: Log;
+  readonly afterCommit: (callback: () => unknown) => void;
+  /** Missing if the transaction never commits, as in a dry run. */
+  readonly end: TransactionEnd | undefined;
+}
+
+const lacksOrm =
+  "A handler used a joined client, but its consumer has no orm, so the client cannot join the transaction. Give the consumer orm: () => client.";
+const otherClient =
+  "A handler used a joined client that is not its consumer's orm, so that client cannot join the transaction. " +
+  "Give both the same client. After a hot reload, keep the client on globalThis. For a second database, leave out joined(…).";
+const tooLate =
+  "A handler's work used a joined client or afterCommit after that handler was rolled back. The call was not run. " +
+  "Await it in the handler, or start work that must outlive the handler with detached(…).";
+
+/** One call of a handler. See `HandlerRun`. */
+export class RunningHandler implements HandlerRun {
+  openTransactions = 0;
+  /** How many calls of joined clients have come right after the handler had settled. */
+  late = 0;
+  readonly #parts: RunningHandlerParts;
+  #result: "succeeded" | "failed" | undefined;
+
+  constructor(parts: RunningHandlerParts) {
+    this.#parts = parts;
+  }
+
+  get state(): HandlerRun["state"] {
+    const { end } = this.#parts;
+    if (this.#result === undefined) return end?.outcome === undefined ? "running" : "rolled-back";
+    return this.#result === "failed" || end === undefined ? "rolled-back" : (end.outcome ?? "ended");
+  }
+
+  get tx(): SealedTx {
+    return this.#parts.tx;
+  }
+
+  get ormTransaction(): object | undefined {
+    return this.tx.db;
+  }
+
+  /** Call it when it is known whether the handler's work may commit. */
+  finish(result: "succeeded" | "failed"): void {
+    this.#result = result;
+  }
+
+  admit(source: object): void {
+    const { orm } = this.#parts;
+    if (orm?.source !== source) throw this.refuse(orm === undefined ? lacksOrm : otherClient);
+    if (this.tx.ended) this.late++;
+  }
+
+  refuse(reason: string): Error {
+    return this.tx.refuse(reason);
+  }
+
+  afterCommit(callback: () => unknown): void {
+    const { afterCommit, log } = this.#parts;
+    if (!this.tx.ended) return afterCommit(callback);
+    // Most callers do not await `afterCommit`, so an error would end their process.
+    this.untilCommitted()
+      .then(callback, ignore)
+      .catch((error: unknown) =>
+        log.repeated("error", "afterCommit", `A late afterCommit callback failed: ${log.textOf(error)}`),
+      );
+  }
+
+  async untilCommitted(): Promise<void> {
+    const { end } = this.#parts;
+    if (end !== undefined && this.#result !== "failed")
+      await new Promise<void>((resolve) => end.onEnd(resolve));
+    if (this.state === "committed") return;
+    // Nobody may await the call, and then only the log says that it did not run.
+    if (!this.tx.isAbandoned) this.#parts.log.repeated("warn", "late joined call", tooLate);
+    throw new InboxError("transaction-sealed", tooLate);
+  }
+
+  detach<T>(work: () => T): T {
+    return detach(work);
+  }
+}
+
+/** Runs work outside the current handler, its keys and its guards. */
+export const detach = <T>(work: () => T): T => withoutWatch(() => outsideScope(work));
+
+/** Calls a handler as the first task of its run. `isFollowed`: whether Node's promise hooks are on for it anyway. */
+export function callAsTask(run: HandlerRun, isFollowed: boolean, handler: () => unknown): unknown {
+  const task: Task = { run };
+  const outer = tasks.unfollowed;
+  const follows = isFollowed || tasks.areWanted || currentTask() !== undefined;
+  tasks.unfollowed = follows ? undefined : task;
+  try {
+    return follows ? inTask(task, () => started(handler())) : outOfSight(handler());
+  } finally {
+    tasks.unfollowed = outer;
+  }
+}
+
+/** A lazy query is sent by its `then`, so that must be called in the task. */
+const started = (value: unknown): unknown =>
+  value instanceof Promise || !isThenable(value)
+    ? value
+    : new Promise((resolve, reject) => void value.then(resolve, reject));
+
+const backInSight = (): void => void tasks.outOfSight--;
+
+function outOfSight(value: unknown): unknown {
+  if (!(value instanceof Promise)) return value;
+  tasks.outOfSight++;
+  value.then(backInSight, backInSight);
+  return value;
+}

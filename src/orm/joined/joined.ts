@@ -1,0 +1,44 @@
+import { invalidOption } from "../../errors.ts";
+import { followHandlers } from "../handler-scope.ts";
+import { hasMethods } from "../orm-kind.ts";
+import { joinDrizzle } from "./join-drizzle.ts";
+import { joinKnex } from "./join-knex.ts";
+import { joinKysely } from "./join-kysely.ts";
+import { joinPostgresJs } from "./join-postgres-js.ts";
+import { joinPrisma } from "./join-prisma.ts";
+
+/** The methods by which a client is recognized, and the function that joins it or the advice for it. The first match counts. */
+const clients: readonly (readonly [
+  methods: readonly string[],
+  join: string | ((client: never) => object),
+])[] = [
+  [["$connect", "$queryRawUnsafe"], joinPrisma],
+  [
+    ["getQueryInterface"],
+    "Sequelize joins a handler's transaction by itself after Sequelize.useCLS(namespace).",
+  ],
+  [["createQueryRunner"], "With TypeORM, give the consumer around: typeormRepositories(dataSource)."],
+  [["getMetadata", "isConnected"], "MikroORM's global orm.em joins a handler's transaction by itself."],
+  [["rollback"], "Give it the client, and not a transaction."],
+  [["select", "execute", "transaction"], joinDrizzle],
+  [["selectFrom", "getExecutor"], joinKysely],
+  [["raw", "withUserParams"], joinKnex],
+  [["unsafe", "reserve", "typed"], joinPostgresJs],
+];
+
+const otherwise = "With another client, use the db or the tx that the handler gets.";
+
+/**
+ * Makes your application's client of Prisma, Drizzle, Kysely, Knex or postgres.js use the transaction of the handler that calls it.
+ * Outside a handler, the client works as before. Export the result, and give it to the consumer as `orm`. Throws `invalid-option` for
+ * another client.
+ */
+export function joined<Client extends object>(client: Client): Client {
+  const join = clients.find(([methods]) => hasMethods(client, ...methods))?.[1] ?? otherwise;
+  if (typeof join === "string")
+    throw invalidOption(
+      `joined takes a client of Prisma 5 to 7, Drizzle, Kysely, Knex or postgres.js. ${join} See docs/advanced/drivers.md.`,
+    );
+  followHandlers();
+  return join(client as never) as Client;
+}
