@@ -27,7 +27,7 @@ const core = read("docs/README.md").split("## Core")[1]!.split("\n## ")[0]!;
 const corePages = [...core.matchAll(/\]\(([a-z-]+\.md)\)/g)].map(([, page]) => `docs/${page}`);
 
 test("the core pages have fewer than 20,000 words", () => {
-  assert.equal(corePages.length, 15);
+  assert.equal(corePages.length, 16);
   const words = corePages.map(read).join("\n").match(/\S+/g)!.length;
   assert.ok(words < 20_000, `${words} words`);
 });
