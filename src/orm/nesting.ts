@@ -1,4 +1,5 @@
 // All nested transactions of a handler use one connection. Each gets its own task, so that the inbox knows whose writes a rollback undoes.
+import { isThenable } from "../util/is-thenable.ts";
 import { currentTask, inSubtask } from "./handler-task.ts";
 import { replaceMethod } from "./replace-method.ts";
 
@@ -24,7 +25,11 @@ export function callNesting(
   return inSubtask(() => {
     const task = currentTask()!;
     const result = call(args.with(at, work));
-    if (!(result instanceof Promise)) return result;
+    if (!(result instanceof Promise)) {
+      // The result of Knex has methods of its own, so it must stay as it is.
+      if (isThenable(result)) result.then(undefined, () => (task.isRolledBack = true));
+      return result;
+    }
     return result.catch((error: unknown) => {
       task.isRolledBack = true;
       throw error;

@@ -1,6 +1,17 @@
 import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import test, { type TestContext } from "node:test";
-import { defineConsumer, ignored, sent, type HandlerContext, type Message } from "../../src/index.ts";
+import {
+  defineConsumer,
+  formats,
+  ignored,
+  sent,
+  type HandlerContext,
+  type Message,
+} from "../../src/index.ts";
+import { replay, replayFile } from "../../src/replay.ts";
 import { github } from "../../src/senders.ts";
 import { message, shop } from "./support.ts";
 
@@ -23,7 +34,7 @@ async function withTeams(t: TestContext, more: object = {}) {
     }),
   );
   const runDue = () => consumer.runDue({ timeLimitMs: 120_000 });
-  return { ...place, teams, left, runDue, route: consumer.route("events") };
+  return { ...place, teams, left, runDue, consumer, route: consumer.route("events") };
 }
 
 test("a webhook that its handler ignores leaves nothing behind, and a resend is applied once", async (t) => {
@@ -56,4 +67,20 @@ for (const transactions of ["own", "shared"])
 test("a handler that calls ignored and does not return it fails", async (t) => {
   const { route } = await withTeams(t, { handler: () => void ignored("no such team") });
   assert.match(String((await route.process(message("a"))).error), /return ignored\(…\)/);
+});
+
+test("a replay does not count an ignored message as applied", async (t) => {
+  const { consumer, teams } = await withTeams(t, {
+    format: formats.json({ producer: "shop", idPath: "/id" }),
+  });
+  const directory = mkdtempSync(join(tmpdir(), "inbox-ignored-"));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const from = join(directory, "events.ndjson");
+  writeFileSync(from, '{"id":"a"}\n{"id":"b"}\n');
+  teams.add("a");
+  const policy = { kind: "rebuild", of: "shop-before", consumer: "shop", effects: "drop" } as const;
+  const source = (route: object) => replayFile({ ...route, from } as never);
+  const { counts } = await replay({ consumer, route: "events", policy, source, by: "ann", why: "new" })
+    .finished;
+  assert.deepEqual([counts.deliveries, counts.applied, counts.ignored], [2, 1, 1]);
 });

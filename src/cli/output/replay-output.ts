@@ -82,7 +82,7 @@ export function countsLine(policy: ReplayPlan["policy"], counts: ReplayCounts): 
   const parts = [
     counted(deliveries, "message", "messages"),
     `${applied.toLocaleString("en-US")} applied`,
-    countsOf({ duplicates, superseded, stored, conflicts, rejected, late }),
+    countsOf({ ignored: counts.ignored ?? 0, duplicates, superseded, stored, conflicts, rejected, late }),
     leftOut === "" ? "" : `left out: ${leftOut}`,
     countsOf({ "effects dropped": counts.effectsDropped }),
   ];

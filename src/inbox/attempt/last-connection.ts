@@ -12,14 +12,16 @@ const ofPools = new WeakMap<object, LastConnection>();
 const advice = "Use joined(…), or the db or tx that the handler gets.";
 
 /**
- * Keeps handlers from waiting for a connection that only they can release. Once a handler has asked its own pool for a second
- * connection, transactions leave the pool's last connection free. Programs that never ask keep the whole pool.
+ * Keeps handlers from waiting for a connection that only they can release. If a handler asks its own full pool for a second
+ * connection, the next free one goes to no transaction. After a stall, that last connection stays free for good.
  */
 export class LastConnection {
   readonly #pool: LanePool;
   readonly #waiting = new Set<() => void>();
   #transactions = 0;
-  #isKept = false;
+  /** The transactions whose handlers have asked while the pool was full. */
+  readonly #borrowers = new Set<TransactionEnd>();
+  #hasStalled = false;
   #stall: NodeJS.Timeout | undefined;
 
   private constructor(pool: LanePool) {
@@ -36,6 +38,15 @@ export class LastConnection {
   /** Whether another transaction may take a connection. */
   get hasRoom(): boolean {
     return !this.#isKept || this.#transactions < Math.max(1, this.#size - 1);
+  }
+
+  /** How many connections transactions can count on. */
+  get usable(): number {
+    return this.#size - (this.#hasStalled ? 1 : 0);
+  }
+
+  get #isKept(): boolean {
+    return this.#hasStalled || this.#borrowers.size > 0;
   }
 
   get #size(): number {
@@ -64,21 +75,23 @@ export class LastConnection {
 
   readonly #ended = (): void => {
     this.#transactions--;
-    if (!this.#isKept) return;
+    if (!this.#isKept && this.#waiting.size === 0) return;
     clearTimeout(this.#stall);
     this.#stall = undefined;
     if (this.hasRoom) this.#waiting.values().next().value?.();
   };
 
-  /** A handler asks the pool for a connection. If the pool has filled before that was known, `interrupt` must roll that handler back. */
-  borrow(log: Log, interrupt: (error: Error) => void): void {
-    this.#isKept = true;
+  /** A handler asks the pool for a connection. In a stall, `interrupt` must roll that handler back. */
+  borrow(end: TransactionEnd, log: Log, interrupt: (error: Error) => void): void {
     if (this.#size === 1)
       return log.warnOnce(
         `A handler uses a pool whose only connection it holds. If it awaits that query, it times out. ${advice}`,
       );
     if (this.#transactions < this.#size) return;
+    this.#borrowers.add(end);
+    end.onEnd(() => this.#borrowers.delete(end));
     this.#stall ??= setTimeout(() => {
+      this.#hasStalled = true;
       const text = `Handlers held all connections of the pool, and asked it for more. One of them runs again, and from now on one connection stays free. ${advice}`;
       log.warnOnce(text);
       interrupt(new InboxError("busy", text));

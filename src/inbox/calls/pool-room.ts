@@ -1,4 +1,5 @@
 import type { Store } from "../../store/store.ts";
+import { LastConnection } from "../attempt/last-connection.ts";
 import type { DeclaredRoute } from "../routing/declared-route.ts";
 import type { Share } from "../share.ts";
 import { webhooksOf } from "./webhooks-in-hand.ts";
@@ -34,8 +35,8 @@ export function roomOf(
   const forStoring =
     webhooksOf(share).areExpected && beside === undefined && maxConnections > tinyPool ? 1 : 0;
   if (route?.hasNeighbours !== true && forStoring === 0) return undefined;
-  const pool = store.lanePool ?? store.driver;
-  return share("pool room", () => new PoolRoom(() => pool.maxConnections, forStoring)).add(lanes ?? 1);
+  const last = LastConnection.of(store);
+  return share("pool room", () => new PoolRoom(() => last.usable, forStoring)).add(lanes ?? 1);
 }
 
 /**

@@ -53,7 +53,9 @@ export async function callHandler<Subject>(
   const unasked = way.plain !== undefined;
   const mayOverlap = transactions === "shared";
   const use = unasked ? "refused" : mayOverlap ? "watched" : "free";
-  const onBorrow = (pool?: object): void => noteBorrow(context, interrupt, pool);
+  const borrow = (): void =>
+    end && LastConnection.of(context.store).borrow(end, log, (error) => interrupt.end(error));
+  const onBorrow = (pool?: object): void => void (isLanePool(context, pool) && borrow());
   const sealed = new SealedTx({ transaction: tx, outbox, log, turns, turn, use, onBorrow });
   const isBatch = Array.isArray(subject);
   const tenant = isBatch ? anyTenant(subject as readonly Message[]) : (subject as Message).tenant;
@@ -73,7 +75,7 @@ export async function callHandler<Subject>(
   watch.onBorrow = onBorrow;
   watch.onPoolUse = context.dropped.watchOf(context.store.driver.pool);
   if (way.shared && item !== undefined) watch.onCall = (answer) => void giveWayTo(answer, watch, interrupt);
-  const own = new RunningHandler({ tx: sealed, orm, log, afterCommit, end });
+  const own = new RunningHandler({ tx: sealed, orm, log, afterCommit, borrow, end });
   const isFollowed = watch.follows || orm !== undefined;
   const run = (db: unknown): unknown => watch.run(() => callAsTask(own, isFollowed, () => runWith(db)));
   const runWith = (db: unknown): unknown => {
@@ -172,16 +174,9 @@ function runAlone(run: RunningHandler): typeof mustRunAlone {
   return mustRunAlone;
 }
 
-/** `pool`: the one that a handler has asked for a connection. `undefined` for the pool of its ORM. */
-function noteBorrow(
-  { store, settings }: LaneContext,
-  interrupt: Stage["interrupt"],
-  pool: object | undefined,
-): void {
-  const isOwn =
-    pool === undefined ? store.lanePool !== undefined : pool === (store.lanePool ?? store.driver).pool;
-  if (isOwn) LastConnection.of(store).borrow(settings.log, (error) => interrupt.end(error));
-}
+/** Whether handlers run on this pool. `undefined` stands for the pool of their ORM. */
+const isLanePool = ({ store: { lanePool, driver } }: LaneContext, pool: object | undefined): boolean =>
+  pool === undefined ? lanePool !== undefined : pool === (lanePool ?? driver).pool;
 
 /**
  * A handler's call of the inbox runs in another transaction, and may need a row that a neighbour in this shared one has locked. PostgreSQL

@@ -13,6 +13,8 @@ export interface RunningHandlerParts {
   readonly orm: Orm | undefined;
   readonly log: Log;
   readonly afterCommit: (callback: () => unknown) => void;
+  /** Tells `LastConnection` that the handler may wait for a second connection. */
+  readonly borrow: () => void;
   /** Missing if the transaction never commits, as in a dry run. */
   readonly end: TransactionEnd | undefined;
 }
@@ -89,7 +91,9 @@ export class RunningHandler implements HandlerRun {
   }
 
   detach<T>(work: () => T): T {
-    return detach(work);
+    const result = detach(work);
+    if (result instanceof Promise && !this.tx.ended) this.#parts.borrow();
+    return result;
   }
 }
 

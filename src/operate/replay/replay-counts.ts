@@ -1,5 +1,6 @@
 import type { Item } from "../../inbox/item.ts";
 import type { Processed } from "../../inbox/outcome.ts";
+import { notesOf } from "../../message/create-message.ts";
 import type { SkipReason } from "./choose.ts";
 
 /** What a replay has done so far. */
@@ -8,6 +9,8 @@ export interface ReplayCounts {
   readonly deliveries: number;
   /** Messages that this run applied. */
   readonly applied: number;
+  /** Messages for which the handler returned `ignored(…)`, if there were any. They are not applied. */
+  readonly ignored?: number;
   /** Applied before under the replay's name: by an earlier run, by another process, or as copies. */
   readonly duplicates: number;
   /** With `protect: versions()`: older than what was applied. */
@@ -45,6 +48,7 @@ export class ReplayCounter {
     "other-version": 0,
   };
   effectsDropped = 0;
+  #ignored = 0;
   readonly #counts = {
     applied: 0,
     duplicates: 0,
@@ -65,7 +69,7 @@ export class ReplayCounter {
   }
 
   /** Takes each outcome of the run. An unreadable delivery has no item. */
-  settled({ outcome }: Processed, { digest = "", pending }: Partial<Item> = {}): void {
+  settled({ outcome }: Processed, { digest = "", pending, message }: Partial<Item> = {}): void {
     // It is delivered again.
     if (outcome === "failed" || outcome === "busy") return;
     if (pending !== undefined) {
@@ -74,11 +78,18 @@ export class ReplayCounter {
       else this.#early.add(digest);
     } else if ((outcome === "stored" || outcome === "duplicate") && this.#early.delete(digest)) return;
     else if (outcome === "stored") this.#stored.add(digest);
-    this.#counts[countOf[outcome]]++;
+    if (message !== undefined && notesOf(message)?.isDeclined === true) this.#ignored++;
+    else this.#counts[countOf[outcome]]++;
   }
 
   counts(): ReplayCounts {
-    const deliveries = Object.values(this.#counts).reduce((sum, count) => sum + count);
-    return { deliveries, ...this.#counts, skipped: { ...this.skipped }, effectsDropped: this.effectsDropped };
+    const deliveries = Object.values(this.#counts).reduce((sum, count) => sum + count, this.#ignored);
+    return {
+      deliveries,
+      ...this.#counts,
+      ...(this.#ignored > 0 && { ignored: this.#ignored }),
+      skipped: { ...this.skipped },
+      effectsDropped: this.effectsDropped,
+    };
   }
 }

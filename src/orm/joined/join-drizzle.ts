@@ -1,7 +1,8 @@
 import { ignore, invalidOption } from "../../errors.ts";
 import { chooseReader, type WithReplicas } from "../drizzle-replicas.ts";
-import { inSubtask, isInHandler, type Task } from "../handler-task.ts";
+import { isInHandler, type Task } from "../handler-task.ts";
 import { isJoined, markJoined, plainOf } from "../joined-mark.ts";
+import { callNesting, followNesting } from "../nesting.ts";
 import { hasMethods } from "../orm-kind.ts";
 import { pgClientOn } from "../pg-client-on.ts";
 import type { PostgresJs } from "../postgres-js-on.ts";
@@ -35,7 +36,7 @@ function joinSession(db: Database, source: object): void {
     throw invalidOption("joined takes a Drizzle database on pg, postgres.js or Neon's Pool.");
   else if (!isJoined(client)) {
     session.client = joinPool(client as Pool, source);
-    replaceMethod(session, "transaction", (call, args) => inSubtask(() => call(args)));
+    replaceMethod(session, "transaction", (call, args) => callNesting(call, args, followNesting));
   }
   if (db.$client === plainOf(client)) db.$client = session.client;
 }

@@ -1,5 +1,5 @@
-import { invalidOption } from "../../errors.ts";
-import type { Task } from "../handler-task.ts";
+import { InboxError, invalidOption } from "../../errors.ts";
+import { currentTask, isUndone, type Task } from "../handler-task.ts";
 import { markJoined } from "../joined-mark.ts";
 import { runInOrder } from "../nesting.ts";
 import { hasMethods } from "../orm-kind.ts";
@@ -30,11 +30,16 @@ export function joinPrisma(given: Client): Client {
   replaceMethod(client, "_request", (call, args, self) => {
     const request = args[0] as Parameters<Client["_request"]>[0];
     if (request.transaction !== undefined) return call(args);
+    // One branch of a `Promise.all` may go on after another has failed the transaction.
+    if (isUndone(currentTask()))
+      throw new InboxError("transaction-sealed", "This $transaction has been rolled back.");
     // Prisma batches only calls with the same transaction, so a page's `findUnique` never travels with a handler's.
-    const inHandler = ({ run }: Task): unknown => {
+    const inHandler = ({ run, calls }: Task): unknown => {
       const transaction = transactionOf(run.ormTransaction as Client);
       if (transaction === undefined) throw run.refuse("joined does not know this version of Prisma.");
-      return self._request({ ...request, transaction });
+      const answer = self._request({ ...request, transaction });
+      calls?.push(answer);
+      return answer;
     };
     return routeCall(client._engine, inHandler, () => call(args));
   });
@@ -66,7 +71,15 @@ function nest(task: Task, client: Client, [work, options]: readonly unknown[]): 
   const tx = new Proxy(client, {
     get: (target, name): unknown => (name === "$connect" ? undefined : Reflect.get(target, name)),
   });
-  return inNestedTransaction(task, mode, () =>
-    Array.isArray(work) ? runInOrder(work) : (work as (tx: Client) => unknown)(tx),
-  );
+  return inNestedTransaction(task, mode, async (own) => {
+    own.calls = [];
+    try {
+      return await (Array.isArray(work) ? runInOrder(work) : (work as (tx: Client) => unknown)(tx));
+    } catch (error) {
+      // A call may have several statements, and none of them must come after the rollback.
+      own.isRolledBack = true;
+      await Promise.allSettled(own.calls);
+      throw error;
+    }
+  });
 }
