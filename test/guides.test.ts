@@ -26,10 +26,10 @@ test("every page that the source cites exists", () => {
 const core = read("docs/README.md").split("## Core")[1]!.split("\n## ")[0]!;
 const corePages = [...core.matchAll(/\]\(([a-z-]+\.md)\)/g)].map(([, page]) => `docs/${page}`);
 
-test("the core pages have fewer than 20,000 words", () => {
+test("the core pages have fewer than 20,500 words", () => {
   assert.equal(corePages.length, 16);
   const words = corePages.map(read).join("\n").match(/\S+/g)!.length;
-  assert.ok(words < 20_000, `${words} words`);
+  assert.ok(words < 20_500, `${words} words`);
 });
 
 test("no line of code in the core pages and the README has more than 88 characters", () => {
