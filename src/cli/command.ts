@@ -5,6 +5,7 @@ import { EntryRoutes } from "../consumer/entry-route.ts";
 import type { OpenConsumer } from "../consumer/open-consumer.ts";
 import { adminWith, type Admin } from "../operate/admin.ts";
 import type { Driver } from "../store/drivers/driver.ts";
+import { shapeOf } from "../store/drivers/shapes.ts";
 import { postgres } from "../store/postgres.ts";
 import type { Decider } from "../store/quarantine/decision.ts";
 import { homeStore, isSchemaStores, type SchemaStores } from "../store/many-schemas/schema-stores.ts";
@@ -72,7 +73,7 @@ export interface Opened {
   /** The schemas, if `--schema` or the module names several. Only `relay` and `console` see them: other commands run once for each. */
   readonly stores: SchemaStores | undefined;
   readonly admin: Admin;
-  /** A pool of `pg`, or the pool of the declared consumer. */
+  /** The command's own pool, or the pool of the declared consumer. */
   readonly pool: unknown;
   /** The declared consumer, if the command line names its module. */
   readonly parts: OpenConsumer | undefined;
@@ -108,8 +109,9 @@ export async function withStore<Result>(
     const stores = isSeveral(schema)
       ? postgres(pool, { ...common, schema: () => "inbox", schemas: schema })
       : undefined;
-    // The command's own pool has the limit already.
-    const limit = parts &&
+    // The command's own pool of `pg` has the limit already.
+    const needsLimit = parts !== undefined || shapeOf(pool) !== "pg pool";
+    const limit = needsLimit &&
       answerMs !== undefined && { [tuning]: { wrap: (driver: Driver) => withAnswerLimit(driver, answerMs) } };
     const store =
       stores?.home ?? postgres(pool, { ...common, schema, prepare: parts?.definition.prepare, ...limit });

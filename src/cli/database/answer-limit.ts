@@ -1,6 +1,6 @@
 import type { Driver, DriverConnection } from "../../store/drivers/driver.ts";
 
-/** The driver, but it closes a connection whose statement has no answer after `answerMs`. It serves for pools that a command has not made. */
+/** The driver, but it closes a connection whose statement has no answer after `answerMs`. It serves for pools without a limit of their own. */
 export const withAnswerLimit = (driver: Driver, answerMs: number): Driver => ({
   ...driver,
   connect: async (timeoutMs) => limited(await driver.connect(timeoutMs), answerMs),

@@ -8,29 +8,24 @@ import { joinLocalPostgres } from "../../local-postgres/local-postgres.ts";
 import { hasData } from "../../local-postgres/server.ts";
 import type { Io } from "../io.ts";
 import { UsageError } from "../exit-codes.ts";
+import { endPool, loadDriver, type CommandPool, type PoolLimits } from "./load-driver.ts";
 
 /** A connection to the database that the environment names. */
 export interface Database {
-  readonly pool: Pg.Pool;
+  readonly pool: CommandPool;
   /** For people, without secrets: `localhost:5432/shop`. */
   readonly description: string;
   /** Ends the pool and leaves the local server, if that is what it is. Twice is harmless. */
   close(): Promise<void>;
 }
 
-export interface OpenOptions {
+export interface OpenOptions extends PoolLimits {
   /**
    * What to do without DATABASE_URL and PG variables: start a local server, or use one that was started before. `service` is for a command
    * that acknowledges messages to a sender or a broker. It means `start`, but creates no database with NODE_ENV=production.
    */
   readonly local: "start" | "service" | "existing";
-  readonly maxConnections: number;
-  /** How long a statement may take, measured here. Default: no limit. */
-  readonly answerMs?: number | undefined;
 }
-
-/** A server that takes connections and does not answer counts as away after this time. */
-const connectTimeoutMs = 10_000;
 
 /** Where `inbox run` keeps its own PostgreSQL, below the working directory. */
 const localDirectory = join(".inbox", "postgres");
@@ -42,29 +37,14 @@ const notNamed =
 
 /**
  * Connects by DATABASE_URL, or by libpq's variables, or to the PostgreSQL that npm ships under `.inbox/postgres`.
- * Throws `missing-package` with the install command where `pg` is not installed.
+ * Throws `missing-package` with the install command if no driver is installed.
  */
 export async function openDatabase(io: Io, options: OpenOptions): Promise<Database> {
-  const { default: pg } = await importPackage<{ readonly default: typeof Pg }>("pg");
-  // As an option of the pool, the timeout would also end queries that wait for a free connection.
-  class Client extends pg.Client {
-    constructor(config?: Pg.ClientConfig) {
-      super({ ...config, connectionTimeoutMillis: connectTimeoutMs });
-    }
-  }
-  const common: Pg.PoolConfig = {
-    max: options.maxConnections,
-    pipeline: true,
-    application_name: "inbox",
-    query_timeout: options.answerMs,
-    Client,
-  };
+  const makePool = await loadDriver();
   const { url, description, leave } = await findDatabase(io, options.local);
-  const pool = new pg.Pool(url === undefined ? common : { ...common, connectionString: url });
-  // An idle connection that the server closes is the pool's to replace; without a listener it ends the process.
-  pool.on("error", () => undefined);
+  const pool = makePool(url, options);
   let closing: Promise<void> | undefined;
-  return { pool, description, close: () => (closing ??= pool.end().then(leave)) };
+  return { pool, description, close: () => (closing ??= endPool(pool).then(leave)) };
 }
 
 /** `openDatabase`, unless the command has a declared consumer. Its pool stays open until the program ends. */

@@ -11,6 +11,7 @@ import type { OpenConsumer } from "../../consumer/open-consumer.ts";
 import type { Format } from "../../message/formats/format.ts";
 import { toFormat } from "../../message/formats/formats.ts";
 import { findDatabase, type OpenOptions, type Place } from "../database/database.ts";
+import { endPool } from "../database/load-driver.ts";
 import { UsageError } from "../exit-codes.ts";
 import { importModule } from "./import-module.ts";
 import { loggerFor, type Io } from "../io.ts";
@@ -92,7 +93,7 @@ export class DeclaredModule {
     try {
       await this.#connected?.consumer.close();
       await this.given.close();
-      if (!makesPool(pool)) await pool.end();
+      if (!makesPool(pool)) await endPool(pool);
     } finally {
       await this.#place?.leave();
     }

@@ -4,6 +4,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
+import type { Pool } from "pg";
 import { inspect } from "node:util";
 import pg from "pg";
 import postgresJs from "postgres";
@@ -62,7 +63,7 @@ test("a command's database gives up a statement that takes too long, and closes"
   const io = { ...processIo((line) => line), env: { DATABASE_URL: await testUrl() } };
   const { pool, close } = await openDatabase(io, { local: "existing", maxConnections: 1, answerMs: 50 });
   const holder = await openDatabase(io, { local: "existing", maxConnections: 1 });
-  const client = await holder.pool.connect();
+  const client = await (holder.pool as Pool).connect();
   const lock = `select pg_advisory_xact_lock(37, ${process.pid})`;
   try {
     await client.query(`begin; ${lock}`);
