@@ -7,6 +7,7 @@ import { promisify } from "node:util";
 export async function installPackages(
   name: string,
   dependencies: Readonly<Record<string, string>>,
+  flags: readonly string[] = [],
 ): Promise<string> {
   const directory = resolve(import.meta.dirname, "../../.cache", name);
   const manifest = JSON.stringify({ private: true, type: "module", dependencies });
@@ -18,7 +19,7 @@ export async function installPackages(
   const draft = `${directory}.${process.pid}`;
   mkdirSync(draft, { recursive: true });
   writeFileSync(join(draft, "package.json"), manifest);
-  const args = ["install", "--prefix", draft, "--no-audit", "--no-fund"];
+  const args = ["install", "--prefix", draft, "--no-audit", "--no-fund", ...flags];
   await promisify(execFile)("npm", args, { cwd: draft, timeout: 300_000 });
   writeFileSync(join(draft, "installed"), manifest);
   try {

@@ -1,5 +1,5 @@
 import type { Admin, ISocketFactory, Kafka as KafkaClass } from "kafkajs";
-import { ignore } from "../../errors.ts";
+import { ignore, invalidOption } from "../../errors.ts";
 import { refuseOption } from "../../message/refuse-option.ts";
 import { wholeNumber } from "../../options/whole-number.ts";
 import { answerWithin, within } from "../../util/within.ts";
@@ -91,6 +91,9 @@ async function open(given: Given, request: ClientRequest, events: ClientEvents):
   const sockets = createKafkajsSockets(() => batches.beforeJoin(), makeSocket);
   const kafka = make({ socketFactory: sockets.factory });
   const admin = kafka.admin();
+  // Only version 1 has this method. That version cannot subscribe to a list of topics.
+  if ("getTopicMetadata" in admin)
+    throw invalidOption("kafkajs 1 is too old for a source. Run: npm install kafkajs@2");
   const consumer = kafka.consumer({
     partitionAssigners: [assignerByTopic((topic) => partitionsOfOthers(admin, topic, events))],
     metadataMaxAge: metadataEveryMs,

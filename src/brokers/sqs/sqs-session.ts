@@ -195,6 +195,7 @@ export class SqsSession {
       return [];
     }
     if (received.some((one) => !isRejected(one) && one.id === receipt.messageId)) intake.warn(transportOnly);
+    if (settings.fifo && raw.Attributes === undefined) intake.warn(oldClient);
     const redelivered = wasReceivedBefore(raw);
     const brokerTime = sentTimestamp(raw);
     const message: MessageInHand = {
@@ -252,6 +253,10 @@ export class SqsSession {
     await Promise.all([this.#receiver.stop(), this.#settler.change(waiting)]);
   }
 }
+
+const oldClient =
+  "SQS sent a message without its system attributes, so the order of a FIFO queue is not kept. Old clients do not ask for them. " +
+  "Use @aws-sdk/client-sqs 3.700 or later.";
 
 const transportOnly =
   "the ids of messages are their SQS MessageIds, which are transport-only: a message that is published again, or redriven from a " +

@@ -4,6 +4,7 @@ import fc from "fast-check";
 import { formats } from "../../../src/index.ts";
 import { GroupOrder, type Grouped } from "../../../src/brokers/group-order.ts";
 import { sqs } from "../../../src/brokers/sqs/sqs.ts";
+import { faultyClient } from "./faulty-client.ts";
 import { idOf, inHand } from "./hand.ts";
 import { body, testQueue } from "./support.ts";
 
@@ -109,4 +110,17 @@ test("whatever succeeds and fails in whatever order: one of a group at a time, d
       }
     }),
   );
+});
+
+test("a client that is too old to ask for a message's group gets a warning", async (t) => {
+  const queue = await testQueue(t, { fifo: true });
+  if (queue === undefined) return;
+  const client = faultyClient(queue.client);
+  client.fault("ReceiveMessage", () => {
+    client.fault("ReceiveMessage", undefined);
+    return { Messages: [{ MessageId: "1", ReceiptHandle: "1", Body: body("a") }] };
+  });
+  const hand = await inHand(t, sqs({ ...queue, client, identity }));
+  await hand.next();
+  assert.match(hand.warnings.join(), /client-sqs 3\.700 or later/);
 });
