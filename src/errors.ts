@@ -217,12 +217,28 @@ export function codeOf(link: unknown): string {
       originalCode?: unknown;
       message?: unknown;
     };
+    const state = "clientVersion" in link ? prismaEngineState(link) : undefined;
+    if (state !== undefined) return state;
     if (typeof code === "string") return code;
     // Prisma's name for it.
     return typeof originalCode === "string" ? originalCode : denoNetworkCode(message);
   } catch {
     return "";
   }
+}
+
+/** The Rust engine of Prisma 5 and 6 does not keep the driver's error. Returns the SQLSTATE, if its own error tells it. */
+function prismaEngineState(error: object): string | undefined {
+  const { code, meta, message } = error as {
+    code?: unknown;
+    meta?: { code?: unknown; driverAdapterError?: unknown } | null;
+    message?: unknown;
+  };
+  if (meta?.driverAdapterError !== undefined) return undefined;
+  if (code === "P2034") return "40001";
+  if (code === "P2010") return /^\w{5}$/.exec(String(meta?.code))?.[0];
+  if (code !== undefined) return undefined;
+  return /^ConnectorError\([^"\n]{1,200}PostgresError \{ code: "(\w{5})"/m.exec(String(message))?.[1];
 }
 
 // Only at the start of a text, because the rest of another error may quote a payload.

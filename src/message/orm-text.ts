@@ -41,9 +41,14 @@ export function withoutCopiedValues(text: string): string {
   return `${text.slice(0, statement)}… ${reason}`;
 }
 
+/** The Rust engine of Prisma 5 and 6 prints all fields of PostgreSQL's error. The detail may contain the row that failed. */
+const engineFields = /^ConnectorError\([^"\n]{1,200}"\w{5}", message: "(.*?)", severity: "/m;
+const engineDetail = /^(Raw query failed\. Code: .*)\nDETAIL: [^]*/m;
+
 /** Prisma prints the call with its arguments, or numbered lines of source code, before the reason. */
 const prismaReason = (message: string): string =>
-  (message.trim().split("\n\n").at(-1) ?? "")
+  engineFields.exec(message)?.[1]?.replace(/\\(["\\])/g, "$1") ??
+  (message.replace(engineDetail, "$1`").trim().split("\n\n").at(-1) ?? "")
     .split("\n")
     .filter((line) => !/^[→ ] +\d+(?: |$)/.test(line))
     .join(" ")

@@ -1,28 +1,25 @@
 import { followCalls } from "./follow-calls.ts";
 import type { Answered } from "./handler-scope.ts";
 import { isJoined } from "./joined-mark.ts";
-import { callBefore, demandOf, hasMethods, type DbWork, type OrmKind, type PgCounts } from "./orm-kind.ts";
+import { callBefore, hasMethods, type DbWork, type OrmKind } from "./orm-kind.ts";
+import { poolUseOf, type EngineConfig } from "./prisma-pool.ts";
 import { loneCall, onlyCounts } from "../util/sql-text/statement-kind.ts";
 
 const scope: unique symbol = Symbol.for("prisma.client.transaction.scope_context") as never;
+const formerId: unique symbol = Symbol.for("prisma.client.transaction.id") as never;
 
 interface Transaction {
+  /** In versions without nested transactions. */
+  readonly [formerId]?: string;
   /** In versions that have nested transactions. */
   readonly [scope]?: { readonly txId?: string; readonly scopeState?: { readonly stack: readonly unknown[] } };
   $queryRawUnsafe(text: string, ...values: unknown[]): Promise<unknown[]>;
   $executeRawUnsafe(text: string, ...values: unknown[]): Promise<number>;
 }
 
-/** What `new PrismaPg(…)` returns. */
-interface AdapterFactory {
-  readonly adapterName?: string;
-  readonly config?: { readonly max?: number };
-  readonly externalPool?: PgCounts | null;
-}
-
 interface Client {
   readonly _originalClient?: Client;
-  readonly _engineConfig?: { readonly adapter?: AdapterFactory };
+  readonly _engineConfig?: EngineConfig;
   readonly _engine: object;
   /** Gets each call after the extensions, which may hide its error. */
   readonly _requestHandler?: object;
@@ -45,6 +42,8 @@ function textOf(args: unknown): string {
   const text: unknown = Array.isArray(args) ? args[0] : (args as { text?: unknown } | undefined)?.text;
   return typeof text === "string" ? text : "";
 }
+
+const idOf = (tx: Transaction): string | undefined => tx[scope]?.txId ?? tx[formerId];
 
 const isClient = (given: object): boolean => hasMethods(given, "$queryRawUnsafe", "$executeRawUnsafe");
 
@@ -88,7 +87,7 @@ function counted(calls: Calls | undefined): Answered | undefined {
 /** The inbox limits the time of each handler itself, so Prisma must not. */
 const longestTimeoutMs = 2_147_483_647;
 
-/** Prisma 7: `prisma.$transaction((tx) => …)`. */
+/** Prisma 5 to 7: `prisma.$transaction((tx) => …)`. */
 export const prisma: OrmKind<Client, Transaction> = {
   name: "Prisma",
   lazy: true,
@@ -136,7 +135,7 @@ export const prisma: OrmKind<Client, Transaction> = {
     const callsIn = callsOn.get((client._originalClient ?? client)._engine);
     let id = "";
     const noted: DbWork<Transaction> = (tx) => {
-      id = tx[scope]?.txId ?? "";
+      id = idOf(tx) ?? "";
       const calls = { made: 0, succeeded: 0 };
       if (id !== "") callsIn?.set(id, calls);
       callsOf.set(tx, calls);
@@ -154,12 +153,8 @@ export const prisma: OrmKind<Client, Transaction> = {
     return calls !== undefined && calls.made > 0 && calls.made === calls.succeeded;
   },
   sourceOf: (client) => client._engine,
-  idOf: (tx) => tx[scope]?.txId,
+  idOf,
   isNested: (tx) => (tx[scope]?.scopeState?.stack.length ?? 1) > 1,
   poolOf: (client) => client._engineConfig?.adapter?.externalPool ?? undefined,
-  poolUse(client) {
-    const { adapterName, config, externalPool: pool } = client._engineConfig?.adapter ?? {};
-    if (adapterName !== "@prisma/adapter-pg") return undefined;
-    return { max: config?.max ?? 10, demand: demandOf(pool ?? {}) };
-  },
+  poolUse: (client) => client._engineConfig && poolUseOf(client._engineConfig),
 };

@@ -9,6 +9,7 @@ import { Kysely, PostgresDialect } from "kysely";
 import pg from "pg";
 import postgresJs from "postgres";
 import postgresJs4 from "postgres-4";
+import { prisma6Client } from "../prisma-6-client.ts";
 import { prismaClient } from "../prisma-client.ts";
 
 type Write = (id: string) => PromiseLike<unknown>;
@@ -135,6 +136,10 @@ export function withPrisma(prisma: Prisma, pool: pg.Pool): Application {
 }
 
 export const clients: Record<string, (place: Place) => Application | Promise<Application>> = {
+  async "Prisma 6"({ url, schema, join }) {
+    const client = await prisma6Client(schema, { connectionString: url, max: poolSize });
+    return withPrisma(join(client as unknown as Prisma), poolOf(url));
+  },
   async "Prisma 7"({ url, schema, join }) {
     const client = await prismaClient(new PrismaPg({ connectionString: url, max: poolSize }, { schema }));
     return withPrisma(join(client as unknown as Prisma), poolOf(url));
