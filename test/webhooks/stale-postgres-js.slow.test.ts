@@ -4,14 +4,18 @@ import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 import { after, test } from "node:test";
 import postgres3 from "postgres";
 import postgres4 from "postgres-4";
-import { defineConsumer } from "../../src/index.ts";
+import { defineConsumer, sql } from "../../src/index.ts";
 import { github } from "../../src/senders.ts";
 import { createTestKit } from "../../src/testing/testing.ts";
 import { keepLog } from "../support/log.ts";
 import { testUrl } from "../support/postgres.ts";
 
-const kit = await createTestKit({ url: await testUrl() });
+const kit = await createTestKit({
+  url: await testUrl(),
+  prepare: (db) => db.query("create table applied (n int)"),
+});
 const { hostname, port } = new URL(kit.url);
+const headers = { "x-github-event": "push", "x-github-hook-id": "1" };
 const sockets: Socket[] = [];
 /** How the proxy ends each connection that it has forgotten, at its next use. */
 const stale = new Map<Socket, "resetAndDestroy" | "destroy">();
@@ -43,18 +47,27 @@ for (const [version, postgres] of [
             name: "shop",
             pool: () => db,
             logger: keepLog().logger,
-            routes: { github: { webhook: github({ secret: "a-test-secret" }), handler: () => undefined } },
+            routes: {
+              github: {
+                webhook: github({ secret: "a-test-secret" }),
+                handler: () => sql`insert into applied default values`,
+              },
+            },
           }),
         );
         let count = 0;
         const post = async (): Promise<number> =>
-          (await kit.webhook(shop.route("github"), { type: "push", json: { n: count++ } })).status;
+          (await kit.webhook(shop.route("github"), { id: `${++count}`, headers, json: { count } })).status;
         await post();
         for (const atOnce of [1, 4]) {
           const all = await Promise.all(Array.from({ length: max }, () => db.reserve()));
           for (const one of all) one.release();
           for (const socket of sockets.splice(0)) stale.set(socket, end);
           const statuses = await Promise.all(Array.from({ length: atOnce }, post));
-          assert.ok(Math.max(...statuses) < 300, statuses.join());
+          // Without a worker, a stored webhook gets 503 too.
+          const { rowCount } = await kit.pool.query(
+            "select from applied union all select from inbox.waiting",
+          );
+          assert.equal(rowCount, count, statuses.join());
         }
       });

@@ -3,6 +3,7 @@ import type { PostgresJsConnection } from "./postgres-js-client.ts";
 /** How many connections of a `postgres` client are open and idle, as far as the adapter has seen them. */
 export interface OpenConnections {
   size(): number;
+  isWatched(connection: PostgresJsConnection): boolean;
   watch(connection: PostgresJsConnection): void;
 }
 
@@ -16,6 +17,7 @@ export function openConnections(): OpenConnections {
   const watched = new WeakSet<PostgresJsConnection>();
   return {
     size: () => open.size,
+    isWatched: (connection) => watched.has(connection),
     watch(connection) {
       if (watched.has(connection)) return;
       watched.add(connection);

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { longestTimerMs } from "../../util/back-off.ts";
 import { ignore, InboxError, invalidOption } from "../../errors.ts";
 import { NativeQuery } from "../../orm/orm-kind.ts";
@@ -80,6 +81,7 @@ export function postgresJsDriver(sql: PostgresJsLike): Driver {
         (late) => late.connection.release(),
         { timeoutMs },
       );
+      resetBackOff(sql);
       // The probe is written a few microtasks later. There is no need to wait for its answer.
       for (let turn = 0; turn < 8 && !held.captured(); turn++) await Promise.resolve();
       // A new connection may lead to another server, and callers must know that before they send anything.
@@ -90,8 +92,6 @@ export function postgresJsDriver(sql: PostgresJsLike): Driver {
         held.connection.discard();
         throw storeUnavailable(`the connection did not answer within ${timeoutMs} ms.`);
       }
-      // Counted for the back-off of its reconnects, and set back by queries that connect, but not by reserve().
-      if (sql.options.shared) sql.options.shared.retries = 0;
       return held.connection;
     },
   };
@@ -111,23 +111,40 @@ function checkOptions({ transform, fetch_types }: PostgresJsLike["options"]): vo
 }
 
 /**
+ * `postgres` counts broken connections, and only a query that connects resets the count. After seven stale connections, it would wait up to
+ * 20 seconds before it reconnects.
+ */
+function resetBackOff({ options }: PostgresJsLike): void {
+  if (options.shared) options.shared.retries = 0;
+}
+
+/**
  * Opens a connection with an ordinary query, so that reserve() finds one at once. In 3.4.9, a reserve() that
  * waits for a connection can be forgotten when another connection closes. A query cannot.
  */
 async function openOne(sql: PostgresJsLike, open: OpenConnections): Promise<void> {
   for (let attempt = 0; ; attempt++) {
+    let wasSent = false;
     try {
       await sql.unsafe("select 1", [], {
         onexecute(connection: PostgresJsConnection) {
+          wasSent = true;
+          const isKnown = open.isWatched(connection);
           open.watch(connection);
-          return true;
+          // An idle connection of the application may be stale. `false` keeps other queries off it until it has answered.
+          return isKnown;
         },
       });
       return;
     } catch (error) {
       // A connection that ended while a statement ran reports the server's last error again when it reconnects.
       const farewell = isServerError(error) && endsTheSession(error.code);
-      if (!farewell || attempt >= sql.options.max) throw error;
+      const wasStale = wasSent && !isServerError(error);
+      if (!(farewell || wasStale) || attempt >= sql.options.max) throw error;
+      if (!wasStale) continue;
+      resetBackOff(sql);
+      // A query that is sent between a socket's error and its close is never answered.
+      await sleep(1);
     }
   }
 }
@@ -367,10 +384,11 @@ function capture(handle: PostgresJsReserved, options: CaptureOptions): Held {
 const typesRefused = (format: RowFormat | undefined): Error | null =>
   format?.types === undefined ? null : new TypeError("A statement has `types` only with the driver pg.");
 
+/** Goes by the fields, because the name of the error is that of its class, which a minifier changes. */
 function isServerError(error: unknown): error is Error & { code: string } {
   return (
     error instanceof Error &&
-    error.name === "PostgresError" &&
+    ("severity" in error || "severity_local" in error) &&
     typeof (error as { code?: unknown }).code === "string"
   );
 }
