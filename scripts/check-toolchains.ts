@@ -6,6 +6,7 @@ import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } fr
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { promisify } from "node:util";
+import { build } from "esbuild";
 import pg from "pg";
 import manifest from "../package.json" with { type: "json" };
 import { startTestServer } from "../test/support/server.ts";
@@ -22,6 +23,7 @@ const tools = [
   "@types/pg",
   "amqplib",
   "pg",
+  "postgres",
   "tsx",
   "typeorm",
   "typescript",
@@ -62,13 +64,23 @@ async function install(): Promise<void> {
   await run(work, ["npm", "install", "--prefer-offline", "--no-audit", "--no-fund", file, ...others]);
 }
 
-async function write(name: string, { files, isBuilt }: Project): Promise<void> {
+async function write(name: string, { files, isBuilt, isMinified }: Project): Promise<void> {
   for (const [file, text] of Object.entries(files)) {
     const path = join(work, name, file);
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, typeof text === "string" ? text : JSON.stringify(text));
   }
   if (isBuilt) await run(join(work, name), [process.execPath, "../node_modules/typescript/bin/tsc"]);
+  if (isMinified === true)
+    await build({
+      absWorkingDir: join(work, name),
+      entryPoints: ["src/main.ts"],
+      outdir: "dist",
+      bundle: true,
+      minify: true,
+      platform: "node",
+      format: "esm",
+    });
 }
 
 async function nodeOf(major: number): Promise<string> {

@@ -3,6 +3,8 @@ export interface Project {
   readonly files: Readonly<Record<string, string | object>>;
   /** Whether `tsc` builds it into `dist`. */
   readonly isBuilt: boolean;
+  /** Whether esbuild puts `src/main.ts` and its packages into a minified `dist/main.js`. */
+  readonly isMinified?: boolean;
   /** What Node.js is given to start the service. */
   readonly start: readonly string[];
   /** The consumer's module, in each form that a command must load. */
@@ -92,6 +94,32 @@ export class Rates { @more usual() { return 4; } }`,
     isBuilt: true,
     start: ["dist/main.js"],
     modules: ["src/billing.ts", "dist/billing.js"],
+  },
+  "minified-with-postgres-js": {
+    files: {
+      "package.json": { type: "module" },
+      // The handler recovers only if the inbox recognizes the errors and the identifiers of postgres.js.
+      "src/billing.ts": `import postgres from "postgres";
+import { defineConsumer } from "transactional-inbox";
+console.error("the module runs");
+if (postgres.PostgresError.name === "PostgresError") throw new Error("The bundle keeps its names.");
+async function credit({ id }, { db }) {
+  await db\`savepoint \${db("attempt")}\`;
+  await db\`select 1 / 0\`.catch(() => db\`rollback to savepoint attempt\`);
+  await db\`insert into \${db("booking")} values (\${id}, 5)\`;
+}
+export default defineConsumer({
+  name: "billing",
+  pool: (url: string) => postgres(url),
+  orm: (client) => client,
+  routes: { payments: { format: "cloudevents", handler: credit } },
+});`,
+      "src/main.ts": service("./billing"),
+    },
+    isBuilt: false,
+    isMinified: true,
+    start: ["dist/main.js"],
+    modules: [],
   },
   "nestjs-with-typeorm": {
     files: {

@@ -103,6 +103,10 @@ export async function runQuery(client: PostgresJs, tx: Queries, query: Query): P
   query.resolve(answer);
 }
 
+/** Whether a value comes from `sql(name)`. It goes by the shape, because a minifier renames the class. */
+const isIdentifier = (value: unknown): boolean =>
+  typeof value === "object" && value !== null && "then" in value && Object.keys(value).join() === "value";
+
 /** The words of a query and of its fragments. They show whether it would end the transaction, or sets a savepoint. */
 function textOf({ strings, args }: Query): string {
   const between = (value: unknown): string => {
@@ -110,7 +114,7 @@ function textOf({ strings, args }: Query): string {
     // An identifier, such as the name of a savepoint.
     const { value: name } = Object(value) as { readonly value?: unknown };
     if (fragments.length > 0) return fragments.map(textOf).join(" ");
-    return value?.constructor?.name === "Identifier" ? String(name) : "$1";
+    return isIdentifier(value) ? String(name) : "$1";
   };
   return strings.reduce((before, part, i) => before + between(args[i - 1]) + part);
 }
@@ -120,7 +124,7 @@ const valuesOf = ({ args }: Query): readonly unknown[] =>
   args.flatMap((value) => {
     const fragments = [value].flat().filter(isQuery);
     if (fragments.length > 0) return fragments.flatMap(valuesOf);
-    return value?.constructor?.name === "Identifier" ? [] : [value];
+    return isIdentifier(value) ? [] : [value];
   });
 
 /** A client of postgres.js, whose handlers get the `sql` of their transaction. */

@@ -92,3 +92,15 @@ test("a request that the network has refused, or that the program calls an outag
     "environment",
   );
 });
+
+test("the timeouts of OpenAI and Stripe are recognized after a minifier has renamed their classes", () => {
+  const openAi = { message: "Request timed out.", status: undefined, headers: undefined };
+  const stripe = { type: "k", rawType: undefined, detail: { code: "ETIMEDOUT" } };
+  for (const fields of [openAi, stripe]) assert.equal(classifyError(failed(fields)), "environment");
+  for (const fields of [
+    { ...openAi, status: 400 },
+    { message: openAi.message },
+    { ...stripe, detail: undefined },
+  ])
+    assert.equal(classifyError(failed(fields)), "failure");
+});
