@@ -12,6 +12,7 @@ import { migrate } from "../store/schema/install.ts";
 import type { PayloadKeys } from "../store/sealer.ts";
 import { within } from "../util/within.ts";
 import { testServer } from "./databases.ts";
+import { keepTimersReal, withRealTimers } from "./real-timers.ts";
 import { requestedEffects, type RequestedEffect } from "./requested-effects.ts";
 import type { DrainOptions } from "./retries.ts";
 import { Senders } from "./senders.ts";
@@ -81,11 +82,13 @@ export interface TestKit extends AsyncDisposable {
 /** Creates a database with the inbox's tables and yours. Rejects with what `prepare` throws. */
 export async function createTestKit(options: TestKitOptions = {}): Promise<TestKit> {
   checkNames("", options, { prepare: true, url: true, payloadKeys: true });
+  keepTimersReal();
   const server = await testServer(options.url ?? (process.env["DATABASE_URL"] || undefined));
   const name = await server.newName("inbox_test_");
   const url = Object.assign(new URL(server.url), { pathname: `/${name}` }).href;
   await server.run(`create database ${name}`);
   const pool = new server.pg.Pool({ connectionString: url, allowExitOnIdle: true }).on("error", ignore);
+  pool.connect = withRealTimers(pool.connect);
 
   async function drop(): Promise<void> {
     // The service may have ended the pool, and a handler that never ends may keep a connection.
@@ -104,7 +107,7 @@ export async function createTestKit(options: TestKitOptions = {}): Promise<TestK
     const used = new UsedConsumers(pool, url, postgres(pool, { payloadKeys: options.payloadKeys }));
     let senders = new Senders(used);
     let closed: Promise<void> | undefined;
-    const close = (): Promise<void> => (closed ??= used.close().then(drop));
+    const close = withRealTimers((): Promise<void> => (closed ??= used.close().then(drop)));
 
     async function deliver(
       to: Route | Inbox,
@@ -120,7 +123,7 @@ export async function createTestKit(options: TestKitOptions = {}): Promise<TestK
       return senders.deliverTo(route, parts, withTopic(second as TestMessage));
     }
 
-    return {
+    const kit: TestKit = {
       pool,
       url,
       use: (consumer) => used.use(consumer),
@@ -143,6 +146,9 @@ export async function createTestKit(options: TestKitOptions = {}): Promise<TestK
       close,
       [Symbol.asyncDispose]: close,
     };
+    for (const call of ["use", "reset", "deliver", "webhook", "drain", "effects"] as const)
+      Reflect.set(kit, call, withRealTimers(kit[call]));
+    return kit;
   } catch (error) {
     await drop();
     throw error;

@@ -11,6 +11,7 @@ import { certify } from "./certify.ts";
 import { consumerHere, type Consumer as Certified } from "./consumer.ts";
 import { textOfProblem } from "./problem-text.ts";
 import { routeHere } from "./route-here.ts";
+import { keepTimersReal } from "./real-timers.ts";
 import { samplesFrom, type SampleMessage } from "./samples.ts";
 
 export { createTestKit, type TestKit, type TestKitOptions, type TestMessage } from "./test-kit.ts";
@@ -90,6 +91,7 @@ export function certification(
   return cases.map(({ name, check }) => ({
     name,
     async run() {
+      keepTimersReal();
       const problem = await check();
       if (problem === undefined) return;
       const error = new Error(textOfProblem(problem, ignoring));
