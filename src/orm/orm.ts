@@ -60,7 +60,7 @@ export function ormFrom(given: unknown, driver: string): Orm {
   if (kind === undefined || !kind.isOrm(given as object)) {
     throw invalidOption(
       kind === undefined
-        ? "orm takes your Drizzle, Kysely or Knex database, a client of Prisma 7 or 8, a TypeORM DataSource, a Sequelize, a MikroORM, a Pool of pg, or a client of postgres.js."
+        ? "orm takes your Drizzle, Kysely or Knex database, a client of Prisma 6 to 8, a TypeORM DataSource, a Sequelize, a MikroORM, a Pool of pg, or a client of postgres.js."
         : `orm takes the ${kind.name} object that opens transactions, and was given a transaction.`,
     );
   }

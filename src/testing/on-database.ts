@@ -5,6 +5,7 @@ import type { AnyPool } from "../consumer/definition.ts";
 import { Closers } from "../consumer/setup.ts";
 import { ignore, InboxError, invalidOption } from "../errors.ts";
 import { showValue } from "../message/show-value.ts";
+import { isJoined } from "../orm/joined-mark.ts";
 import { kindOf } from "../orm/orm.ts";
 import { shapeOf } from "../store/drivers/shapes.ts";
 import { within } from "../util/within.ts";
@@ -45,10 +46,14 @@ export async function onDatabase<Name extends string>(
         pool,
         "Its function pool must use the URL that it gets: (url) => new pg.Pool({ connectionString: url }).",
       );
-    } else if (shapeOf(makePool) !== "pg pool")
-      throw invalidOption(
-        `The consumer ${showValue(name)} has a fixed client of postgres.js, so a test would change your own database. Make pool a function: (url) => postgres(url).`,
-      );
+    } else if (shapeOf(makePool) !== "pg pool") {
+      // An application's joined client is fixed, and the test has pointed it at this database.
+      if (!isJoined(makePool))
+        throw invalidOption(
+          `The consumer ${showValue(name)} has a fixed client of postgres.js, so a test would change your own database. Make pool a function: (url) => postgres(url).`,
+        );
+      await prove((pool = makePool), "Give its client kit.url before you import it.");
+    }
     const orm = await makeOrm?.(pool as never, { url, onClose: closers.add });
     if (orm !== undefined)
       await prove(orm, "Its function orm must use the pool or the URL that it gets: (pool, { url }) => ….");
