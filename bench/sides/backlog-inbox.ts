@@ -1,8 +1,9 @@
 // A declared route whose source is a list in memory.
 import { randomUUID } from "node:crypto";
-import type { Delivery, Intake, Message, MessageHandler, Source } from "../../src/index.ts";
+import type { Delivery, Message, MessageHandler } from "../../src/index.ts";
+import { openBacklog } from "./backlog-source.ts";
 import { credit } from "./credit.ts";
-import { finished, job, migratedLibrary, pool, serve } from "./serve.ts";
+import { job, migratedLibrary, pool, serve } from "./serve.ts";
 
 const library = await migratedLibrary();
 const { defineConsumer, receiveMessage, sql } = library;
@@ -25,22 +26,7 @@ const consumer = defineConsumer({
   routes: { payments: { handler, protect, transactions: job.shared ? "auto" : "own" } },
 });
 
-const intake: Intake = await new Promise<Intake>((started) => {
-  const source: Source = {
-    name: "backlog",
-    byOffset: job.protect === "offsets",
-    start: async (given) => started(given),
-    async settle(settled) {
-      for (const [delivery, { kind }] of settled) {
-        if (kind === "ack") finished(1);
-        else void intake.deliver([{ ...delivery, redelivered: true }]);
-      }
-    },
-    async stop() {},
-    async close() {},
-  };
-  void consumer.route("payments").run(() => source);
-});
+const intake = await openBacklog((source) => consumer.route("payments").run(() => source));
 
 /** Returns a function that gives the position of a partition's next record. */
 async function takePartition(part: string): Promise<() => NonNullable<Delivery["position"]>> {

@@ -4,7 +4,8 @@
 export interface Side {
   readonly name: string;
   /** A file of bench/sides. */
-  readonly program: `${"backlog" | "kafka" | "webhook"}-${"by-hand" | "inbox"}` | "webhook-pg-boss";
+  readonly program:
+    `${"backlog" | "kafka" | "webhook"}-${"by-hand" | "inbox"}` | "webhook-pg-boss" | "orm-inbox";
   /** Takes the inbox from this commit, not from the checkout. */
   readonly commit?: string;
   /** Reads the account before it writes. Otherwise the handler is one update. */
@@ -13,6 +14,10 @@ export interface Side {
   readonly named?: boolean;
   /** Returns the update, and lets messages share transactions. */
   readonly shared?: boolean;
+  /** The ORM of `orm-inbox`. Only sides with the same ORM are compared. */
+  readonly orm?: "Drizzle" | "Prisma";
+  /** Uses a joined client in place of the handler's `db`. */
+  readonly joined?: boolean;
   readonly history?: boolean;
   readonly protect?: "ids" | "versions" | "offsets" | "idempotent";
 }
@@ -28,6 +33,8 @@ export interface Job extends Side {
   readonly databaseUrl: string;
   /** The URL of the bundled inbox. */
   readonly library: string;
+  /** The URL of the generated client, if the side uses Prisma. */
+  readonly prismaClient?: string | undefined;
   readonly topics: Topics | undefined;
 }
 

@@ -1,4 +1,7 @@
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { bundle } from "../../scripts/bundle.ts";
+import { generatePrismaClient } from "../../test/orm/prisma-client.ts";
 import { startProgram } from "../start-program.ts";
 import type { Job, Request, Turn, Usage } from "./job.ts";
 
@@ -13,9 +16,15 @@ export interface Replica {
   stop(): Promise<void>;
 }
 
+async function bundlePrismaClient(): Promise<string> {
+  const file = join(import.meta.dirname, "../..", await generatePrismaClient());
+  return pathToFileURL(await bundle(file)).href;
+}
+
 /** Starts a side's program. Calls reject if the process ends or hangs. */
 export async function startReplica(job: Job): Promise<Replica> {
   const file = join(import.meta.dirname, "../sides", `${job.program}.ts`);
-  const { pid, port, ask, stop } = await startProgram<Request>(file, job);
+  const given: Job = { ...job, prismaClient: job.orm === "Prisma" ? await bundlePrismaClient() : undefined };
+  const { pid, port, ask, stop } = await startProgram<Request>(file, given);
   return { pid, port, take: (turn) => ask<number[]>(turn), usage: () => ask<Usage>("usage"), stop };
 }

@@ -63,7 +63,7 @@ export function report(sides: readonly Measured[]): string {
   const ratios = new Table({ head: ["ratio", paced ? "median latency" : "rate", "CPU time"], style });
   for (const [at, { side, samples }] of sides.entries()) {
     if (!side.program.endsWith("inbox")) continue;
-    for (const other of sides.slice(at + 1)) {
+    for (const other of sides.slice(at + 1).filter((one) => one.side.orm === side.orm)) {
       const ratio = (figure: Figure): string =>
         spread(
           samples.map((sample, turn) => figure(sample) / figure(other.samples[turn]!)),

@@ -79,6 +79,16 @@ export const workloads: Readonly<Record<string, Workload>> = {
     turnSize: 600,
     sides: [{ ...service, name: "inbox with history", history: true }, service],
   },
+  joined: {
+    ...usual,
+    title: "three statements through a joined client, and through the handler's db",
+    optional: true,
+    turnSize: 600,
+    sides: (["Drizzle", "Prisma"] as const).flatMap((orm): Side[] => [
+      { name: `${orm}, joined`, program: "orm-inbox", orm, joined: true },
+      { name: `${orm}, db`, program: "orm-inbox", orm },
+    ]),
+  },
   protections: {
     ...usual,
     title: "one returned update with each protection, in shared transactions",
