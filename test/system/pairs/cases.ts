@@ -119,9 +119,15 @@ const common: readonly Name[] = [
   "stop",
 ];
 
-/** The pairs of each push: all but those of two rare entries. */
-export const usualPairs: readonly Pair[] = pairs.possible.filter((pair) =>
-  pair.some((name) => common.includes(name)),
+const hasOwnCases = (name: Name): boolean => entries[name].ownCases !== undefined;
+
+const ownCases: readonly Case[] = names.flatMap((name) =>
+  (entries[name].ownCases ?? []).map((others) => caseWith([name, ...(others.split(",") as Name[])])),
+);
+
+/** The pairs of each push: all but those of two rare entries, and those of an entry with its own cases. */
+export const usualPairs: readonly Pair[] = pairs.possible.filter(
+  (pair) => pair.some((name) => common.includes(name)) && !pair.some(hasOwnCases),
 );
 
 /** Each event with the README's route and with a broker's, and each event that stores webhooks with a sender that does not repeat. */
@@ -170,8 +176,19 @@ export const backlogCases = {
 /** Returns the ordinary cases, further cases that together have the wanted pairs, and one for each refusal. */
 export function casesOf(seed: number, wanted: readonly Pair[] = usualPairs): readonly Case[] {
   const random = seededRandom(seed);
+  const general = wanted.filter((pair) => !pair.some(hasOwnCases));
+  const own = wanted.filter((pair) => pair.some(hasOwnCases));
+  return [
+    ...cover(ordinaryCases, general, random),
+    ...cover(ownCases, own, random),
+    ...pairs.refused.map(caseWith),
+  ];
+}
+
+/** Adds cases to the given cases until they have the wanted pairs. */
+function cover(given: readonly Case[], wanted: readonly Pair[], random: Random): readonly Case[] {
   const open = new Set(wanted);
-  const cases = [...ordinaryCases];
+  const cases = [...given];
   for (const pair of cases.flatMap(pairsMetIn)) open.delete(pair);
   while (open.size > 0) {
     // Pairs of events are the rarest, because a case has only one.
@@ -181,13 +198,14 @@ export function casesOf(seed: number, wanted: readonly Pair[] = usualPairs): rea
     for (const pair of pairsMetIn(one)) open.delete(pair);
     cases.push(one);
   }
-  return [...cases, ...pairs.refused.map(caseWith)];
+  return cases;
 }
 
 const rarity = new Map(
   names.map((name) => [
     name,
-    (groupOf(name)?.length ?? 9) * (1 + (entries[name].heldBackBy?.length ?? 0) / 6),
+    (groupOf(name)?.filter((one) => !hasOwnCases(one)).length ?? 9) *
+      (1 + (entries[name].heldBackBy?.length ?? 0) / 6),
   ]),
 );
 /** Few cases can cover a pair whose entries have many alternatives or obstacles, so it goes first. */
@@ -204,6 +222,7 @@ function grow(pair: Pair, open: ReadonlySet<Pair>, random: Random): Case {
     ...groups.filter((group) => !pair.some((name) => group.includes(name))),
   ]) {
     const scored = choices
+      .filter((name) => !hasOwnCases(name))
       .filter((name) => !chosen.includes(name) && chosen.every((other) => canMeet([name, other])))
       .map((name) => ({ name, met: pairsMetIn(inOrder([...chosen, name])) }))
       .filter(({ met }) => met.includes(pair))

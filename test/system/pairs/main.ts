@@ -150,7 +150,9 @@ try {
   // These wait the longest, and would leave the machine idle at the end.
   const isLong = (one: Case): number =>
     Number(one.some((name) => ["silent-database", "slow", "service-down", "backlog"].includes(name)));
-  const left = cases.toSorted((one, other) => isLong(other) - isLong(one));
+  // A joined client changes how its whole process calls handlers, so those cases come last.
+  const rankOf = (one: Case): number => (one.includes("joined") ? -1 : isLong(one));
+  const left = cases.toSorted((one, other) => rankOf(other) - rankOf(one));
   const lane = async (): Promise<void> => {
     for (let one = left.shift(); one !== undefined; one = left.shift()) {
       results.push(await play(one));

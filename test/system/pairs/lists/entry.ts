@@ -15,6 +15,8 @@ export interface Entry {
   readonly heldBackBy?: readonly string[];
   /** It takes much time. So a case has it only for a new pair, or by chance beside one of these. */
   readonly rareUnless?: readonly string[];
+  /** A push plays it only in these cases, such as `github,stop`, and `--all` adds cases for its pairs. All other cases stay as they are. */
+  readonly ownCases?: readonly string[];
   /** Whether it has really happened so far. An entry that always happens needs none. */
   hasHappened?(world: World): boolean;
 }

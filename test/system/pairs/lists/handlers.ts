@@ -1,7 +1,11 @@
 // What the handler does. Each books its letter, with the number of bookings that it saw for the key.
 import { setTimeout as sleep } from "node:timers/promises";
 import { retryIn, sql, type HandlerTx } from "transactional-inbox";
+// A named import would not build with a release that lacks the name.
+import * as product from "transactional-inbox";
+import { bookJoined } from "../world/joined-client.ts";
 import type { Run } from "../world/journal.ts";
+import { takesRefunds } from "../world/traffic.ts";
 import type { World } from "../world/world.ts";
 import { noResults, type Feature } from "./entry.ts";
 
@@ -74,6 +78,25 @@ export const handlers = {
     handle(run, tx) {
       const seconds = run.isFirst && run.letter.trait === "large" ? longSeconds : 0.2;
       return readThenWrite(run, tx, () => tx.query(sql`select pg_sleep(${seconds})`));
+    },
+  },
+  joined: {
+    since: "0.10.0",
+    ownCases: ["stripe,effects,small-pool,burst", "source,shared,postgres-js,broken-type"],
+    heldBackBy: noResults,
+    hasHappened: ({ journal }) => journal.callbacks.length > 0,
+    handle: (run, _, { journal }) => bookJoined(run, journal),
+  },
+  ignores: {
+    since: "0.10.0",
+    ownCases: ["stripe,payload-keys,history-apply", "source,effects,shared,broken-release"],
+    heldBackBy: noResults,
+    hasHappened: ended("ignored"),
+    async handle(run, tx, world) {
+      await tx.query(booking(run));
+      if (run.letter.trait !== "refund" || takesRefunds(world)) return undefined;
+      run.end = "ignored";
+      return product.ignored(`There is no order of ${run.letter.marker}.`);
     },
   },
 } satisfies Record<string, Handler>;

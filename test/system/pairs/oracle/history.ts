@@ -1,6 +1,6 @@
 // Judges what was sent and answered against what was booked.
 import { unreachable, type Booking, type Delivery, type Letter } from "../world/journal.ts";
-import { isAnswered } from "../world/traffic.ts";
+import { isAnswered, takesRefunds } from "../world/traffic.ts";
 import type { World } from "../world/world.ts";
 import { inOrder } from "./order.ts";
 import type { Failure } from "./promises.ts";
@@ -12,8 +12,7 @@ type Rule = (world: World, bookings: readonly Booking[]) => Iterable<Breach>;
 const liveOf = (bookings: readonly Booking[], { id }: Letter): readonly Booking[] =>
   bookings.filter((one) => one.by === "live" && one.id === id);
 
-const isIgnored = ({ release }: World, { trait }: Letter): boolean =>
-  trait === "refund" && !release.takesRefunds;
+const isIgnored = (world: World, { trait }: Letter): boolean => trait === "refund" && !takesRefunds(world);
 
 const isSuperseded = (world: World, bookings: readonly Booking[], { key, version }: Letter): boolean =>
   world.has("versions") &&
@@ -69,6 +68,25 @@ const leftAlone: Rule = function* (world, bookings) {
           about: letter,
         };
     }
+};
+
+const rolledBack: Rule = function* ({ journal }, bookings) {
+  for (const { letter, at, end } of journal.runs)
+    if (end === "ignored" && bookings.some((one) => one.by === "live" && one.at === at))
+      yield { promise: "an ignored letter leaves no work", detail: `${letter.id} is booked` };
+};
+
+const calledBack: Rule = function* (world, bookings) {
+  if (!world.has("joined")) return;
+  // These end all connections, so the service may never learn of a commit.
+  const maySkip = world.has("read-only-database", "silent-database");
+  for (const { letter, at } of world.journal.runs) {
+    const commits = liveOf(bookings, letter).filter((one) => one.at === at).length;
+    const calls = world.journal.callbacks.filter((one) => one === at).length;
+    const detail = `a run of ${letter.id} has ${commits} bookings and ${calls} callbacks`;
+    if (calls > commits || (calls < commits && !maySkip))
+      yield { promise: "a callback runs once for each commit", detail };
+  }
 };
 
 const corrected: Rule = function* (world, bookings) {
@@ -195,6 +213,8 @@ const undisturbed: Rule = function* (world) {
 export const rules: readonly Rule[] = [
   applied,
   leftAlone,
+  rolledBack,
+  calledBack,
   corrected,
   apart,
   inOrder,

@@ -3,6 +3,8 @@ export type PromiseName =
   | "nothing is lost"
   | "nothing is applied twice"
   | "a refused request is not applied"
+  | "an ignored letter leaves no work"
+  | "a callback runs once for each commit"
   | "each copy runs an idempotent handler"
   | "a correction reaches each message"
   | "the history has each event once"

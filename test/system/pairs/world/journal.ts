@@ -1,6 +1,7 @@
 // What was sent, answered and run in one case. A counter orders all of it, so that no judgement depends on a clock.
 import type { Message } from "transactional-inbox";
 import type { EventName } from "../lists/events.ts";
+import type { JoinedClient } from "./joined-client.ts";
 
 export const tenant = "1";
 
@@ -63,6 +64,8 @@ export interface Run {
   readonly consumer: string;
   readonly isFirst: boolean;
   readonly request: Request | undefined;
+  /** The joined client of its replica, if it has one. */
+  readonly client: JoinedClient | undefined;
   /** Missing if the handler did its work, or met an error of the database. */
   end?:
     | "failed"
@@ -72,6 +75,7 @@ export interface Run {
     | "refused"
     | "refused for good"
     | "delayed"
+    | "ignored"
     | "cut off";
 }
 
@@ -96,6 +100,8 @@ export class Journal {
   readonly letters: Letter[] = [];
   readonly deliveries: Delivery[] = [];
   readonly runs: Run[] = [];
+  /** For each call of an `afterCommit` callback, the `at` of its run. */
+  readonly callbacks: number[] = [];
   /** The ids of the letters whose effect has arrived. */
   readonly effects = new Set<string>();
   /** The ids of the letters that the operator has retried from quarantine. */

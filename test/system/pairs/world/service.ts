@@ -15,9 +15,11 @@ import {
 } from "transactional-inbox";
 import { eraseFromHandler } from "./erasures.ts";
 import { callMs } from "./gate.ts";
+import { joinedOn, type JoinedClient } from "./joined-client.ts";
 import { letterIn, markerOf, types, type Letter, type Run } from "./journal.ts";
 import { callService } from "./partial-failures.ts";
 import { changingKeys } from "./rekey.ts";
+import { takesRefunds } from "./traffic.ts";
 import type { World } from "./world.ts";
 
 export const destination = "mail";
@@ -46,6 +48,7 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
     journal.log.push(line);
     journal.note(`log: ${line.slice(0, 300)}`);
   };
+  let client: JoinedClient | undefined;
   async function handler(message: Message, context: Context): Promise<unknown> {
     // The recipe of docs/operations/adopting.md.
     const old = isRenamed ? await world.operator.formerInbox() : undefined;
@@ -53,15 +56,16 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
     if (claim?.outcome === "stored") return retryIn(1_000);
     return claim && claim.outcome !== "applied"
       ? undefined
-      : handle(world, { ...release, name }, message, context);
+      : handle(world, { ...release, name, client }, message, context);
   }
   const route = {
     ...Object.assign({}, ...features.map((feature) => feature.route)),
     ...(source && { source: () => source }),
     formerNames: release.route === firstRelease.route ? [] : [firstRelease.route],
-    ...(world.has("history-apply") && {
-      ignore: (message: Message) => letterIn(message).trait === "refund" && !release.takesRefunds,
-    }),
+    ...(world.has("history-apply") &&
+      !world.has("ignores") && {
+        ignore: (message: Message) => letterIn(message).trait === "refund" && !release.takesRefunds,
+      }),
     // As in the README.
     handler: world.has("stripe")
       ? byType(Object.fromEntries(types.map((type) => [type, handler])), { others: "ignore" })
@@ -73,6 +77,7 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
     name,
     ...(isRenamed && { formerConsumer: firstRelease.name, outbox: { producer: firstRelease.name } }),
     pool: (url: string) => world.driver.pool(url, world.has("small-pool") ? 3 : 10),
+    ...(world.has("joined") && { orm: async (pool: unknown) => (client = await joinedOn(pool)) }),
     logger: {
       debug: (...parts) => void journal.log.push(JSON.stringify(parts)),
       info: write,
@@ -86,7 +91,12 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
   });
 }
 
-async function handle(world: World, release: Release, message: Message, context: Context): Promise<unknown> {
+async function handle(
+  world: World,
+  release: Release & Pick<Run, "client">,
+  message: Message,
+  context: Context,
+): Promise<unknown> {
   const { journal } = world;
   const { tx, outbox, request } = context;
   const letter = letterIn(message);
@@ -101,6 +111,7 @@ async function handle(world: World, release: Release, message: Message, context:
     consumer: release.name,
     isFirst,
     request,
+    client: release.client,
   };
   journal.runs.push(run);
   if (letter.trait === "faulty") {
@@ -112,6 +123,8 @@ async function handle(world: World, release: Release, message: Message, context:
   else if (letter.type === release.brokenType) run.end = "broken type";
   else if (letter.trait === "flaky" ? isFirst : letter.trait === "stubborn" && !world.isMended)
     run.end = "failed";
+  // Only a failure after the work shows that the client has joined the transaction.
+  if (run.end && world.has("joined")) await world.handler.handle(run, tx, world);
   if (run.end) throw new Error(`The tax service does not know ${letter.marker}.`);
   await callService(world, run);
   await world.gates.handler?.pass();
@@ -125,14 +138,18 @@ async function handle(world: World, release: Release, message: Message, context:
     if (world.has("effects")) outbox.send({ destination, key, json });
     return result;
   } catch (error) {
-    if (/connection/i.test(String(error))) run.end = "cut off";
+    // Drizzle wraps the driver's error.
+    const cause = world.has("joined") ? (error as Error).cause : undefined;
+    if (/connection/i.test(String(cause ?? error))) run.end = "cut off";
     throw error;
   }
 }
 
 /** A mail server that is down refuses some mails for good, and quotes the address. */
-async function receive(world: World, { id, marker, version }: Letter) {
+async function receive(world: World, { id, marker, version, trait }: Letter) {
   const { journal } = world;
+  if (trait === "refund" && !takesRefunds(world))
+    world.oracle.fail("an ignored letter leaves no work", `the effect of ${id} was sent`);
   const isDestinationDown = world.failuresDue-- > 0 || world.isDestinationDown;
   const gate = world.gates.destination;
   if (gate) await (isDestinationDown ? sleep(callMs) : gate.pass());

@@ -69,13 +69,21 @@ export async function repeat(world: World, letters: readonly Letter[]): Promise<
   }
 }
 
+/** Whether the service applies refunds now. The handler `ignores` takes them at the latest when they are resent. */
+export const takesRefunds = (world: World): boolean =>
+  world.release.takesRefunds || (world.has("ignores") && world.journal.phase === "settled");
+
+/** The handler `ignores` gets a refund during the events too. */
+const refundFor = (world: World, id: string): readonly Letter[] =>
+  world.has("ignores") ? [world.journal.write(id, "b", "refund")] : [];
+
 /** An ordinary day, with a failure and its repeat. */
 export async function sendBefore(world: World): Promise<void> {
   const { journal } = world;
   const letters = [
     journal.write("a1", "a"),
     // With `versions()`, a later letter of its key would leave nothing to apply.
-    ...(world.has("history-apply")
+    ...(world.has("history-apply", "ignores")
       ? [journal.write("refund", world.has("versions") ? "r" : "a", "refund")]
       : []),
     journal.write("b1", "b", "flaky"),
@@ -93,6 +101,7 @@ export async function sendDuring(world: World): Promise<void> {
   await sendAll(world, [
     ...[3, 4, 5, 6, 7, 8, 9, 10].map((n) => journal.write(`a${n}`, "a")),
     journal.letters.find(({ id }) => id === "b1")!,
+    ...refundFor(world, "refund2"),
     journal.write("b2", "b"),
     journal.write("c1", "c"),
     journal.write("d1", "d"),
@@ -102,10 +111,10 @@ export async function sendDuring(world: World): Promise<void> {
 
 /** More changes, for an event that the other one has held back. */
 export async function sendAgain(world: World): Promise<void> {
-  await sendAll(
-    world,
-    [..."aabcdf"].map((key, n) => world.journal.write(`again${n}`, key)),
-  );
+  await sendAll(world, [
+    ...refundFor(world, "refund3"),
+    ...[..."aabcdf"].map((key, n) => world.journal.write(`again${n}`, key)),
+  ]);
 }
 
 /** The next changes come at once, and one more when the work on their key has begun again. One other letter keeps failing. */
@@ -147,6 +156,9 @@ export async function sendDuplicates(world: World): Promise<void> {
     // Only its id tells that it was repaired.
     (letter.trait !== "faulty" || world.has("ids"));
   await sendAll(world, world.journal.letters.filter(isRepeated), deliver);
+  // Their ids must still be free. A resend must not make up for `history apply`.
+  const refunds = world.journal.letters.filter(({ trait }) => trait === "refund");
+  if (!world.has("history-apply")) await sendAll(world, refunds, deliver);
 }
 
 /** Sends the letters that `burst` repeats, each with its own key. */
