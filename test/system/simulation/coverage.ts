@@ -45,6 +45,7 @@ function combinationsOf(setup: Setup, kinds: readonly string[]): string[] {
     ...(setup.declared && setup.tenants.length > 0 && form !== "batch" && setup.outbox !== "own"
       ? ["effects that inherit their tenant"]
       : []),
+    ...(setup.joined === true && setup.callbacks ? ["a joined client with callbacks"] : []),
     ...(transactions === "shared" && isOrdered ? [`order in shared transactions, as ${form}`] : []),
   ].map((name) => `combination: ${name}`);
 }

@@ -130,7 +130,8 @@ export function planOf(seed: number, release: ReleaseName): Plan {
   const kept = keptHistories.get(seed);
   if (kept !== undefined) {
     const steps = kept.steps.map(([kind, seed], index) => ({ number: index + 1, kind, seed }));
-    return { seed, release, setup: { ...setup, ...kept.setup }, steps };
+    const newer = { joined: false, returnsIgnored: false };
+    return { seed, release, setup: { ...setup, ...newer, ...kept.setup }, steps };
   }
   const kinds = chooseKinds(seed, setup);
   if (setup.from !== undefined && isSince(setup.from, "bdd1d3b9")) {

@@ -36,6 +36,10 @@ export interface Setup {
   readonly byType: boolean;
   /** Whether copies that no handler takes can come with the ids of other messages. */
   readonly ignoresCopies: boolean;
+  /** Whether the type `viewed` has a handler, which books the message, requests its effects, and returns `ignored(…)`. Only with `byType`. */
+  readonly returnsIgnored?: boolean;
+  /** Whether the handler books in a transaction of a joined client, and imports `afterCommit`. Not with `pg`. */
+  readonly joined?: boolean;
   /** Whether the handler uses `afterCommit`. */
   readonly callbacks: boolean;
   /** Whether the handler stores `now()`. */
@@ -167,6 +171,9 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
     days: chance("days", 0.25) && current,
     byType,
     ignoresCopies: knowsEarly && isSince(from ?? release, "2f2d290d"),
+    // A copy of an applied message is a conflict before its handler can ignore it.
+    returnsIgnored: chance("returnsIgnored", 0.5) && byType && !knowsEarly && (from ?? release) === "src",
+    joined: chance("joined", 0.6) && client !== "pg" && form !== "statements" && (from ?? release) === "src",
     callbacks: chance("callbacks", 0.3) && recent,
     stamps: chance("stamps", 0.4),
     protect,

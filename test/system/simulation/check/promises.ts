@@ -3,6 +3,7 @@ export const promises = [
   // Messages
   "all that was acknowledged is applied, waiting or in quarantine",
   "one commit for each id",
+  "an ignored message is not booked",
   "the first payload is applied, or its repair",
   "a message goes to the handler of its source",
   "only what cannot be processed goes to quarantine",

@@ -36,6 +36,11 @@ const faults: readonly (readonly [promise: string, how: string, Change])[] = [
     ({ journal, m1 }) => journal.sent.set("other", { ...m1, text: "other", role: "conflict" }),
   ],
   [doubledPromise, "a message is booked twice", double],
+  [
+    "an ignored message is not booked",
+    "it is booked",
+    ({ m1 }) => Object.assign(m1.body, { type: "viewed" }),
+  ],
   ...(["cancelled", "replaced"] as const).map(
     (answer) =>
       [

@@ -64,6 +64,10 @@ function checkCommits({ setup, journal, bookings }: Evidence, sent: ReadonlyMap<
   for (const [name, { body, decision, repairedAs }] of sent)
     if (decision?.kind === "discard" && repairedAs === undefined && setup.protect === "ids")
       journal.expect("decisions hold", !booked.has(name), "it was discarded, and is booked", body.id);
+  const bookedByAny = new Set(bookings.map(({ id }) => id));
+  for (const [name, { body }] of sent)
+    if (body.type === "viewed")
+      journal.expect("an ignored message is not booked", !bookedByAny.has(name), "it is booked", body.id);
   for (const rows of groupBy(bookings, ({ by, id }) => `${by} ${id}`)) {
     const { by, id: name, amount, way } = rows[0]!;
     const message = sent.get(name)!;

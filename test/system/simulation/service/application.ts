@@ -127,8 +127,21 @@ export function handlerOf(application: Application, way: string): Handler {
       message,
       context,
     );
-  return setup.byType ? byType({ paid: handle }, { others: "ignore" }) : handle;
+  const viewed: MessageHandler = async (message, context) => {
+    await book(application, context, booking(application, way, message, null));
+    for (const effect of effectsOf(application, message)) outboxIn(setup, context).send(effect);
+    return product.core.ignored("Nobody counts views.");
+  };
+  const types: Record<string, MessageHandler> = { paid: handle };
+  if (setup.returnsIgnored === true) types["viewed"] = viewed;
+  return setup.byType ? byType(types, { others: "ignore" }) : handle;
 }
+
+const book = (
+  { throughOrm }: Application,
+  { tx, db }: HandlerContext,
+  row: BuiltStatement,
+): Promise<unknown> => (throughOrm === undefined ? tx.query(row) : throughOrm(db, row.text, row.values));
 
 /** Counts the rows of the key without a lock, so two handlers that overlap write the same count. */
 async function readThenBook(
@@ -137,8 +150,8 @@ async function readThenBook(
   message: Message,
   context: HandlerContext,
 ): Promise<unknown> {
-  const { setup, name, by, throughOrm } = application;
-  const { tx, db } = context;
+  const { setup, name, by } = application;
+  const { tx } = context;
   const schema = schemaOf(name, message.tenant);
   const count = `select count(*)::int as seen from ${schema}.booking where by = $1 and key = $2`;
   const { key, needs } = bodyOf(message);
@@ -149,7 +162,7 @@ async function readThenBook(
   }
   if (slownessOf(application, message) > 0) await sleep(slownessOf(application, message));
   const row = booking(application, way, message, rows[0]!.seen);
-  await (throughOrm === undefined ? tx.query(row) : throughOrm(db, row.text, row.values));
+  await book(application, context, row);
   const { failsAtCommit, keepsTransaction, verdict } = begin(application, way, message, context);
   if (failsAtCommit) await tx.query(breach(application, message));
   for (const effect of effectsOf(application, message)) {
@@ -179,17 +192,21 @@ const outboxIn = ({ outbox }: Setup, context: HandlerContext): HandlerContext["o
   (outbox === "around" ? contexts.getStore()! : context).outbox;
 
 function begin(
-  { setup, name, by, meet }: Application,
+  { product, setup, name, by, meet }: Application,
   way: string,
   message: Message,
   context: HandlerContext,
 ): Conduct {
   const conduct = meet(bodyOf(message), way);
   const { key } = bodyOf(message);
-  if (setup.callbacks) context.afterCommit(() => void cache.set(`${name} ${by} ${key}`, message.id));
+  // A replay has no joined client.
+  const afterCommit = (callback: () => void): void =>
+    setup.joined === true && by === consumer
+      ? void product.core.afterCommit(callback)
+      : context.afterCommit(callback);
+  if (setup.callbacks) afterCommit(() => void cache.set(`${name} ${by} ${key}`, message.id));
   // The next message of its key must then wait for another transaction.
-  else if (setup.transactions === "shared" && bodyOf(message).version % 4 === 0)
-    context.afterCommit(() => undefined);
+  else if (setup.transactions === "shared" && bodyOf(message).version % 4 === 0) afterCommit(() => undefined);
   return conduct ?? {};
 }
 

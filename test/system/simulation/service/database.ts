@@ -1,4 +1,5 @@
 import pg from "pg";
+import { core } from "../product.ts";
 import type { Start } from "../protocol.ts";
 import type { Setup } from "../setup.ts";
 import type { Application } from "./application.ts";
@@ -23,7 +24,15 @@ export async function openDatabase({ setup, databaseUrl, name }: Start): Promise
       backoff: () => 0.05,
       onnotice: () => undefined,
     });
-    return { pool, query: (text) => pool.unsafe(text) };
+    const query: Database["query"] = (text) => pool.unsafe(text);
+    if (setup.joined !== true) return { pool, query };
+    const orm = core.joined(pool);
+    return {
+      pool,
+      query,
+      orm,
+      throughOrm: (_, text, values) => orm.begin((tx) => tx.unsafe(text, values as string[])),
+    };
   }
   const pool = new pg.Pool({
     connectionString: databaseUrl,
@@ -35,14 +44,35 @@ export async function openDatabase({ setup, databaseUrl, name }: Start): Promise
   // Its connections are cut.
   pool.on("error", () => undefined);
   if (setup.neighbour) void useBeside(pool);
-  return { pool, query: (text) => pool.query(text), ...(await ormOf(setup.client, pool, databaseUrl)) };
+  const orm = await ormOf(setup.client, pool, databaseUrl);
+  return { pool, query: (text) => pool.query(text), ...(setup.joined === true ? join(setup, orm) : orm) };
+}
+
+type Orm = Pick<Database, "orm" | "throughOrm">;
+type Work = (tx: unknown) => Promise<unknown>;
+
+interface Transactions {
+  transaction(): { execute(work: Work): Promise<unknown> };
+  transaction(work: Work): Promise<unknown>;
+}
+
+/** Runs each statement in a transaction of the joined client, and leaves the handler's `db` unused. */
+function join({ client }: Setup, plain: Orm): Orm {
+  const orm = core.joined(plain.orm as Transactions);
+  return {
+    orm,
+    throughOrm(_, text, values) {
+      const work: Work = (tx) => plain.throughOrm!(tx, text, values);
+      return client === "kysely" ? orm.transaction().execute(work) : orm.transaction(work);
+    },
+  };
 }
 
 async function ormOf(
   client: Exclude<Setup["client"], "postgres.js">,
   pool: pg.Pool,
   databaseUrl: string,
-): Promise<Pick<Database, "orm" | "throughOrm">> {
+): Promise<Orm> {
   switch (client) {
     case "pg":
       return {};
