@@ -263,3 +263,5 @@ export {
 } from "./compat/operate/quarantine.ts";
 export type { BulkDecision, CarryOnOptions } from "./compat/operate/side.ts";
 export { typeormRepositories } from "./orm/typeorm-repositories.ts";
+export type { ResendFilter, ResendOptions, ResendPreview, Resent } from "./operate/resend.ts";
+export type { EffectOutcome } from "./store/history/destination-history.ts";

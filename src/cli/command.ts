@@ -22,6 +22,7 @@ import { refuseIfLocked } from "./database/lock-notice.ts";
 import { serveMetrics } from "./service/metrics-server.ts";
 import { moduleOption, schemaOption } from "./flags/options.ts";
 import { warnOfUnknown } from "./flags/typed-values.ts";
+import { ownHistories } from "../store/history/destination-history.ts";
 import { ownRoutes } from "../store/queue/route-names.ts";
 
 /** A command with the options that all have. `notes` stand below its options, in lines of at most 80 characters. */
@@ -105,7 +106,11 @@ export async function withStore<Result>(
   let server: HttpServer | undefined;
   try {
     const { payloadKeys, redact, redactHeaders } = config;
-    const common = { payloadKeys, [ownRoutes]: parts && homeStore(parts.store).routes };
+    const common = {
+      payloadKeys,
+      [ownHistories]: parts && homeStore(parts.store).histories,
+      [ownRoutes]: parts && homeStore(parts.store).routes,
+    };
     const stores = isSeveral(schema)
       ? postgres(pool, { ...common, schema: () => "inbox", schemas: schema })
       : undefined;

@@ -14,7 +14,7 @@ import { checkNames, oneOf, type OptionNames } from "../options/known-options.ts
 import { shapeOf } from "../store/drivers/shapes.ts";
 import type { ConsumerDefinition } from "./definition.ts";
 import type { DestinationDefinition, MadeDestination, OwnDestination } from "./destination-definition.ts";
-import { historyWindow } from "./history-window.ts";
+import { destinationWindow, historyWindow } from "./history-window.ts";
 import type { RouteOverrides, Webhook } from "./route-definition.ts";
 
 /** A route, whatever its types. */
@@ -76,6 +76,7 @@ export const webhookNames: OptionNames<Webhook> = { ...ofReceiver, path: true, r
 
 const { maxBatch: _9, ...ofDelivery } = destinationNames;
 const ownNames: OptionNames<OwnDestination> = {
+  history: true,
   validate: true,
   deliver: true,
   recipientOf: true,
@@ -209,13 +210,20 @@ function checkWebhook({ format, handler }: AnyRoute, webhook: Webhook): void {
 
 function checkDestination(_name: string, destination: DestinationDefinition): void {
   if (typeof destination === "function") return;
-  const { via, deliver, validate } = (destination ?? {}) as Partial<OwnDestination & MadeDestination>;
+  const { via, deliver, validate, history } = (destination ?? {}) as Partial<
+    OwnDestination & MadeDestination
+  >;
+  destinationWindow(history);
   if (typeof (via ?? deliver) !== "function")
     throw invalidOption(
       "A destination needs the function deliver, or via: () => httpDestination({ url }) or the like.",
     );
   try {
-    checkNames("", destination as object, via === undefined ? ownNames : { via: true, validate: true });
+    checkNames(
+      "",
+      destination as object,
+      via === undefined ? ownNames : { via: true, validate: true, history: true },
+    );
   } catch (error) {
     const advice =
       "A built-in destination and all its options go into via: () => httpDestination({ url, rateLimit }).";

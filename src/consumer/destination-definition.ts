@@ -19,6 +19,8 @@ export type Deliver<Schema = unknown> = (
 export interface OwnDestination<Schema = unknown> extends Omit<DeliveryOptions, "maxBatch"> {
   /** A Standard Schema for the `json` of its effects. It gives them their type, and `outbox.send` checks them. */
   readonly validate?: Schema;
+  /** How long to keep each effect after it has ended, such as `"30d"`, so that you can read and resend it. Default: it is not kept. */
+  readonly history?: string | undefined;
   /** Sends one effect. */
   readonly deliver: Deliver<Schema>;
   /** Names the recipient of an effect, if the destination has many. A recipient that does not answer is paused alone. */
@@ -29,6 +31,8 @@ export interface OwnDestination<Schema = unknown> extends Omit<DeliveryOptions, 
 export interface MadeDestination<Schema = unknown> {
   /** A Standard Schema for the `json` of its effects. It gives them their type, and `outbox.send` checks them. */
   readonly validate?: Schema;
+  /** How long to keep each effect after it has ended, such as `"30d"`, so that you can read and resend it. Default: it is not kept. */
+  readonly history?: string | undefined;
   /** Makes the destination when the relay starts: `() => httpDestination({ url })`. Give options such as `rateLimit` there. */
   readonly via: (setup: Setup) => Destination | Promise<Destination>;
 }

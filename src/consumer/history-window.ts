@@ -19,6 +19,24 @@ export function historyWindow(history: unknown, retention: unknown): number | un
   return Math.min(ms, maxDurationMs);
 }
 
+/** Reads a destination's option `history`. It may outlive the ids of effects, because a resend restores them. */
+export const destinationWindow = (history: unknown): number | undefined => historyWindow(history, "forever");
+
+/** Returns the window of each destination that has a history, and warns of a window in minutes. */
+export function destinationWindows(
+  log: Log,
+  destinations: Readonly<Record<string, object>>,
+): ReadonlyMap<string, number> {
+  const windows = new Map<string, number>();
+  for (const [name, { history }] of Object.entries<{ readonly history?: string }>(destinations)) {
+    if (history === undefined) continue;
+    windows.set(name, destinationWindow(history)!);
+    const text = /^\d+m$/.test(history) ? minutesWarning(windows.get(name)!) : undefined;
+    if (text !== undefined) log.warn(`The destination ${showValue(name)} has history: "${history}". ${text}`);
+  }
+  return windows;
+}
+
 /** Warns of a `history` in minutes, because the cleanup would delete what was meant to stay for months. */
 export function warnOfShortHistory(log: Log, route: string, history = ""): void {
   const text = /^\d+m$/.test(history) ? minutesWarning(parseDuration(history)!) : undefined;

@@ -8,6 +8,7 @@ import { createLog, type Log } from "../observe/log.ts";
 import { declared } from "../options/rules.ts";
 import { createRelay, type Relay } from "../relay/create-relay.ts";
 import { shapeOf } from "../store/drivers/shapes.ts";
+import { ownHistories } from "../store/history/destination-history.ts";
 import type { SchemaStores } from "../store/many-schemas/schema-stores.ts";
 import { postgres, type PostgresOptions } from "../store/postgres.ts";
 import { ownRoutes } from "../store/queue/route-names.ts";
@@ -15,7 +16,7 @@ import type { Store } from "../store/store.ts";
 import { namesOf } from "./bind-route.ts";
 import { makesPool } from "./check-definition.ts";
 import type { AnyPool, ConsumerDefinition } from "./definition.ts";
-import { historyWindow, warnOfShortHistory } from "./history-window.ts";
+import { destinationWindows, historyWindow, warnOfShortHistory } from "./history-window.ts";
 import { effectCheck, openDestinations } from "./open-destinations.ts";
 import { eventsOf, OpenRoute, type RouteParts } from "./open-route.ts";
 import { Closers, type Setup } from "./setup.ts";
@@ -75,18 +76,19 @@ async function makeParts(definition: ConsumerDefinition, setup: Setup): Promise<
     handler: route.handler,
     historyMs: historyWindow(route.history, definition.retention),
   }));
+  const log = createLog(logger, payloadKeys !== undefined);
   const store: Store | SchemaStores = postgres(pool, {
     schema,
     schemas,
     payloadKeys,
     prepare,
     connectTimeoutMs,
+    [ownHistories]: { consumer: name, windows: destinationWindows(log, destinations) },
     [ownRoutes]: named.flatMap(({ name: route, names }) =>
       names.map((source) => ({ consumer: name, source, route })),
     ),
   } as PostgresOptions);
   const orm = await makeOrm?.(pool as never, setup);
-  const log = createLog(logger, payloadKeys !== undefined);
   for (const [own, { history }] of Object.entries(defined)) warnOfShortHistory(log, own, history);
   const parts: RouteParts = {
     inbox: { ...options, around: options.around, store, consumer: name, orm },

@@ -61,6 +61,7 @@ import { retentionStatus, type RetentionStatus } from "./retention/retention-sta
 import { bodyOf, repairOf, triedMessage, type RepairChecks, type RepairInput } from "./repair-message.ts";
 import { searchWaiting, type WaitingPage, type WaitingSearchOptions } from "./search-waiting.ts";
 import { showEntry, showRepair, type RepairPreview, type ShownEntry } from "./show-entry.ts";
+import { resend, type ResendFilter, type ResendOptions, type Resent } from "./resend.ts";
 import { listHistory, type HistoryListOptions } from "./show-history.ts";
 import type { HistoryPage } from "../store/history/search-history.ts";
 import { consumerStates, type ConsumerState } from "../store/consumer-states.ts";
@@ -221,6 +222,11 @@ export interface Admin extends Added<AdminAdditions> {
 interface AdminAdditions {
   /** What routes with the option `history` have applied or ignored, newest first. The page says how far it has looked. `explain` has the payloads. */
   listHistory(options?: HistoryListOptions): Promise<HistoryPage>;
+  /**
+   * Queues the sent effects of a destination's history again, with the same ids and bodies, in each key's order. Read the warnings of a
+   * dry run first. Rejects with `count-changed` if more than `atMost` match.
+   */
+  resend(filter: ResendFilter, decider: Decider, options: ResendOptions): Promise<Resent>;
   /** The routes and destinations that someone has paused. `consumers` has the pauses of whole consumers. */
   pausedParts(): Promise<readonly PausedPart[]>;
   /** What waits for each route of the declared consumers. Counting ends at 10,000, and `atLeast` says where it did. */
@@ -317,6 +323,7 @@ export function adminWith(
     searchWaiting: (options = {}) => searchWaiting({ store, redaction }, options),
     countWaiting: (filter = {}) => countWaiting(store, withKnownNames("filter.", filter, waitingFields)),
     cancel: (effect, decider) => cancelAndRecord(store, effect, checkedDecider(decider)),
+    resend: (filter, decider, options) => resend(store, { filter, options }, decider),
     cancelMatching: (search, decider, options) =>
       cancelMatching({ store, redaction }, { search, options }, decider),
     async retryNow(filter, decider) {

@@ -8,6 +8,7 @@ import { destinationQueue } from "../store/queue/queue-name.ts";
 import type { Store } from "../store/store.ts";
 import { checkedDecider } from "./decider.ts";
 import type { EffectName } from "./effect-results.ts";
+import { resendWaits } from "../store/history/resend-effects.ts";
 
 /** Cancels an effect, and records who did, unless it is unknown or sent. With `"dry run"` it only answers. */
 export async function cancelAndRecord(
@@ -20,10 +21,12 @@ export async function cancelAndRecord(
   const { destination, tenant, producer, id } = effect;
   return transaction(store, async (connection) => {
     const query: ChangeIn["query"] = async (text, values) => ({ rows: await connection.rows(text, values) });
-    const answer = await cancelEffect({ store, query }, effect);
+    const stopsResend = await resendWaits(connection, effect.digest);
+    const answer = await cancelEffect({ store, query, by: decider?.by }, effect);
     if (answer === "unknown")
       await explainUnknown({ store, query }, effect, { log: createLog(), usual: effect });
-    if (decider === undefined || answer === "unknown" || answer === "already-sent") return undone(answer);
+    if (decider === undefined || answer === "unknown" || (answer === "already-sent" && !stopsResend))
+      return undone(answer);
     const subject = { destination, tenant, producer, effect: id, answer };
     await insertDecision(connection, decider, {
       kind: "cancel",

@@ -44,7 +44,7 @@ const answerTexts: Readonly<Record<keyof Answers, readonly [name: string, meanin
     "May have been sent",
     "They are not tried again. Ask the destination whether they arrived.",
   ],
-  "already-sent": ["Already sent", "The destination has confirmed them."],
+  "already-sent": ["Already sent", "The destination has confirmed them. A resend of them is stopped."],
   unknown: ["Unknown", "They were deleted meanwhile."],
   changed: ["Changed", "They were replaced meanwhile and no longer match, so they are not cancelled."],
 };
@@ -93,7 +93,7 @@ export async function carryOutCancel(
         if (row === undefined && part.length > 1) skipped.push(effect);
         else if (row === undefined || (await stillMatches(row))) chosen.push(effect);
       }
-      const answered = await cancelFound(tx, queue, chosen);
+      const answered = await cancelFound(tx, { queue, by: decider.by }, chosen);
       const answers = { ...done.answers };
       for (const { answer } of answered) answers[answer]++;
       answers.changed += part.length - skipped.length - answered.length;

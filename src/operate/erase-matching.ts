@@ -22,6 +22,7 @@ import {
 } from "../store/retention/find-to-erase.ts";
 import { unnamedEntries } from "../store/retention/kept-by.ts";
 import { checkedDecider } from "./decider.ts";
+import { requestedWith } from "../store/retention/requested-with.ts";
 
 export interface EraseMatchingOptions {
   /** Nothing is erased if more messages match. Only a dry run can do without it. */
@@ -139,8 +140,7 @@ export async function planErase(
 async function countMatches(store: StoreCore, { messages, effects, errors }: Matches): Promise<number> {
   const digests = effects.size === 0 ? [] : digestsOf([...messages.values()]);
   const isCounted = new Set(digests);
-  const requested =
-    digests.length === 0 ? [] : await transaction(store, (tx) => stored.requestedWith(tx, digests));
+  const requested = digests.length === 0 ? [] : await transaction(store, (tx) => requestedWith(tx, digests));
   const theirs = new Set(requested.flatMap((one) => one.effects));
   const others = [...effects].flatMap(
     ([name, { id }]) => stored.messageOfEffect(id) ?? (theirs.has(name) ? [] : name),

@@ -38,6 +38,7 @@ const fields: OptionNames<HistoryListOptions> = {
   ...messageFields,
   messageId: true,
   consumer: true,
+  destination: true,
   route: true,
   outcome: true,
   since: true,

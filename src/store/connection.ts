@@ -1,6 +1,7 @@
 import { hasCode, ignore, InboxError } from "../errors.ts";
 import { noJitSql, type Driver, type DriverConnection } from "./drivers/driver.ts";
 import { byIndexMark } from "./drivers/kept-plans.ts";
+import type { DeclaredHistories } from "./history/destination-history.ts";
 import { inSchema } from "./in-schema.ts";
 import type { RouteName } from "./queue/route-names.ts";
 import type { Sealer } from "./sealer.ts";
@@ -12,6 +13,8 @@ export interface StoreFacts {
   readonly sealer: Sealer;
   /** The routes of the declared consumer that has made this store. */
   readonly routes?: readonly RouteName[] | undefined;
+  /** The histories of that consumer's destinations. */
+  readonly histories?: DeclaredHistories | undefined;
 }
 
 /** What `postgres(pool)` gives to every operation. */

@@ -4,6 +4,7 @@ import { driverFor } from "./drivers/detect.ts";
 import type { Driver, DriverConnection } from "./drivers/driver.ts";
 import { leaveGoneServers } from "./drivers/gone-server.ts";
 import { beginTransaction, notWanted } from "./transaction/lane-transaction.ts";
+import { beginHistories, ownHistories } from "./history/destination-history.ts";
 import { ownRoutes } from "./queue/route-names.ts";
 import { raiseSequences } from "./raise-sequences.ts";
 import { createSealer, type PayloadKeys } from "./sealer.ts";
@@ -120,6 +121,7 @@ function storeIn(
     schema,
     sealer: createSealer(options.payloadKeys),
     routes: (options as { readonly [ownRoutes]?: StoreCore["routes"] })[ownRoutes],
+    histories: (options as { readonly [ownHistories]?: StoreCore["histories"] })[ownHistories],
     async lossBehind(error) {
       if (!undefinedCodes.some((code) => hasCode(error, code))) return undefined;
       const loss = await driver
@@ -140,11 +142,13 @@ function storeIn(
       try {
         if (leads) beginInTime(connection);
         if (!checked) await checkSchema(connection, schema);
-        await raiseSequences(connectionOver(core, (text, values) => connection.query(text, values)));
+        const own = connectionOver(core, (text, values) => connection.query(text, values));
+        await raiseSequences(own);
         if (leads) {
           path = await pathFrom(connection, quoted);
           await connection.query("commit");
         }
+        if (!checked && core.histories !== undefined) await beginHistories(own, core.histories);
         checked = true;
         servers.add(server);
         return connection;

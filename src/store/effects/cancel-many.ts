@@ -4,6 +4,7 @@ import { onlyValue, query, type Connection, type StoreCore } from "../connection
 import { unpackSql } from "../queue/list-waiting.ts";
 import { storedColumns, type StoredRow } from "../queue/scan-waiting.ts";
 import type { CancelAnswer } from "./cancel.ts";
+import { safeText } from "../safe-text.ts";
 
 /** An effect that a search has found. */
 export type FoundEffect = readonly [position: string, digest: string, id: string];
@@ -43,7 +44,7 @@ select replace(f.digest::text, '-', '') as digest, f.position::text as "position
 
 /** The function finds its rows by primary keys and attempt_digest. */
 const cancelSql = `
-select inbox.cancel(null, $1::text, e.digest, null) as answer
+select inbox.cancel_by(null, $1::text, e.digest, null, $3::text) as answer
   from unnest($2::text::uuid[]) with ordinality as e (digest, n) order by e.n`;
 
 /** Otherwise PostgreSQL plans four statements of the function again for each effect, which takes about as long as all its other work. */
@@ -52,7 +53,7 @@ const keepPlansSql = "select set_config('plan_cache_mode', 'force_generic_plan',
 /** Cancels effects that are in no bundle. It leaves out a second request of an id, because the first request may have another payload. */
 export async function cancelFound(
   tx: Connection,
-  queue: string,
+  { queue, by }: { readonly queue: string; readonly by: string },
   effects: readonly FoundEffect[],
 ): Promise<readonly { readonly id: string; readonly answer: CancelAnswer }[]> {
   const digestsOf = (all: readonly FoundEffect[]): string => textArray(all.map(([, digest]) => digest));
@@ -60,6 +61,10 @@ export async function cancelFound(
   const positions = new Map(known.map(({ digest, position }) => [digest, position]));
   const own = effects.filter(([position, digest]) => (positions.get(digest) ?? position) === position);
   await tx.rows(keepPlansSql, []);
-  const rows = await tx.rows<{ readonly answer: CancelAnswer }>(cancelSql, [queue, digestsOf(own)]);
+  const rows = await tx.rows<{ readonly answer: CancelAnswer }>(cancelSql, [
+    queue,
+    digestsOf(own),
+    safeText(by, 256),
+  ]);
   return rows.map(({ answer }, at) => ({ id: own[at]![2], answer }));
 }

@@ -2,6 +2,7 @@ import { InboxError } from "../../errors.ts";
 import { showValue } from "../../message/show-value.ts";
 import { bodyArray } from "../array.ts";
 import type { StoreFacts } from "../connection.ts";
+import { safeText } from "../safe-text.ts";
 import { inSchema } from "../in-schema.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
 import { unclearAnswer } from "../stated-answer.ts";
@@ -33,11 +34,13 @@ export interface ChangeIn {
   readonly proof?: string | undefined;
   /** The message whose handler makes the change: a digest that all versions of its consumer share, and its own. */
   readonly cause?: { readonly shared: string; readonly own: string } | undefined;
+  /** Who cancels, for the history. Default: the effect's producer. */
+  readonly by?: string | undefined;
   query(text: string, values: readonly unknown[]): Promise<{ readonly rows: readonly unknown[] }>;
 }
 
 /** By primary keys and attempt_digest. */
-const cancelSql = "select inbox.cancel($1::text, $2::text, $3::text::uuid, $4::text) as answer";
+const cancelSql = "select inbox.cancel_by($1::text, $2::text, $3::text::uuid, $4::text, $5::text) as answer";
 
 /** The same. */
 const replaceSql = `
@@ -56,7 +59,10 @@ const addressValues = ({ proof }: ChangeIn, { destination, digest, id, mayBeBund
 
 /** Cancels an effect. */
 export async function cancelEffect(tx: ChangeIn, effect: EffectAddress): Promise<CancelAnswer> {
-  const { rows } = await tx.query(inSchema(cancelSql, tx.store.schema), addressValues(tx, effect));
+  const { rows } = await tx.query(inSchema(cancelSql, tx.store.schema), [
+    ...addressValues(tx, effect),
+    safeText(tx.by ?? effect.producer, 256),
+  ]);
   return answerIn(rows, cancelAnswers);
 }
 

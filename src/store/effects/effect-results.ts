@@ -22,14 +22,14 @@ export interface NamedEffect extends Identity {
 
 /**
  * By primary keys, attempt_digest and quarantine_digest. What was never unpacked is looked for in the bundles. An effect that does
- * not wait and has no such attempt was discarded, and its body is deleted.
+ * not wait and has no such attempt was discarded, and its body is deleted. The first confirmation stands, whatever becomes of a resend.
  */
 const endsSql = `
 select replace(d.digest::text, '-', '') as digest, 
        coalesce(case when a.outcome <> 'sent' and a.unclear then 'ambiguous' when a.outcome = 'rejected' then 'cancelled' end, a.outcome,
                 case when f.digest is not null and coalesce(w.state, 'discarded') = 'discarded' then 'discarded' end)
          as outcome,
-       coalesce(w.state = 'quarantined', false) as quarantined, a.result, a.status, coalesce(a.at, q.decided_at) as at
+       coalesce(w.state = 'quarantined' and w.source <> '(resend)', false) as quarantined, a.result, a.status, coalesce(a.at, q.decided_at) as at
   from unnest($1::text::uuid[], $2::text::text[], $3::text::text[]) as d (digest, queue, id)
   left join inbox.effect f on f.digest = d.digest
   left join inbox.waiting w on w.position = f.position
@@ -38,7 +38,7 @@ select replace(d.digest::text, '-', '') as digest,
                                      where u.digest = f.digest and inbox.is_unclear(u.outcome, u.code, u.result)) as unclear
                        from inbox.attempt a
                       where a.digest = f.digest and (a.outcome in ('sent', 'expired') or a.code = 'cancelled')
-                      order by a.at desc limit 1) a on true
+                      order by case when a.outcome = 'sent' then a.at end, a.at desc limit 1) a on true
   left join lateral (select q.decided_at from inbox.quarantine q
                       where q.digest = f.digest and q.status = 'discarded' and coalesce(w.state, 'discarded') = 'discarded'
                       order by q.id desc limit 1) q on true

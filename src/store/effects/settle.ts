@@ -47,7 +47,8 @@ const settling = stated(
   "settled",
   6,
   `
-       inbox.settle($1::text, $2::text::smallint[], $3::text::bigint[], $4::text::smallint[],
+       inbox.settle(inbox.declare_history($1::text, $19::text, $20::text::bigint, true),
+                    $2::text::smallint[], $3::text::bigint[], $4::text::smallint[],
                     $5::text::bigint[], $6::text::bigint[], $7::text::text[], $8::text::boolean[], $9::text::bigint[],
                     $10::text::boolean[], $11::text::text[], $12::text::text[], $13::text::text[], $14::text::integer[],
                     $15::text::text[], $16::text::integer[], $17::text::text[], $18::text::text[])`,
@@ -88,6 +89,8 @@ export async function settle(
     nullableNumberArray(verdicts.map(({ tookMs }) => tookMs)),
     nullableTextArray(texts.map(({ group }) => group)),
     nullableTextArray(texts.map(({ shape }) => shape)),
+    store.histories?.consumer,
+    store.histories?.windows.get(destination)?.toString(),
   ];
   return exceptionList(settling.exceptions(await queryCommitted(store, settling.sql, values), values));
 }

@@ -65,21 +65,25 @@ export async function reserveIds(
   effects: readonly TakenMessage[],
 ): Promise<ReadonlySet<string>> {
   if (effects.length === 0) return new Set();
-  const first = await queryCommitted<KeyRow>(store, reserveSql, digestsOf(destination, effects));
+  const first = await queryCommitted<KeyRow>(store, reserveSql, keyDigestsOf(destination, effects));
   const reserved = new Set(first.map(({ digest }) => digest));
   const others = effects.filter(
     ({ digest, fingerprint }) => !reserved.has(digest) && fingerprint.mode !== convertedEffectMode,
   );
   if (others.length === 0) return new Set();
   const olderRelays = await onlyValue<string>(query(store, olderRelaysSql));
-  const [digests, families, ids] = digestsOf(destination, others);
+  const [digests, families, ids] = keyDigestsOf(destination, others);
   const sharing = await query<{ digest: string }>(store, sharingSql, [digests, families, ids, olderRelays]);
   const shared = hexArray(sharing.map(({ digest }) => digest));
   const chosen = await queryCommitted<KeyRow>(store, chooseSql, [digests, families, shared]);
   return new Set(chosen.filter(({ sharesId }) => sharesId).map(({ digest }) => digest));
 }
 
-const digestsOf = (destination: string, effects: readonly TakenMessage[]): readonly string[] => [
+/** The arrays for the columns `digest`, `family` and `reserves` of `effect_key`. */
+export const keyDigestsOf = (
+  destination: string,
+  effects: readonly (Identity & { readonly digest: string })[],
+): readonly string[] => [
   hexArray(effects.map(({ digest }) => digest)),
   hexArray(effects.map((effect) => familyDigest(destination, effect))),
   hexArray(

@@ -6,7 +6,7 @@ import { mostFound, type IdentityFilter, type TraceName } from "./find-traces.ts
 const namesSql = `
 select distinct h.consumer, h.tenant, h.producer, h.message_id as id
   from inbox.inbox_history h
- where h.message_id = $1::text and ($2::text is null or h.consumer = $2::text)
+ where h.message_id = $1::text and not starts_with(h.consumer, '>') and ($2::text is null or h.consumer = $2::text)
    and ($3::text is null or h.tenant = $3::text) and ($4::text is null or h.producer = $4::text)
  order by 1, 2, 3
  limit ${mostFound}`;

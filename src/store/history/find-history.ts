@@ -5,6 +5,7 @@ import { storableKey } from "../../message/check-message.ts";
 import { showValue } from "../../message/show-value.ts";
 import { textArray } from "../array.ts";
 import { query, transaction, type StoreCore } from "../connection.ts";
+import { destinationQueue } from "../queue/queue-name.ts";
 import { readRouteNames } from "../queue/route-names.ts";
 import { comparable } from "../safe-text.ts";
 import {
@@ -18,13 +19,15 @@ import {
 import type { HistoryOutcome } from "./keep.ts";
 
 /** Which messages of the history. Everything that is given must match. */
-export interface HistoryFilter {
+export interface HistoryFilter<Outcome = HistoryOutcome> {
+  /** Lists the effects of this destination, in place of messages. */
+  readonly destination?: string | undefined;
   /** Only of this consumer. */
   readonly consumer?: string | undefined;
   /** Only of this route, also under its former names. */
   readonly route?: string | undefined;
-  /** Only those that were applied, or only those that were ignored. */
-  readonly outcome?: HistoryOutcome | undefined;
+  /** Only with this outcome. */
+  readonly outcome?: Outcome | undefined;
   /** Only of this tenant. */
   readonly tenant?: string | undefined;
   /** Only from this producer. */
@@ -54,8 +57,8 @@ export interface ScanOptions {
 }
 
 /** The matching rows of a stretch of the history. There may be none. */
-export interface HistoryStep {
-  readonly entries: readonly HistoryEntry[];
+export interface HistoryStep<Outcome = HistoryOutcome> {
+  readonly entries: readonly HistoryEntry<Outcome>[];
   /** The cursor at which the stretch ends. `undefined`: nothing follows. */
   readonly next: string | undefined;
 }
@@ -102,17 +105,26 @@ select ${historyColumns("$8::boolean")}
   return { end, rows };
 }
 
-const routesSql = "select consumer, source from inbox.history_routes()";
+const routesSql =
+  "select consumer, source from inbox.history_routes() where starts_with(consumer, '>') = $1::boolean";
 
 /** The consumers and sources that have rows in the history. */
 export const historySources = (store: StoreCore): Promise<{ consumer: string; source: string }[]> =>
-  query(store, routesSql);
+  query(store, routesSql, [false]);
+
+/** The same for effects: the queue of each destination, and the consumer that keeps its history. */
+export const effectHistorySources = (store: StoreCore): Promise<{ consumer: string; source: string }[]> =>
+  query(store, routesSql, [true]);
 
 /** The same for the consumer and the route of a filter. */
 export async function historySourcesOf(
   store: StoreCore,
-  { consumer, route }: HistoryFilter,
+  { consumer, route, destination }: HistoryFilter<string>,
 ): Promise<{ consumer: string; source: string }[]> {
+  if (destination !== undefined)
+    return (await effectHistorySources(store)).filter(
+      (one) => one.consumer === destinationQueue(destination) && (consumer ?? one.source) === one.source,
+    );
   const sources = (await historySources(store)).filter((one) => (consumer ?? one.consumer) === one.consumer);
   if (route === undefined) return sources;
   const names = await readRouteNames(store);
@@ -134,11 +146,11 @@ export function cursorParts(cursor: string): readonly [time: string, digest: str
 const stepRows = { first: 128, withBodies: 1_024, most: 8_192 };
 
 /** Reads all rows that match, step by step, in the order of their times. It holds no connection between two steps. */
-export async function* scanHistory(
+export async function* scanHistory<Outcome extends string = HistoryOutcome>(
   store: StoreCore,
-  filter: HistoryFilter,
+  filter: HistoryFilter<NoInfer<Outcome>>,
   { order, after, bodies = false, erased = false }: ScanOptions = {},
-): AsyncGenerator<HistoryStep> {
+): AsyncGenerator<HistoryStep<Outcome>> {
   const isForward = order === "oldest-first";
   const [start, finish, lastDigest] = isForward
     ? ["-infinity", "infinity", "f"]
@@ -167,7 +179,7 @@ export async function* scanHistory(
       void connection.rows("set local enable_bitmapscan = off");
       const end = (await connection.rows<{ time: string | undefined }>(sql.end, from))[0]?.time;
       const values = [...from, end ?? finish, digest, bodies, erased !== false, textArray(routes), ...rest];
-      return { end, rows: await connection.rows<ReadRow>(sql.rows, values) };
+      return { end, rows: await connection.rows<ReadRow<Outcome>>(sql.rows, values) };
     });
     const next = rows.length === size ? rows.at(-1)!.cursor : end && `${end}_${lastDigest.repeat(32)}`;
     yield { entries: rows.map((row) => historyEntry(store, names, row)), next };

@@ -6,17 +6,17 @@ import type { RouteNames } from "../queue/route-names.ts";
 import { storedBody, type Body } from "../sealer.ts";
 import type { HistoryOutcome } from "./keep.ts";
 
-/** A message in the history of a route. Times are the database's. */
-export interface HistoryRow {
+/** A message in the history of a route, or an effect in that of a destination. Times are the database's. */
+export interface HistoryRow<Outcome = HistoryOutcome> {
   /** Its place in the history. Give it as `after` to continue a list behind this row. */
   readonly cursor: string;
-  /** When the route applied or ignored it. */
+  /** When the route applied or ignored it, or when the effect ended. */
   readonly handledAt: Date;
   /** `ignored`: no handler took it. */
-  readonly outcome: HistoryOutcome;
+  readonly outcome: Outcome;
   /** Whose message it is. */
   readonly consumer: string;
-  /** The route that applied or ignored it. */
+  /** The route that applied or ignored it. Empty for an effect. */
   readonly route: string;
   /** The name under which that route stores its messages. */
   readonly source: string;
@@ -42,6 +42,12 @@ export interface HistoryRow {
   readonly payloadBytes: number | undefined;
   /** Whether it was erased. It then has no payload, key, type or time. */
   readonly erased: boolean;
+  /** For an effect: its destination. */
+  readonly destination?: string;
+  /** For an effect: who has cancelled or discarded it, if that is known. If code has cancelled it, this is its producer. */
+  readonly endedBy?: string | undefined;
+  /** For an effect: whether an attempt has arrived, or got no clear answer. */
+  readonly mayHaveArrived?: boolean | undefined;
 }
 
 /** The body of a row as it is stored, as far as the statement has read it. */
@@ -52,7 +58,8 @@ interface StoredPart {
 }
 
 /** What `historyColumns` reads. */
-export type ReadRow = Omit<HistoryRow, "route"> & StoredPart & { readonly mode: FingerprintMode };
+export type ReadRow<Outcome = HistoryOutcome> = Omit<HistoryRow<Outcome>, "route"> &
+  StoredPart & { readonly mode: FingerprintMode };
 
 /**
  * Why a body cannot be read. `key-missing`: this process lacks the payload key. `damaged`: it does not decrypt. `gone`: it was erased
@@ -61,8 +68,8 @@ export type ReadRow = Omit<HistoryRow, "route"> & StoredPart & { readonly mode: 
 export type Unreadable = "key-missing" | "damaged" | "gone";
 
 /** A row, and the way to its body. */
-export interface HistoryEntry {
-  readonly row: HistoryRow;
+export interface HistoryEntry<Outcome = HistoryOutcome> {
+  readonly row: HistoryRow<Outcome>;
   readonly fingerprint: Fingerprint;
   /** Reads and decrypts the body. Nothing in it is redacted. */
   open(): Promise<Body | Unreadable>;
@@ -78,6 +85,7 @@ export const historyColumns = (bodies: string): string => `
        h.consumer, h.source, h.tenant, h.producer, h.message_id as "messageId", h.message_key as key, h.message_type as type,
        h.message_time as time, h.handler_version as "handlerVersion", replace(h.digest::text, '-', '') as digest,
        encode(h.fingerprint, 'hex') as fingerprint, octet_length(h.payload) as "payloadBytes", h.headers is null as erased,
+       h.ended_by as "endedBy", h.may_have_arrived as "mayHaveArrived",
        h.fingerprint_mode as mode, h.payload_key_id as "keyId", case when ${bodies} then h.headers end as headers,
        case when ${bodies} and octet_length(h.payload) <= 32768 then encode(h.payload, 'hex') end as "payloadHex"`;
 
@@ -95,11 +103,24 @@ export const routeOf = (
   names.of({ consumer, source }) ?? names.of({ consumer: detourIn(consumer)?.consumer, source }) ?? source;
 
 /** Makes an entry of what `historyColumns` has read. */
-export function historyEntry(store: StoreCore, names: RouteNames, read: ReadRow): HistoryEntry {
-  const { headers, keyId, payloadHex, mode, ...row } = read;
+export function historyEntry<Outcome>(
+  store: StoreCore,
+  names: RouteNames,
+  read: ReadRow<Outcome>,
+): HistoryEntry<Outcome> {
+  const { headers, keyId, payloadHex, mode, endedBy, mayHaveArrived, ...row } = read;
   const cameAlong = headers !== undefined && (payloadHex !== undefined || row.payloadBytes === undefined);
   return {
-    row: { ...row, route: routeOf(names, row) },
+    row: row.consumer.startsWith(">")
+      ? {
+          ...row,
+          consumer: row.source,
+          route: "",
+          destination: row.consumer.slice(1),
+          endedBy,
+          mayHaveArrived,
+        }
+      : { ...row, route: routeOf(names, row) },
     fingerprint: { mode, digest: row.fingerprint },
     async open() {
       const [stored] = cameAlong
@@ -107,7 +128,10 @@ export function historyEntry(store: StoreCore, names: RouteNames, read: ReadRow)
         : await query<StoredPart>(store, bodySql, [row.digest, row.source, row.fingerprint]);
       if (stored?.headers === undefined) return "gone";
       try {
-        return await store.sealer.open(row, storedBody({ ...stored, headers: stored.headers }));
+        return await store.sealer.open(
+          { ...row, identity: { ...row, id: row.messageId } },
+          storedBody({ ...stored, headers: stored.headers }),
+        );
       } catch (error) {
         if (hasCode(error, "payload-key-missing")) return "key-missing";
         if (hasCode(error, "payload-damaged")) return "damaged";

@@ -35,9 +35,9 @@ const columns = `
        d.skipped, d.finished_at as "finishedAt"`;
 
 const insertSql = `
-insert into inbox.decision (kind, queue, decided_by, reason, subject, matched, done, finished_at)
+insert into inbox.decision (kind, queue, decided_by, reason, subject, matched, done, finished_at, knows_effect_history)
 values ($1::text, $2::text, $3::text, $4::text, $5::text::jsonb, $6::int, case when $7::boolean then $6::int else 0 end,
-        case when $7::boolean then clock_timestamp() end)
+        case when $7::boolean then clock_timestamp() end, true)
 returning id::text as id`;
 
 /** By primary key. */
@@ -121,6 +121,7 @@ export const subjectText = ({ subject }: Pick<Decision, "subject">): string =>
 export function doneCount({ kind, subject, matched, done }: Decision): number | undefined {
   // `done` only counts entries of quarantine, and a metric adds it up.
   if (kind === "cancel") return typeof subject["cancelled"] === "number" ? subject["cancelled"] : 1;
+  if (kind === "resend") return Number(subject["queued"]);
   if (typeof subject["appliedFromHistory"] === "number") return subject["appliedFromHistory"];
   if (typeof subject["retriedNow"] === "number") return subject["retriedNow"];
   return matched === 0 ? undefined : done;

@@ -48,7 +48,8 @@ export class RouteNames {
 }
 
 /** A scan of a small table. */
-const readSql = "select consumer, source, route from inbox.declared_route order by consumer, route, source";
+const readSql =
+  "select consumer, source, route from inbox.declared_route where keeps_effects is null order by consumer, route, source";
 
 /** Reads the routes that processes have reported. Those of the store's own consumer come from its module instead. */
 export async function readRouteNames(store: StoreCore): Promise<RouteNames> {

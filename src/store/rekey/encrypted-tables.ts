@@ -93,7 +93,7 @@ export const encryptedTables = (): readonly EncryptedTable[] => [
       keptBody("repaired", "repaired_digest"),
     ],
   },
-  { name: "inbox_history", queue: "e.consumer", hasEffects: false, values: [body({})] },
+  { name: "inbox_history", queue: "e.consumer", hasEffects: true, values: [body({})] },
   { name: "response", queue: "e.consumer", hasEffects: false, values: [body({ payload: "body" })] },
   {
     name: "replay",
@@ -125,7 +125,7 @@ export interface RowOwner {
 
 /** The columns of `RowOwner`, and `keys`: an array with the key of each value. */
 export const ownerAndKeys = ({ queue, hasEffects, values }: EncryptedTable): string => `
-${queue} as queue, ${hasEffects ? "case when starts_with(e.queue, '>') then e.producer end" : "null::text"} as producer,
+${queue} as queue, ${hasEffects ? `case when starts_with(${queue}, '>') then e.producer end` : "null::text"} as producer,
 array[${values.map(({ key }) => key).join(", ")}] as keys`;
 
 /** The ids in such an array, each once. */

@@ -1,12 +1,13 @@
 import { storableKey } from "../../message/check-message.ts";
 import { digestStem } from "../../message/identity.ts";
-import { hexArray, textArray } from "../array.ts";
-import { query, transaction, undone, type Connection } from "../connection.ts";
+import { textArray } from "../array.ts";
+import { query, transaction, undone } from "../connection.ts";
 import { insertDecision, type Decider, type NewDecision } from "../quarantine/decision.ts";
 import { comparable } from "../safe-text.ts";
 import { textName } from "../sealer.ts";
-import { among, eraseLocked, hexOf, lockTargets, unsentEffects, type Erased, type Locked } from "./erase.ts";
+import { among, eraseLocked, lockTargets, unsentEffects, type Erased, type Locked } from "./erase.ts";
 import { digestsOf, type EraseSearch, type Match, type Place } from "./find-to-erase.ts";
+import { requestedWith } from "./requested-with.ts";
 
 /** Something that matches, and was not erased. */
 export interface EraseLeft {
@@ -24,35 +25,6 @@ export interface EraseLeft {
   /** For an effect: its destination. */
   readonly destination?: string | undefined;
 }
-
-/** A transaction that has applied some of the messages, and the effects that it has requested. */
-export interface Requested {
-  readonly messages: readonly string[];
-  readonly effects: readonly string[];
-  /** Whether it has applied other messages too. */
-  readonly isShared: boolean;
-}
-
-/** During a rename, one transaction stores a message's id under two names. */
-const identity = "(m.tenant, m.producer, m.message_id)";
-
-/** An effect with an id of its own only has the time of its message. By one scan of the ledger, and effect_requested. */
-const requestedSql = `
-with applied as (
-  select m.processed_at as at, json_agg(${hexOf("m.digest")}) filter (where d is not null) as messages,
-         count(distinct ${identity}) > count(distinct ${identity}) filter (where d is not null) as shared
-    from inbox.ledger m left join unnest($1::text::uuid[]) d on d = m.digest
-   where m.processed_at in (select o.processed_at from inbox.ledger o where o.digest ${among("$1")})
-   group by 1
-)
-select a.messages, f.effects, a.shared as "isShared"
-  from applied a
-  join (select f.requested_at as at, json_agg(${hexOf("f.digest")}) as effects from inbox.effect f
-         where f.requested_at in (select at from applied) group by 1) f on f.at = a.at`;
-
-/** The effects that were requested together with messages. */
-export const requestedWith = (connection: Connection, digests: readonly string[]): Promise<Requested[]> =>
-  connection.rows(requestedSql, [hexArray(digests)]);
 
 /** The digest of the message that an effect's id follows from, if any. */
 export const messageOfEffect = (id = ""): string | undefined => /^([0-9a-f]{32})-\d+$/.exec(id)?.[1];
@@ -110,7 +82,13 @@ export const erasePart = (
       ...requested.flatMap((one) => one.effects),
     ];
     const bundled = effects.filter(({ digest }) => digest === undefined);
-    const unsent = await unsentEffects(connection, { digests, entries, effects: others, named: [] });
+    const unsent = await unsentEffects(connection, {
+      digests,
+      entries,
+      effects: others,
+      named: [],
+      reachesHistory,
+    });
     const isUnsent = new Set(unsent.map(({ digest }) => digest));
 
     const kept = new Map<string | undefined, EraseLeft["reason"]>();

@@ -7,6 +7,8 @@ import { lookAgain } from "../queue/parked.ts";
 import { insertDecision, type Decider } from "../quarantine/decision.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
 import { ignoredDigestSql } from "../ledger/ignored.ts";
+import { eraseEffectHistory, keptEffects, lockEffectHistory } from "./erase-effect-history.ts";
+import { requestedWith } from "./requested-with.ts";
 
 /** An effect to which the handler gave an id. */
 export interface ErasedEffect {
@@ -218,7 +220,10 @@ async function eraseIn(
   for (const table of ["inbox.ledger", "inbox.attempt", ...(reachesHistory ? ["inbox.inbox_history"] : [])])
     for (const row of await connection.rows<{ digest: string }>(siblingsSql(table), [digest, identity.id]))
       digests.add(row.digest);
-  const targets = { digests: [...digests], entries: [], effects: [], named: effects };
+  const requested = async (): Promise<string[]> =>
+    (await requestedWith(connection, [...digests])).flatMap((one) => (one.isShared ? [] : one.effects));
+  const inHistory = reachesHistory ? await keptEffects(connection, requested) : [];
+  const targets = { digests: [...digests], entries: [], effects: inHistory, named: effects, reachesHistory };
   const locked = await lockTargets(connection, targets);
   const known = await connection.rows(knownSql, [digest]);
   const kept = reachesHistory ? await connection.rows(keptSql, [digest]) : [];
@@ -245,7 +250,7 @@ async function eraseIn(
   }
   const decided = { kind: "erase", queue: consumer, subject: { ...identity }, matched: 1 };
   const decision = await insertDecision(connection, decider, decided);
-  const erased = await eraseLocked(connection, { ...targets, reachesHistory, decision }, locked);
+  const erased = await eraseLocked(connection, { ...targets, decision }, locked);
   return reachesHistory ? erased : { ...erased, lacksHistoryRights: true };
 }
 
@@ -281,8 +286,13 @@ export async function lockTargets(connection: Connection, targets: Targets): Pro
 }
 
 /** The effects of the targets that are still to be sent, or wait for a decision. */
-export const unsentEffects = (connection: Connection, targets: Targets): Promise<readonly UnsentEffect[]> =>
-  connection.rows(unsentSql, effectValues(targets));
+export async function unsentEffects(
+  connection: Connection,
+  targets: Targets & { readonly reachesHistory: boolean },
+): Promise<readonly UnsentEffect[]> {
+  if (targets.reachesHistory) await lockEffectHistory(connection, effectValues(targets));
+  return connection.rows(unsentSql, effectValues(targets));
+}
 
 /** A role that was made for an earlier release may have no rights on the history. */
 export const mayEraseHistory = (connection: Connection): Promise<boolean> =>
@@ -320,7 +330,8 @@ export async function eraseLocked(
   await connection.rows(eraseReportsSql, [...named, decision]);
   const inHistory = hexArray([...digests, ...(ignored ?? []).map((name) => name.slice(0, 32))]);
   const history = targets.reachesHistory
-    ? await count(eraseHistorySql, [inHistory, ignored && textArray(ignored), hexArray(digests)])
+    ? (await count(eraseHistorySql, [inHistory, ignored && textArray(ignored), hexArray(digests)])) +
+      (await eraseEffectHistory(connection, named))
     : 0;
   return {
     bodies: await count(eraseBodiesSql, [positionsOf(bodies)]),

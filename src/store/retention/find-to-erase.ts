@@ -6,12 +6,13 @@ import type { Identity } from "../../message/message.ts";
 import { textSearch } from "../../message/text-search.ts";
 import { textArray } from "../array.ts";
 import type { InHand } from "../built-work.ts";
-import { transaction, type StoreCore } from "../connection.ts";
+import { query, transaction, type StoreCore } from "../connection.ts";
 import { scanHistory } from "../history/find-history.ts";
 import type { Unreadable } from "../history/history-row.ts";
 import { comparable } from "../safe-text.ts";
 import { storedBody, type Body, type BodyRow } from "../sealer.ts";
 import { among, hexOf } from "./erase.ts";
+import { destinationQueue } from "../queue/queue-name.ts";
 
 /** Which messages to erase. Give at least one part. All that are given must match. */
 export interface EraseSearch {
@@ -217,10 +218,25 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
           add(digest, { queue, digest, id, copies: copiesOf({ ...entry.row, id }) });
         else found.messages.set(digest + mode, { queue, digest: undefined, ignored: digest + mode, id });
       }
+  for (const history of place.reachesHistory && place.isWhole ? await effectHistoriesOf(place) : [])
+    for await (const { entries } of scanHistory(store, { ...history, key, tenant }, { bodies: !!search }))
+      for (const entry of entries) {
+        const { digest, messageId: id } = entry.row;
+        if (await matches({ id, key: entry.row.key }, () => entry.open()))
+          found.effects.set(digest, { queue: destinationQueue(history.destination), digest, id });
+      }
   for (const { error, of } of found.errors)
     if (lockedErrors.has(error) && !found.messages.has(of)) found.inHand.add(lockedErrors.get(error)!);
   return { ...found, errors: found.errors.filter(({ error }) => !lockedErrors.has(error)) };
 }
+
+/** Leaves out the effects of other consumers, as `rowsSql` does. */
+const effectHistoriesSql = `
+select substr(r.consumer, 2) as destination, r.source as consumer from inbox.history_routes() r
+ where starts_with(r.consumer, '>') and r.source not in (select k.consumer from inbox.retention k where k.consumer not ${among("$1", "text")})`;
+
+const effectHistoriesOf = ({ store, names }: Place): Promise<Record<"destination" | "consumer", string>[]> =>
+  query(store, effectHistoriesSql, [textArray(names)]);
 
 async function bodyOf({ sealer }: StoreCore, row: Row): Promise<Body | Unreadable> {
   const owner = { consumer: row.queue, digest: row.owner, identity: row };

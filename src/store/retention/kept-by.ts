@@ -31,7 +31,9 @@ export const keptBy = (store: StoreCore, { tenant, producer, id }: Identity): Pr
       (await connection.rows<{ readonly consumer: string }>(sql, values)).map(({ consumer }) => consumer);
     const found = await consumers(keptSql, [tenant, producer, id]);
     if (!(await mayEraseHistory(connection))) return found;
-    const keeping = textArray(await consumers("select consumer from inbox.history_routes()"));
+    const keeping = textArray(
+      await consumers("select consumer from inbox.history_routes() where not starts_with(consumer, '>')"),
+    );
     return [
       ...new Set([...found, ...(await consumers(inHistorySql, [tenant, producer, id, keeping]))]),
     ].sort();

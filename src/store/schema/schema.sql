@@ -75,6 +75,7 @@ create table inbox.cancellation (
   pending boolean not null,
   tenant text collate "C" not null,
   message_key text collate "C",
+  cancelled_by text,
   constraint cancellation_pkey PRIMARY KEY (queue, slot, id)
 );
 
@@ -121,7 +122,9 @@ create table inbox.decision (
   finished_at timestamp with time zone,
   -- For a purge: whether it wrote decided_entry. False: a release before 0.4.0 ran it, and deleted decisions with the entries.
   keeps_decisions boolean not null default false,
-  constraint decision_kind CHECK (kind = ANY (ARRAY['retry'::text, 'apply'::text, 'repair'::text, 'discard'::text, 'purge'::text, 'window'::text, 'erase'::text, 'retire'::text, 'retire-source'::text, 'pause'::text, 'resume'::text, 'cancel'::text, 'pause-route'::text, 'resume-route'::text, 'pause-destination'::text, 'resume-destination'::text])),
+  -- For an erasure. False: a release before 0.10.0 ran it, and did not erase from the histories of destinations.
+  knows_effect_history boolean not null default false,
+  constraint decision_kind CHECK (kind = ANY (ARRAY['retry'::text, 'apply'::text, 'repair'::text, 'discard'::text, 'purge'::text, 'window'::text, 'erase'::text, 'retire'::text, 'retire-source'::text, 'pause'::text, 'resume'::text, 'cancel'::text, 'pause-route'::text, 'resume-route'::text, 'pause-destination'::text, 'resume-destination'::text, 'resend'::text])),
   constraint decision_pkey PRIMARY KEY (id)
 );
 CREATE INDEX decision_part_pause ON inbox.decision USING btree (queue, COALESCE((subject ->> 'route'::text), ''::text), id) WHERE (kind = ANY (ARRAY['pause-route'::text, 'resume-route'::text, 'pause-destination'::text, 'resume-destination'::text]));
@@ -149,6 +152,8 @@ create table inbox.declared_route (
   reported_at timestamp with time zone,
   -- Whether its receiver stores no webhook during a pause. Null: it has no receiver, or only releases before 0.8.0 have run it.
   turns_away boolean,
+  -- Set if the row is about a destination, named as in inbox_history: whether effects enter its history now.
+  keeps_effects boolean,
   constraint declared_route_pkey PRIMARY KEY (consumer, source)
 ) with (fillfactor=50);
 
@@ -242,6 +247,7 @@ create table inbox.inbox_history (
   -- When its handler had run. The key was still locked then, so this gives the order of the messages of a key.
   handled_at timestamp with time zone not null,
   outcome text collate "C" not null,
+  -- As waiting.queue. For an effect, that names its destination, and source names the consumer that keeps the history.
   consumer text collate "C" not null,
   -- The name under which the route stores its messages, as in declared_route.
   source text collate "C" not null,
@@ -258,7 +264,14 @@ create table inbox.inbox_history (
   -- As in waiting. Null: the message was erased. Its row stays, so that a repeat does not bring it back.
   headers text,
   payload bytea,
-  constraint inbox_history_outcome CHECK (outcome = ANY (ARRAY['applied'::text, 'ignored'::text])),
+  -- The end of the lifetime of an effect.
+  expires_at timestamp with time zone,
+  -- Who has cancelled or discarded an effect. Releases before 0.10.0 do not say who cancels.
+  ended_by text,
+  may_have_arrived boolean,
+  -- As in effect_key, which may be cleaned up before the history is.
+  shares_id boolean,
+  constraint inbox_history_outcome CHECK (outcome = ANY (ARRAY['applied'::text, 'ignored'::text, 'sent'::text, 'cancelled'::text, 'discarded'::text, 'expired'::text])) NOT VALID,
   constraint inbox_history_pkey PRIMARY KEY (digest, source, fingerprint)
 ) with (autovacuum_vacuum_scale_factor=0.02);
 CREATE INDEX inbox_history_erased ON inbox.inbox_history USING btree (consumer, source, handled_at) WHERE (num_nulls(headers) = 1);

@@ -31,7 +31,7 @@ export interface Failing extends QueueFilter {
 const stored = (without: string): string => `
 select w.queue, 'attempt' as waits_for, w.source, w.tenant, w.producer, w.message_id, w.last_code as code, w.last_error as error,
        w.last_failed_at as last_at,
-       greatest(coalesce((select min(a.at) from inbox.attempt a where a.digest = w.digest),
+       greatest(coalesce((select min(a.at) from inbox.attempt a where a.digest = w.digest and (w.source <> '(resend)' or a.position = w.position)),
                          case when w.deferrals = 1 then w.last_failed_at else w.stored_at end),
                 ${decidedAt("w.digest")}) as since
   from (select w.* from inbox.waiting w

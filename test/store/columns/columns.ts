@@ -32,7 +32,7 @@ const heldKey = stays("A relay has yet to release the key. An erasure counts suc
 /** The columns that can hold text from a message, an effect, an error or an operator, by table. */
 export const usersText: Readonly<Record<string, Readonly<Record<string, Protection>>>> = {
   attempt: { ...identity, error: quote, result: quote },
-  cancellation: { tenant: id, message_key: heldKey },
+  cancellation: { tenant: id, message_key: heldKey, cancelled_by: decider },
   decision: { decided_by: decider, reason: decider, subject: mention },
   // With payloadKeys, effects are never bundled.
   effect_bundle: {
@@ -48,6 +48,7 @@ export const usersText: Readonly<Record<string, Readonly<Record<string, Protecti
   entity: { tenant: id, entity: stays("Without it, an older version would be applied again.") },
   // A new column here must also be cleared in keep_history.sql, twice.
   inbox_history: {
+    ended_by: decider,
     ...identity,
     message_key: label,
     message_type: label,

@@ -49,6 +49,366 @@ $$;
 
 comment on function inbox.webhooks_ahead is 'For each key, the stored webhooks that a new one may have to wait for, as JSON: the oldest two of each type and state, up to the first untried one. The 100th of a key counts as untried, so that a worker decides behind a longer line. Null: no key has any.';
 
+create or replace function inbox.keeps_effects(queue_name text)
+returns bool
+language plpgsql
+set jit = off
+as $$
+begin
+  -- A role that was made for an early release may have rights on only some tables.
+  if not pg_catalog.has_table_privilege('inbox.declared_route', 'select') then
+    return false;
+  end if;
+  return exists (select from inbox.declared_route d where d.keeps_effects and d.consumer = coalesce(queue_name, d.consumer));
+end
+$$;
+
+comment on function inbox.keeps_effects is 'Whether a destination has a history, or with null, whether any has.';
+
+create or replace function inbox.keep_effects(positions bigint[], outcomes text[], who text, is_lost bool)
+returns void
+language plpgsql
+set jit = off
+set enable_seqscan = off
+set enable_bitmapscan = off
+set plan_cache_mode = force_generic_plan
+as $$
+declare
+  ended_at timestamptz := clock_timestamp();
+  e record;
+begin
+  -- Row by row, because Citus has no generic plan for an insert that selects.
+  for e in
+    select w.*, v.outcome, keeper.source as keeper,
+           coalesce(w.fingerprint, (select f.fingerprint from inbox.effect f where f.digest = w.digest), '') as print,
+           (select k.shares_id from inbox.effect_key k where k.digest = w.digest) as shares_id,
+           case when v.outcome = 'sent' or is_lost then true
+                else exists (select from inbox.attempt a
+                              where a.digest = w.digest and inbox.is_unclear(a.outcome, a.code, a.result) offset 0) end as may_have_arrived
+      from unnest(positions, outcomes) as v (position, outcome)
+     cross join lateral (select w.* from inbox.waiting w where w.position = v.position offset 0) w
+     -- Consumers may share a destination, and each decides for its own effects and those of its corrections. The effects of a
+     -- producer that is not a consumer enter the longest history.
+     cross join lateral (select d.source, d.keeps_effects from inbox.declared_route d
+                          where d.consumer = w.queue
+                            and (d.source in (w.producer, split_part(w.producer, '#', 1))
+                                 or d.keeps_effects and not exists (select from inbox.retention r where r.consumer = w.producer offset 0))
+                          order by d.source in (w.producer, split_part(w.producer, '#', 1)) desc, d.history_ms desc limit 1) keeper
+     where keeper.keeps_effects and w.source <> '(resend)'
+     order by w.position
+  loop
+    ended_at := ended_at + interval '1 microsecond';
+    -- The row is there if the effect was requested again after the cleanup had deleted its id. What was erased stays erased.
+    insert into inbox.inbox_history as h
+      (digest, handled_at, outcome, consumer, source, tenant, producer, message_id, message_key, message_type, message_time,
+       handler_version, fingerprint_mode, fingerprint, payload_key_id, headers, payload, expires_at, ended_by, may_have_arrived, shares_id)
+    values (e.digest, ended_at, e.outcome, e.queue, e.keeper, e.tenant, e.producer, e.message_id, e.message_key, e.message_type,
+            e.message_time, '', coalesce(e.fingerprint_mode, ''), e.print, e.payload_key_id, e.headers, e.payload, e.expires_at, who,
+            e.may_have_arrived, e.shares_id)
+    on conflict (digest, source, fingerprint) do update
+       set handled_at = excluded.handled_at, outcome = excluded.outcome, expires_at = excluded.expires_at, ended_by = excluded.ended_by,
+           may_have_arrived = excluded.may_have_arrived, shares_id = excluded.shares_id
+     where excluded.outcome = 'sent' or h.outcome <> 'sent';
+  end loop;
+end
+$$;
+
+comment on function inbox.keep_effects is 'Adds effects that are ending to the histories of their destinations, in their order. Call it before their rows are deleted. Messages and resends are left out. is_lost: a relay has died with them in hand.';
+
+create or replace function inbox.withdraw_by(queue_name text, at_position bigint, is_lost bool, who text)
+returns void
+language plpgsql
+set jit = off
+as $$
+begin
+  if inbox.keeps_effects(queue_name) then
+    perform inbox.keep_effects(array[at_position], array['cancelled'], who, is_lost);
+  end if;
+  perform inbox.withdraw(at_position, is_lost);
+end
+$$;
+
+comment on function inbox.withdraw_by is 'As withdraw, and tells the history of the effect''s destination who has cancelled it.';
+
+create or replace function inbox.cancel_by(proof text, queue_name text, identity uuid, bundled_id text, who text)
+returns text
+language plpgsql
+set jit = off
+as $$
+declare
+  seen record;
+  effect inbox.waiting;
+  new_id uuid;
+begin
+  seen := inbox.lock_unsent(proof, queue_name, identity, bundled_id);
+  effect := seen.effect;
+  if seen.standing = 'in-hand' then
+    new_id := gen_random_uuid();
+    insert into inbox.cancellation (id, position, queue, slot, pending, tenant, message_key, cancelled_by)
+    values (new_id, effect.position, effect.queue, effect.slot, true, effect.tenant, effect.message_key, who);
+  elsif seen.standing = 'locked' or effect.source = '(resend)' then
+    perform inbox.withdraw_by(queue_name, effect.position, seen.is_lost, who);
+    perform inbox.leave_to_relay(effect, false);
+  end if;
+  return case when seen.standing = 'unknown' then 'unknown'
+              when seen.standing = 'sent' or effect.source = '(resend)' then 'already-sent'
+              when seen.standing = 'in-hand' or seen.unclear then 'may-have-been-sent'
+              else 'cancelled' end;
+end
+$$;
+
+comment on function inbox.cancel_by is 'Cancels an effect in the current transaction. After the commit no relay takes it again, also not as a resend. Returns cancelled only if it has never arrived and never will. proof: as for send.';
+
+create or replace function inbox.cancel(proof text, queue_name text, identity uuid, bundled_id text)
+returns text
+language plpgsql
+set jit = off
+as $$
+begin
+  return inbox.cancel_by(proof, queue_name, identity, bundled_id, null);
+end
+$$;
+
+comment on function inbox.cancel is 'For releases before 0.10.0. See cancel_by.';
+
+create or replace function inbox.deadlines(positions bigint[], suspects bigint[])
+returns table (effect text, left_ms float8, tried_ms float8, unclear bool)
+language plpgsql
+set jit = off
+set enable_seqscan = off
+set enable_bitmapscan = off
+as $$
+declare
+  asked_at constant timestamptz := clock_timestamp();
+begin
+  if cardinality(positions) = 0 then
+    return;
+  end if;
+  if cardinality(suspects) > 0 then
+    -- Their relay recorded no attempt. This one has the earliest time at which it can have begun.
+    insert into inbox.attempt (at, position, digest, queue, outcome, tenant, producer, message_id, code)
+    select greatest(w.stored_at, w.due_at, decided.at), w.position, w.digest, w.queue, 'ambiguous', w.tenant, w.producer,
+           w.message_id, 'crashed'
+      from inbox.waiting w
+     cross join lateral (select max(q.decided_at) as at from inbox.quarantine q where q.digest = w.digest) decided
+     where w.position = any (suspects)
+       and not exists (select from inbox.attempt a
+                        where a.digest = w.digest and a.outcome = 'ambiguous' and a.code = 'crashed'
+                          and a.at >= coalesce(decided.at, '-infinity') offset 0);
+  end if;
+  return query
+    select w.position::text, (extract(epoch from w.expires_at - asked_at) * 1000)::float8,
+           (extract(epoch from asked_at - tried.first_at) * 1000)::float8, tried.unclear
+      from inbox.waiting w
+     cross join lateral (
+           select min(a.at - coalesce(a.took_ms, 0) * interval '1 millisecond')
+                    filter (where a.at >= all (select q.decided_at from inbox.quarantine q
+                                                where q.digest = a.digest and q.decided_at is not null)) as first_at,
+                  bool_or(inbox.is_unclear(a.outcome, a.code, a.result)) as unclear
+             from inbox.attempt a
+            -- A resend has its own time for retries.
+            where a.digest = w.digest and (w.source <> '(resend)' or a.position = w.position)) tried
+     where w.position = any (positions) and (w.expires_at is not null or tried.unclear is not null);
+end
+$$;
+
+create or replace function inbox.finish_cancellations(queue_name text, slot_number smallint, lost bigint[])
+returns void
+language plpgsql
+set jit = off
+set enable_seqscan = off
+set enable_bitmapscan = off
+as $$
+declare
+  looked_at constant timestamptz := clock_timestamp();
+  one record;
+begin
+  for one in select c.* from inbox.cancellation c where c.queue = queue_name and c.slot = slot_number loop
+    if one.pending then
+      perform from inbox.waiting w where w.position = one.position and w.state <> 'discarded' for update skip locked;
+      if found then
+        perform inbox.withdraw_by(queue_name, one.position, coalesce(one.position = any (lost), false), one.cancelled_by);
+      else
+        -- It is sent by now, unless someone else has locked it.
+        continue when exists (select from inbox.waiting w where w.position = one.position and w.state <> 'discarded');
+      end if;
+    end if;
+    update inbox.parked_key k set due_at = looked_at
+     where k.queue = queue_name and k.tenant = one.tenant and k.message_key = one.message_key;
+    delete from inbox.cancellation c where c.queue = queue_name and c.slot = slot_number and c.id = one.id;
+  end loop;
+end
+$$;
+
+create or replace function inbox.replace_effect(
+  proof text, queue_name text, identity uuid, bundled_id text, new_key text, new_type text, new_time text, new_headers text,
+  new_payload bytea, new_key_id text, new_fingerprint bytea, delay bigint, lifetime bigint, cause uuid, own_cause uuid
+)
+returns text
+language plpgsql
+set jit = off
+set enable_seqscan = off
+set enable_bitmapscan = off
+as $$
+declare
+  seen record;
+  effect inbox.waiting;
+  now_at timestamptz;
+  due timestamptz;
+  expires timestamptz;
+begin
+  seen := inbox.lock_unsent(proof, queue_name, identity, bundled_id);
+  effect := seen.effect;
+  if effect.source = '(resend)' then
+    return 'already-sent';
+  elsif seen.standing in ('locked', 'in-hand') and new_key is not null and new_key is distinct from effect.message_key then
+    return 'other-key';
+  elsif seen.standing = 'unknown' then
+    return 'unknown';
+  elsif seen.standing = 'sent' then
+    return 'already-sent';
+  elsif seen.standing = 'in-hand' or seen.unclear then
+    return 'may-have-been-sent';
+  elsif seen.standing = 'ended'
+     or exists (select from inbox.cancellation c
+                 where c.queue = queue_name and c.slot = effect.slot and c.position = effect.position and c.pending) then
+    return 'cancelled';
+  elsif cause = any (effect.replaced_for) and own_cause <> all (effect.replaced_for) then
+    -- Another version has done it for this message, and perhaps for later messages since.
+    return 'replaced';
+  end if;
+  if cause is not null and own_cause <> all (coalesce(effect.replaced_for, '{}')) then
+    effect.replaced_for := (array[cause, own_cause] || effect.replaced_for)[1:2000];
+  end if;
+  if effect.state = 'quarantined' then
+    perform inbox.close_entry(effect.position, 'retry', 'The effect was replaced.');
+  end if;
+  now_at := clock_timestamp();
+  due := now_at + coalesce(delay, 0) * interval '1 millisecond';
+  expires := now_at + lifetime * interval '1 millisecond';
+  new_time := coalesce(new_time, inbox.iso_time(due));
+  -- Scheduled even without a delay: the marks of its slot may have passed its position.
+  update inbox.waiting w
+     set state = 'scheduled', due_at = due, expires_at = expires, holds_key = w.message_key is not null, attempts = 0,
+         deferrals = 0, last_failed_at = null, last_code = null, last_error = null, message_type = new_type,
+         message_time = new_time, headers = new_headers, payload = new_payload, payload_key_id = new_key_id,
+         fingerprint = new_fingerprint, replaced_for = effect.replaced_for
+   where w.position = effect.position;
+  -- None of them has arrived. They would count against retry.maxElapsedMs of the new body.
+  delete from inbox.attempt a where a.digest = identity;
+  perform inbox.leave_to_relay(effect, false);
+  return 'replaced';
+end
+$$;
+
+create or replace function inbox.settle(
+  queue_name text, done_slots smallint[], done_tokens bigint[], slots smallint[], tokens bigint[], positions bigint[],
+  states text[], holds bool[], delays bigint[], counts bool[], outcomes text[], codes text[], errors text[], statuses int[],
+  results text[], took int[], groups text[], shapes text[]
+)
+returns text
+language plpgsql
+set jit = off
+set enable_seqscan = off
+set enable_bitmapscan = off
+as $$
+declare
+  valid_slots smallint[];
+  valid_tokens bigint[];
+  settled bigint[];
+  removed_position bigint;
+  failed_at timestamptz;
+  due timestamptz[];
+  failed record;
+begin
+  -- By the token as well: one relay may report outcomes of a lease that it lost and of the one it has now.
+  select array_agg(l.slot), array_agg(l.lease_token) into valid_slots, valid_tokens
+    from (select s.slot, s.lease_token from inbox.slot s
+           where s.queue = queue_name
+             and (s.slot, s.lease_token) in (select * from unnest(slots || done_slots, tokens || done_tokens))
+           order by s.slot
+             for no key update) l;
+  if cardinality(positions) > 0 then
+    if inbox.keeps_effects(queue_name) then
+      perform inbox.keep_effects(array_agg(v.position), array_agg(v.outcome), null, false)
+         from unnest(slots, tokens, positions, states, outcomes) as v (slot, token, position, state, outcome)
+        where v.state is null and v.token = valid_tokens[array_position(valid_slots, v.slot)];
+    end if;
+    for removed_position in
+      with verdicts as materialized (
+        select distinct on (v.position) v.*
+          from unnest(slots, tokens, positions, states, outcomes, codes, errors, statuses, results, took)
+            as v (slot, token, position, state, outcome, code, error, status, result, took_ms)
+         where v.state is null and v.token = valid_tokens[array_position(valid_slots, v.slot)]
+      ), removed as (
+        delete from inbox.waiting w
+         where w.queue = queue_name and w.position = any (array(select v.position from verdicts v))
+        returning w.position, w.digest, w.tenant, w.producer, w.message_id
+      )
+      insert into inbox.attempt
+        (position, digest, queue, outcome, tenant, producer, message_id, code, error, status, result, took_ms)
+      select r.position, r.digest, queue_name, v.outcome, r.tenant, r.producer, r.message_id, v.code, v.error, v.status,
+             v.result, v.took_ms
+        -- An inner join in effect. But a full join is never a nested loop, which would compare each row with each verdict.
+        from removed r full join verdicts v on v.position = r.position
+       where num_nulls(r.position, v.position) = 0
+      returning position
+    loop
+      settled := array_append(settled, removed_position);
+    end loop;
+    if coalesce(cardinality(settled), 0) < cardinality(positions) then
+      -- The others are scheduled or quarantined, and their keys are parked. Without an outcome there was no attempt.
+      failed_at := clock_timestamp();
+      due := array(select case when d.state = 'scheduled' then failed_at + d.delay * interval '1 millisecond' end
+                     from unnest(states, delays) with ordinality as d (state, delay, n) order by d.n);
+      with kept as (
+        update inbox.waiting w
+           set state = v.state, due_at = v.due_at, holds_key = v.holds and w.message_key is not null,
+               attempts = w.attempts + (v.outcome is not null and v.counts)::int,
+               deferrals = case when v.outcome is null then w.deferrals when v.counts then 0 else w.deferrals + 1 end,
+               last_failed_at = case when v.outcome is null then w.last_failed_at else failed_at end,
+               last_code = case when v.outcome is null then w.last_code else v.code end,
+               last_error = case when v.outcome is null then w.last_error else v.error end
+          from unnest(slots, tokens, positions, states, due, holds, counts, outcomes, codes, errors) with ordinality
+            as v (slot, token, position, state, due_at, holds, counts, outcome, code, error, n)
+          join unnest(valid_slots, valid_tokens) as held (slot, token) on held.slot = v.slot and held.token = v.token
+         where v.state is not null and w.position = any (array[v.position]) and w.queue = queue_name
+           and w.state in ('ready', 'scheduled')
+        returning w.position, w.state, v.n
+      )
+      select array_agg(k.position) as positions, array_agg(k.n) as verdicts,
+             array_agg(k.position) filter (where k.state = 'quarantined') as quarantined,
+             array_agg(groups[k.n]) filter (where k.state = 'quarantined') as groups,
+             array_agg(shapes[k.n]) filter (where k.state = 'quarantined') as shapes
+        into failed from kept k;
+      insert into inbox.attempt
+        (position, digest, queue, outcome, tenant, producer, message_id, code, error, status, result, took_ms)
+      select w.position, w.digest, queue_name, v.outcome, w.tenant, w.producer, w.message_id, v.code, v.error, v.status,
+             v.result, v.took_ms
+        from unnest(positions, outcomes, codes, errors, statuses, results, took) with ordinality
+          as v (position, outcome, code, error, status, result, took_ms, n)
+       cross join lateral (select w.* from inbox.waiting w where w.position = v.position offset 0) w
+       where v.n = any (failed.verdicts) and v.outcome is not null;
+      if failed.quarantined is not null then
+        perform inbox.quarantine_effects(failed.quarantined, failed.groups, failed.shapes);
+      end if;
+      perform inbox.park_keys(failed.positions);
+      settled := settled || failed.positions;
+    end if;
+  end if;
+  if cardinality(done_slots) > 0 then
+    update inbox.slot s set leased_until = null, worker_id = null, taken_to = null
+      from unnest(done_slots, done_tokens) as d (slot, token)
+     where s.queue = queue_name and s.slot = d.slot and s.lease_token = d.token;
+  end if;
+  if coalesce(cardinality(settled), 0) = cardinality(positions) then
+    return null;
+  end if;
+  return (select json_agg(p.position::text) from unnest(positions) as p (position)
+           where settled is null or p.position <> all (settled));
+end
+$$;
+
 create or replace function inbox.look_for(
   queue_name text, slot_number smallint, most int, from_position bigint, from_time timestamptz, sources text[],
   out positions bigint[], out first_ready bigint, out first_due timestamptz
@@ -679,6 +1039,176 @@ end
 $$;
 
 comment on function inbox.take_effects is 'Only releases before 0.10.0 call this. As take_effects_spread, but one slot may fill the whole hand.';
+
+create or replace function inbox.declare_history(queue_name text, consumer_name text, window_ms bigint, overrides bool)
+returns text
+language plpgsql
+set jit = off
+as $$
+declare
+  now_at constant timestamptz := clock_timestamp();
+  is_current boolean;
+begin
+  if consumer_name is null or window_ms is null and not pg_catalog.has_table_privilege('inbox.declared_route', 'update') then
+    return queue_name;
+  end if;
+  -- Null: nobody has ever kept a history of this destination.
+  select bool_or(d.source = consumer_name
+                 and (not overrides or case when d.keeps_effects then d.history_ms end is not distinct from window_ms))
+    into is_current from inbox.declared_route d where d.consumer = queue_name;
+  if not coalesce(is_current, window_ms is null) then
+    insert into inbox.declared_route as d (consumer, source, route, history_ms, keeps_effects, history_since)
+    values (queue_name, consumer_name, substr(queue_name, 2), window_ms, window_ms is not null, now_at)
+    on conflict (consumer, source) do update
+       set history_ms = coalesce(excluded.history_ms, d.history_ms), keeps_effects = excluded.keeps_effects,
+           history_since = case when d.keeps_effects and excluded.keeps_effects then d.history_since else excluded.history_since end;
+  end if;
+  return queue_name;
+end
+$$;
+
+comment on function inbox.declare_history is 'Records for how long a consumer keeps the history of a destination, or with null, that it keeps none. The last window then stays, so that the rows still expire. Without overrides, an earlier declaration stands. Returns the queue, so that a call of settle can contain it.';
+
+create or replace function inbox.resend_effects(
+  digests uuid[], sources text[], prints text[], families uuid[], reserved uuid[], counted_at timestamptz, is_dry_run bool
+)
+returns text[]
+language plpgsql
+set jit = off
+set enable_seqscan = off
+set enable_bitmapscan = off
+set plan_cache_mode = force_generic_plan
+as $$
+declare
+  now_at constant timestamptz := clock_timestamp();
+  blocks bigint[];
+  answers text[] := '{}';
+  h inbox.inbox_history;
+  known record;
+  new_position bigint;
+  new_slot smallint;
+begin
+  if not is_dry_run then
+    -- An erasure or a second resend waits here, and then sees the queued effects. The cleanup of ids waits for the second lock.
+    perform from inbox.inbox_history o where o.digest = any (digests) order by o.digest for update;
+    perform from inbox.effect f where f.digest = any (digests) order by f.digest for update;
+    blocks := inbox.new_positions(cardinality(digests));
+  end if;
+  for n in 1 .. cardinality(digests) loop
+    select o.* into h from inbox.inbox_history o
+     where o.digest = digests[n] and o.source || '' = sources[n] and o.fingerprint = decode(prints[n], 'hex') and o.outcome = 'sent';
+    select f.requested_at, (select w.state from inbox.waiting w where w.position = f.position) as state,
+           exists (select from inbox.attempt a where a.digest = f.digest and a.at > counted_at offset 0) as was_waiting
+      into known
+      from inbox.effect f where f.digest = digests[n];
+    answers[n] := case when h.headers is null then 'erased'
+                       when h.expires_at <= now_at then 'expired'
+                       when known.requested_at > h.handled_at then 'reused'
+                       when known.state <> 'discarded' or known.was_waiting then 'waiting'
+                       else 'queued' end;
+    continue when is_dry_run or answers[n] <> 'queued';
+    new_position := inbox.position_in(blocks, n);
+    new_slot := inbox.slot_of(h.message_key, h.digest);
+    if known.requested_at is not null then
+      update inbox.effect f set position = new_position where f.digest = h.digest;
+    else
+      -- The cleanup has deleted its id. It gets back what keeps it sent, and under the same idempotency key.
+      insert into inbox.effect (digest, position, requested_at, fingerprint, is_declared)
+      values (h.digest, new_position, h.handled_at, h.fingerprint, true);
+      insert into inbox.attempt (at, position, digest, queue, outcome, tenant, producer, message_id)
+      values (h.handled_at, 0, h.digest, h.consumer, 'sent', h.tenant, h.producer, h.message_id);
+      if h.shares_id is not null then
+        insert into inbox.effect_key (digest, family, reserves, shares_id)
+        values (h.digest, families[n], case when not h.shares_id then reserved[n] end, h.shares_id) on conflict do nothing;
+        -- Another producer may have reserved the id since.
+        insert into inbox.effect_key (digest, family, shares_id) values (h.digest, families[n], h.shares_id) on conflict do nothing;
+      end if;
+    end if;
+    insert into inbox.waiting
+      (position, queue, slot, source, expires_at, digest, tenant, producer, message_id, message_key, message_type, message_time, headers,
+       payload, payload_key_id, fingerprint, fingerprint_mode)
+    values (new_position, h.consumer, new_slot, '(resend)', h.expires_at, h.digest, h.tenant, h.producer, h.message_id, h.message_key,
+            h.message_type, h.message_time, h.headers, h.payload, h.payload_key_id, h.fingerprint, nullif(h.fingerprint_mode, ''));
+  end loop;
+  return answers;
+end
+$$;
+
+comment on function inbox.resend_effects is 'Says of each of these rows of a destination''s history whether it can be sent again: queued, erased, expired, waiting, or reused if a later request has its id. Unless it is a dry run, it queues those that can, in their order. families and reserved: as in effect_key. At read committed.';
+
+create or replace function inbox.decide(decision bigint, decided text, entry_ids bigint[])
+returns bigint[]
+language plpgsql
+set jit = off
+set enable_seqscan = off
+set enable_bitmapscan = off
+as $$
+declare
+  now_at timestamptz;
+  ids bigint[];
+  positions bigint[];
+  unread bigint[];
+  who text;
+begin
+  -- Everyone locks entries in this order. Whoever else decides about one of them waits here, and then finds it decided.
+  perform from inbox.quarantine q where q.id = any (entry_ids) and q.status || '' = 'open' order by q.id for update;
+  now_at := clock_timestamp();
+  if decided = 'discard' then
+    with gone as (
+      update inbox.quarantine q set status = 'discarded', decision_id = decision, decided_at = now_at
+       where q.id = any (entry_ids) and q.status || '' = 'open'
+      returning q.id, q.position
+    )
+    select array_agg(g.id), array_agg(g.position) into ids, positions from gone g;
+    if positions is not null and inbox.keeps_effects(null) then
+      select d.decided_by into who from inbox.decision d where d.id = decision;
+      perform inbox.keep_effects(positions, array_fill('discarded'::text, array[cardinality(positions)]), who, false);
+    end if;
+    update inbox.waiting w set state = 'discarded', holds_key = false where w.position = any (positions);
+  else
+    -- Nobody applies or repairs one of these messages until this transaction ends.
+    perform from inbox.message m
+      where m.digest = any (array(select q.digest from inbox.quarantine q where q.id = any (entry_ids)))
+      order by m.digest for update;
+    with fit as materialized (
+      -- Of several bodies of one message one goes back, and a conflicting one only if there is no other.
+      select distinct on (q.digest) q.id
+        from (select q.id, q.digest, q.status, q.code, q.queue from inbox.quarantine q where q.id = any (entry_ids) offset 0) q
+        left join lateral (select m.* from inbox.message m where m.digest = q.digest offset 0) m on true
+        left join lateral (select o.position from inbox.waiting o
+                            where o.position = m.position and o.state in ('ready', 'scheduled', 'behind') offset 0) o on true
+       where q.status = 'open' and q.digest is not null
+         and (q.code = 'late') = (decided = 'apply')
+         and (starts_with(q.queue, '>') or (m.digest is not null and m.processed_at is null and o.position is null))
+       order by q.digest, q.code in ('payload-conflict', 'effect-conflict'), q.id
+    ), back as (
+      update inbox.quarantine q set status = 'retried', decision_id = decision, decided_at = now_at
+       where q.id = any (array(select fit.id from fit))
+      returning q.id, q.position
+    )
+    select array_agg(b.id), array_agg(b.position) into ids, positions from back b;
+    update inbox.waiting w set state = 'ready', attempts = 0, deferrals = 0 where w.position = any (positions);
+    -- The ledger names the body that goes back, so that its redelivery is known. Bodies of repairs are known anyway.
+    update inbox.message m
+       set position = w.position,
+           fingerprint = case when r.known then m.fingerprint else w.fingerprint end,
+           fingerprint_mode = case when r.known then m.fingerprint_mode else w.fingerprint_mode end
+      from inbox.waiting w
+     cross join lateral (
+       select exists (select from inbox.quarantine q
+                       where q.repaired_digest = w.digest and q.repaired_fingerprint = w.fingerprint offset 0) as known) r
+     where w.position = any (positions) and m.digest = any (array[w.digest]);
+    with asked as (
+      update inbox.quarantine q set reread_by = decision
+       where q.id = any (entry_ids) and q.status || '' = 'open' and q.digest is null and q.code = 'malformed' and decided = 'retry'
+      returning q.id
+    )
+    select array_agg(a.id) into unread from asked a;
+  end if;
+  perform inbox.look_again(positions);
+  return coalesce(ids || unread, '{}');
+end
+$$;
 
 create or replace function inbox.take_from(
   queue_name text, worker uuid, lease_ms int, most_slots int, most_rows int, most_bytes bigint, done_slots smallint[],

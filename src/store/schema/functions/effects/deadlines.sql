@@ -34,7 +34,9 @@ begin
                     filter (where a.at >= all (select q.decided_at from inbox.quarantine q
                                                 where q.digest = a.digest and q.decided_at is not null)) as first_at,
                   bool_or(inbox.is_unclear(a.outcome, a.code, a.result)) as unclear
-             from inbox.attempt a where a.digest = w.digest) tried
+             from inbox.attempt a
+            -- A resend has its own time for retries.
+            where a.digest = w.digest and (w.source <> '(resend)' or a.position = w.position)) tried
      where w.position = any (positions) and (w.expires_at is not null or tried.unclear is not null);
 end
 $$;

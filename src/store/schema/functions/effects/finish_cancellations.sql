@@ -15,7 +15,7 @@ begin
     if one.pending then
       perform from inbox.waiting w where w.position = one.position and w.state <> 'discarded' for update skip locked;
       if found then
-        perform inbox.withdraw(one.position, coalesce(one.position = any (lost), false));
+        perform inbox.withdraw_by(queue_name, one.position, coalesce(one.position = any (lost), false), one.cancelled_by);
       else
         -- It is sent by now, unless someone else has locked it.
         continue when exists (select from inbox.waiting w where w.position = one.position and w.state <> 'discarded');

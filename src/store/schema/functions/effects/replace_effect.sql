@@ -20,7 +20,9 @@ declare
 begin
   seen := inbox.lock_unsent(proof, queue_name, identity, bundled_id);
   effect := seen.effect;
-  if seen.standing in ('locked', 'in-hand') and new_key is not null and new_key is distinct from effect.message_key then
+  if effect.source = '(resend)' then
+    return 'already-sent';
+  elsif seen.standing in ('locked', 'in-hand') and new_key is not null and new_key is distinct from effect.message_key then
     return 'other-key';
   elsif seen.standing = 'unknown' then
     return 'unknown';

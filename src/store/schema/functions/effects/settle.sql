@@ -28,6 +28,11 @@ begin
            order by s.slot
              for no key update) l;
   if cardinality(positions) > 0 then
+    if inbox.keeps_effects(queue_name) then
+      perform inbox.keep_effects(array_agg(v.position), array_agg(v.outcome), null, false)
+         from unnest(slots, tokens, positions, states, outcomes) as v (slot, token, position, state, outcome)
+        where v.state is null and v.token = valid_tokens[array_position(valid_slots, v.slot)];
+    end if;
     for removed_position in
       with verdicts as materialized (
         select distinct on (v.position) v.*

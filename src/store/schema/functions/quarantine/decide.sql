@@ -13,6 +13,7 @@ declare
   ids bigint[];
   positions bigint[];
   unread bigint[];
+  who text;
 begin
   -- Everyone locks entries in this order. Whoever else decides about one of them waits here, and then finds it decided.
   perform from inbox.quarantine q where q.id = any (entry_ids) and q.status || '' = 'open' order by q.id for update;
@@ -24,6 +25,10 @@ begin
       returning q.id, q.position
     )
     select array_agg(g.id), array_agg(g.position) into ids, positions from gone g;
+    if positions is not null and inbox.keeps_effects(null) then
+      select d.decided_by into who from inbox.decision d where d.id = decision;
+      perform inbox.keep_effects(positions, array_fill('discarded'::text, array[cardinality(positions)]), who, false);
+    end if;
     update inbox.waiting w set state = 'discarded', holds_key = false where w.position = any (positions);
   else
     -- Nobody applies or repairs one of these messages until this transaction ends.

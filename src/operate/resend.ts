@@ -1,0 +1,239 @@
+import { InboxError, invalidOption } from "../errors.ts";
+import { showValue } from "../message/show-value.ts";
+import { checkNames, type OptionNames } from "../options/known-options.ts";
+import { wholeNumber } from "../options/whole-number.ts";
+import { transaction, type StoreCore } from "../store/connection.ts";
+import {
+  destinationHistories,
+  type DestinationHistory,
+  type EffectOutcome,
+} from "../store/history/destination-history.ts";
+import { scanHistory } from "../store/history/find-history.ts";
+import type { HistoryRow } from "../store/history/history-row.ts";
+import { resendEffects, type ResendAnswer } from "../store/history/resend-effects.ts";
+import { amendDecisionIn, insertDecision, type Decider } from "../store/quarantine/decision.ts";
+import { destinationQueue } from "../store/queue/queue-name.ts";
+import { databaseTime } from "../store/replay/find-records.ts";
+import { chunksOf } from "../util/in-parallel.ts";
+import { checkedDecider } from "./decider.ts";
+
+/** Which sent effects of a destination's history to send again. Everything that is given must match. */
+export interface ResendFilter {
+  /** The destination's name. */
+  readonly destination: string;
+  /** Only from the history of this consumer, if several share the destination. */
+  readonly consumer?: string | undefined;
+  /** Only of this tenant. */
+  readonly tenant?: string | undefined;
+  /** Only from this producer. */
+  readonly producer?: string | undefined;
+  /** Only the effect with this id. */
+  readonly messageId?: string | undefined;
+  /** Only of this type. */
+  readonly type?: string | undefined;
+  /** Only with this key. */
+  readonly key?: string | undefined;
+  /** First sent at this time or later. */
+  readonly since?: Date | undefined;
+  /** First sent before this time. */
+  readonly until?: Date | undefined;
+}
+
+/** The limit of a resend. */
+export interface ResendOptions {
+  /** Nothing is queued if more effects would be. Only a dry run can do without it. */
+  readonly atMost?: number | undefined;
+  /** Counts, and queues nothing. Default false. */
+  readonly dryRun?: boolean | undefined;
+  /** Called after each thousand effects, with how many are queued so far, and how many there will be. */
+  readonly onProgress?: ((queued: number, matched: number) => void) | undefined;
+}
+
+/** What a resend would do. */
+export interface ResendPreview {
+  /** How many effects can be sent again. */
+  readonly matched: number;
+  /** How many more are left out. `waiting`: an earlier resend has queued them. `reused`: a later effect has their id. */
+  readonly leftOut: Readonly<Record<Exclude<ResendAnswer, "queued">, number>>;
+  /** What to know before you confirm, in sentences. */
+  readonly warnings: readonly string[];
+}
+
+/** What `resend` has done. */
+export interface Resent extends ResendPreview {
+  /** How many effects wait for a relay now. 0 in a dry run. */
+  readonly queued: number;
+  /** The number of the decision, if one was recorded. */
+  readonly decision: string | undefined;
+}
+
+/** A preview, and its filter. That ends at the moment of the count, so effects that are sent later do not join in. */
+export interface ResendPlan {
+  readonly filter: ResendFilter;
+  readonly preview: ResendPreview;
+  /** When the count began, by the database's clock. */
+  readonly countedAt: Date;
+}
+
+const filterNames: OptionNames<ResendFilter> = {
+  destination: true,
+  consumer: true,
+  tenant: true,
+  producer: true,
+  messageId: true,
+  type: true,
+  key: true,
+  since: true,
+  until: true,
+};
+
+const risks = [
+  "The receiver gets these old events after newer ones. If it keeps the last state that it got, that state will be out of date.",
+  "Each effect keeps its id and idempotency key. A provider that has forgotten the key will act again, for example by charging a card.",
+];
+
+const partSize = 1_000;
+
+const noAnswers = (): Record<ResendAnswer, number> => ({
+  queued: 0,
+  waiting: 0,
+  erased: 0,
+  expired: 0,
+  reused: 0,
+});
+
+/** Yields the sent effects in parts, oldest first. A relay sends the effects of a key one after another, so that is each key's order. */
+async function* sentEffects(
+  store: StoreCore,
+  filter: ResendFilter,
+): AsyncGenerator<readonly HistoryRow<EffectOutcome>[]> {
+  const steps = scanHistory<EffectOutcome>(
+    store,
+    { ...filter, outcome: "sent" },
+    { order: "oldest-first", erased: true },
+  );
+  for await (const { entries } of steps)
+    yield* chunksOf(
+      entries.map(({ row }) => row),
+      partSize,
+    );
+}
+
+/** Counts what a resend would queue. Rejects with `invalid-option` for a wrong filter, or a destination without a history. */
+export async function planResend(store: StoreCore, given: ResendFilter): Promise<ResendPlan> {
+  checkFilter(given);
+  const { destination, consumer } = given;
+  const histories = (await destinationHistories(store)).filter(
+    (one) => one.destination === destination && (consumer ?? one.consumer) === one.consumer,
+  );
+  if (histories.length === 0)
+    throw invalidOption(
+      `The destination ${showValue(destination)} has no history. It keeps its effects once you give it the option history, such as history: "30d".`,
+    );
+  const countedAt = await databaseTime(store);
+  const now = countedAt.getTime() + 1;
+  const filter = { ...given, until: new Date(Math.min(now, given.until?.getTime() ?? now)) };
+  const counts = noAnswers();
+  for await (const rows of sentEffects(store, filter))
+    for (const answer of await transaction(store, (tx) =>
+      resendEffects(tx, rows, { destination, countedAt, isDryRun: true }),
+    ))
+      counts[answer]++;
+  const { queued: matched, ...leftOut } = counts;
+  const warnings = [...risks, ...histories.flatMap((history) => gapsOf(history, filter))];
+  if (matched > 0 && leftOut.waiting > 0)
+    warnings.push(
+      "An earlier resend is still waiting. These effects are sent after it, even if they are older.",
+    );
+  return { filter, countedAt, preview: { matched, leftOut, warnings } };
+}
+
+function checkFilter(filter: ResendFilter): void {
+  checkNames("resend: ", filter, filterNames);
+  const { since, until, ...texts } = filter;
+  for (const [name, value] of Object.entries<unknown>({ ...texts, destination: filter.destination ?? null }))
+    if (value !== undefined && typeof value !== "string")
+      throw invalidOption(`resend: ${name} must be a string; got ${showValue(value)}.`);
+  for (const [name, time] of Object.entries({ since, until }))
+    if (time !== undefined && Number.isNaN(time?.getTime?.() ?? NaN))
+      throw invalidOption(`resend: ${name} must be a valid Date; got ${showValue(time)}.`);
+  if (since !== undefined && until !== undefined && since >= until)
+    throw invalidOption("resend: since must be before until.");
+}
+
+/** Says what a history lacks in the time of a filter, or holds although it should not. */
+function gapsOf(
+  { isOn, changedAt, deletedTo, missedErasureAt }: DestinationHistory,
+  { since }: ResendFilter,
+): string[] {
+  const gaps: string[] = [];
+  const reaches = (time: Date): boolean => since === undefined || since <= time;
+  if (!isOn)
+    gaps.push(`The history was turned off at ${changedAt.toISOString()}, so it lacks later effects.`);
+  else if (reaches(changedAt))
+    gaps.push(`The history was turned on at ${changedAt.toISOString()}, so it may lack earlier effects.`);
+  if (deletedTo !== undefined && reaches(deletedTo))
+    gaps.push(`The cleanup has deleted the effects up to ${deletedTo.toISOString()}.`);
+  if (missedErasureAt !== undefined)
+    gaps.push(
+      `A release before 0.10.0 ran an erasure at ${missedErasureAt.toISOString()}, and did not reach this history. Repeat such erasures before you resend.`,
+    );
+  return gaps;
+}
+
+/** Queues at most as many effects as the plan has counted. Each part commits together with the decision's count. */
+export async function carryOutResend(
+  store: StoreCore,
+  { filter, preview, countedAt }: ResendPlan,
+  { onProgress, ...decider }: Decider & Pick<ResendOptions, "onProgress">,
+): Promise<Resent> {
+  const { destination } = filter;
+  const { matched } = preview;
+  if (matched === 0) return { ...preview, queued: 0, decision: undefined };
+  const decided = {
+    kind: "resend",
+    queue: destinationQueue(destination),
+    subject: { ...filter, matched, queued: 0 },
+  };
+  const decision = await transaction(store, (tx) => insertDecision(tx, decider, decided));
+  const counts = noAnswers();
+  for await (const rows of sentEffects(store, filter)) {
+    const answers = await transaction(store, async (tx) => {
+      const all = await resendEffects(tx, rows, { destination, countedAt, isDryRun: false });
+      const queued = counts.queued + all.filter((answer) => answer === "queued").length;
+      if (queued > matched)
+        throw new InboxError(
+          "count-changed",
+          `More than the ${matched} counted effects can be sent again by now, so the resend has stopped after ${counts.queued}.`,
+        );
+      await amendDecisionIn(tx, decision, { queued });
+      return all;
+    });
+    for (const answer of answers) counts[answer]++;
+    onProgress?.(counts.queued, matched);
+  }
+  const { queued, ...leftOut } = counts;
+  return { ...preview, leftOut, queued, decision };
+}
+
+/** `Admin.resend`. */
+export async function resend(
+  store: StoreCore,
+  { filter, options = {} }: { readonly filter: ResendFilter; readonly options?: ResendOptions },
+  decider: Decider,
+): Promise<Resent> {
+  checkNames("resend: ", options, { atMost: true, dryRun: true, onProgress: true });
+  const checked = checkedDecider(decider);
+  if (options.atMost === undefined && !options.dryRun)
+    throw invalidOption("resend needs atMost: how many effects may be sent again. A dry run counts them.");
+  const atMost = wholeNumber("atMost", options.atMost, 1e12, 0, 1e12);
+  const plan = await planResend(store, filter);
+  const { matched } = plan.preview;
+  if (matched > atMost)
+    throw new InboxError(
+      "count-changed",
+      `${matched} effects match, but atMost is ${atMost}. Nothing was queued.`,
+    );
+  if (options.dryRun) return { ...plan.preview, queued: 0, decision: undefined };
+  return carryOutResend(store, plan, { ...checked, onProgress: options.onProgress });
+}

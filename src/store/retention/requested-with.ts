@@ -1,0 +1,31 @@
+import { hexArray } from "../array.ts";
+import type { Connection } from "../connection.ts";
+
+/** A transaction that has applied some of the messages, and the effects that it has requested. */
+export interface Requested {
+  readonly messages: readonly string[];
+  readonly effects: readonly string[];
+  /** Whether it has applied other messages too. */
+  readonly isShared: boolean;
+}
+
+/** During a rename, one transaction stores a message's id under two names. */
+const identity = "(m.tenant, m.producer, m.message_id)";
+
+/** An effect with an id of its own only has the time of its message. By one scan of the ledger, and effect_requested. */
+const requestedSql = `
+with applied as (
+  select m.processed_at as at, json_agg(replace(m.digest::text, '-', '')) filter (where d is not null) as messages,
+         count(distinct ${identity}) > count(distinct ${identity}) filter (where d is not null) as shared
+    from inbox.ledger m left join unnest($1::text::uuid[]) d on d = m.digest
+   where m.processed_at in (select o.processed_at from inbox.ledger o where o.digest in (select unnest($1::text::uuid[])))
+   group by 1
+)
+select a.messages, f.effects, a.shared as "isShared"
+  from applied a
+  join (select f.requested_at as at, json_agg(replace(f.digest::text, '-', '')) as effects from inbox.effect f
+         where f.requested_at in (select at from applied) group by 1) f on f.at = a.at`;
+
+/** The effects that were requested together with messages. */
+export const requestedWith = (connection: Connection, digests: readonly string[]): Promise<Requested[]> =>
+  connection.rows(requestedSql, [hexArray(digests)]);

@@ -1,0 +1,28 @@
+-- Cancels an effect in the current transaction. After the commit no relay takes it again, also not as a resend. Returns cancelled only
+-- if it has never arrived and never will. proof: as for send.
+create or replace function inbox.cancel_by(proof text, queue_name text, identity uuid, bundled_id text, who text)
+returns text
+language plpgsql
+set jit = off
+as $$
+declare
+  seen record;
+  effect inbox.waiting;
+  new_id uuid;
+begin
+  seen := inbox.lock_unsent(proof, queue_name, identity, bundled_id);
+  effect := seen.effect;
+  if seen.standing = 'in-hand' then
+    new_id := gen_random_uuid();
+    insert into inbox.cancellation (id, position, queue, slot, pending, tenant, message_key, cancelled_by)
+    values (new_id, effect.position, effect.queue, effect.slot, true, effect.tenant, effect.message_key, who);
+  elsif seen.standing = 'locked' or effect.source = '(resend)' then
+    perform inbox.withdraw_by(queue_name, effect.position, seen.is_lost, who);
+    perform inbox.leave_to_relay(effect, false);
+  end if;
+  return case when seen.standing = 'unknown' then 'unknown'
+              when seen.standing = 'sent' or effect.source = '(resend)' then 'already-sent'
+              when seen.standing = 'in-hand' or seen.unclear then 'may-have-been-sent'
+              else 'cancelled' end;
+end
+$$;
