@@ -28,6 +28,8 @@ export interface TakenMessage extends StoredMessage, InHand {
   readonly mayHaveArrived?: boolean | undefined;
   /** Since it was stored or requested, in milliseconds. */
   readonly waitedMs: number;
+  /** Set if it is stored as plain text, although this process has payload keys. */
+  readonly lacksEncryption?: boolean | undefined;
   /** Why the body cannot be decrypted. The payload is null then, and the headers are empty. */
   readonly sealed: Error | undefined;
 }
@@ -201,6 +203,7 @@ async function toMessage(
     payload,
     origin,
     ...(topic !== undefined && { topic }),
+    ...(sealer.seals && !row.keyId && { lacksEncryption: true }),
     sealed,
   };
 }
