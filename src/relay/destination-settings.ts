@@ -47,6 +47,8 @@ export interface DestinationSettings {
   readonly rate?: Rate | undefined;
 }
 
+/** How long a call may take, unless its destination says otherwise. */
+export const defaultTimeoutMs = 30_000;
 const dayMs = 86_400_000;
 /** A destination that was away is back at some time. Its effects must not wait much longer than that. */
 const longestForDestinationMs = 60_000;
@@ -74,7 +76,7 @@ export function destinationSettings(
     batches,
     concurrency: wholeNumber("concurrency", concurrency, batches ? 2 : 16, 1, 1_000),
     maxBatch: wholeNumber("maxBatch", maxBatch, 500, 1, 10_000),
-    timeoutMs: wholeNumber("timeoutMs", timeoutMs, 30_000, 1, dayMs),
+    timeoutMs: wholeNumber("timeoutMs", timeoutMs, defaultTimeoutMs, 1, dayMs),
     retry: retryPolicies(
       { ...retry, maxAttempts: retry.maxAttempts ?? 20 },
       {

@@ -1,9 +1,11 @@
 import { InboxError, invalidOption } from "../../errors.ts";
-import { again, isRefused, refused, type Answer } from "../../relay/answer.ts";
+import { again, isAnswer, isRefused, refused, type Answer } from "../../relay/answer.ts";
+import { defaultTimeoutMs } from "../../relay/destination-settings.ts";
 import type { DeliveryOptions, Destination } from "../../relay/destination.ts";
 import type { Effect } from "../../relay/effect.ts";
 import { overLimit, sendFitting, traceLength } from "../../relay/fit-trace.ts";
 import { wholeNumber } from "../../options/whole-number.ts";
+import { lookUp, recipientByUrl } from "./look-up.ts";
 import { PrivateAddressError } from "./private-address.ts";
 import { readStatus } from "./read-status.ts";
 import { requestHeaders, signatureHeaders, signingKey } from "./request-headers.ts";
@@ -22,12 +24,12 @@ export interface HttpDestinationOptions extends DeliveryOptions {
   /**
    * Where to send requests. If a function chooses the URL of each effect, every recipient is paused on its own, gets a sixteenth
    * of the requests at a time (`concurrency`, then 64 by default), and must answer within 10 seconds (`timeoutMs`). See also
-   * `allowPrivateAddresses`.
+   * `allowPrivateAddresses`. The function may be async. If it throws, the effect is tried again.
    */
-  readonly url: string | URL | ((effect: Effect) => string | URL);
+  readonly url: string | URL | ((effect: Effect) => string | URL | PromiseLike<string | URL>);
   /**
    * Names who gets an effect, for pauses and the log. Set it if customers share a host and are not tenants. Default: the host and
-   * the tenant if `url` is a function.
+   * the tenant if `url` is a function, or only the tenant if that function is async.
    */
   readonly recipientOf?: ((effect: Effect) => string) | undefined;
   /** The method of each request. Default POST. */
@@ -37,8 +39,12 @@ export interface HttpDestinationOptions extends DeliveryOptions {
     | Readonly<Record<string, string>>
     | ((effect: Effect) => Readonly<Record<string, string>> | Promise<Readonly<Record<string, string>>>)
     | undefined;
-  /** Signs requests as Standard Webhooks with this secret, `whsec_…`. Give a list while you replace one. Default: not signed. */
-  readonly secret?: string | readonly string[] | undefined;
+  /** Signs requests as Standard Webhooks with this secret, `whsec_…`. Give a list while you replace one. A function is called for each attempt, and may be async. Default: not signed. */
+  readonly secret?:
+    | string
+    | readonly string[]
+    | ((effect: Effect) => string | readonly string[] | PromiseLike<string | readonly string[]>)
+    | undefined;
   /**
    * Whether redirects, and URLs that a function returns, may lead to private addresses: this machine, a private network, or
    * the services of a cloud provider. A fixed `url` may always do that. Default false.
@@ -51,6 +57,12 @@ export interface HttpDestinationOptions extends DeliveryOptions {
   readonly tls?: HttpClientOptions["tls"];
   /** Interprets a response. If it returns `undefined`, the built-in rules apply. */
   readonly judge?: ((answer: HttpAnswer, effect: Effect) => Answer | undefined) | undefined;
+}
+
+/** Where an attempt goes, and the keys that sign it. */
+interface Target {
+  readonly url: URL;
+  readonly keys: readonly Buffer[];
 }
 
 const limits = { maxRedirects: 3 };
@@ -83,17 +95,26 @@ export function httpDestination(options: HttpDestinationOptions): Destination {
   const { maxRedirects, now } = tuned(options, { ...limits, now: Date.now });
   if (options.recipientOf !== undefined && typeof options.recipientOf !== "function")
     throw invalidOption("recipientOf must be a function.");
-  const keys = [secret].flat().map(signingKey);
+  const fixedKeys = typeof secret === "function" ? [] : [secret].flat().map(signingKey);
   const fixedUrl = typeof url === "function" ? undefined : readUrl(url);
-  const urlOf = (effect: Effect): URL => (typeof url === "function" ? readUrl(url(effect)) : fixedUrl!);
+  const fixedTarget =
+    fixedUrl && typeof secret !== "function" ? { url: fixedUrl, keys: fixedKeys } : undefined;
+  const timeoutMs = options.timeoutMs ?? (fixedUrl ? undefined : 10_000);
+  // A lookup that hangs must end before the call does, or the effect would count as one that may have arrived.
+  const lookupMs = Math.ceil((timeoutMs ?? defaultTimeoutMs) / 2);
   const connections = wholeNumber("concurrency", options.concurrency, fixedUrl ? 16 : 64, 1, 1_000);
   const client = httpClient({ connections, tls });
 
-  async function send(effect: Effect, signal: AbortSignal): Promise<HttpAnswer> {
+  const targetOf = async (effect: Effect): Promise<Target> => ({
+    url: typeof url === "function" ? readUrl(await url(effect)) : fixedUrl!,
+    keys: typeof secret === "function" ? readKeys(await secret(effect)) : fixedKeys,
+  });
+
+  async function send(effect: Effect, target: Target, signal: AbortSignal): Promise<HttpAnswer> {
     const own = typeof headers === "function" ? await headers(effect) : headers;
-    const signature = keys.length === 0 ? {} : signatureHeaders(effect, keys, now());
+    const signature = target.keys.length === 0 ? {} : signatureHeaders(effect, target.keys, now());
     let request: OutgoingRequest = {
-      url: urlOf(effect),
+      url: target.url,
       method,
       headers: { ...requestHeaders(effect, own), ...signature },
       body: effect.payload,
@@ -114,9 +135,9 @@ export function httpDestination(options: HttpDestinationOptions): Destination {
     }
   }
 
-  async function attempt(effect: Effect, signal: AbortSignal): Promise<Answer> {
+  async function attempt(effect: Effect, target: Target, signal: AbortSignal): Promise<Answer> {
     try {
-      const answer = await send(effect, signal);
+      const answer = await send(effect, target, signal);
       const verdict = judge?.(answer, effect) ?? readStatus(answer, now());
       return isRefused(verdict) && mayBeAboutHeaders(answer, effect)
         ? overLimit(verdict.error, verdict.status)
@@ -132,11 +153,12 @@ export function httpDestination(options: HttpDestinationOptions): Destination {
     ...options,
     sendsIdAsKey: true,
     concurrency: connections,
-    timeoutMs: options.timeoutMs ?? (fixedUrl ? undefined : 10_000),
-    recipientOf:
-      options.recipientOf ??
-      (fixedUrl ? undefined : (effect) => `${urlOf(effect).origin} ${effect.tenant}`.trimEnd()),
-    deliver: (effect, { signal }) => sendFitting(effect, (fitted) => attempt(fitted, signal)),
+    timeoutMs,
+    recipientOf: options.recipientOf ?? (typeof url === "function" ? recipientByUrl(url) : undefined),
+    async deliver(effect, { signal }) {
+      const target = fixedTarget ?? (await lookUp(() => targetOf(effect), lookupMs));
+      return isAnswer(target) ? target : sendFitting(effect, (fitted) => attempt(fitted, target, signal));
+    },
     close: async () => client.close(),
   };
 }
@@ -150,6 +172,13 @@ function redirectOf({ status, headers: { location } }: HttpAnswer, from: URL): U
   if ((status !== 307 && status !== 308) || typeof location !== "string") return undefined;
   const next = URL.canParse(location, from.href) ? new URL(location, from) : undefined;
   return from.protocol === "https:" && next?.protocol !== "https:" ? undefined : next;
+}
+
+/** A lookup that finds no secret must not lead to a request without a signature. */
+function readKeys(found: string | readonly string[]): readonly Buffer[] {
+  const keys = [found].flat().map(signingKey);
+  if (keys.length === 0) throw invalidOption("The function for secret must return at least one secret.");
+  return keys;
 }
 
 function readUrl(given: string | URL): URL {

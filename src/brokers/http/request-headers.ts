@@ -22,7 +22,8 @@ export function requestHeaders(
   effect: Effect,
   added: Readonly<Record<string, string>>,
 ): Record<string, string> {
-  const headers: Record<string, string> = {};
+  // Some firewalls refuse a request without a User-Agent.
+  const headers: Record<string, string> = { "user-agent": "transactional-inbox" };
   const put = (name: string, value: string): void => {
     const lower = name.toLowerCase();
     if (token.test(lower) && !notForwarded.has(lower)) headers[lower] = headerText(value);
