@@ -11,6 +11,7 @@ import {
   serverFacts,
 } from "../store/doctor/server-facts.ts";
 import { tableFaults } from "../store/doctor/table-faults.ts";
+import { destinationHistories } from "../store/history/destination-history.ts";
 import { countOlderProcesses, listPausedParts, type PausedPart } from "../store/queue/part-pauses.ts";
 import { queueStatus } from "../store/queue/queue-status.ts";
 import { routeTraffic } from "../store/queue/route-traffic.ts";
@@ -64,6 +65,7 @@ export async function readFacts(given: Store, now: () => number, { oldMs, stuckA
     replays: await rowsOf(lastRuns),
     windows: await rowsOf(listRetention),
     cleanups: await rowsOf(listCleanups),
+    histories: await rowsOf(destinationHistories),
     growth: await rowsOf(ledgerGrowth),
     renames: await rowsOf(likelyRenames),
     idFaults: await rowsOf((from) => listIdFaults(from, idFaults)),

@@ -1,4 +1,4 @@
-import { shellWord } from "../message/show-value.ts";
+import { shellWord, showValue } from "../message/show-value.ts";
 import { detourIn } from "../store/many-schemas/detour-name.ts";
 import { queueOf } from "../store/queue/queue-name.ts";
 import type { ConsumerState } from "../store/consumer-states.ts";
@@ -21,6 +21,10 @@ export interface StuckFacts {
 }
 
 const checkSchedule = "If a schedule calls runDue, check that it still does, and as often as everyMs says.";
+
+/** The advice for a recipient that is down. */
+export const lifetimeAdvice =
+  "Request effects with a lifetimeMs, so that they expire if their recipient stays down.";
 
 /** Puts into words what `findStuck` has found. Each of its rows belongs to one of these. */
 export const stuckChecks = {
@@ -66,12 +70,25 @@ export const stuckChecks = {
     ),
 
   "destination-paused": ({ stuck }) =>
-    ifAny(partsOf(stuck.filter(({ cause }) => cause === "destination-paused")), (list) => ({
+    ifAny(partsOf(besideRecipients(stuck).filter(({ cause }) => cause === "destination-paused")), (list) => ({
       problem: `Relays cannot send to ${list}.`,
       why: "These effects wait. Relays try again by themselves.",
       fix: "Find out what is wrong with the destination. This shows its last error:",
       commands: ["inbox status"],
     })),
+
+  "recipient-down": ({ stuck }) => {
+    const rows = stuck.filter(({ recipients }) => recipients !== undefined);
+    const parts = rows.flatMap(recipientParts);
+    return ifAny(parts, (list) => ({
+      problem: `${parts.length === 1 ? "A recipient is" : "Recipients are"} down: ${list}.`,
+      why: "Their effects wait, and relays try again by themselves. Other recipients are not held up.",
+      fix:
+        `Tell the recipient, or correct its URL or secret. If it is gone, stop requesting effects for it, and cancel those that wait. ${lifetimeAdvice} ` +
+        "If all recipients are down, check your own network and lookups. This shows the errors:",
+      commands: waitingCommands(rows, " --state scheduled"),
+    }));
+  },
 
   "sender-must-retry": ({ stuck }) =>
     ifAny(partsOf(withoutCause(stuck, "sender")), (list) => ({
@@ -86,7 +103,9 @@ export const stuckChecks = {
   "keeps-failing": ({ stuck, consumers }) => {
     // The finding consumer-failing says more about these.
     const failing = consumers.filter(({ state }) => state === "failing").map(({ consumer }) => consumer);
-    const rows = withoutCause(stuck, "attempt").filter(({ consumer = "" }) => !failing.includes(consumer));
+    const rows = withoutCause(besideRecipients(stuck), "attempt").filter(
+      ({ consumer = "" }) => !failing.includes(consumer),
+    );
     // A message that another transaction holds stays ready.
     const state = busyIn(rows) === "" ? " --state scheduled" : "";
     return ifAny(partsOf(rows), (list) => ({
@@ -120,6 +139,34 @@ export const stuckChecks = {
 const withoutCause = (stuck: readonly Stuck[], waitsFor: Stuck["waitsFor"]): readonly Stuck[] =>
   stuck.filter((one) => one.cause === undefined && one.waitsFor === waitsFor);
 
+/** Leaves out the effects that the finding recipient-down explains. */
+const besideRecipients = (stuck: readonly Stuck[]): readonly Stuck[] =>
+  stuck.flatMap((one) => {
+    if (one.recipients === undefined) return [one];
+    const count = one.recipients.reduce((left, recipient) => left - recipient.count, one.count);
+    return count > 0 ? [{ ...one, count }] : [];
+  });
+
+/** `the tenant "acme" of "webhooks" (12 failed effects, for 5m)`. The oldest effect changes, so it is not part of the name. */
+const recipientParts = ({ destination, recipients = [] }: Stuck): readonly Part[] =>
+  recipients.map(({ tenant, effectId, count, forMs }) => {
+    const { name, details } = countedPart({ destination }, count, "failed effect");
+    return tenant === undefined
+      ? {
+          name: `a recipient of ${name}`,
+          details: `${details}, such as ${showValue(effectId)}, for ${roundedUp(forMs)}`,
+        }
+      : {
+          name: `the tenant ${showValue(tenant)} of ${name}`,
+          details: `${details}, for ${roundedUp(forMs)}`,
+        };
+  });
+
+function roundedUp(ms: number): string {
+  const unitMs = ms < 120_000 ? 1_000 : 60_000;
+  return showDuration(Math.ceil(ms / unitMs) * unitMs);
+}
+
 /** Says which transaction is in the way, if one is. */
 function busyIn(rows: readonly Stuck[]): string {
   const busy = rows.find((row) => row.busy !== undefined)?.busy;
@@ -132,7 +179,6 @@ const partsOf = (rows: readonly Stuck[]): readonly Part[] =>
     .filter((row) => row === rows.find((one) => queueOf(one) === queueOf(row)))
     .map((oldest) => {
       const { name, details } = countedPart(oldest, countStuck(rows, oldest));
-      const unitMs = oldest.forMs < 120_000 ? 1_000 : 60_000;
       const routes = new Set(rows.flatMap((one) => (queueOf(one) === queueOf(oldest) && one.routes) || []));
       const where =
         routes.size === 0
@@ -140,7 +186,7 @@ const partsOf = (rows: readonly Stuck[]): readonly Part[] =>
           : ` of the ${routes.size === 1 ? "route" : "routes"} ${[...routes].join(", ")}`;
       return {
         name,
-        details: `${details}${where}, for ${showDuration(Math.ceil(oldest.forMs / unitMs) * unitMs)}`,
+        details: `${details}${where}, for ${roundedUp(oldest.forMs)}`,
       };
     });
 

@@ -32,7 +32,9 @@ export class StuckWatch {
 
   async #read(): Promise<void> {
     try {
-      this.#found = await findStuck(this.#store, stuckAfterMs, this.#queues);
+      const found = await findStuck(this.#store, stuckAfterMs, this.#queues);
+      // A health endpoint may be open to anyone, so it names no customers.
+      this.#found = found.map(({ recipients: _recipients, ...stuck }) => stuck);
     } catch (error) {
       // Others report a database that is away.
       if (!isOutage(error))

@@ -95,6 +95,17 @@ export interface Events {
     readonly fault: IdFault;
     readonly messages: number;
   };
+  /** A relay has committed that an effect is `sent`, `expired` or `quarantined`. With `isResend`, only a resend has ended, and the effect stays sent. */
+  readonly "effect-ended": {
+    readonly destination: string;
+    readonly id: string;
+    readonly tenant: string;
+    readonly producer: string;
+    readonly outcome: "sent" | "expired" | "quarantined";
+    /** False only if no attempt can have reached the receiver. */
+    readonly mayHaveArrived: boolean;
+    readonly isResend: boolean;
+  };
   /** A relay took effects under leases. None of them is sent yet. */
   readonly "relay-taken": { readonly destination: string; readonly size: number };
   /** Effects are about to be sent. */

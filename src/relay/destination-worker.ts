@@ -22,6 +22,7 @@ import type { RelayContext } from "./relay-context.ts";
 import { Sender } from "./sender.ts";
 import { Settler } from "./settler.ts";
 import { TrackRecord } from "./track-record.ts";
+import { warnOfUnencrypted } from "./unencrypted.ts";
 import { givenUp } from "./verdict.ts";
 import { tuned } from "../util/tuning.ts";
 
@@ -339,6 +340,7 @@ export class DestinationWorker {
       this.#hasBacklog = messages.length >= Math.min(plan.maxMessages, plan.maxOfSlot);
       this.#context.pace.stir();
       this.#hand.took(messages);
+      warnOfUnencrypted(this.#context, this.name, messages);
       publish("relay-taken", { destination: this.name, size: messages.length });
       this.#send(await this.#withKeys(isForProbe ? keepProbe(messages, this.#pause, this.#hand) : messages));
     }

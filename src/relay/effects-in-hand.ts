@@ -8,6 +8,7 @@ import type { TakenMessage } from "../store/queue/take.ts";
 import { within } from "../util/within.ts";
 import { isAgain, isSent, kindOf, type Answer } from "./answer.ts";
 import type { DestinationSettings } from "./destination-settings.ts";
+import { withEnd } from "./effect-end.ts";
 import { orderOf } from "./effect.ts";
 import type { PauseMemory } from "./pause-memory.ts";
 import { isFresh, type Consequence, type Pause } from "./pause.ts";
@@ -147,10 +148,10 @@ export class EffectsInHand {
 
   /** Writes what became of an effect. Unless it is settled, later effects with its key wait. */
   conclude(taken: TakenMessage, verdict: Verdict, cause?: unknown): void {
-    const { record, settler, slots } = this.#parts;
+    const { settings, record, settler, slots } = this.#parts;
     record.add(taken, verdict, cause);
     if (verdict.action !== "settle") this.#holdKey(taken);
-    settler.add(verdict);
+    settler.add(withEnd(settings.name, taken, verdict));
     this.#countOpen(taken, -1);
     slots.done(taken.lease);
   }

@@ -34,6 +34,7 @@ interface PauseLesson extends Lesson {
   readonly beganAt?: number | undefined;
   readonly until: { readonly fresh: number; readonly failed: number; readonly asked?: number | undefined };
   readonly pauses: number;
+  readonly tenant?: string | undefined;
   readonly round: { readonly size: number; readonly failed: number };
 }
 
@@ -45,6 +46,8 @@ interface PauseLesson extends Lesson {
  * probes tries twice as many new effects as the last: a short outage meets few effects, and 300 bad ones are passed in 8 rounds.
  */
 export class Pause implements Learner {
+  /** For a recipient: the tenant of its last effect. It is saved, so that the doctor can tell which effects wait for it. */
+  tenant: string | undefined;
   readonly #breaker = new Breaker(Infinity);
   readonly #pauseAfter: number;
   readonly #delays: Delays;
@@ -132,6 +135,7 @@ export class Pause implements Learner {
       until: { fresh: fresh - now, failed: failed - now, asked },
       pauses: this.#pauses,
       round: this.#round,
+      ...(this.tenant !== undefined && { tenant: this.tenant }),
     };
   }
 

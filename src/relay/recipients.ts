@@ -93,6 +93,7 @@ export class Recipient {
   /** Begins a call and returns 0, or returns in how many milliseconds to try the effect again. */
   begin(now: number, taken: TakenMessage): number {
     const { tenant } = taken;
+    this.pause.tenant = tenant;
     const pausedMs = this.pause.waitMs(now, isFresh(taken));
     // A call that hangs also holds its slot. So a recipient that did not answer the last call gets one call at a time.
     const isTrial = !this.#answers || this.pause.isOn;

@@ -4,6 +4,7 @@ import { publish } from "../observe/events.ts";
 import type { SlotLeases } from "../queue/slot-leases.ts";
 import { settle, type Verdict } from "../store/effects/settle.ts";
 import type { Lease } from "../store/queue/stored-message.ts";
+import { publishEnds, type Conclusion } from "./effect-end.ts";
 import type { RelayContext } from "./relay-context.ts";
 
 export interface SettlerParts {
@@ -23,7 +24,7 @@ const unreadableDelayMs = 60_000;
  */
 export class Settler {
   readonly #parts: SettlerParts;
-  #verdicts: Verdict[] = [];
+  #verdicts: Conclusion[] = [];
   #scheduled = false;
   #writing: Promise<void> | undefined;
   #failing = false;
@@ -33,7 +34,7 @@ export class Settler {
     this.#parts = parts;
   }
 
-  add(verdict: Verdict): void {
+  add(verdict: Conclusion): void {
     this.#verdicts.push(verdict);
     this.write();
   }
@@ -90,7 +91,7 @@ export class Settler {
   }
 
   /** Writes verdicts. If the server cannot read their details, it writes them without. */
-  async #settle(verdicts: readonly Verdict[], done: readonly Lease[]): Promise<void> {
+  async #settle(verdicts: readonly Conclusion[], done: readonly Lease[]): Promise<void> {
     const { context, destination, slots } = this.#parts;
     const request = { destination, verdicts, done };
     const gone = await settle(context.store, request).catch((error: unknown) => {
@@ -101,6 +102,7 @@ export class Settler {
     });
     slots.givenBack(done);
     publish("relay-settled", { destination, size: verdicts.length, gone: gone.length });
+    publishEnds(verdicts, gone);
   }
 }
 

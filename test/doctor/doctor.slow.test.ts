@@ -1,12 +1,15 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test, type TestContext } from "node:test";
+import pg from "pg";
 import {
   createInbox,
   createOutbox,
+  defineConsumer,
   doctor,
   migrate,
   postgres,
+  sent,
   type Finding,
   type FindingCode,
 } from "../../src/index.ts";
@@ -21,6 +24,7 @@ import { runHere } from "../cli/in-process.ts";
 import { consumer, put, putMany } from "../operate/quarantine/support.ts";
 import { storeOnFakeCitus } from "./fake-citus.ts";
 import { letTimePass } from "./time-passes.ts";
+import { networkError, startRelay } from "../relay/support.ts";
 import { keepLog } from "../support/log.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { pgbouncerPath, startPgbouncer } from "../support/pgbouncer.ts";
@@ -158,6 +162,14 @@ const faults: Record<FindingCode, (given: Given) => Promise<Planted | "skipped" 
     const report = { destination: "email", pausedForMs: 60_000, ...counts };
     await reportDestinations(given.store, randomUUID(), [report], false);
   },
+  "recipient-down": async (given) => {
+    await requestEffect(given);
+    const deliver = () => Promise.reject(networkError("ECONNREFUSED"));
+    await startRelay(given.t, given, {
+      email: { deliver, recipientOf: () => "acme", retry: { delayMs: 60_000 } },
+    });
+    await until(async () => (await given.pool.query("select from breaker, attempt")).rowCount);
+  },
   "sender-must-retry": async ({ store }) =>
     void (await createInbox({ store, consumer, logger: keepLog().logger }).process(message("1"), () =>
       assert.fail("no rate"),
@@ -190,6 +202,23 @@ const faults: Record<FindingCode, (given: Given) => Promise<Planted | "skipped" 
     const rows =
       "select now() - n * interval '1 minute', $1, case when n > 30 then 'shop' else 'store' end, 'applied', 5";
     await pool.query(`insert into tally ${rows} from generate_series(1, 180) n`, [consumer]);
+  },
+  "erasure-incomplete": async (given) => {
+    const { t, url, pool, schema } = given;
+    await requestEffect(given);
+    const shop = defineConsumer({
+      name: "shop",
+      schema,
+      pool: () => new pg.Pool({ connectionString: url }),
+      routes: { orders: { handler: () => undefined } },
+      destinations: { email: { history: "30d", deliver: () => sent() } },
+    });
+    onTestEnd(t, () => shop.close());
+    await shop.runDue({ timeLimitMs: 60_000 });
+    await pool.query(
+      `insert into decision (kind, queue, decided_by, reason, subject, decided_at)
+       values ('erase', 'shop', 'ann', 'asked', '{}', now() + interval '10 minutes')`,
+    );
   },
   "old-transaction": async ({ t, pool }) => {
     const client = await pool.connect();

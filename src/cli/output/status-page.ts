@@ -8,7 +8,7 @@ import type { QueueStatus } from "../../store/queue/queue-status.ts";
 import type { StorageSize } from "../../store/storage-size.ts";
 import type { RecentActivity } from "../../store/tally.ts";
 import { age, cell, queueName, plainTable, type Value } from "./table.ts";
-import { stuckChecks } from "../../doctor/stuck-checks.ts";
+import { lifetimeAdvice, stuckChecks } from "../../doctor/stuck-checks.ts";
 import type { Stuck } from "../../store/stuck/stuck.ts";
 import type { ConsumerState } from "../../store/consumer-states.ts";
 import { mayBeOlder, type RouteStatus } from "../../store/queue/route-status.ts";
@@ -64,6 +64,7 @@ export function notesOf(status: Status): readonly string[] {
       ? ["Nothing waits, and no process is running."]
       : []),
     ...Object.values(stuckChecks).flatMap((check) => check({ stuck, consumers })?.problem ?? []),
+    ...(stuck.some(({ recipients }) => recipients !== undefined) ? [lifetimeAdvice] : []),
     ...retention.sources.flatMap(({ consumer, lost }) =>
       lost === undefined
         ? []

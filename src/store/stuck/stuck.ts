@@ -7,6 +7,7 @@ import { isUnattended, queueStatus, type QueueStatus } from "../queue/queue-stat
 import { nextSources, waitingSources } from "../queue/routes.ts";
 import { isTakenBy, listUnrouted, type Unrouted } from "../queue/unrouted.ts";
 import { callsOfPatience, listSchedules } from "../workers/schedule.ts";
+import { downRecipients, type DownRecipient } from "./down-recipients.ts";
 import { failingSql, mostStuck } from "./failing.ts";
 import { allHeads, headsOf, overdueSql } from "./overdue.ts";
 import { pausedSources } from "./paused-sources.ts";
@@ -38,6 +39,8 @@ export interface Stuck {
   readonly cause: "no-process" | "no-handler" | "destination-paused" | undefined;
   /** If other transactions keep messages from running: the latest reason, with the session that holds their key. For people. */
   readonly busy?: string | undefined;
+  /** With `attempt`: the destination's recipients that are down, such as customers with their own URLs. Health reports leave this out. */
+  readonly recipients?: readonly DownRecipient[] | undefined;
   /** With `reader`: the name of the source. */
   readonly source?: string | undefined;
   /** With `reader`: the partitions in which they wait, such as `payments/3`. Empty for a queue. */
@@ -111,13 +114,20 @@ async function findStored(
     const stuck = explained(row, queue, unrouted);
     const name = `${row.waitsFor} ${queueOf(row)}`;
     if (stuck === undefined) continue;
-    if (!found.has(name)) found.set(name, { oldest: stuck, sources: [] });
+    if (!found.has(name)) found.set(name, { oldest: await withRecipients(store, stuck), sources: [] });
     found.get(name)!.sources.push(...row.sources);
   }
   return [...found.values()].map(({ oldest, sources }) => ({
     ...oldest,
     ...routes.ofAll(oldest.consumer, sources),
   }));
+}
+
+async function withRecipients(store: StoreCore, stuck: Stuck): Promise<Stuck> {
+  const { destination, waitsFor, cause, count } = stuck;
+  if (destination === undefined || waitsFor !== "attempt" || cause === "no-process") return stuck;
+  const recipients = await downRecipients(store, destination, count);
+  return recipients.length === 0 ? stuck : { ...stuck, recipients };
 }
 
 /** The backlog of a paused route would hide what is stuck behind it, so its queue is searched again without it. */

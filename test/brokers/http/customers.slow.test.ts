@@ -1,0 +1,157 @@
+import assert from "node:assert/strict";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { test, type TestContext } from "node:test";
+import { Webhook } from "standardwebhooks";
+import { httpDestination, type HttpDestinationOptions } from "../../../src/brokers/http/destination.ts";
+import { doctor, PermanentError } from "../../../src/index.ts";
+import { isAgain, isRefused, type Answer } from "../../../src/relay/answer.ts";
+import { effectOf, type Effect } from "../../../src/relay/effect.ts";
+import { runHere } from "../../cli/in-process.ts";
+import { testOutbox } from "../../outbox/support.ts";
+import { effect, networkError, startRelay, taken, until } from "../../relay/support.ts";
+import { onTestEnd } from "../../support/cleanup.ts";
+import { exampleDatabase, examplesOf, runExample } from "../../support/run-example.ts";
+
+const secretOf = (tenant: string): string => `whsec_${Buffer.alloc(24, tenant).toString("base64")}`;
+const never = () => new Promise<string>(() => undefined);
+
+/** Answers 503 under `/down`, and otherwise with a charge. */
+async function receiver(t: TestContext) {
+  const seen: Record<string, string>[] = [];
+  const server = createServer(({ url, headers }, response) => {
+    if (url !== "/down") seen.push({ ...(headers as Record<string, string>), path: url! });
+    response.writeHead(url === "/down" ? 503 : 200).end('{"id":"ch_1"}');
+  });
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  onTestEnd(t, () => server.close().closeAllConnections());
+  return { seen, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
+}
+
+function send(options: HttpDestinationOptions, tenant = "acme"): Promise<Answer> {
+  const destination = httpDestination({ allowPrivateAddresses: true, ...options });
+  return destination.deliver!(effectOf("there", taken({ tenant })), new AbortController());
+}
+
+test("each customer has its own URL and secret, and requests have a User-Agent", async (t) => {
+  const { url, seen } = await receiver(t);
+  const options: HttpDestinationOptions = {
+    url: async ({ tenant }) => `${url}/${tenant}`,
+    secret: async ({ tenant }) => secretOf(tenant),
+  };
+  await send(options, "acme");
+  await send({ ...options, headers: { "User-Agent": "shop" } }, "bolt");
+  assert.deepEqual(
+    seen.map((one) => `${one["path"]} ${one["user-agent"]}`),
+    ["/acme transactional-inbox", "/bolt shop"],
+  );
+  for (const one of seen) new Webhook(secretOf(one["path"]!.slice(1))).verify("{}", one);
+  assert.throws(() => new Webhook(secretOf("acme")).verify("{}", seen[1]!));
+});
+
+test("a lookup that fails, finds nothing or finds a private address makes no request", async (t) => {
+  const { url, seen } = await receiver(t);
+  for (const option of ["url", "secret"]) {
+    for (const find of [
+      never,
+      () => Promise.reject(networkError("ECONNRESET")),
+      () => assert.fail("no row"),
+    ]) {
+      const answer = await send({ url, timeoutMs: 20, [option]: find });
+      assert.ok(isAgain(answer) && !answer.ambiguous);
+    }
+    for (const find of [
+      async () => undefined,
+      async () => [],
+      () => Promise.reject(new PermanentError("gone")),
+    ])
+      assert.ok(isRefused(await send({ url, [option]: find })));
+  }
+  for (const found of [url, url.replace("127.0.0.1", "localhost")]) {
+    const answer = await send({ url: async () => found, allowPrivateAddresses: false });
+    assert.ok(isRefused(answer));
+    assert.match(String(answer.error), /private address/);
+  }
+  assert.deepEqual(seen, []);
+});
+
+test("an async url is not called for each effect's recipient, and warns once of effects without a tenant", (t) => {
+  const warn = t.mock.method(process, "emitWarning", () => undefined);
+  const url = t.mock.fn(() => Promise.reject(new Error("no row")));
+  const { recipientOf } = httpDestination({ url });
+  for (const tenant of ["acme", "bolt", "", ""])
+    assert.equal(recipientOf!(effectOf("there", taken({ tenant }))), tenant);
+  assert.deepEqual([url.mock.callCount(), warn.mock.callCount()], [1, 1]);
+});
+
+test("customers that are down hold up no other, and doctor and status name them until they are back", async (t) => {
+  const { url, seen } = await receiver(t);
+  const place = await testOutbox(t);
+  const down = new Map([
+    ["acme", async () => `${url}/down`],
+    ["hangs", never],
+    ["throws", () => Promise.reject(networkError("ECONNRESET"))],
+  ]);
+  const find = async ({ tenant }: Effect) => down.get(tenant)?.() ?? url;
+  await startRelay(t, place, {
+    there: httpDestination({ url: find, allowPrivateAddresses: true, timeoutMs: 2_000 }),
+  });
+  const effects = [...down.keys(), "bolt"].flatMap((tenant) =>
+    [..."123456"].map((id) => effect(id, { tenant })),
+  );
+  await place.commit((tx) => place.outbox.sendAll(tx, effects));
+  await until(() => seen.length >= 6);
+  const findings = async () =>
+    (await doctor(place.store, { stuckAfterMs: 500 })).filter(({ problem }) => problem.includes('"there"'));
+  const [finding] = await until(findings, (all) => all.length === 1 && all[0]!.about.length === 3);
+  assert.equal(finding!.code, "recipient-down");
+  assert.deepEqual(
+    finding!.about.toSorted(),
+    [...down.keys()].map((tenant) => `the tenant "${tenant}" of "there"`),
+  );
+  await place.pool.query("update attempt set at = at - interval '10 minutes'");
+  const { stdout, stderr } = await runHere(["status", "--schema", place.schema], {
+    env: { DATABASE_URL: place.url },
+  });
+  assert.match(stdout + stderr, /Recipients are down: .*"acme".*lifetimeMs/s);
+  down.clear();
+  await until(findings, ({ length }) => length === 0);
+});
+
+test("a bad effect of a recipient that accepts others is not blamed on the recipient", async (t) => {
+  const { url } = await receiver(t);
+  const place = await testOutbox(t);
+  await startRelay(t, place, {
+    there: httpDestination({ url: ({ id }) => `${url}/${id}`, allowPrivateAddresses: true }),
+  });
+  const problems = async () =>
+    (await doctor(place.store, { stuckAfterMs: 0 })).map(({ problem }) => problem).join();
+  await place.commit((tx) => place.outbox.send(tx, effect("down")));
+  await until(problems, (text) => text.includes('a recipient of "there" (1 failed effect, such as "down"'));
+  await place.commit((tx) => place.outbox.send(tx, effect("good")));
+  await until(problems, (text) => text.includes("Attempts keep failing") && !text.includes("recipient"));
+});
+
+test("the recipe of docs/advanced/destinations.md stores a charge's id once, although the effect is sent twice", async (t) => {
+  const { url, seen } = await receiver(t);
+  const database = await exampleDatabase(t);
+  await database.pool.query("create table orders as select 'o1' as id, '' as charge");
+  const recipe = examplesOf("docs/advanced/destinations.md").find((text) => text.includes("chargeCard"))!;
+  const failingOnce = recipe
+    .replace("return sent(", 'if (effect.attempt === 1) throw new Error("cut off"); isSent = true; $&')
+    .replace("charge = $2", () => "charge = charge || $2");
+  const rest = `
+    let isSent = false;
+    const tx = new pg.Client(process.env.DATABASE_URL);
+    await tx.connect();
+    await tx.query("begin");
+    await shop.outbox.send(tx, { destination: "payments", id: "o1", json: { order: "o1" } });
+    await tx.query("commit");
+    await tx.end();
+    while (!isSent) await shop.runDue({ timeLimitMs: 50_000 });
+    await shop.runDue({ timeLimitMs: 50_000 });
+    await shop.close();`;
+  await runExample(t, database, "charge", failingOnce + rest, { PAYMENTS_URL: url });
+  assert.deepEqual((await database.pool.query("select charge from orders")).rows, [{ charge: "ch_1" }]);
+  assert.deepEqual([seen.length, seen[0]!["idempotency-key"]], [2, seen[1]!["idempotency-key"]]);
+});
