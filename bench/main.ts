@@ -18,6 +18,9 @@ if (name === "reconcile") {
 } else if (name === "tenants") {
   const { benchTenants } = await import("./tenants/main.ts");
   await benchTenants({ quick });
+} else if (name === "resend") {
+  const { benchResend } = await import("./resend.ts");
+  await benchResend({ rows: quick ? 2_000 : 20_000 });
 } else if (name === "cancel") {
   const { benchCancel } = await import("./cancel.ts");
   await benchCancel({ rows: quick ? 2_000 : 20_000 });
@@ -29,7 +32,7 @@ if (name === "reconcile") {
   await benchIdSize(quick ? 5_000 : 100_000);
 } else {
   process.stderr.write(
-    `There is no benchmark "${name}". Choose from after-crash, cancel, cold-start, id-size, idle, reconcile, recovery, rekey and tenants, ` +
+    `There is no benchmark "${name}". Choose from after-crash, cancel, cold-start, id-size, idle, reconcile, recovery, rekey, resend and tenants, ` +
       "or choose a workload with --only.\n",
   );
   process.exitCode = 2;

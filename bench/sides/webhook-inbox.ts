@@ -20,11 +20,14 @@ const consumer = defineConsumer({
     },
   },
   destinations: {
-    receipts(effect) {
-      // The other sides parse their receipts too.
-      effect.json();
-      finished(1);
-      return sent();
+    receipts: {
+      history: job.effectHistory ? "30d" : undefined,
+      deliver(effect) {
+        // The other sides parse their receipts too.
+        effect.json();
+        finished(1);
+        return sent();
+      },
     },
   },
 });

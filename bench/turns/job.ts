@@ -10,6 +10,8 @@ export interface Side {
   readonly commit?: string;
   /** Reads the account before it writes. Otherwise the handler is one update. */
   readonly reads?: boolean;
+  /** Gives the destination a history. */
+  readonly effectHistory?: boolean;
   /** Names the statements, so that PostgreSQL plans them once. */
   readonly named?: boolean;
   /** Returns the update, and lets messages share transactions. */

@@ -71,6 +71,14 @@ export const workloads: Readonly<Record<string, Workload>> = {
   "ten-keys": { ...usual, title: "four replicas on ten keys", replicas: 4, account: oneOf(10) },
   "skewed-keys": { ...usual, title: "four replicas on skewed keys", replicas: 4, account: skewed },
   latency: { ...usual, title: "one awaited update, at 50 messages a second", turnSize: 80, perSecond: 50 },
+  "effect-history": {
+    ...usual,
+    title: "the service with and without a history of its destination",
+    optional: true,
+    by: "webhook",
+    turnSize: 600,
+    sides: [{ ...service, name: "inbox with history", effectHistory: true }, service],
+  },
   history: {
     ...usual,
     title: "the service with and without a history",
