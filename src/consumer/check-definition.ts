@@ -3,7 +3,7 @@ import { destinationNames } from "../relay/destination-names.ts";
 import { receiverOptionNames } from "../webhooks/option-names.ts";
 import { InboxError, invalidOption } from "../errors.ts";
 import { checkHandler } from "../inbox/handler.ts";
-import { inboxOptionNames } from "../inbox/options.ts";
+import { inboxOptionNames, retentionFrom } from "../inbox/options.ts";
 import { storedName } from "../inbox/routing/source-names.ts";
 import { checkConsumer, refuseInvisible } from "../message/check-name.ts";
 import { toFormat } from "../message/formats/formats.ts";
@@ -113,7 +113,11 @@ export function checkDefinition(definition: ConsumerDefinition): void {
     );
   if (orm !== undefined && (typeof orm !== "function" || shapeOf(orm) !== "other"))
     throw invalidOption("orm must be a function that makes your ORM, such as (pool) => drizzle(pool).");
-  if (entriesOf("routes", routes).length === 0) throw invalidOption("routes needs at least one route.");
+  if (entriesOf("routes", routes).length === 0) {
+    if (entriesOf("destinations", destinations).length === 0)
+      throw invalidOption("routes needs at least one route, unless the consumer has a destination.");
+    retentionFrom(definition.retention);
+  }
   checkEach("routes", routes, checkRoute);
   checkEach("routes", routes, (_, { history }) => void historyWindow(history, definition.retention));
   checkEach("destinations", destinations, checkDestination);

@@ -4,12 +4,16 @@ import { showValue } from "../message/show-value.ts";
 import { createLog, type Log } from "../observe/log.ts";
 import { checkNames } from "../options/known-options.ts";
 import type { Relay } from "../relay/create-relay.ts";
-import { runDue, type DueReport, type RunDueOptions } from "../service/run-due.ts";
+import { runDueWith, type DueReport, type RunDueOptions } from "../service/run-due.ts";
 import type { Service } from "../service/service.ts";
 import type { SchemaStores } from "../store/many-schemas/schema-stores.ts";
 import type { Store } from "../store/store.ts";
+import type { Added } from "../util/added.ts";
 import { checkDefinition, makesPool } from "./check-definition.ts";
-import type { ConsumerChanges, ConsumerDefinition, PoolOption } from "./definition.ts";
+import { recordRetention } from "./clean-without-routes.ts";
+import { consumerOutbox, type ConsumerOutbox } from "./consumer-outbox.ts";
+import type { ConsumerChanges, ConsumerDefinition, GivenDefinition, PoolOption } from "./definition.ts";
+import type { Addressed, EffectsOf } from "./destination-definition.ts";
 import { openConsumer, type OpenConsumer } from "./open-consumer.ts";
 import type { SenderWebhook } from "./route-definition.ts";
 import { overrideWarnings, withoutOverrides } from "./route-overrides.ts";
@@ -18,8 +22,9 @@ import { atFirstUse } from "./setup.ts";
 import { reportStrays, startConsumer, type StartOptions } from "./start-consumer.ts";
 import { resolveRoutes } from "./with-sender.ts";
 
-/** A declared consumer. It makes its pool at the first call that needs it. `Name`: the names of its routes. */
-export interface Consumer<Name extends string = string> extends AsyncDisposable {
+/** A declared consumer. It makes its pool at the first call that needs it. `Name`: the names of its routes. `Effects`: what it can send. */
+export interface Consumer<Name extends string = string, Effects extends Addressed = Addressed>
+  extends AsyncDisposable, Added<WithOutbox<Effects>> {
   /** The consumer's name. */
   readonly name: string;
   /**
@@ -34,15 +39,20 @@ export interface Consumer<Name extends string = string> extends AsyncDisposable 
   runDue(options: Pick<RunDueOptions, "timeLimitMs" | "everyMs">): Promise<DueReport>;
   /** Returns a route, to give it requests or messages from your own code. Throws `invalid-option` for an unknown name. */
   route(name: Name): Route;
-  /** Returns its store, for `createAdmin`, `createOutbox` and `doctor`. With a function as `schema`, name the schema that you mean. */
+  /** Returns its store, for `createAdmin` and `doctor`. With a function as `schema`, name the schema that you mean. */
   store(schema?: string): Promise<Store>;
   /**
    * Returns a second consumer with some options replaced, such as `{ url }` or `{ retry }`. This one stays as it is. A route's own option is
    * replaced too, with a warning unless it is `retry`.
    */
-  with(changes: ConsumerChanges): Consumer<Name>;
+  with(changes: ConsumerChanges): Consumer<Name, Effects>;
   /** Stops its service, and ends the pool that it has made. A later call opens it again. */
   close(): Promise<void>;
+}
+
+interface WithOutbox<Effects extends Addressed> {
+  /** Requests, cancels and replaces effects in your own transactions, with the consumer's schemas, keys, producer and `validate`. */
+  readonly outbox: ConsumerOutbox<Effects>;
 }
 
 const defining: unique symbol = Symbol.for("transactional-inbox.definition") as never;
@@ -83,7 +93,7 @@ export function defineConsumer<
   Given extends keyof ConsumerDefinition = never,
   Events = object,
 >(
-  definition: ConsumerDefinition<
+  definition: GivenDefinition<
     Pool,
     Orm,
     OrEvents<Complete<Payloads, Routes>, Events>,
@@ -91,11 +101,11 @@ export function defineConsumer<
     NoInfer<"orm" extends Given ? Orm : undefined>
   > &
     Partial<Record<Given, unknown>> & {
-      readonly routes: Record<Routes, unknown> & Validating<Payloads> & Sending<Events>;
+      readonly routes?: Record<Routes, unknown> & Validating<Payloads> & Sending<Events>;
       readonly destinations?: Record<Destinations, unknown> & Validating<Bodies>;
     },
-): Consumer<Routes> {
-  return createConsumer(definition as unknown as ConsumerDefinition, undefined);
+): Consumer<Routes, EffectsOf<Complete<Bodies, Destinations>>> {
+  return createConsumer(definition as unknown as ConsumerDefinition, undefined) as never;
 }
 
 // TypeScript checks a definition twice: first without the functions whose parameters have no types, and then whole. `Orm` is still
@@ -175,6 +185,7 @@ function createConsumer(given: ConsumerDefinition, url: string | undefined): Con
 
   const consumer: Consumer & Insides = {
     name: definition.name,
+    outbox: consumerOutbox(definition, ownLog),
     [defining]: definition,
     [opening]: open,
     async start(options = {}) {
@@ -192,15 +203,17 @@ function createConsumer(given: ConsumerDefinition, url: string | undefined): Con
     async runDue(options) {
       checkNames("", options, { timeLimitMs: true, everyMs: true });
       const own = used();
-      const workers = [...(await own.open()).routes.values()].map((route) => route.work.bind(route));
+      const opened = await own.open();
+      const workers = [...opened.routes.values()].map((route) => route.work.bind(route));
       const relay = await own.forCalls();
-      return runDue({ ...options, workers, relays: relay === undefined ? [] : [relay] });
+      const relays = relay === undefined ? [] : [relay];
+      return runDueWith({ ...options, workers, relays }, (store) => recordRetention(opened, store));
     },
     route(name) {
       const route = routes.get(name);
       if (route !== undefined) return route;
       throw invalidOption(
-        `There is no route ${showValue(name)}. The routes are: ${[...routes.keys()].join(", ")}.`,
+        `There is no route ${showValue(name)}. The routes are: ${[...routes.keys()].join(", ") || "none"}.`,
       );
     },
     store: async (schema) => storeIn((await open()).store, schema),

@@ -38,6 +38,11 @@ type PoolOf<Given> = PoolOption extends Given
       ? Awaited<Made>
       : never;
 
+/** The routes of a consumer, by name. */
+type RoutesOf<Payloads, Orm, Bodies> = {
+  readonly [Name in keyof Payloads]: RouteDefinition<Payloads[Name], Orm, Bodies>;
+};
+
 /** What `defineConsumer` takes. Its type parameters are inferred. */
 export interface ConsumerDefinition<
   Pool extends PoolOption = PoolOption,
@@ -45,6 +50,21 @@ export interface ConsumerDefinition<
   Payloads = Record<string, unknown>,
   Bodies = Record<string, unknown>,
   HandlersOrm = Orm,
+> extends GivenDefinition<Pool, Orm, Payloads, Bodies, HandlersOrm> {
+  /**
+   * The routes, by name. A stored message carries its route's name, and reaches only that route's handler. The name is not part of its id.
+   * A consumer with destinations may leave them out.
+   */
+  readonly routes: RoutesOf<Payloads, HandlersOrm, Bodies>;
+}
+
+/** A definition whose routes may be missing. */
+export interface GivenDefinition<
+  Pool extends PoolOption,
+  Orm,
+  Payloads,
+  Bodies,
+  HandlersOrm,
 > extends ConsumerOptions {
   /**
    * Makes the pool at the first use: `(url) => new pg.Pool({ connectionString: url })`. The consumer ends it when it closes. Or give a
@@ -55,11 +75,9 @@ export interface ConsumerDefinition<
   readonly orm?: ((pool: NoInfer<PoolOf<Pool>>, setup: Setup) => Orm | Promise<Orm>) | undefined;
   /** Wraps each call of a handler, inside its transaction. See docs/handlers.md. */
   readonly around?: Around<DbOf<HandlersOrm>> | undefined;
-  /** The routes, by name. A stored message carries its route's name, and reaches only that route's handler. The name is not part of its id. */
-  readonly routes: {
-    readonly [Name in keyof Payloads]: RouteDefinition<Payloads[Name], HandlersOrm, Bodies>;
-  };
-  /** Where the handlers' effects go, by name. */
+  /** The routes, by name. A consumer with destinations may leave them out. */
+  readonly routes?: RoutesOf<Payloads, HandlersOrm, Bodies>;
+  /** Where effects go, by name. */
   readonly destinations?:
     { readonly [Name in keyof Bodies]: DestinationDefinition<Bodies[Name]> } | undefined;
 }

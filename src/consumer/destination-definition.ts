@@ -53,6 +53,7 @@ export type EffectsOf<Bodies> = {
   } & Body<Bodies[Name]>;
 }[keyof Bodies & string];
 
+/** The destination and the body of any effect. */
 export type Addressed = Pick<EffectInput, "destination" | "json" | "payload">;
 
 /** The outbox in a route's handler. It takes only the consumer's destinations. Effects have the message's tenant, unless they name one. */

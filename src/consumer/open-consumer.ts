@@ -123,7 +123,7 @@ async function makeParts(definition: ConsumerDefinition, setup: Setup): Promise<
       const timeouts = [...routes.values()].map(
         (route) => route.options.handlerTimeoutMs ?? defaultHandlerTimeoutMs,
       );
-      const left = await webhooks.finish(store.driver, Math.max(...timeouts) + storingMs);
+      const left = await webhooks.finish(store.driver, Math.max(0, ...timeouts) + storingMs);
       if (left > 0)
         log.error(
           `Consumer ${showValue(name)} stops with ${left} webhooks that are neither applied nor stored. Have their senders deliver them again.`,

@@ -12,6 +12,7 @@ import { homeStore } from "../store/many-schemas/schema-stores.ts";
 import { findLoss } from "../store/schema/check-schema.ts";
 import { ping } from "../store/ping.ts";
 import { storedSources } from "../store/queue/stored-sources.ts";
+import { cleanWithoutRoutes } from "./clean-without-routes.ts";
 import type { OpenConsumer } from "./open-consumer.ts";
 import type { OpenRoute } from "./open-route.ts";
 
@@ -39,9 +40,11 @@ export async function startConsumer(
   { onStopped, close }: Ending,
 ): Promise<Service> {
   let closing: Promise<unknown> | undefined;
+  let stopCleaning: (() => Promise<void>) | undefined;
   const closeAll = (): Promise<unknown> =>
     (closing ??= opening
       .then((opened) => opened.finishWebhooks(), ignore)
+      .then(stopCleaning)
       .then(onStopped)
       .then(options?.close)
       .finally(close));
@@ -50,12 +53,14 @@ export async function startConsumer(
     checkNames("", options, { port: true, host: true, drainMs: true, signals: true, close: true });
     const parts = await partsOf(opened);
     const port = options.port ?? usualPort(Object.keys(parts.receivers ?? {}).length > 0);
-    return await startService({
+    const service = await startService({
       ...options,
       ...parts,
       port: port === false ? undefined : port,
       close: closeAll,
     });
+    if (opened.routes.size === 0 && closing === undefined) stopCleaning = cleanWithoutRoutes(opened);
+    return service;
   } catch (error) {
     await closeAll().catch(ignore);
     throw error;

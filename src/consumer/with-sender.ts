@@ -12,6 +12,7 @@ const anyJson: StandardSchemaV1 = {
 /** Turns what routes imply into ordinary options: a sender's format, and the paths of former names. Wrong definitions pass, to be refused later. */
 export function resolveRoutes(definition: ConsumerDefinition): ConsumerDefinition {
   const routes = definition?.routes;
+  if (routes === undefined && definition?.destinations !== undefined) return { ...definition, routes: {} };
   if (typeof routes !== "object" || routes === null || Array.isArray(routes)) return definition;
   const resolved = Object.entries(routes).map(([name, route]): [string, AnyRoute] => [
     name,

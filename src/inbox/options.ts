@@ -305,7 +305,7 @@ export function settingsFrom(
       producer: options.outbox?.producer ?? options.consumer,
       headers: options.outbox?.headers,
       check: route?.checkEffect,
-      ...tuned<Pick<GatedSettings, "gate">>(options, { gate: undefined }),
+      ...tuned<Pick<GatedSettings, "gate" | "onKnown">>(options, { gate: undefined, onKnown: undefined }),
     },
     ...tuned(options, { retentionMs: retentionFrom(options.retention) }),
     idTimeOf: options.idTime === undefined ? undefined : idTimeReader(options.idTime),

@@ -10,6 +10,7 @@ import { stoppingResponse } from "../service/entrance.ts";
 import { toNodeListener } from "../webhooks/hosts/node-listener.ts";
 import { definitionOf, type Consumer } from "../consumer/define-consumer.ts";
 import type { ConsumerChanges } from "../consumer/definition.ts";
+import type { Addressed } from "../consumer/destination-definition.ts";
 import { ignore, invalidOption } from "../errors.ts";
 import { createLog, textForAll, type Log } from "../observe/log.ts";
 import { trueOrFalse } from "../options/known-options.ts";
@@ -31,7 +32,7 @@ export interface ConsumerModuleOptions extends ConsumerChanges {
 export type ConsumerHealth = Record<string, { status: "up" | "down"; routes: Record<string, string> }>;
 
 /** The consumer of `ConsumerModule`. Inject it to serve webhooks and health checks, or to give messages to a route. */
-export class ConsumerService<Name extends string = string>
+export class ConsumerService<Name extends string = string, Effects extends Addressed = Addressed>
   implements OnModuleInit, OnApplicationBootstrap, OnModuleDestroy, OnApplicationShutdown
 {
   readonly #options: ConsumerModuleOptions;
@@ -39,7 +40,7 @@ export class ConsumerService<Name extends string = string>
   readonly #findOrm: () => object | undefined;
   readonly #stopping = new AbortController();
   readonly #requests = new Set<Promise<Response>>();
-  #consumer: Consumer<Name> | undefined;
+  #consumer: Consumer<Name, Effects> | undefined;
   #log!: Log;
   #service: Service | undefined;
   #ended: Promise<void> | undefined;
@@ -51,7 +52,7 @@ export class ConsumerService<Name extends string = string>
   }
 
   /** The consumer with the application's providers, pool and ORM. Use it in place of the one that you import. */
-  get consumer(): Consumer<Name> {
+  get consumer(): Consumer<Name, Effects> {
     if (this.#consumer !== undefined) return this.#consumer;
     throw invalidOption(
       "The consumer is not ready in a constructor. Use it in a method, or in onModuleInit.",
@@ -87,7 +88,7 @@ export class ConsumerService<Name extends string = string>
     const logger = changes.logger ?? declared.logger ?? nestLogger();
     const log = (this.#log = createLog(logger));
     const forgotten = (orm ?? declared.orm) === undefined ? this.#findOrm() : undefined;
-    this.#consumer = bindRoutes(consumer as Consumer<Name>, (wanted) =>
+    this.#consumer = bindRoutes(consumer as Consumer<Name, Effects>, (wanted) =>
       forgotten === undefined
         ? provide(wanted)
         : watchForgottenOrm(provide(wanted), { orm: forgotten, name: wanted.name, log }),

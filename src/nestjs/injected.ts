@@ -1,6 +1,7 @@
 import type { ModuleRef } from "@nestjs/core";
 import { definitionOf, isConsumer, type Consumer } from "../consumer/define-consumer.ts";
 import type { ConsumerChanges } from "../consumer/definition.ts";
+import type { Addressed } from "../consumer/destination-definition.ts";
 import { InboxError, invalidOption } from "../errors.ts";
 import type { MessageHandler } from "../inbox/handler.ts";
 import { bound, standIn, type Provide } from "../inbox/handlers/injection.ts";
@@ -21,13 +22,16 @@ export function injected<
 }
 
 /** Returns a second consumer whose `injected` handlers call the providers of `app`, for a test or a command. Throws `invalid-option`. */
-export const withProviders = <Name extends string>(
-  consumer: Consumer<Name>,
+export const withProviders = <Name extends string, Effects extends Addressed = Addressed>(
+  consumer: Consumer<Name, Effects>,
   app: Providers,
-): Consumer<Name> => bindRoutes(consumer, providedBy(app));
+): Consumer<Name, Effects> => bindRoutes(consumer, providedBy(app));
 
 /** Returns a second consumer whose `injected` handlers come from `provide`. */
-export function bindRoutes<Name extends string>(consumer: Consumer<Name>, provide: Provide): Consumer<Name> {
+export function bindRoutes<Name extends string, Effects extends Addressed>(
+  consumer: Consumer<Name, Effects>,
+  provide: Provide,
+): Consumer<Name, Effects> {
   if (!isConsumer(consumer)) throw invalidOption("consumer must be what defineConsumer returns.");
   const given = Object.entries(definitionOf(consumer).routes);
   // Routes that share a handler still share it afterwards.

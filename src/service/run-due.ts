@@ -1,6 +1,6 @@
 import type { HttpReceiver } from "../webhooks/receiver.ts";
 import { invalidOption } from "../errors.ts";
-import { CallCleanup } from "../inbox/maintenance/call-cleanup.ts";
+import { CallCleanup, type BeforeCleanup } from "../inbox/maintenance/call-cleanup.ts";
 import { OutcomeCounter, type OutcomeCounts } from "../inbox/report/outcome-counts.ts";
 import { ofService, type OfService } from "../inbox/routing/rivals.ts";
 import type { Work, WorkOptions } from "../inbox/run/work.ts";
@@ -47,7 +47,15 @@ const finalOutcomes = ["applied", "duplicate", "superseded", "conflict", "reject
  * Does what is due, and returns: applies waiting messages, sends effects, deletes old ids, and calls `onProblem`. Call it from a schedule
  * where no process keeps running. Calls may overlap. If one part fails, the other parts finish first, and then it rejects.
  */
-export async function runDue(options: RunDueOptions): Promise<DueReport> {
+export function runDue(options: RunDueOptions): Promise<DueReport> {
+  return runDueWith(options, undefined);
+}
+
+/** `runDue` for a declared consumer, which may have a window to record. */
+export async function runDueWith(
+  options: RunDueOptions,
+  beforeCleanup: BeforeCleanup | undefined,
+): Promise<DueReport> {
   checkOptions(options);
   const { receivers = [], workers = [], relays = [] } = options;
   const startedAt = performance.now();
@@ -55,7 +63,7 @@ export async function runDue(options: RunDueOptions): Promise<DueReport> {
     ...ScheduledCall.timesOf(options),
     onServed: (store, log) => cleanup.add(store, log),
   });
-  const cleanup: CallCleanup = new CallCleanup(call.messages.leftMs);
+  const cleanup: CallCleanup = new CallCleanup(call.messages.leftMs, beforeCleanup);
   const once: CallPart & WorkOptions & OfService = { once: true, [ofCall]: call };
   const together: WorkOptions & OfService = { ...once, [ofService]: new Map() };
   const starts = [

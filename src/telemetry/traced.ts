@@ -83,7 +83,7 @@ export function tracedDestination(destination: Destination): Destination {
   };
 }
 
-/** The headers that continue the current trace. Give this function to `createOutbox` as `headers`. */
+/** The headers that continue the current trace. Give this function to your consumer as `outbox: { headers }`. */
 export function traceHeaders(): Record<string, string> {
   const headers: Record<string, string> = {};
   propagation.inject(context.active(), headers);

@@ -1,5 +1,6 @@
 import type { Pool } from "pg";
 import { isConsumer, type Consumer } from "../consumer/define-consumer.ts";
+import type { Addressed } from "../consumer/destination-definition.ts";
 import { isOfConsumer, type Route } from "../consumer/route.ts";
 import { ignore, invalidOption } from "../errors.ts";
 import type { MessageHandler } from "../inbox/handler.ts";
@@ -48,7 +49,9 @@ export interface TestKit extends AsyncDisposable {
    * Returns a declared consumer on the kit's database, with its schema migrated. It lasts until `close`. Rejects with `invalid-option` if
    * its function `pool` or `orm` leads to another database.
    */
-  readonly use: <Name extends string>(consumer: Consumer<Name>) => Promise<Consumer<Name>>;
+  readonly use: <Name extends string, Effects extends Addressed = Addressed>(
+    consumer: Consumer<Name, Effects>,
+  ) => Promise<Consumer<Name, Effects>>;
   /** Puts all rows and your sequences back to how `prepare` left them, and forgets failed deliveries. Stop runs, workers and relays first. */
   readonly reset: () => Promise<void>;
   /**

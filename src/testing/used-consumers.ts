@@ -1,5 +1,6 @@
 import type { Pool } from "pg";
 import { definitionOf, openPartsOf, type Consumer } from "../consumer/define-consumer.ts";
+import type { Addressed } from "../consumer/destination-definition.ts";
 import type { OpenRoute } from "../consumer/open-route.ts";
 import { openRouteOf, type Route } from "../consumer/route.ts";
 import { ignore, invalidOption } from "../errors.ts";
@@ -30,7 +31,9 @@ export class UsedConsumers implements Storage {
   }
 
   /** See `TestKit.use`. */
-  async use<Name extends string>(given: Consumer<Name>): Promise<Consumer<Name>> {
+  async use<Name extends string, Effects extends Addressed>(
+    given: Consumer<Name, Effects>,
+  ): Promise<Consumer<Name, Effects>> {
     checkDeclared(given);
     if (!this.#asked.has(given)) this.#asked.set(given, this.#add(given));
     return this.#asked.get(given)!;

@@ -2,12 +2,13 @@
 import { createServer } from "node:http";
 import { json } from "node:stream/consumers";
 import pg from "pg";
-// In a project of your own: from "transactional-inbox".
-import { createOutbox, postgres } from "transactional-inbox";
 import type { Order, OrderPlaced } from "../order-placed.ts";
+import { orders } from "./orders.ts";
 
 const pool = new pg.Pool({ connectionString: process.env["ORDERS_URL"], max: 8 });
-const outbox = createOutbox({ store: postgres(pool), producer: "orders" });
+// PostgreSQL may close a connection. Without these listeners, that would end the process.
+pool.on("error", () => undefined);
+pool.on("connect", (client) => client.on("error", () => undefined));
 
 /** Places an order. The same id again is the same order. */
 async function place({ id, customer, cents }: Order): Promise<"placed" | "known"> {
@@ -31,7 +32,12 @@ async function place({ id, customer, cents }: Order): Promise<"placed" | "known"
     }
     // Stored with the order. A relay sends it if, and only if, this transaction commits.
     const placed: OrderPlaced = { order: id, customer, number, cents };
-    await outbox.send(client, { id: `placed/${id}`, destination: "ledger", key: customer, json: placed });
+    await orders.outbox.send(client, {
+      id: `placed/${id}`,
+      destination: "ledger",
+      key: customer,
+      json: placed,
+    });
     await client.query("commit");
     return "placed";
   } catch (error) {

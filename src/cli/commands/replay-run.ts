@@ -11,7 +11,13 @@ import { exitCodes, UsageError } from "../exit-codes.ts";
 import { loggerFor, type Io } from "../io.ts";
 import { wholeNumber } from "../flags/options.ts";
 import { addReplayOptions, policyOf, type ReplayFlags } from "../flags/replay-options.ts";
-import { countsLine, planLines, unreadLines, type ReplayScope } from "../output/replay-output.ts";
+import {
+  countsLine,
+  planLines,
+  unreadLines,
+  unsentLines,
+  type ReplayScope,
+} from "../output/replay-output.ts";
 import { otherHandler, setupByFlags, setupByRoute } from "../input/replay-setup.ts";
 import { defaultLanes } from "../input/run-source.ts";
 import { watchRun } from "../service/stop-signals.ts";
@@ -185,6 +191,7 @@ async function finish(
   if (json) io.print(JSON.stringify(result));
   io.say(`${ended === "done" ? "Done" : "Stopped"}: ${countsLine(plan.policy, counts)}.`);
   for (const line of unreadLines(plan, scopeOf(io, options))) io.say(line);
+  for (const line of unsentLines(counts)) io.say(line);
   if (ended === "stopped") io.say("Run the same command again to continue.");
   const isQuarantined = counts.rejected + counts.conflicts + counts.late > 0;
   // Another route's messages may have waited behind one that this run has applied. Only that route's replay takes them.

@@ -44,6 +44,8 @@ export class DeclaredModule {
   /** Returns the route of `--route`, or the only one. Throws a usage error. */
   route(given: string | undefined): AnyRoute & { readonly name: string } {
     const names = Object.keys(this.definition.routes);
+    if (names.length === 0)
+      throw new UsageError(`This command needs a route, and ${this.path} declares none.`);
     const name = given ?? (names.length === 1 ? names[0] : undefined);
     if (name !== undefined && names.includes(name)) return { ...this.definition.routes[name]!, name };
     throw new UsageError(`Give --route with one of the routes of ${this.path}: ${names.join(", ")}.`);

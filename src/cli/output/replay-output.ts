@@ -75,6 +75,17 @@ const byVersion = (counts: ReplayPlan["applied"]): string =>
     Object.fromEntries(Object.entries(counts).map(([version, count]) => [`by version ${version}`, count])),
   );
 
+/** Says how many effects a replay did not send, and why. */
+export function unsentLines({ effectsDropped, effectsKnown = 0 }: ReplayCounts): readonly string[] {
+  const unsent = (count: number): string => `${counted(count, "effect was", "effects were")} not sent`;
+  if (effectsDropped > 0) return [`${unsent(effectsDropped)}, because of --effects drop.`];
+  if (effectsKnown === 0) return [];
+  return [
+    `${unsent(effectsKnown)}, because ${effectsKnown === 1 ? "its id" : "their ids"} had been requested before.`,
+    "To send an effect again, give it a new id in a new correction. If its destination has a history, see: npx --no-install inbox history resend --help",
+  ];
+}
+
 /** One line for people, without the zeros. */
 export function countsLine(policy: ReplayPlan["policy"], counts: ReplayCounts): string {
   const { deliveries, applied, duplicates, superseded, stored, conflicts, rejected, late, skipped } = counts;

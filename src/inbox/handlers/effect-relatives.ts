@@ -7,7 +7,7 @@ import { lockAmongVersions, markAsDeclared, requestedOf } from "../../store/effe
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import { idDigestOf, type Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
-import { asFormerlyRequested } from "./former-names.ts";
+import { asFormerlyRequested, type Requester } from "./former-names.ts";
 import { noteTakenWithoutTenant, withoutTenant, type Inheriting } from "./inherit-tenant.ts";
 import { ignore } from "../../errors.ts";
 
@@ -19,7 +19,7 @@ export interface Requested<Effect = NewEffect> {
 
 /** Gives each effect the identity under which it was requested before, by a relative of the consumer or under a former name. */
 export async function asRequestedBefore<Effect extends NamedEffect>(
-  context: LaneContext,
+  context: Requester,
   tx: Pick<LaneTransaction, "query">,
   requested: readonly Requested<Effect>[],
 ): Promise<readonly Effect[]> {
@@ -75,7 +75,7 @@ const isOfMessage = ({ id }: NamedEffect, item: Item | undefined): boolean =>
  * then changes nothing, or is a conflict. All other effects keep their own identity.
  */
 async function asRelativesRequested<Effect extends NamedEffect>(
-  { name: { consumer }, store: { schema } }: LaneContext,
+  { name: { consumer }, store: { schema } }: Requester,
   { tx, descent }: { readonly tx: Pick<LaneTransaction, "query">; readonly descent: Descent },
   requested: readonly Requested<Effect>[],
 ): Promise<readonly Effect[]> {

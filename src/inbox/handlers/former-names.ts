@@ -3,17 +3,22 @@ import type { NamedEffect } from "../../store/effects/effect-results.ts";
 import { requestedOf } from "../../store/effects/relatives.ts";
 import { formerNames } from "../../store/former-names.ts";
 import { inSchema } from "../../store/in-schema.ts";
-import type { ConsumerName } from "../../store/store.ts";
 import type { LaneTransaction } from "../../store/transaction/lane-transaction.ts";
 import { InboxStatement } from "../../store/transaction/own-role.ts";
-import type { LaneContext } from "../lane-context.ts";
+
+/** A consumer that requests effects in one schema, in a handler or outside. */
+export interface Requester {
+  readonly name: { readonly consumer: string };
+  readonly store: { readonly schema: string };
+  readonly settings: { readonly formerConsumer: string | undefined };
+}
 
 /** The former names of a consumer, once this process has read them. */
-const known = new WeakMap<ConsumerName, readonly string[]>();
+const known = new WeakMap<Requester["name"], readonly string[]>();
 
 /** Gives each effect the identity under which a former name of the consumer has requested it, if one has. */
 export async function asFormerlyRequested<Effect extends NamedEffect>(
-  { name, store: { schema }, settings: { formerConsumer } }: LaneContext,
+  { name, store: { schema }, settings: { formerConsumer } }: Requester,
   tx: Pick<LaneTransaction, "query">,
   effects: readonly Effect[],
 ): Promise<readonly Effect[]> {

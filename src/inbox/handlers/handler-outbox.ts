@@ -15,6 +15,7 @@ import {
 } from "../../store/effects/cancel.ts";
 import type { EffectGate } from "../../store/effects/effect-gate.ts";
 import type { AskedEffect, NewEffect } from "../../store/effects/effect.ts";
+import type { OnKnownEffect } from "../../store/effects/known-effects.ts";
 import type { Added } from "../../util/added.ts";
 import { changeEffect, type OutboxCall } from "./change-effect.ts";
 import type { Requested } from "./effect-relatives.ts";
@@ -64,6 +65,8 @@ export interface EffectCheck {
 /** The same, and the gate of a replay that stores no effects. */
 export interface GatedSettings extends OutboxSettings {
   readonly gate?: EffectGate | undefined;
+  /** Set in a replay that sends effects. */
+  readonly onKnown?: OnKnownEffect | undefined;
   /** Set for a declared consumer, which knows its destinations and their bodies. */
   readonly check?: EffectCheck | undefined;
 }

@@ -1,6 +1,7 @@
 import { ignore, InboxError } from "../../errors.ts";
 import { showValue } from "../../message/show-value.ts";
 import type { NewEffect } from "../../store/effects/effect.ts";
+import { knownEffects } from "../../store/effects/known-effects.ts";
 import { BuiltStatement, type QueryResult } from "../../store/statement.ts";
 import type { Batch, Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -25,6 +26,9 @@ export async function sendEffects(
   };
   const requested = own.map((effect) => ({ effect, item: itemOf(effect) }));
   const single = await asSentBefore(context, tx, requested);
+  const { onKnown } = context.settings.outbox;
+  if (onKnown !== undefined)
+    for (const digest of await knownEffects(tx, context.store.schema, single)) onKnown(digest);
   const { conflict } = await tx.sendEffects(single);
   let atFault: Item | undefined;
   const answer = conflict.then((digest): QueryResult => {

@@ -4,6 +4,9 @@ import { watchDuplicates } from "../report/watch-ids.ts";
 import { createCleanup } from "./cleanup.ts";
 import { usualPace } from "./effort.ts";
 
+/** Called before anything is deleted in a schema. */
+export type BeforeCleanup = (store: StoreCore) => Promise<void>;
+
 /** Deletes old ids and effects beside the work of a scheduled call, in one schema after another. The next call does the rest. */
 export class CallCleanup {
   /** Old ids and effects. */
@@ -11,10 +14,12 @@ export class CallCleanup {
   readonly #signal: AbortSignal;
   readonly #seen = new Map<object, Set<string>>();
   readonly #errors: unknown[] = [];
+  readonly #prepare: BeforeCleanup | undefined;
   #cleaning: Promise<void> = Promise.resolve();
 
   /** It begins no part after `forMs` milliseconds. */
-  constructor(forMs: number) {
+  constructor(forMs: number, prepare?: BeforeCleanup) {
+    this.#prepare = prepare;
     this.#signal = AbortSignal.timeout(Math.floor(forMs));
   }
 
@@ -37,6 +42,7 @@ export class CallCleanup {
   async #clean(store: StoreCore, log: Log): Promise<void> {
     const signal = this.#signal;
     if (signal.aborted) return;
+    await this.#prepare?.(store);
     const cleaned = await createCleanup({ store, log }).once({ signal, notWithinMs: usualPace.everyMs });
     for (const { deleted } of cleaned) this.deleted += deleted;
     if (cleaned[0]?.ended === "done" && !signal.aborted) await watchDuplicates(store, log);

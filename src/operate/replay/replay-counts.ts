@@ -27,6 +27,8 @@ export interface ReplayCounts {
   readonly skipped: Readonly<Record<SkipReason, number>>;
   /** Effects that the handler requested and that were dropped, counted with each attempt. */
   readonly effectsDropped: number;
+  /** With `effects: "send"`: effects that were not sent because their ids had been requested before, if there were any. */
+  readonly effectsKnown?: number;
 }
 
 const countOf = {
@@ -48,6 +50,8 @@ export class ReplayCounter {
     "other-version": 0,
   };
   effectsDropped = 0;
+  /** By digest, so that a handler that runs again does not count twice. */
+  readonly knownEffects: Set<string> = new Set();
   #ignored = 0;
   readonly #counts = {
     applied: 0,
@@ -90,6 +94,7 @@ export class ReplayCounter {
       ...(this.#ignored > 0 && { ignored: this.#ignored }),
       skipped: { ...this.skipped },
       effectsDropped: this.effectsDropped,
+      ...(this.knownEffects.size > 0 && { effectsKnown: this.knownEffects.size }),
     };
   }
 }

@@ -12,6 +12,7 @@ import { fingerprintOf, hasPayload } from "../../message/same-payload.ts";
 import { tuning } from "../../util/tuning.ts";
 import { errorToStore } from "../../message/error-text.ts";
 import { showValue } from "../../message/show-value.ts";
+import { knownEffectWatch, type OnKnownEffect } from "../../store/effects/known-effects.ts";
 import { tenantPathOf } from "../../store/many-schemas/home.ts";
 import type { Decider } from "../../store/quarantine/decision.ts";
 import { rememberReplayed } from "../../store/replay/replayed.ts";
@@ -160,7 +161,10 @@ export function replay(options: ReplayOptions, caller: ReplayCaller): Replay {
   ): Promise<void> {
     const home = await basis.homeOf(store, target.of);
     const own = { ...options, store: home ? await tenantPathOf(store) : store };
-    const inbox = basis.createInbox(inboxOptionsFor(own, target, { handlerVersion, guard, repaired }));
+    const onKnown = guard ? undefined : (digest: string): void => void counter.knownEffects.add(digest);
+    const inbox = basis.createInbox(
+      inboxOptionsFor(own, target, { handlerVersion, guard, onKnown, repaired }),
+    );
     const recalled = await recall(store, target, { home, idTime: options.inbox?.idTime, basis });
     const { choose: byPolicy, warnings, doubt, originals } = recalled;
     const choose = tenants ? judgingFirst(tenants, byPolicy) : byPolicy;
@@ -255,6 +259,7 @@ async function checkSource(
 interface InboxParts {
   readonly handlerVersion: string;
   readonly guard: EffectGuard | undefined;
+  readonly onKnown: OnKnownEffect | undefined;
   /** The payloads that were repaired for the original consumer, by the digest of their id. */
   readonly repaired: ReadonlyMap<string, readonly Fingerprint[]>;
 }
@@ -262,16 +267,21 @@ interface InboxParts {
 function inboxOptionsFor(
   { store, inbox }: ReplayOptions,
   { consumer }: ReplayTarget,
-  { handlerVersion, guard, repaired }: InboxParts,
+  { handlerVersion, guard, onKnown, repaired }: InboxParts,
 ): InboxOptions {
   const inner = guard?.around ?? inbox?.around;
   const wasRepaired = (message: Message): boolean =>
     (repaired.get(identityDigest(consumer, message)) ?? []).some((payload) => hasPayload(message, payload));
   const around: Around = (context, next) => {
     if (repaired.size > 0 && context.messages.some(wasRepaired)) return quarantine(needsDecisionText);
-    return inner === undefined ? next() : inner(context, next);
+    const call = () => (inner === undefined ? next() : inner(context, next));
+    return onKnown === undefined ? call() : knownEffectWatch.run(onKnown, call);
   };
-  const constants = { ...(inbox as { readonly [tuning]?: object } | undefined)?.[tuning], gate: guard?.gate };
+  const constants = {
+    ...(inbox as { readonly [tuning]?: object } | undefined)?.[tuning],
+    gate: guard?.gate,
+    onKnown,
+  };
   return {
     ...{ ...inbox, [tuning]: constants },
     store,

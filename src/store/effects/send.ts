@@ -65,18 +65,18 @@ export async function inCallersTransaction<Result>(
 
 /** Requests effects in a transaction that someone else opened and will end. Resolves with the fingerprints of known effects, by digest. */
 export async function sendEffects(
-  store: StoreFacts,
-  tx: unknown,
+  {
+    store,
+    tx,
+    proof,
+  }: { readonly store: StoreFacts; readonly tx: UserTransaction; readonly proof: string | undefined },
   effects: readonly NewEffect[],
 ): Promise<ReadonlyMap<string, string>> {
-  const request = { caller: "outbox.send", effects };
-  const known = await inCallersTransaction(tx, request, async (transaction, proof) => {
-    const { text, values } = await sendStatement(store, proof, effects, false);
-    const { rows } = await transaction.query(text, values);
-    noteRequests(store.schema, effects);
-    return exceptionList<[digest: string, fingerprint: string | null]>(sending.exceptions(rows, values));
-  });
-  return new Map((known ?? []).map(([digest, fingerprint]) => [digest, fingerprint ?? ""]));
+  const { text, values } = await sendStatement(store, proof, effects, false);
+  const { rows } = await tx.query(text, values);
+  noteRequests(store.schema, effects);
+  const known = exceptionList<[digest: string, fingerprint: string | null]>(sending.exceptions(rows, values));
+  return new Map(known.map(([digest, fingerprint]) => [digest, fingerprint ?? ""]));
 }
 
 /**

@@ -16,7 +16,8 @@ export interface DeclaredHistories {
 /** The option of `postgres` with the `DeclaredHistories`. The command line may be another copy of this package. */
 export const ownHistories: unique symbol = Symbol.for("transactional-inbox.own-histories") as never;
 
-const declareSql = "select inbox.declare_history($1::text, $2::text, $3::text::bigint, false)";
+/** Begins the history of the queue `$1` for the consumer `$2` with a window of `$3` milliseconds, unless it was declared before. */
+export const declareSql = "select inbox.declare_history($1::text, $2::text, $3::text::bigint, false)";
 
 /** Whether an error says that this connection may only read. */
 const isReadOnly = (error: unknown): boolean => hasCode(error, "42501") || hasCode(error, "25006");

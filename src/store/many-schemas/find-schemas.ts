@@ -1,5 +1,6 @@
 import { noJitSql, type Driver } from "../drivers/driver.ts";
 import { onceInstalled } from "../schema/lost-tables.ts";
+import type { Tx } from "../statement.ts";
 
 /** Schemas beyond this number are ignored, because each one is looked at every few seconds. */
 const mostSchemas = 10_000;
@@ -28,6 +29,16 @@ select n.nspname::text as name
 export function findSchemas(driver: Driver, pattern = "*"): Promise<readonly string[]> {
   return selectNames(driver, findSql, pattern);
 }
+
+const findOneSql = `
+select n.nspname::text as name
+  from pg_namespace n join pg_class c on c.relnamespace = n.oid
+ where c.relname = 'parked_key' and c.relkind in ('r', 'p', 'f')
+   and ${matchesPattern} and n.nspname = $2::text::name`;
+
+/** Whether one schema holds an inbox and fits the pattern. */
+export const hasSchema = async (tx: Tx, schema: string, pattern = "*"): Promise<boolean> =>
+  (await tx.query(findOneSql, [pattern, schema])).rows.length > 0;
 
 /** The schemas that `findSchemas` no longer finds, because the inbox's tables were dropped. */
 export function findEmptiedSchemas(driver: Driver, pattern: string): Promise<readonly string[]> {

@@ -104,16 +104,19 @@ export function schemaStores(parts: SchemaStoresParts): SchemaStores {
       if (!known.has(schema) && performance.now() - askedAt > freshMs) await list();
       return known.has(schema);
     },
-    schemaOf({ tenant, producer, id, key }) {
-      const name = nameOf(schemaOf, Object.freeze({ tenant, producer, id, key }));
-      quoteSchema(name);
-      if (name !== homeName) return name;
-      throw invalidOption(
-        `The schema "${homeName}" holds what belongs to no other schema. Choose another one for messages.`,
-      );
-    },
+    schemaOf: (message) => chosenSchema(schemaOf, message),
   };
   return all;
+}
+
+/** Calls the user's function, and checks the name that it returns. */
+export function chosenSchema(schemaOf: SchemaOf, { tenant, producer, id, key }: SchemaSubject): string {
+  const name = nameOf(schemaOf, Object.freeze({ tenant, producer, id, key }));
+  quoteSchema(name);
+  if (name !== homeName) return name;
+  throw invalidOption(
+    `The schema "${homeName}" holds what belongs to no other schema. Choose another one for messages.`,
+  );
 }
 
 function nameOf(schemaOf: SchemaOf, subject: SchemaSubject): string {

@@ -37,6 +37,7 @@ export async function openScene(t: Scope, name: string, join: Place["join"], usu
 
   return {
     ...app,
+    schema,
     logged,
     openApplication,
     routeWith,

@@ -1,0 +1,66 @@
+import { checkName, refuseInvisible } from "../message/check-name.ts";
+import { maxProducerBytes } from "../message/limits.ts";
+import type { Log } from "../observe/log.ts";
+import { warnOfNames } from "../options/known-options.ts";
+import { declared, rulesOf } from "../options/rules.ts";
+import type { EffectInput, EffectTarget, SentEffect } from "../outbox/effect.ts";
+import { outboxCalls, type OutboxCalls } from "../outbox/outbox-calls.ts";
+import { driverFor } from "../store/drivers/detect.ts";
+import type { CancelAnswer, ReplaceAnswer } from "../store/effects/cancel.ts";
+import { makesPool } from "./check-definition.ts";
+import type { ConsumerDefinition } from "./definition.ts";
+import type { Addressed } from "./destination-definition.ts";
+import { effectCheck } from "./open-destinations.ts";
+import { placeEffects } from "./place-effects.ts";
+
+/** A consumer's outbox for your own transactions. It takes only the consumer's destinations. An effect has no tenant unless it names one. */
+export interface ConsumerOutbox<Effects extends Addressed = Addressed> {
+  /**
+   * Stores an effect in your open transaction: a client of `pg` on which BEGIN ran, the `sql` of a `sql.begin` callback, or the
+   * transaction of your ORM. Rejects with `invalid-effect`, `effect-conflict` or `not-a-transaction`.
+   */
+  send(tx: unknown, effect: Omit<EffectInput, keyof Addressed> & Effects): Promise<SentEffect>;
+  /** Stores many effects at once. If it rejects, roll back, because some of them may be stored. */
+  sendAll(
+    tx: unknown,
+    effects: readonly (Omit<EffectInput, keyof Addressed> & Effects)[],
+  ): Promise<readonly SentEffect[]>;
+  /** Cancels an effect, and says whether that came in time. Give its `key` if your function `schema` reads it. */
+  cancel(
+    tx: unknown,
+    effect: EffectTarget & Pick<EffectInput, "key"> & Pick<Effects, "destination">,
+  ): Promise<CancelAnswer>;
+  /** Gives the effect with this id another body and delay, unless it may have been sent. */
+  replace(tx: unknown, effect: Omit<EffectInput, keyof Addressed> & Effects): Promise<ReplaceAnswer>;
+}
+
+/** Makes the outbox of a consumer. It never opens the consumer, whose functions `pool` and `orm` may wait for the caller's connection. */
+export function consumerOutbox(definition: ConsumerDefinition, log: () => Log): ConsumerOutbox {
+  let made: OutboxCalls | undefined;
+  // At the first call, because a build may import the definition without its secrets.
+  const calls = (): OutboxCalls => (made ??= callsOf(definition, log()));
+  return {
+    send: async (tx, effect) => calls().send(tx, effect),
+    sendAll: async (tx, effects) => calls().sendAll(tx, effects),
+    cancel: async (tx, effect) => calls().cancel(tx, effect),
+    replace: async (tx, effect) => calls().replace(tx, effect),
+  };
+}
+
+function callsOf(definition: ConsumerDefinition, log: Log): OutboxCalls {
+  const { name, outbox, pool, prepare } = definition;
+  // This connects to nothing. It adds the listeners without which a lost connection would end the process.
+  if (!makesPool(pool)) driverFor(pool, { prepare });
+  const producer = outbox?.producer ?? name;
+  warnOfNames("outbox.", outbox, { producer: true, headers: true });
+  refuseInvisible("outbox.producer", producer);
+  checkName("outbox.producer", producer, maxProducerBytes);
+  return outboxCalls({
+    producer,
+    headers: outbox?.headers,
+    rules: rulesOf({ [declared]: true }),
+    log,
+    check: effectCheck(definition),
+    place: placeEffects(definition),
+  });
+}

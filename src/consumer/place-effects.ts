@@ -1,0 +1,79 @@
+import { InboxError } from "../errors.ts";
+import { asRequestedBefore } from "../inbox/handlers/effect-relatives.ts";
+import type { Requester } from "../inbox/handlers/former-names.ts";
+import { showValue } from "../message/show-value.ts";
+import type { Placed, PlaceEffects } from "../outbox/outbox-calls.ts";
+import type { StoreFacts } from "../store/connection.ts";
+import type { NamedEffect } from "../store/effects/effect-results.ts";
+import { markAsDeclared } from "../store/effects/relatives.ts";
+import { declareSql } from "../store/history/destination-history.ts";
+import { inSchema } from "../store/in-schema.ts";
+import { hasSchema } from "../store/many-schemas/find-schemas.ts";
+import { chosenSchema, homeName } from "../store/many-schemas/schema-stores.ts";
+import { destinationQueue } from "../store/queue/queue-name.ts";
+import { createSealer } from "../store/sealer.ts";
+import type { QueryResult, Statement, Tx } from "../store/statement.ts";
+import type { ConsumerDefinition } from "./definition.ts";
+import { destinationWindow } from "./history-window.ts";
+
+type InSchema = Requester & { readonly store: StoreFacts };
+
+/** Gives the effects of a consumer's `outbox` the schemas and identities that those of its handlers have. */
+export function placeEffects(definition: ConsumerDefinition): PlaceEffects {
+  const { name, formerConsumer, schema = homeName, schemas, destinations = {} } = definition;
+  const sealer = createSealer(definition.payloadKeys);
+  const found = new Map<string, InSchema>();
+
+  async function schemaOf(
+    tx: Tx,
+    effect: NamedEffect & { readonly key?: string | undefined },
+  ): Promise<InSchema> {
+    const own = typeof schema === "function" ? chosenSchema(schema, { ...effect, key: effect.key }) : schema;
+    // No relay would look in a schema outside the pattern.
+    if (typeof schema === "function" && !found.has(own) && !(await hasSchema(tx, own, schemas)))
+      throw noSchema(effect, own);
+    if (!found.has(own))
+      found.set(own, {
+        name: { consumer: name },
+        store: { schema: own, sealer },
+        settings: { formerConsumer },
+      });
+    return found.get(own)!;
+  }
+
+  /** An effect may be cancelled before any process of the consumer has connected. */
+  async function beginHistory(tx: Tx, store: StoreFacts, destination: string): Promise<void> {
+    const ms = destinationWindow((destinations[destination] as { readonly history?: string }).history);
+    if (ms !== undefined)
+      await tx.query(inSchema(declareSql, store.schema), [destinationQueue(destination), name, String(ms)]);
+  }
+
+  return async (tx, all, caller) => {
+    type Effect = (typeof all)[number];
+    const groups = new Map<InSchema, Effect[]>();
+    for (const effect of all) {
+      const own = await schemaOf(tx, effect);
+      if (!groups.has(own)) groups.set(own, []);
+      groups.get(own)!.push(effect);
+    }
+    // Otherwise a tenant's effect with the same id would count as this effect.
+    if (caller === "outbox.send" && all.some(({ tenant }) => tenant === ""))
+      await tx.query(markAsDeclared.text, []);
+    const query = <Row>({ text, values }: Statement) =>
+      tx.query<Row>(text, values) as Promise<QueryResult<Row>>;
+    const placed: Placed<Effect>[] = [];
+    for (const [own, given] of groups) {
+      if (caller === "outbox.cancel") await beginHistory(tx, own.store, given[0]!.destination);
+      const requested = given.map((effect) => ({ effect, item: undefined }));
+      placed.push({ store: own.store, given, effects: await asRequestedBefore(own, { query }, requested) });
+    }
+    return placed;
+  };
+}
+
+const noSchema = ({ id, tenant }: NamedEffect, schema: string): InboxError =>
+  new InboxError(
+    "invalid-effect",
+    `The effect ${showValue(id)} belongs in the schema ${showValue(schema)}, which has not been migrated or does not fit the option schemas.` +
+      (tenant === "" ? " If it belongs to a tenant, pass tenant." : ""),
+  );

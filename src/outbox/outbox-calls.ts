@@ -1,0 +1,153 @@
+import { InboxError } from "../errors.ts";
+import { storableKey } from "../message/check-message.ts";
+import { showValue } from "../message/show-value.ts";
+import type { Log } from "../observe/log.ts";
+import type { Rules } from "../options/rules.ts";
+import type { StoreFacts } from "../store/connection.ts";
+import {
+  cancelEffect,
+  replaceEffect,
+  type CancelAnswer,
+  type ChangeIn,
+  type EffectAddress,
+  type ReplaceAnswer,
+} from "../store/effects/cancel.ts";
+import type { NamedEffect } from "../store/effects/effect-results.ts";
+import type { NewEffect } from "../store/effects/effect.ts";
+import { knownEffectWatch } from "../store/effects/known-effects.ts";
+import { inCallersTransaction, sendEffects } from "../store/effects/send.ts";
+import type { Tx } from "../store/statement.ts";
+import { checkEffect, checkTarget, withAddress } from "./check-effect.ts";
+import { checkLifetime } from "./check-lifetime.ts";
+import type { EffectInput, EffectTarget, SentEffect } from "./effect.ts";
+import { explainUnknown } from "./explain-unknown.ts";
+import type { Called } from "./warn-once-at.ts";
+
+type Caller = "outbox.send" | "outbox.cancel" | "outbox.replace";
+
+type Keyed = Pick<EffectInput, "key">;
+
+/** The effects of a call that belong in one schema. */
+export interface Placed<Effect> {
+  readonly store: StoreFacts;
+  readonly given: readonly Effect[];
+  /** The same effects, under the identities that they have in that schema. */
+  readonly effects: readonly Effect[];
+}
+
+/** Finds the schemas of effects. It may only use `tx`, because its caller may hold the pool's last connection. */
+export type PlaceEffects = <Effect extends NamedEffect & Keyed>(
+  tx: Tx,
+  effects: readonly Effect[],
+  caller: Caller,
+) => Promise<readonly Placed<Effect>[]>;
+
+/** What differs between the outbox of a consumer and that of `createOutbox`. */
+export interface OutboxParts {
+  readonly producer: string;
+  readonly headers: (() => Readonly<Record<string, string>>) | undefined;
+  readonly rules: Rules;
+  readonly log: Log;
+  readonly place: PlaceEffects;
+  /** Set for a consumer, which knows its destinations and their bodies. */
+  readonly check?: { destination(name: string): void; body(effect: NewEffect, json: unknown): NewEffect };
+}
+
+/** An outbox, whatever the types of its destinations. */
+export interface OutboxCalls {
+  readonly send: (tx: unknown, effect: EffectInput) => Promise<SentEffect>;
+  readonly sendAll: (tx: unknown, effects: readonly EffectInput[]) => Promise<readonly SentEffect[]>;
+  readonly cancel: (tx: unknown, effect: EffectTarget & Keyed) => Promise<CancelAnswer>;
+  readonly replace: (tx: unknown, effect: EffectInput) => Promise<ReplaceAnswer>;
+}
+
+/** Makes an outbox for transactions that the application opens and ends. */
+export function outboxCalls(parts: OutboxParts): OutboxCalls {
+  const { producer, headers, log, place, check } = parts;
+
+  function checked(effects: readonly EffectInput[], called: Called): readonly NewEffect[] {
+    const added = headers?.();
+    return effects.map((given) => {
+      const effect = checkEffect(producer, given, added);
+      checkLifetime(effect, parts, called);
+      return check?.body(effect, given.json) ?? effect;
+    });
+  }
+
+  async function change<Effect extends EffectAddress & Keyed, Answer>(
+    { tx, caller }: { readonly tx: unknown; readonly caller: Caller },
+    effect: Effect,
+    how: (tx: ChangeIn, effect: Effect) => Promise<Answer>,
+  ): Promise<Answer | "unknown"> {
+    const request = { caller, effects: [effect] };
+    const answer = await inCallersTransaction(tx, request, async (transaction, proof) => {
+      const { store, effects } = (await place(transaction, [effect], caller))[0]!;
+      const within: ChangeIn = {
+        store,
+        proof,
+        by: producer,
+        query: (text, values) => transaction.query(text, values),
+      };
+      const found = await how(within, effects[0]!);
+      if (found === "unknown") await explainUnknown(within, effect, { log, usual: { tenant: "", producer } });
+      return found;
+    });
+    return answer ?? "unknown";
+  }
+
+  const calls: OutboxCalls = {
+    sendAll: async (tx, effects) => storeEffects(place, tx, checked(effects, calls.sendAll)),
+    send: async (tx, effect) => (await storeEffects(place, tx, checked([effect], calls.send)))[0]!,
+    async cancel(tx, target) {
+      const address = checkTarget(producer, target);
+      check?.destination(address.destination);
+      return change(
+        { tx, caller: "outbox.cancel" },
+        { ...address, key: typeof target.key === "string" ? storableKey(target.key) : undefined },
+        cancelEffect,
+      );
+    },
+    replace: async (tx, effect) =>
+      change(
+        { tx, caller: "outbox.replace" },
+        withAddress(checked([effect], calls.replace)[0]!),
+        replaceEffect,
+      ),
+  };
+  return calls;
+}
+
+/** Stores each effect once. Effects with the same id and payload are the same effect. */
+async function storeEffects(
+  place: PlaceEffects,
+  tx: unknown,
+  all: readonly NewEffect[],
+): Promise<readonly SentEffect[]> {
+  const first = new Map<string, NewEffect>();
+  for (const effect of all) {
+    const before = first.get(effect.digest);
+    if (before === undefined) first.set(effect.digest, effect);
+    else if (before.fingerprint !== effect.fingerprint) throw conflict(effect);
+  }
+  const fresh = new Set(first.values());
+  const request = { caller: "outbox.send", effects: [...fresh] } as const;
+  await inCallersTransaction(tx, request, async (transaction, proof) => {
+    for (const { store, given, effects } of await place(transaction, request.effects, request.caller)) {
+      const known = await sendEffects({ store, tx: transaction, proof }, effects);
+      for (const [at, effect] of effects.entries()) {
+        if (!known.has(effect.digest)) continue;
+        if (known.get(effect.digest) !== effect.fingerprint) throw conflict(effect);
+        fresh.delete(given[at]!);
+        knownEffectWatch.getStore()?.(effect.digest);
+      }
+    }
+  });
+  return all.map((effect) => ({ id: effect.id, fresh: fresh.has(effect) }));
+}
+
+const conflict = ({ id, destination }: NewEffect): InboxError =>
+  new InboxError(
+    "effect-conflict",
+    `The effect ${showValue(id)} to ${showValue(destination)} was asked for before with another payload. ` +
+      "Roll back, and use another id for another effect.",
+  );
