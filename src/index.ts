@@ -1,6 +1,7 @@
 // The public surface.
 export { InboxError, PermanentError, errorCatalogue, type ErrorCode } from "./errors.ts";
 export { defineConsumer, type Consumer } from "./consumer/define-consumer.ts";
+export type { ConsumerOutbox } from "./consumer/consumer-outbox.ts";
 export type { ConsumerChanges, ConsumerDefinition, ConsumerOptions } from "./consumer/definition.ts";
 export type { MadeDestination, OwnDestination, RouteOutbox } from "./consumer/destination-definition.ts";
 export type { RouteContext, RouteDefinition, RouteHandler, Webhook } from "./consumer/route-definition.ts";
@@ -69,6 +70,7 @@ export type {
 } from "./inbox/protection.ts";
 export type { ConsumerState } from "./store/consumer-states.ts";
 export type { Stuck } from "./store/stuck/stuck.ts";
+export type { DownRecipient } from "./store/stuck/down-recipients.ts";
 export type { CallOptions } from "./inbox/routing/call-options.ts";
 export type { Outcome, Processed } from "./inbox/outcome.ts";
 export type { JoinedResult } from "./inbox/calls/joined-result.ts";
