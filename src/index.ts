@@ -111,7 +111,7 @@ export type {
 export type { EffectCause } from "./operate/effect-causes.ts";
 export type { HoldingPause } from "./operate/holding-pauses.ts";
 export type { Found } from "./operate/find.ts";
-export type { HistoryListOptions, ShownHistory } from "./operate/show-history.ts";
+export type { EffectHistoryListOptions, HistoryListOptions, ShownHistory } from "./operate/show-history.ts";
 export type { HistoryRow } from "./store/history/history-row.ts";
 export type { HistoryPage, Unsearched } from "./store/history/search-history.ts";
 export type { RetentionStatus } from "./operate/retention/retention-status.ts";

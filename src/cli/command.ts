@@ -24,6 +24,7 @@ import { moduleOption, schemaOption } from "./flags/options.ts";
 import { warnOfUnknown } from "./flags/typed-values.ts";
 import { ownHistories } from "../store/history/destination-history.ts";
 import { ownRoutes } from "../store/queue/route-names.ts";
+import { hidingStore } from "../operate/hiding-store.ts";
 
 /** A command with the options that all have. `notes` stand below its options, in lines of at most 80 characters. */
 export const command = (name: string, description: string, notes = ""): Command =>
@@ -125,7 +126,7 @@ export async function withStore<Result>(
     const consumer = [options.consumer, options.of, options.successor];
     await warnOfUnknown(io, store, { consumer, destination: [options.destination], route: [options.route] });
     return await use({
-      store,
+      store: hidingStore(store, redact),
       stores: isSchemaStores(parts?.store) ? parts.store : stores,
       admin: adminWith({ store, redact, redactHeaders }, parts && new EntryRoutes(parts, store).checksOf),
       pool,

@@ -9,6 +9,7 @@ import { eraseCommand } from "./commands/erase.ts";
 import { explainCommand } from "./commands/explain.ts";
 import { historyApplyCommand } from "./commands/history-apply.ts";
 import { historyListCommand } from "./commands/history-list.ts";
+import { historyResendCommand } from "./commands/history-resend.ts";
 import { identifyCommand } from "./commands/identify.ts";
 import { migrateCommand } from "./commands/migrate.ts";
 import { pauseCommand, resumeCommand } from "./commands/pause.ts";
@@ -57,9 +58,10 @@ const commands: readonly MakeCommand[] = [
     consoleCommand,
     explainCommand,
     waitingCommand,
-    group("history", "search past messages, or apply ignored ones", [
+    group("history", "search the past, apply ignored messages, resend effects", [
       historyListCommand,
       historyApplyCommand,
+      historyResendCommand,
     ]),
   ]),
   ...under("Fix problems:", [

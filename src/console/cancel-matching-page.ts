@@ -5,7 +5,7 @@ import { cancelGaps, planCancel, type CancelSearch } from "../operate/plan-cance
 import { commandLine, longCommand } from "./command-line.ts";
 import { timeOf } from "./history.ts";
 import { exact, html, type Html } from "./html.ts";
-import { messagePath } from "./message.ts";
+import { messagePath, shownId } from "./message.ts";
 import { bar, facts, refusal, type Page } from "./page.ts";
 import { hiddenFields } from "./selection.ts";
 import { count, counted, short } from "./show.ts";
@@ -64,7 +64,7 @@ ${table({
   columns: { Effect: "", Producer: "", Key: "", Type: "", Payload: "words" },
   rows: examples.map((row) => ({
     cells: [
-      html`<a href="${messagePath(visit, { ...row, id: row.messageId })}">${short(row.messageId, 60)}</a>`,
+      html`<a href="${messagePath(visit, { ...row, id: row.messageId })}">${shownId({ ...row, id: row.messageId }, 60)}</a>`,
       ...[row.producer, row.key, row.type].map((text) => short(text ?? "–", 60)),
       short(row.preview ?? "–", 200),
     ],

@@ -1,10 +1,9 @@
-import { cancelAndRecord } from "../operate/cancel-effect.ts";
+import { cancelOrStop, type CancelEnd } from "../operate/cancel-effect.ts";
 import type { EffectName } from "../operate/effect-results.ts";
-import type { CancelAnswer } from "../store/effects/cancel.ts";
 import { cancelPath } from "./cancel-button.ts";
 import { commandLine, longCommand } from "./command-line.ts";
 import { html } from "./html.ts";
-import { messagePath } from "./message.ts";
+import { messagePath, shownId } from "./message.ts";
 import { facts, is, type Page } from "./page.ts";
 import { short, time } from "./show.ts";
 import { link, type Visit } from "./visit.ts";
@@ -17,8 +16,13 @@ const answers = {
     "A relay had it in hand, or an earlier attempt got no clear answer. It is not tried again. Ask the destination whether it arrived.",
   ],
   "already-sent": ["bad", "Too late: it was sent", "The destination has confirmed it. Nothing was changed."],
+  "resend-stopped": [
+    "good",
+    "The resend is stopped",
+    "The effect was sent before. It is not sent again, unless a relay is sending it right now.",
+  ],
   unknown: ["", "There is no such effect", "It was never requested, or is deleted. Nothing was changed."],
-} as const satisfies Record<CancelAnswer, unknown>;
+} as const satisfies Record<CancelEnd, unknown>;
 
 function nameIn({ query }: Visit): EffectName & { readonly tenant: string } {
   const part = (name: string): string => query.get(name) ?? "";
@@ -35,8 +39,10 @@ export async function cancelPage(visit: Visit): Promise<Page | string> {
   const { admin, me, now } = visit;
   const name = nameIn(visit);
   const { destination, tenant, producer, id } = name;
-  const { waiting, state } = (await admin.explain(name))[0]!;
-  if (!["ready", "scheduled", "behind", "quarantined"].includes(state)) return messagePath(visit, name);
+  const { waiting, state, resend } = (await admin.explain(name))[0]!;
+  if (!["ready", "scheduled", "behind", "quarantined"].includes(state) && resend === undefined)
+    return messagePath(visit, name);
+  const shown = shownId({ ...waiting, ...name }, 200);
   const form = html`<form class="panel alone" method="post" action="${cancelPath(visit, name)}">
 ${facts([
   ["Destination", destination],
@@ -47,12 +53,12 @@ ${facts([
   ["Due", waiting?.rateLimited ? undefined : waiting?.dueAt && time(waiting.dueAt, now, true)],
 ])}
 <label>Reason, recorded with your name (${me.name}) <input name="why" required maxlength="4096" autocomplete="off"></label>
-<div class="row"><button class="main">Cancel this effect</button></div>
+<div class="row"><button class="main">Cancel this ${resend === undefined ? "effect" : "resend"}</button></div>
 ${longCommand(commandLine(visit, ["cancel"], { destination, producer, tenant: tenant || undefined, why: "…", "--": id }))}</form>`;
   return {
-    title: `Cancel ${short(id, 60)}`,
+    title: `Cancel ${short(shown, 60)}`,
     tab: "waiting",
-    body: html`<div class="title"><h1>Cancel ${short(id, 200)}</h1><p>This cannot be undone: requesting the same id again does not bring the effect back. Later effects with its key go on.</p></div>
+    body: html`<div class="title"><h1>Cancel ${shown}</h1><p>${resend === undefined ? "This cannot be undone: requesting the same id again does not bring the effect back." : "The effect was sent before, so this only stops its resend."} Later effects with its key go on.</p></div>
 ${me.may === "decide" ? form : html`<p class="dim">You can read here, but not decide.</p>`}`,
   };
 }
@@ -60,7 +66,7 @@ ${me.may === "decide" ? form : html`<p class="dim">You can read here, but not de
 /** Carries the form out, and says whether it came in time. */
 export async function decideCancel(visit: Visit, form: URLSearchParams): Promise<Page> {
   const name = nameIn(visit);
-  const answer = await cancelAndRecord(visit.store, name, { by: visit.me.name, why: form.get("why") ?? "" });
+  const answer = await cancelOrStop(visit.store, name, { by: visit.me.name, why: form.get("why") ?? "" });
   const [kind, heading, text] = answers[answer];
   const history = messagePath(visit, name);
   return {

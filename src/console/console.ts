@@ -41,6 +41,9 @@ import { readTypedQuery } from "./typed-query.ts";
 import type { Operator, TryHandler, Visit } from "./visit.ts";
 import { waiting } from "./waiting.ts";
 import { decidePause, pausePage } from "./pause-page.ts";
+import { hidingStore } from "../operate/hiding-store.ts";
+import { keyPage } from "./key-page.ts";
+import { decideResend, resendPage } from "./resend-page.ts";
 
 export type { Who } from "./access.ts";
 export type { Operator, TryHandler } from "./visit.ts";
@@ -85,6 +88,8 @@ const pages: Readonly<Record<string, (visit: Visit) => Page | Promise<Page | str
   message,
   waiting,
   history,
+  key: keyPage,
+  resend: resendPage,
   scheduled,
   cancel: cancelPage,
   "cancel-matching": cancelMatchingPage,
@@ -192,12 +197,21 @@ function consoleOf(
   const admin = adminWith({ store, redact, redactHeaders }, routes?.checksOf);
   const redaction = createRedaction({ redact, redactHeaders });
   const log = declared?.log ?? createLog(options.logger, store.sealer.seals);
-  const ofAllVisits = { store, admin, redaction, dryRun, routes, title, basePath, schemasPath };
+  const ofAllVisits = {
+    store: hidingStore(store, redact),
+    admin,
+    redaction,
+    dryRun,
+    routes,
+    title,
+    basePath,
+    schemasPath,
+  };
 
   async function visitOf(request: Request, path: string, me: Operator): Promise<Visit> {
     const query = new URL(request.url).searchParams;
     const now = await databaseTime(store);
-    const queues = await queueStatus(store, mostCounted + 1);
+    const queues = await queueStatus(ofAllVisits.store, mostCounted + 1);
     return { ...ofAllVisits, me, path, query, now, queues };
   }
 
@@ -260,6 +274,7 @@ async function pageOf(visit: Visit, form: URLSearchParams | undefined): Promise<
   if (form !== undefined && path === "pause") return decidePause(visit, form);
   if (form !== undefined && path === "cancel") return decideCancel(visit, form);
   if (form !== undefined && path === "cancel-matching") return decideCancelMatching(visit, form);
+  if (form !== undefined && path === "resend") return decideResend(visit, form);
   const page = Object.hasOwn(pages, path) && form === undefined ? pages[path] : undefined;
   return page === undefined
     ? notice(404, "There is no such page", "The links above lead to all of them.")

@@ -1,4 +1,4 @@
-import { doneCount, subjectText, type Decision } from "../store/quarantine/decision.ts";
+import { doneCount, leftCount, subjectText, type Decision } from "../store/quarantine/decision.ts";
 import { commandLine } from "./command-line.ts";
 import { html } from "./html.ts";
 import { bar, empty, type Page } from "./page.ts";
@@ -13,7 +13,10 @@ const what = ({ kind, subject }: Decision): string =>
 function doneText(decision: Decision): string {
   const done = doneCount(decision);
   if (done === undefined) return "";
-  return decision.finishedAt === undefined ? `${count(done)} of ${count(decision.matched)}` : count(done);
+  const left = leftCount(decision);
+  return decision.finishedAt === undefined || left > 0
+    ? `${count(done)} of ${count(done + left)}`
+    : count(done);
 }
 
 /** Who decided what, when and why. */

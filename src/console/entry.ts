@@ -8,7 +8,7 @@ import { diffTable } from "./diff-table.ts";
 import { dryRunResult } from "./dry-run-result.ts";
 import { decisionPanel, fateLine, repairPart } from "./entry-decision.ts";
 import { exact, html, type Html } from "./html.ts";
-import { messagePath } from "./message.ts";
+import { messagePath, shownId } from "./message.ts";
 import { bar, empty, facts, is, notice, type Page } from "./page.ts";
 import { editable } from "./payload-form.ts";
 import { payloadView } from "./payload-view.ts";
@@ -32,7 +32,7 @@ export async function entry(visit: Visit, id: string, sent?: Sent): Promise<Page
   if (shown === undefined) return notice(404, `There is no entry ${id}`, "It was deleted, or never existed.");
   const { consumer, destination, messageId, code, error, status } = shown;
   const fate = await fateOf(visit.store, id);
-  const name = messageId === undefined ? `Entry ${id}` : short(messageId, 100);
+  const name = messageId === undefined ? `Entry ${id}` : shownId({ ...shown, id: messageId }, 100);
   return {
     title: name,
     tab: "problems",

@@ -2,8 +2,9 @@ import type { Explanation } from "../operate/explain.ts";
 import type { AttemptRow } from "../store/explain/find-traces.ts";
 import type { QuarantineRow } from "../store/quarantine/quarantine-row.ts";
 import { html, type Html } from "./html.ts";
-import { short } from "./show.ts";
+import { capital, short } from "./show.ts";
 import { link, type Visit } from "./visit.ts";
+import { outcomeText } from "../operate/show-history.ts";
 
 /** Something that happened to a message. */
 export interface Moment {
@@ -22,10 +23,24 @@ export function lifeOf(visit: Visit, one: Explanation): readonly Moment[] {
   const { ledger, requestedAt, waiting, attempts, quarantined, effects, history = [] } = one;
   const at = (time: Date | undefined, what: string, kind: Moment["kind"] = ""): readonly Moment[] =>
     time === undefined ? [] : [{ at: time, kind, what }];
+  const ends = one.effectHistory ?? [];
+  // Only the history is left of a request whose id was deleted.
+  const earlier = ends.filter(({ handledAt }) => requestedAt === undefined || handledAt < requestedAt);
+  const canceller = ends.findLast((row) => row.outcome === "cancelled" && !earlier.includes(row))?.endedBy;
+  const resent = attempts.filter(({ outcome }) => outcome === "sent").slice(1);
   const moments = [
+    ...earlier.flatMap((row) =>
+      row.outcome === "sent"
+        ? at(row.handledAt, "Delivered", "good")
+        : at(row.handledAt, capital(outcomeText(row))),
+    ),
+    ...at(one.resend && waiting?.storedAt, "Queued to be sent again", "wait"),
     ...at(requestedAt, "Requested"),
     ...(requestedAt === undefined ? at(ledger?.storedAt ?? waiting?.storedAt, "Received and stored") : []),
-    ...attempts.map(attempted),
+    ...attempts.map((attempt) => ({
+      ...attempted(attempt, canceller),
+      ...(resent.includes(attempt) && { what: "Delivered again" }),
+    })),
     ...quarantined.flatMap((row) => [failed(visit, row), ...decided(row)]),
     ...at(ledger?.processedAt, "Applied", "good"),
     ...history.flatMap(({ outcome, handledAt, route }) => {
@@ -34,7 +49,7 @@ export function lifeOf(visit: Visit, one: Explanation): readonly Moment[] {
     }),
     ...effects.flatMap(({ destination, attempts: sent, requestedBy }) => {
       const what = requestedBy === "message" ? "Delivered" : "An effect of its transaction was delivered";
-      return at(sent.findLast(({ outcome }) => outcome === "sent")?.at, `${what} to ${destination}`, "good");
+      return at(sent.find(({ outcome }) => outcome === "sent")?.at, `${what} to ${destination}`, "good");
     }),
   ];
   return moments
@@ -53,8 +68,12 @@ const outcomes = {
   expired: ["bad", "Too late to send it"],
 } as const;
 
-function attempted({ at, outcome, code, error, result, status }: AttemptRow): Moment {
-  if (code === "cancelled") return { at, kind: "", what: "Cancelled" };
+function attempted(
+  { at, outcome, code, error, result, status }: AttemptRow,
+  canceller: string | undefined,
+): Moment {
+  if (code === "cancelled")
+    return { at, kind: "", what: canceller === undefined ? "Cancelled" : `Cancelled by ${canceller}` };
   const [kind, what] = outcomes[outcome];
   const text = error || result || (status === undefined ? undefined : `Status ${status}`);
   return { at, kind, what, more: text && html`<code>${short(text, 500)}</code>` };

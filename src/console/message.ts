@@ -2,6 +2,7 @@ import {
   errorPlaceOf,
   isDerivedEffectId,
   isOnlyIgnored,
+  resendTexts,
   waitsOnlyForPause,
   type Explanation,
   type MessageState,
@@ -20,6 +21,8 @@ import { link, queueIn, type Visit } from "./visit.ts";
 import type { EffectCause } from "../operate/effect-causes.ts";
 import { pauseEnd, type HoldingPause } from "../operate/holding-pauses.ts";
 import { pauseLink } from "./pause-link.ts";
+import { effectName, labelsOf, type Labels } from "../operate/effect-name.ts";
+import { waitingBody } from "../store/explain/waiting-body.ts";
 
 type Named = Pick<Found, "consumer" | "destination" | "tenant" | "producer" | "id">;
 
@@ -27,14 +30,16 @@ type Named = Pick<Found, "consumer" | "destination" | "tenant" | "producer" | "i
 export const messagePath = (visit: Visit, { consumer, destination, tenant, producer, id }: Named): string =>
   link(visit, "message", { consumer, destination, tenant: tenant === "" ? undefined : tenant, producer, id });
 
-/** The id of a message or an effect for people. An id that the inbox has made is a hash, so only its number is shown: `Effect 1 to payouts`. */
-export function shownId({ destination, id = "" }: Named, most: number): string {
+/** The id of a message or an effect for people. See `effectName`. */
+export function shownId({ destination, id = "", type, key }: Named & Labels, most: number): string {
   if (destination === undefined || !isDerivedEffectId(id)) return short(id, most);
-  return `${effectName(id)} to ${destination}`;
+  const name = short(effectName(id, { type, key }), most);
+  return type || key ? name : `${name} to ${destination}`;
 }
 
-const effectName = (id: string): string =>
-  isDerivedEffectId(id) ? `Effect ${Number(id.slice(33)) + 1}` : short(id, 60);
+/** A link to everything with a key. */
+export const keyLink = (visit: Visit, key: string, most = 60): Html =>
+  html`<a href="${link(visit, "key", { key })}">${short(key, most)}</a>`;
 
 const states: Readonly<Record<MessageState, readonly ["" | "good" | "wait" | "bad", string]>> = {
   applied: ["good", "Applied"],
@@ -69,7 +74,12 @@ export async function message(visit: Visit): Promise<Page> {
       "The address must name a consumer or destination, a producer and an id.",
     );
   const { consumer, destination, ledger, waiting, openEntries, effects, content, history = [] } = one;
-  const kept = history.at(-1);
+  const { effectHistory = [] } = one;
+  const ended = effectHistory.at(-1);
+  const kept = history.at(-1) ?? ended;
+  const named = { ...one, ...labelsOf(one) };
+  const canResend =
+    visit.me.may === "decide" && ended?.outcome === "sent" && !ended.erased && one.resend === undefined;
   const explained = commandLine(visit, ["explain"], {
     "--": one.id,
     consumer,
@@ -78,25 +88,27 @@ export async function message(visit: Visit): Promise<Page> {
     tenant: one.tenant || undefined,
   });
   return {
-    title: shownId(one, 60),
+    title: shownId(named, 60),
     body: html`<div class="title">
-<p class="dim">${destination === undefined ? "Message" : "Effect"}</p>
-<h1>${shownId(one, 200)}</h1>
+<p class="dim">${destination === undefined ? "Message" : `Effect to ${destination}`}</p>
+<h1>${shownId(named, 200)}</h1>
 <p>${isOnlyIgnored(one) ? is("", "Ignored: no handler took it, so another copy can still be applied") : stateOf(one)}</p>
 ${openEntries.map((entry) => html`<p>${is("bad", "")}<a href="${link(visit, `entry/${entry}`)}">Decide on entry ${entry}</a></p>`)}
 ${one.pauses?.map((pause) => pauseText(visit, pause))}
 ${waiting !== undefined && !waitsOnlyForPause(one) && html`<p>${waitText(visit, one)}</p>`}
 ${one.causedBy && causeText(visit, one.causedBy)}
 ${(waiting !== undefined || one.inBundle) && destination !== undefined && html`<p>${cancelButton(visit, { ...one, destination })}</p>`}
+${canResend && html`<p><a class="button" href="${link(visit, "resend", { destination, producer, tenant: one.tenant, id })}">Resend…</a></p>`}
 </div>
 <div class="split">
 <div class="stack"><section>${bar("What happened", explained)}
 <ol class="life">${lifeOf(visit, one).map((moment) => momentItem(moment, now))}</ol></section>
 ${content && payloadPart(content, "Payload")}
 ${history.map((row) => payloadPart(row, history.length > 1 || content !== undefined ? `Payload that ${row.route} ${row.outcome}` : "Payload"))}
-${kept === undefined && one.state === "applied" && html`<p class="dim">${one.historyDenied === true ? historyDenied : html`Its payload is not kept. A route keeps its messages once you give it the option <code>history</code>.`}</p>`}</div>
+${effectHistory.map((row) => payloadPart(row, effectHistory.length > 1 || content !== undefined ? `Payload in the history (${row.outcome})` : "Payload"))}
+${kept === undefined && ["applied", "sent"].includes(one.state) && html`<p class="dim">${one.historyDenied === true ? historyDenied : html`Its payload is not kept. ${destination === undefined ? "A route keeps its messages" : "A destination keeps its effects"} once you give it the option <code>history</code>.`}</p>`}</div>
 <aside class="stack">
-${effects.length > 0 && effectTable(visit, effects)}
+${effects.length > 0 && (await effectTable(visit, effects))}
 ${facts([
   ["Consumer", consumer],
   ["Route", one.route],
@@ -104,8 +116,8 @@ ${facts([
   ["Id", shownId(one, Infinity) === one.id ? undefined : one.id],
   ["Producer", one.producer],
   ["Tenant", one.tenant],
-  ["Key", (waiting ?? content)?.key ?? one.quarantined.at(-1)?.key ?? kept?.key],
-  ["Type", (content ?? kept)?.type],
+  ["Key", named.key && keyLink(visit, named.key, Infinity)],
+  ["Type", named.type],
   ["Time", kept?.time],
   ["Origin", ledger?.origin ?? (content ?? kept)?.body?.origin],
   ["Topic", (content ?? kept)?.body?.topic],
@@ -117,10 +129,14 @@ ${facts([
   };
 }
 
-const stateOf = ({ state, pauses }: Explanation): Html =>
-  pauses === undefined || state === "failed"
+/** Where a message or an effect stands. */
+export function stateOf({ state, pauses, resend }: Pick<Explanation, "state" | "pauses" | "resend">): Html {
+  if (resend !== undefined)
+    return is(resend === "waiting" ? "wait" : "bad", `Delivered, and ${resendTexts[resend]}`);
+  return pauses === undefined || state === "failed"
     ? is(...states[state])
     : is("wait", "Waiting for the end of a pause");
+}
 
 function pauseText(visit: Visit, pause: HoldingPause): Html {
   const isHere = pause.schema === visit.store.schema;
@@ -135,12 +151,15 @@ function causeText(visit: Visit, causes: readonly EffectCause[]): Html {
 }
 
 /** A row for each destination, with the state of each effect. */
-function effectTable(visit: Visit, effects: readonly Explanation[]): Html {
+async function effectTable(visit: Visit, effects: readonly Explanation[]): Promise<Html> {
+  const bundled = new Map<Explanation, Labels | undefined>();
+  for (const effect of effects)
+    if (effect.inBundle) bundled.set(effect, await waitingBody(visit.store, effect));
   const line = (effect: Explanation): Html => {
-    const { id, waiting, quarantined, attempts } = effect;
-    const type = waiting?.type ?? quarantined.at(-1)?.type;
+    const { id, attempts } = effect;
+    const { type, key } = bundled.get(effect) ?? labelsOf(effect);
     const status = attempts.at(-1)?.status;
-    return html`<p><a href="${messagePath(visit, effect)}">${effectName(id)}</a>${type !== undefined && `, ${short(type, 60)}`}<br>${stateOf(effect)}${status !== undefined && html` <span class="dim">(${status})</span>`}</p>`;
+    return html`<p><a href="${messagePath(visit, effect)}">${short(effectName(id, { type, key }), 60)}</a>${!isDerivedEffectId(id) && type !== undefined && `, ${short(type, 60)}`}<br>${stateOf(effect)}${status !== undefined && html` <span class="dim">(${status})</span>`}</p>`;
   };
   const rows = [...groupBy(effects, ({ destination }) => destination)].map(
     ([destination, own]) => html`<tr><th scope="row">${destination}</th><td>${own.map(line)}</td></tr>`,

@@ -3,7 +3,7 @@ import type { WaitingRow } from "../store/queue/list-waiting.ts";
 import { cancelButton } from "./cancel-button.ts";
 import { commandLine } from "./command-line.ts";
 import { html } from "./html.ts";
-import { messagePath } from "./message.ts";
+import { messagePath, shownId } from "./message.ts";
 import { bar, empty, type Page } from "./page.ts";
 import { count, duration, mostCounted, short, time } from "./show.ts";
 import { table, type Row } from "./table.ts";
@@ -48,7 +48,7 @@ function scheduledRow(visit: Visit, row: WaitingRow, isPaused: boolean): Row {
   const why = error === undefined ? "its time" : `its next attempt, after: ${short(error)}`;
   return {
     cells: [
-      html`<a href="${messagePath(visit, { ...row, id })}">${short(id, 60)}</a>`,
+      html`<a href="${messagePath(visit, { ...row, id })}">${shownId({ ...row, id }, 60)}</a>`,
       rateLimited ? "–" : due,
       `${isPaused ? "the end of the pause, and " : ""}${rateLimited ? "the rate limit of its tenant" : why}`,
       ...[type, tenant, key].map((text) => short(text || "–", 60)),

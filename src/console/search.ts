@@ -7,12 +7,10 @@ import { hasMoreHistory } from "../store/explain/history-names.ts";
 import { html } from "./html.ts";
 import { messagePath, shownId } from "./message.ts";
 import { bar, empty, notice, type Page } from "./page.ts";
-import { counted, short } from "./show.ts";
+import { capital, counted, short } from "./show.ts";
 import { table } from "./table.ts";
 import { link, placeName, type Visit } from "./visit.ts";
 import { waitingGaps } from "../operate/search-waiting.ts";
-
-const outcomes = { applied: "Applied", ignored: "Ignored", none: "" };
 
 /** What an id or a text leads to. A single result is shown at once. */
 export async function search(visit: Visit): Promise<Page | string> {
@@ -33,7 +31,7 @@ export async function search(visit: Visit): Promise<Page | string> {
     const isNamed = one.id !== undefined && one.producer !== undefined;
     const to = isNamed ? messagePath(visit, one) : link(visit, `entry/${one.entry}`);
     const name = html`<a href="${to}">${isNamed ? shownId(one, 100) : `Entry ${one.entry}`}</a>`;
-    const state = one.entry === undefined ? outcomes[one.outcome ?? "none"] : "In quarantine";
+    const state = one.entry === undefined ? capital(one.outcome ?? one.effectOutcome ?? "") : "In quarantine";
     const queue = placeName(one);
     return { to, cells: [name, queue, short(one.tenant || "–", 60), one.producer ?? "–", state] };
   });
@@ -57,7 +55,7 @@ export async function search(visit: Visit): Promise<Page | string> {
     everywhere && gaps.length === 0
       ? empty(
           "No table has this id. Nothing that waits, is in quarantine or is in the history has this text.",
-          "Sent effects keep no payload, and applied messages only with a history.",
+          "Applied messages and sent effects keep their payloads only in a history.",
         )
       : empty("It is not among those that were searched.");
   return {
@@ -67,7 +65,7 @@ ${rows.length === 0 ? nothing : table({ heading: bar("Messages and effects"), co
 ${gaps.map((gap) => html`<p>${gap}</p>`)}
 ${redaction.namesParts && html`<p class="dim">Hidden fields are not searched.</p>`}
 ${stored.timedOut && html`<p><a href="${link(visit, "waiting", { text })}">Search what waits for this text</a>, one consumer or destination at a time.</p>`}
-${history?.next !== undefined && html`<p><a href="${link(visit, "history", { text })}">Search more of the history for this text</a>, or <a href="${link(visit, "history", { key: text })}">for this key</a>.</p>`}
+${history?.next !== undefined && html`<p><a href="${link(visit, "history", { text })}">Search more of the history for this text</a>, or <a href="${link(visit, "key", { key: text })}">for this key</a>.</p>`}
 ${rows.length >= mostFound && html`<p>There may be more. To see those of one tenant, run <code>inbox explain</code> with <code>--tenant</code>.</p>`}
 ${!everywhere && html`<p>Among applied messages, this looked for the id only under the producers of the last hours. ${mayBeShared && "Other tenants may have this id too. "}<a href="${link(visit, "search", { q: text, everywhere: "yes" })}">Search all tables for this id</a>, which can take some seconds.</p>`}`,
   };

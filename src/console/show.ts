@@ -63,7 +63,7 @@ const problems: Readonly<Record<string, string>> = {
   "destination-refused": "Refused by the destination",
 };
 
-export const problem = (code: string): string => {
-  const words = code.replaceAll("-", " ");
-  return problems[code] ?? words.charAt(0).toUpperCase() + words.slice(1);
-};
+/** A text with a capital first letter. */
+export const capital = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+
+export const problem = (code: string): string => problems[code] ?? capital(code.replaceAll("-", " "));

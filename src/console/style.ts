@@ -104,6 +104,7 @@ tr.gone { color: var(--dim); text-decoration: line-through; }
 .groups thead th:nth-child(2) { width: 50%; }
 .ranges { display: flex; flex-wrap: wrap; gap: 0 12px; margin-right: auto; font-size: .857rem; line-height: 24px; color: var(--dim); }
 .ranges [aria-current] { color: var(--ink); font-weight: 600; text-decoration: none; }
+.histories { font-size: 1rem; gap: 4px 20px; margin-top: 8px; }
 .action { float: right; margin-left: 12px; color: var(--dim); }
 .spark { display: block; width: 140px; max-width: 100%; height: 24px; }
 .spark .line { fill: none; stroke: var(--dim); stroke-width: 1.25; vector-effect: non-scaling-stroke; }
@@ -160,6 +161,7 @@ progress { appearance: none; width: 100%; height: 4px; display: block; margin-bl
 ::-webkit-progress-value { background: var(--ink); }
 ::-moz-progress-bar { background: var(--ink); }
 [role=alert], [role=status] { border: 1px solid var(--line); border-radius: 8px; padding: 12px 16px; }
+[role=status] > p + p { margin-top: 6px; }
 [role=alert] { border-color: var(--bad); }
 [data-live=progress] { display: grid; gap: 8px; }
 [data-live]:empty { display: none; }

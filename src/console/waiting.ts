@@ -5,7 +5,7 @@ import { nextWaiting } from "../store/queue/next-waiting.ts";
 import type { QueueStatus } from "../store/queue/queue-status.ts";
 import { commandLine } from "./command-line.ts";
 import { html, type Part } from "./html.ts";
-import { messagePath } from "./message.ts";
+import { messagePath, shownId } from "./message.ts";
 import { bar, empty, type Page } from "./page.ts";
 import { count, counted, duration, mostCounted, short, time } from "./show.ts";
 import { table, type Row } from "./table.ts";
@@ -13,6 +13,7 @@ import { link, placeName, queueIn, waitingIn, type Visit } from "./visit.ts";
 import type { ConsumerState } from "../store/consumer-states.ts";
 import { routeTable } from "./route-table.ts";
 import { gapNotes, waitingFilterForm, waitingFilterIn } from "./waiting-filter.ts";
+import { resendSource } from "../store/history/resend-effects.ts";
 
 const shown = 30;
 const endOfPause = "the end of the pause";
@@ -148,7 +149,7 @@ function turnOf(
 
 function waitingRow(visit: Visit, row: WaitingRow, more: readonly Part[]): Row {
   const { waitedMs, messageId } = row;
-  const name = html`<a href="${messagePath(visit, { ...row, id: messageId })}">${short(messageId, 60)}</a>`;
+  const name = html`<a href="${messagePath(visit, { ...row, id: messageId })}">${shownId({ ...row, id: messageId }, 60)}</a>${row.source === resendSource && html`<small>Resend</small>`}`;
   return { cells: [name, ...more, duration(waitedMs)] };
 }
 

@@ -62,7 +62,7 @@ import { bodyOf, repairOf, triedMessage, type RepairChecks, type RepairInput } f
 import { searchWaiting, type WaitingPage, type WaitingSearchOptions } from "./search-waiting.ts";
 import { showEntry, showRepair, type RepairPreview, type ShownEntry } from "./show-entry.ts";
 import { resend, type ResendFilter, type ResendOptions, type Resent } from "./resend.ts";
-import { listHistory, type HistoryListOptions } from "./show-history.ts";
+import { listHistory, type EffectHistoryListOptions, type HistoryListOptions } from "./show-history.ts";
 import type { HistoryPage } from "../store/history/search-history.ts";
 import { consumerStates, type ConsumerState } from "../store/consumer-states.ts";
 import { setPause } from "./pause-consumer.ts";
@@ -70,6 +70,8 @@ import { listPausedParts, type Pausable, type PausedPart } from "../store/queue/
 import { withKnownNames, warnOfNames } from "../options/known-options.ts";
 import { routeStatus, type RouteStatus } from "../store/queue/route-status.ts";
 import { refuseRetryOfRepaired } from "../store/many-schemas/other-repairs.ts";
+import type { EffectOutcome } from "../store/history/destination-history.ts";
+import { hidingStore } from "./hiding-store.ts";
 
 export interface AdminOptions extends RedactionOptions {
   /** Where the inbox keeps its tables: `postgres(pool)`. */
@@ -220,8 +222,15 @@ export interface Admin extends Added<AdminAdditions> {
 }
 
 interface AdminAdditions {
+  // Both overloads have the same type parameter, so that a mock or a wrapper which only knows messages still compiles.
+  /** The effects in the history of a destination, newest first. */
+  listHistory<Outcome extends EffectOutcome>(
+    options: EffectHistoryListOptions<Outcome>,
+  ): Promise<HistoryPage<Outcome>>;
   /** What routes with the option `history` have applied or ignored, newest first. The page says how far it has looked. `explain` has the payloads. */
-  listHistory(options?: HistoryListOptions): Promise<HistoryPage>;
+  listHistory<Outcome extends EffectOutcome>(
+    options?: HistoryListOptions | EffectHistoryListOptions<Outcome>,
+  ): Promise<HistoryPage>;
   /**
    * Queues the sent effects of a destination's history again, with the same ids and bodies, in each key's order. Read the warnings of a
    * dry run first. Rejects with `count-changed` if more than `atMost` match.
@@ -268,9 +277,10 @@ export function adminWith(
     redact: true,
     redactHeaders: true,
   });
-  const { store, payloadSchema, handler, ...hidden } = options;
+  const { store: whole, payloadSchema, handler, ...hidden } = options;
   const checks = { payloadSchema, handler };
   const redaction = createRedaction(hidden);
+  const store = hidingStore(whole, hidden.redact);
 
   async function openEntry(id: string): Promise<QuarantineEntry> {
     const entry = await findEntry(store, id);
@@ -316,7 +326,7 @@ export function adminWith(
         redaction,
       ),
     find: async (text) => (await find(store, redaction, text)).found,
-    listHistory: (options = {}) => listHistory(store, redaction, options),
+    listHistory: (options: HistoryListOptions<string> = {}) => listHistory<never>(store, redaction, options),
 
     listWaiting: (options = {}) =>
       listWaiting(store, withKnownNames("filter.", options, { ...waitingFields, ...pageFields })),
@@ -345,7 +355,7 @@ export function adminWith(
       const entry = await findEntry(store, id);
       return entry && showEntry(redaction, entry);
     },
-    entry: (id) => findEntry(store, id),
+    entry: (id) => findEntry(whole, id),
 
     async decide(kind, id, decider) {
       const who = checkedDecider(decider);

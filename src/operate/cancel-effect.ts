@@ -16,23 +16,36 @@ export async function cancelAndRecord(
   name: EffectName,
   by: Decider | "dry run",
 ): Promise<CancelAnswer> {
+  const end = await cancelOrStop(store, name, by);
+  return end === "resend-stopped" ? "already-sent" : end;
+}
+
+/** The answer of a cancellation for people. To a program, an effect whose resend was stopped is `already-sent`. */
+export type CancelEnd = CancelAnswer | "resend-stopped";
+
+/** `cancelAndRecord` that also tells whether it has stopped a resend. */
+export async function cancelOrStop(
+  store: Store,
+  name: EffectName,
+  by: Decider | "dry run",
+): Promise<CancelEnd> {
   const decider = by === "dry run" ? undefined : checkedDecider(by);
   const effect = checkTarget(undefined, name);
   const { destination, tenant, producer, id } = effect;
-  return transaction(store, async (connection) => {
+  return transaction<CancelEnd>(store, async (connection) => {
     const query: ChangeIn["query"] = async (text, values) => ({ rows: await connection.rows(text, values) });
     const stopsResend = await resendWaits(connection, effect.digest);
     const answer = await cancelEffect({ store, query, by: decider?.by }, effect);
     if (answer === "unknown")
       await explainUnknown({ store, query }, effect, { log: createLog(), usual: effect });
-    if (decider === undefined || answer === "unknown" || (answer === "already-sent" && !stopsResend))
-      return undone(answer);
+    const end: CancelEnd = stopsResend ? "resend-stopped" : answer;
+    if (decider === undefined || end === "unknown" || end === "already-sent") return undone(end);
     const subject = { destination, tenant, producer, effect: id, answer };
     await insertDecision(connection, decider, {
       kind: "cancel",
       queue: destinationQueue(destination),
       subject,
     });
-    return answer;
+    return end;
   });
 }

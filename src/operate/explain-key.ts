@@ -4,11 +4,12 @@ import { queueOf } from "../store/queue/queue-name.ts";
 import type { Store } from "../store/store.ts";
 import { explainNamed, isOnlyIgnored, type Explanation, type MessageState } from "./explain.ts";
 import { createRedaction } from "./redact.ts";
-import { ifAllowed } from "./show-history.ts";
+import { ifAllowed, nameOfRow } from "./show-history.ts";
+import { labelsOf } from "./effect-name.ts";
 
 /** A message or an effect in the list of a key. It has no payload. */
 export interface KeyLine
-  extends Keyed, Partial<Pick<Explanation, "route" | "waitsFor" | "pauses" | "requestedBy">> {
+  extends Keyed, Partial<Pick<Explanation, "route" | "waitsFor" | "pauses" | "requestedBy" | "resend">> {
   readonly state: MessageState | "ignored";
   /** For an effect: the id of the message that `requestedBy` refers to. */
   readonly messageId?: string | undefined;
@@ -23,21 +24,26 @@ export interface KeyExplanation {
   readonly isHistoryDenied: boolean;
 }
 
+/** Says what the list of a key can lack. */
+export const keyGaps =
+  "Applied messages keep their key only if their route has a history, and sent effects only if their destination has one.";
+
 const nameOf = (one: Omit<Keyed, "at" | "type">): string =>
   JSON.stringify([queueOf(one), one.tenant, one.producer, one.id ?? [one.entry]]);
 
 const byTime = (a: Keyed, b: Keyed): number => a.at.getTime() - b.at.getTime();
 
-/** Lists the messages and effects with a key, and the effects of these messages. A sent effect keeps no key, so only its message leads to it. */
+/** Lists the messages and effects with a key, and the effects of these messages. Without a history, only its message leads to a sent effect. */
 export async function explainKey(store: Store, request: KeyRequest): Promise<KeyExplanation> {
-  const { limit, destination, ...filter } = request;
+  const { limit, ...filter } = request;
   const stored = await storedWithKey(store, { ...request, limit: limit + 1 });
   // Last, because a message that was waiting may be there by now.
-  const history =
-    destination === undefined
-      ? await ifAllowed(searchHistory(store, filter, { limit }))
-      : { rows: [], next: undefined };
-  const kept = (history?.rows ?? []).map((row): Keyed => ({ ...row, id: row.messageId, at: row.handledAt }));
+  const history = await ifAllowed(searchHistory<string>(store, filter, { limit, withEffects: true }));
+  const kept = (history?.rows ?? []).map((row): Keyed => ({
+    ...nameOfRow(row),
+    type: row.type,
+    at: row.handledAt,
+  }));
   const all = new Map([...stored, ...kept].reverse().map((one) => [nameOf(one), one]));
   const newest = [...all.values()].sort(byTime).slice(-limit);
   const lines = new Map<string, KeyLine>();
@@ -61,9 +67,15 @@ export async function explainKey(store: Store, request: KeyRequest): Promise<Key
 function lineOf(one: Explanation, found: Keyed | undefined): KeyLine {
   const { consumer, destination, route, tenant, producer, id, waitsFor, pauses, requestedBy } = one;
   // The history has a later time than the transaction, which would put a message after its effects.
-  const at = one.requestedAt ?? one.ledger?.processedAt ?? one.effects[0]?.requestedAt ?? found?.at ?? one.at;
+  const at =
+    one.requestedAt ??
+    one.ledger?.processedAt ??
+    one.effects[0]?.requestedAt ??
+    found?.at ??
+    one.effectHistory?.at(-1)?.handledAt ??
+    one.at;
   const state = isOnlyIgnored(one) ? "ignored" : one.state;
-  const type = found?.type ?? one.waiting?.type;
+  const type = found?.type ?? labelsOf(one).type;
   const [entry] = one.openEntries;
   return {
     at,
@@ -79,5 +91,6 @@ function lineOf(one: Explanation, found: Keyed | undefined): KeyLine {
     waitsFor,
     pauses,
     requestedBy,
+    ...(one.resend && { resend: one.resend }),
   };
 }

@@ -25,6 +25,9 @@ import type { Unreadable } from "../store/history/history-row.ts";
 import { effectCauses, type EffectCause } from "./effect-causes.ts";
 import { holdingPauses, type HoldingPause, type PausesOf } from "./holding-pauses.ts";
 import type { ShownBody } from "./show-entry.ts";
+import { transaction } from "../store/connection.ts";
+import { destinationHistories, type EffectOutcome } from "../store/history/destination-history.ts";
+import { resendWaits } from "../store/history/resend-effects.ts";
 
 export { isDerivedEffectId };
 
@@ -89,6 +92,10 @@ export interface Explanation extends Traces {
   readonly requestedBy?: "message" | "transaction" | undefined;
   /** Its rows in the history with their payloads, oldest first. There are several if two routes got it, or two payloads had its id. Missing without any. */
   readonly history?: readonly ShownHistory[] | undefined;
+  /** For an effect: its rows in the history of its destination, with their payloads, oldest first. Missing without any. */
+  readonly effectHistory?: readonly ShownHistory<EffectOutcome>[] | undefined;
+  /** Set while a sent effect is queued again. Its state stays `sent`. */
+  readonly resend?: "waiting" | "quarantined" | undefined;
   /** Set if the database role may not read the history. */
   readonly historyDenied?: boolean | undefined;
 }
@@ -104,6 +111,9 @@ export interface WaitingContent {
   /** Why the body is missing. `key-missing`: this process lacks the payload key. `damaged`: it does not decrypt. */
   readonly unreadable: Unreadable | undefined;
 }
+
+/** Where the resend of a sent effect stands, in words. */
+export const resendTexts = { waiting: "a resend waits", quarantined: "a resend is in quarantine" } as const;
 
 /** Whether nothing but a pause is known to be in its way. */
 export const waitsOnlyForPause = ({ pauses, waitsFor }: Explanation): boolean =>
@@ -156,6 +166,7 @@ export async function explain(
 }
 
 async function withContent(store: Store, redaction: Redaction, one: Explanation): Promise<Explanation> {
+  if (one.resend !== undefined && one.effectHistory !== undefined) return one;
   const stored = one.waiting !== undefined || one.inBundle ? await waitingBody(store, one) : undefined;
   if (stored === undefined) return one;
   const { body, unreadable } = showOpened(redaction, stored.body);
@@ -173,7 +184,8 @@ export async function explainNamed(
   const routes = await readRouteNames(store);
   const byQueue = new Map<string | undefined, PausesOf>();
   async function withPauses(one: Explanation): Promise<Explanation> {
-    if (!["ready", "scheduled", "behind", "failed"].includes(one.state)) return one;
+    if (!["ready", "scheduled", "behind", "failed"].includes(one.state) && one.resend !== "waiting")
+      return one;
     const pausesOf = byQueue.get(queueOf(one)) ?? (await holdingPauses(store, one));
     byQueue.set(queueOf(one), pausesOf);
     const pauses = pausesOf(one.waiting ?? one);
@@ -186,28 +198,42 @@ export async function explainNamed(
     const effects: Explanation[] = [];
     for (const effect of await effectsOf(store, one)) {
       const requestedBy = isDerivedEffectId(effect.id) ? "message" : "transaction";
-      effects.push({ ...(await withPauses(await explainOne(store, effect))), requestedBy });
+      const own = await explainOne(store, effect);
+      const kept = redaction === undefined ? own : await withEffectHistory(store, redaction, own);
+      effects.push({ ...(await withPauses(kept)), requestedBy });
     }
     explanations.push({ ...(await withPauses(one)), effects });
   }
   return explanations;
 }
 
-/** `findNames`, and the messages that only the history knows, because their route keeps no ids. */
+/** `findNames`, and what only the history knows, because its id was not kept or has been deleted. */
 export async function allNames(
   store: Store,
   id: string,
   filter: IdentityFilter,
 ): Promise<readonly TraceName[]> {
   const traced = await findNames(store, id, filter);
-  const kept = filter.destination === undefined ? await ifAllowed(historyNames(store, id, filter)) : [];
+  const kept = await ifAllowed(historyNames(store, id, filter));
   const names = [...traced, ...(kept ?? [])];
   const byDigest = new Map(names.map((name) => [identityDigest(queueOf(name)!, name), name]));
   return [...byDigest.values()].slice(0, mostFound);
 }
 
+async function withEffectHistory(store: Store, redaction: Redaction, one: Explanation): Promise<Explanation> {
+  const entries = await ifAllowed(historyOfMessages<EffectOutcome>(store, [one.digest]));
+  if (entries === undefined) return { ...one, historyDenied: true };
+  if (entries.length === 0) return one;
+  const effectHistory = await Promise.all(entries.map((entry) => showHistory(redaction, entry)));
+  if (one.state !== "unknown") return { ...one, effectHistory };
+  // The history has outlived the id.
+  const { outcome, mayHaveArrived } = effectHistory.at(-1)!;
+  const isUnclear = mayHaveArrived && (outcome === "cancelled" || outcome === "expired");
+  return { ...one, effectHistory, state: isUnclear ? "ambiguous" : outcome };
+}
+
 async function withHistory(store: Store, redaction: Redaction, one: Explanation): Promise<Explanation> {
-  if (one.consumer === undefined) return one;
+  if (one.consumer === undefined) return withEffectHistory(store, redaction, one);
   const entries = await ifAllowed(historyOfMessages(store, [one.digest]));
   if (entries === undefined) return { ...one, historyDenied: true };
   if (entries.length === 0) return one;
@@ -228,7 +254,10 @@ async function withHistory(store: Store, redaction: Redaction, one: Explanation)
 async function effectsOf(store: Store, one: Explanation): Promise<readonly TraceName[]> {
   if (one.ledger?.processedAt !== undefined) return effectsOfMessage(store, one);
   if (one.state !== "applied" || isOnlyIgnored(one)) return [];
-  const destinations = (await queueStatus(store, 1)).flatMap(({ destination }) => destination ?? []);
+  const histories = (await ifAllowed(destinationHistories(store))) ?? [];
+  const destinations = [...(await queueStatus(store, 1)), ...histories].flatMap(
+    ({ destination }) => destination ?? [],
+  );
   const producers = [...new Set([one.consumer!, ...(await recentProducers(store))])].slice(0, 10);
   const senders = [...new Set([one.tenant, ""])].flatMap((tenant) =>
     producers.map((producer) => ({ tenant, producer })),
@@ -241,7 +270,10 @@ async function effectsOf(store: Store, one: Explanation): Promise<readonly Trace
       senders.map((sender) => ({ ...sender, destination, id })),
     );
     const byDigest = new Map(names.map((name) => [effectDigest(name.destination, name), name]));
-    const known = names.length === 0 ? [] : await knownDigests(store, [...byDigest.keys()]);
+    const digests = [...byDigest.keys()];
+    const traced = names.length === 0 ? [] : await knownDigests(store, digests);
+    const kept = histories.length === 0 ? [] : await historyOfMessages(store, digests);
+    const known = [...new Set([...traced, ...kept.map(({ row }) => row.digest)])];
     if (known.length === 0) break;
     found.push(...known.map((digest) => byDigest.get(digest)!));
   }
@@ -270,11 +302,23 @@ async function explainOne(store: Store, name: TraceName): Promise<Explanation> {
   const traces = await findTraces(store, name, digest);
   const openEntries = traces.quarantined.filter(({ status }) => status === "open").map(({ id }) => id);
   let state = stateOf(traces, openEntries.length > 0);
-  if (state === "expired" || state === "cancelled") {
-    const [end] = await effectEnds(store, [{ ...name, destination: name.destination!, digest }]);
-    if (end?.outcome === "ambiguous") state = "ambiguous";
+  // A resend may have expired, or its attempts may have pushed the confirmation out of the list.
+  if (name.destination !== undefined && state !== "sent" && traces.attempts.length > 0) {
+    const [end] = await effectEnds(store, [{ ...name, destination: name.destination, digest }]);
+    if (end?.outcome === "ambiguous" || end?.outcome === "sent") state = end.outcome;
   }
-  return { ...traces, state, waitsFor: waitsForOf(traces), openEntries, effects: [] };
+  const isStored = traces.waiting !== undefined || openEntries.length > 0;
+  const isResent =
+    state === "sent" && isStored && (await transaction(store, (tx) => resendWaits(tx, digest)));
+  const resend: Explanation["resend"] = traces.waiting === undefined ? "quarantined" : "waiting";
+  return {
+    ...traces,
+    state,
+    waitsFor: waitsForOf(traces),
+    openEntries,
+    effects: [],
+    ...(isResent && { resend }),
+  };
 }
 
 function stateOf(traces: Traces, open: boolean): MessageState {

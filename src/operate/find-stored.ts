@@ -4,9 +4,10 @@ import type { Unsearched, Verdict } from "../store/history/search-history.ts";
 import { readRouteNames } from "../store/queue/route-names.ts";
 import { readStored, scanWaiting, type StoredRow } from "../store/queue/scan-waiting.ts";
 import { textJudge, type Reader } from "./search-waiting.ts";
+import type { Labels } from "./effect-name.ts";
 
 /** A message or an effect that waits or has failed. Without a readable id, only its `entry` names it. */
-interface StoredPlace extends Partial<TraceName> {
+interface StoredPlace extends Partial<TraceName>, Labels {
   readonly route?: string | undefined;
   readonly entry: string | undefined;
 }
@@ -43,6 +44,8 @@ export async function findStored(reader: Reader, text: string, withinMs = 1_000)
       producer,
       id,
       ...(route !== undefined && { route }),
+      ...(destination !== undefined &&
+        (row.type ?? row.key) !== undefined && { type: row.type, key: row.key }),
     });
   }
 

@@ -3,13 +3,20 @@ import { mostFound } from "../store/explain/find-traces.ts";
 import { knownDigests, recentProducers } from "../store/explain/search.ts";
 import { historyOfMessages, historySources } from "../store/history/find-history.ts";
 import type { HistoryRow } from "../store/history/history-row.ts";
-import type { HistoryPage } from "../store/history/search-history.ts";
+import { searchHistory, type HistoryPage } from "../store/history/search-history.ts";
 import { queueOf, type QueueFilter } from "../store/queue/queue-name.ts";
 import { queueStatus } from "../store/queue/queue-status.ts";
 import type { Store } from "../store/store.ts";
 import type { Redaction } from "./redact.ts";
-import { ifAllowed, listHistory, type HistoryListOptions } from "./show-history.ts";
+import {
+  ifAllowed,
+  nameOfRow,
+  visibleUnder,
+  type AnyOutcome,
+  type HistoryListOptions,
+} from "./show-history.ts";
 import { findStored, type StoredFindings } from "./find-stored.ts";
+import { destinationHistories, type EffectOutcome } from "../store/history/destination-history.ts";
 
 /** A message or an effect that was found. */
 export interface Found extends QueueFilter {
@@ -25,13 +32,19 @@ export interface Found extends QueueFilter {
   readonly entry?: string | undefined;
   /** What its route did with it, if it is in the history. */
   readonly outcome?: HistoryRow["outcome"] | undefined;
+  /** How an effect has ended, if it is in the history of its destination. */
+  readonly effectOutcome?: EffectOutcome | undefined;
+  /** The type of an effect, if that is still known. */
+  readonly type?: string | undefined;
+  /** The key of an effect, if that is still known. */
+  readonly key?: string | undefined;
 }
 
 /** What a search has found, and how far it has looked for the text in the history. `undefined`: the role may not read the history. */
 export interface Findings {
   readonly found: readonly Found[];
   readonly stored: StoredFindings;
-  readonly history: HistoryPage | undefined;
+  readonly history: HistoryPage<AnyOutcome> | undefined;
 }
 
 const mostNames = 10_000;
@@ -50,8 +63,13 @@ export async function find(store: Store, redaction: Redaction, text: string): Pr
   const idle = [...new Set(sources?.map(({ consumer }) => consumer))].filter(
     (name) => !active.some(({ consumer }) => consumer === name),
   );
-  const queues = [...active, ...idle.map((consumer) => ({ consumer, destination: undefined }))];
-  const consumers = queues.flatMap(({ consumer }) => consumer ?? []);
+  const histories = (await ifAllowed(destinationHistories(store))) ?? [];
+  const queues = [
+    ...active,
+    ...histories.map(({ destination }) => ({ consumer: undefined, destination })),
+    ...idle.map((consumer) => ({ consumer, destination: undefined })),
+  ];
+  const consumers = [...queues, ...histories].flatMap(({ consumer }) => consumer ?? []);
   const producers = [...new Set([...(await recentProducers(store)), ...consumers])];
   const names = queues.flatMap((queue) =>
     producers.map((producer) => ({ ...queue, tenant: "", producer, id: text })),
@@ -69,10 +87,16 @@ export async function find(store: Store, redaction: Redaction, text: string): Pr
   }
   if (sources === undefined) return { found, stored, history: undefined };
   const isBlank = text.trim() === "";
-  const list = (filter: HistoryListOptions): Promise<HistoryPage> =>
-    listHistory(store, redaction, { ...filter, limit: mostFound, withinMs: 1_000 });
+  const list = (filter: HistoryListOptions): Promise<HistoryPage<AnyOutcome>> =>
+    searchHistory<AnyOutcome>(store, filter, {
+      visible: visibleUnder(redaction),
+      withEffects: true,
+      limit: mostFound,
+      withinMs: 1_000,
+    });
   const history = await list(isBlank ? { key: text } : { text });
-  const byId = sources.length === 0 ? [] : await historyOfMessages(store, [...byDigest.keys()]);
+  const byId =
+    sources.length + histories.length === 0 ? [] : await historyOfMessages(store, [...byDigest.keys()]);
   const byKey = await list({ key: text });
   for (const place of [...byId.map(({ row }) => row), ...byKey.rows, ...history.rows].map(placeOf)) {
     const at = found.findIndex((one) => isSame(one, place));
@@ -89,11 +113,9 @@ const isSame = (one: Found, other: Found): boolean =>
   one.tenant === other.tenant &&
   one.producer === other.producer;
 
-const placeOf = ({ consumer, route, tenant, producer, messageId: id, outcome }: HistoryRow): Found => ({
-  consumer,
-  route,
-  tenant,
-  producer,
-  id,
-  outcome,
-});
+function placeOf(row: HistoryRow<AnyOutcome>): Found {
+  const { route, outcome, type, key } = row;
+  return outcome === "applied" || outcome === "ignored"
+    ? { ...nameOfRow(row), route, outcome }
+    : { ...nameOfRow(row), effectOutcome: outcome, type, key };
+}

@@ -2,7 +2,7 @@ import { hasCode, invalidOption } from "../errors.ts";
 import { showList, showValue } from "../message/show-value.ts";
 import { withKnownNames, type OptionNames } from "../options/known-options.ts";
 import { wholeNumber } from "../options/whole-number.ts";
-import { historySourcesOf, type HistoryFilter } from "../store/history/find-history.ts";
+import { effectHistorySources, historySourcesOf, type HistoryFilter } from "../store/history/find-history.ts";
 import type { HistoryEntry, HistoryRow, Unreadable } from "../store/history/history-row.ts";
 import { searchHistory, type HistoryPage, type SearchOptions } from "../store/history/search-history.ts";
 import type { Body } from "../store/sealer.ts";
@@ -12,9 +12,12 @@ import type { Redaction } from "./redact.ts";
 import type { ShownBody } from "./show-entry.ts";
 import { comparable, showPayload } from "./shown-body.ts";
 import { emptyRangeText } from "./typed-input.ts";
+import type { EffectOutcome } from "../store/history/destination-history.ts";
+import type { HistoryOutcome } from "../store/history/keep.ts";
+import type { TraceName } from "../store/explain/find-traces.ts";
 
 /** Which messages of the history to list. Everything that is given must match. */
-export interface HistoryListOptions extends HistoryFilter {
+export interface HistoryListOptions<Outcome = HistoryOutcome> extends HistoryFilter<Outcome> {
   /** A part of the payload or of a header's value, in upper or lower case, or a whole id or key. Redacted parts are not searched. */
   readonly text?: string | undefined;
   /** Continue at the `next` of an earlier page. */
@@ -25,15 +28,32 @@ export interface HistoryListOptions extends HistoryFilter {
   readonly withinMs?: number | undefined;
 }
 
-/** A message in the history, with sensitive parts redacted. */
-export interface ShownHistory extends HistoryRow {
-  /** What the handler got. `undefined`: see `unreadable`. */
+/** Which effects of a destination's history to list. */
+export interface EffectHistoryListOptions<Outcome = EffectOutcome> extends HistoryListOptions<Outcome> {
+  /** The destination's name. */
+  readonly destination: string;
+}
+
+/** The outcome of a message or an effect. */
+export type AnyOutcome = HistoryOutcome | EffectOutcome;
+
+/** The outcomes in the history of a destination, or without one, in those of routes. */
+export const outcomesOf = (destination: string | undefined): readonly AnyOutcome[] =>
+  destination === undefined ? ["applied", "ignored"] : ["sent", "cancelled", "discarded", "expired"];
+
+/** Such as `sent`, or `cancelled by ann, but may have arrived`. */
+export const outcomeText = ({ outcome, endedBy, mayHaveArrived }: HistoryRow<AnyOutcome>): string =>
+  `${outcome}${endedBy === undefined ? "" : ` by ${endedBy}`}${mayHaveArrived && outcome !== "sent" ? ", but may have arrived" : ""}`;
+
+/** A message or an effect in the history, with sensitive parts redacted. */
+export interface ShownHistory<Outcome = HistoryOutcome> extends HistoryRow<Outcome> {
+  /** What the handler got, or what the effect held. `undefined`: see `unreadable`. */
   readonly body: ShownBody | undefined;
   /** Why the body is missing. `key-missing`: this process lacks the payload key. `damaged`: it does not decrypt. `gone`: it was erased. */
   readonly unreadable: Unreadable | undefined;
 }
 
-const fields: OptionNames<HistoryListOptions> = {
+const fields: OptionNames<HistoryListOptions<string>> = {
   ...pageFields,
   ...messageFields,
   messageId: true,
@@ -65,25 +85,52 @@ export const visibleUnder =
   };
 
 /** A page of the history, newest first. */
-export async function listHistory(
+export async function listHistory<Outcome extends string = AnyOutcome>(
   store: Store,
   redaction: Redaction,
-  options: HistoryListOptions,
-): Promise<HistoryPage> {
+  options: HistoryListOptions<string>,
+): Promise<HistoryPage<Outcome>> {
   const { after, limit, withinMs, ...filter } = withKnownNames("filter.", options, fields);
-  if (![undefined, "applied", "ignored"].includes(filter.outcome))
-    throw invalidOption(`outcome must be applied or ignored; got ${showValue(filter.outcome)}.`);
-  return searchHistory(store, filter, {
-    after,
-    limit: Math.min(wholeNumber("limit", limit, 100, 1, Number.MAX_SAFE_INTEGER), 1_000),
-    withinMs: withinMs === Infinity ? withinMs : wholeNumber("withinMs", withinMs, 5_000, 0, 1e9),
-    visible: visibleUnder(redaction),
-  });
+  const { destination, route, outcome } = filter;
+  if (destination !== undefined && route !== undefined)
+    throw invalidOption("Give a route or a destination, not both.");
+  const outcomes: readonly string[] = outcomesOf(destination);
+  if (outcome !== undefined && !outcomes.includes(outcome))
+    throw invalidOption(
+      `${destination === undefined ? "Without" : "With"} a destination, outcome must be ${outcomes.join(" or ")}; got ${showValue(outcome)}.`,
+    );
+  return searchHistory<Outcome>(
+    store,
+    { ...filter, outcome: outcome as Outcome | undefined },
+    {
+      after,
+      limit: Math.min(wholeNumber("limit", limit, 100, 1, Number.MAX_SAFE_INTEGER), 1_000),
+      withinMs: withinMs === Infinity ? withinMs : wholeNumber("withinMs", withinMs, 5_000, 0, 1e9),
+      visible: visibleUnder(redaction),
+    },
+  );
+}
+
+/** The whole name of a row. In a name, an effect has no consumer. */
+export function nameOfRow({
+  consumer,
+  destination,
+  tenant,
+  producer,
+  messageId: id,
+}: HistoryRow<string>): TraceName {
+  return { ...(destination === undefined ? { consumer } : { destination }), tenant, producer, id };
 }
 
 /** A row with its body, decrypted and redacted. */
-export async function showHistory(redaction: Redaction, entry: HistoryEntry): Promise<ShownHistory> {
-  return { ...entry.row, ...showOpened(redaction, await entry.open()) };
+export async function showHistory<Outcome>(
+  redaction: Redaction,
+  entry: HistoryEntry<Outcome>,
+): Promise<ShownHistory<Outcome>> {
+  const { body, unreadable } = showOpened(redaction, await entry.open());
+  // An effect has a note for the relay there.
+  const origin = entry.row.destination === undefined ? body?.origin : undefined;
+  return { ...entry.row, body: body && { ...body, origin }, unreadable };
 }
 
 /** A redacted body, or the reason why there is none. */
@@ -120,14 +167,25 @@ export const unreadableTexts: Readonly<Record<Unreadable, string>> = {
 };
 
 /** Two sentences for an empty list: why it is empty, as far as that is known, and what to do. */
-export async function whyNoHistory(store: Store, filter: HistoryFilter): Promise<readonly [string, string]> {
-  const how = 'A route keeps its messages once you give it the option history, such as history: "30d".';
+export async function whyNoHistory(
+  store: Store,
+  filter: HistoryFilter<string>,
+): Promise<readonly [string, string]> {
+  const { destination } = filter;
+  const keeps =
+    destination === undefined ? "A route keeps its messages" : "A destination keeps the effects that end";
+  const how = `${keeps} once you give it the option history, such as history: "30d".`;
   const range = emptyRangeText(filter);
   if (range !== undefined) return [range, "Give an earlier start or a later end."];
   if ((await historySourcesOf(store, filter)).length > 0)
     return (await unknownType(store, filter)) ?? ["Nothing in the history matches.", how];
+  if (destination !== undefined)
+    return [`The destination ${showValue(destination)} has kept no effects.`, how];
   const name = filter.route ?? filter.consumer;
-  if (name === undefined) return ["The history is empty.", how];
+  if (name === undefined)
+    return (await effectHistorySources(store)).length > 0
+      ? ["No route has kept a message.", "To see effects, choose a destination."]
+      : ["The history is empty.", how];
   const kind = filter.route === undefined ? "consumer" : "route";
   return [`The ${kind} ${showValue(name)} has kept no messages.`, how];
 }
@@ -135,21 +193,31 @@ export async function whyNoHistory(store: Store, filter: HistoryFilter): Promise
 /** Two sentences for a type that the history does not have. */
 export async function unknownType(
   store: Store,
-  { consumer, route, type }: HistoryFilter,
+  { consumer, route, destination, type }: HistoryFilter<string>,
 ): Promise<readonly [string, string] | undefined> {
   if (type === undefined) return undefined;
-  const { rows, next } = await searchHistory(store, { consumer, route, type }, { limit: 1, withinMs: 1_000 });
+  const { rows, next } = await searchHistory(
+    store,
+    { consumer, route, destination, type },
+    { limit: 1, withinMs: 1_000 },
+  );
   if (rows.length > 0 || next !== undefined) return undefined;
-  const newest = await searchHistory(store, { consumer, route }, { limit: 1_000, withinMs: 1_000 });
+  const newest = await searchHistory(
+    store,
+    { consumer, route, destination },
+    { limit: 1_000, withinMs: 1_000 },
+  );
   const types = [...new Set(newest.rows.flatMap((row) => row.type ?? []))]
     .sort()
     .map((one) => showValue(one));
-  const whose = (route ?? consumer) === undefined ? "" : ` of ${showValue(route ?? consumer)}`;
+  const name = destination ?? route ?? consumer;
+  const noun = destination === undefined ? "message" : "effect";
+  const whose = name === undefined ? "" : ` of ${showValue(name)}`;
   return [
-    `The history${whose} has no message of the type ${showValue(type)}.`,
+    `The history${whose} has no ${noun} of the type ${showValue(type)}.`,
     types.length === 0
-      ? "Its newest messages have no type."
-      : `Its newest messages have these types: ${showList(types)}.`,
+      ? `Its newest ${noun}s have no type.`
+      : `Its newest ${noun}s have these types: ${showList(types)}.`,
   ];
 }
 
@@ -161,7 +229,7 @@ const reasons = {
 } as const;
 
 /** Sentences on what a list has not looked at. */
-export function historyGaps({ stoppedAt, searched, unsearched }: HistoryPage): readonly string[] {
+export function historyGaps({ stoppedAt, searched, unsearched }: HistoryPage<string>): readonly string[] {
   const number = (count: number): string => count.toLocaleString("en-US");
   const counted = searched === 0 ? "" : ` ${number(searched)} messages`;
   const stop = `The time ran out after searching${counted} back to ${stoppedAt?.toISOString()}. Older ones were not searched.`;

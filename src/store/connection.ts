@@ -11,6 +11,8 @@ export interface StoreFacts {
   /** The schema, as given to `inbox migrate`. */
   readonly schema: string;
   readonly sealer: Sealer;
+  /** Internal. The `echoPattern` of the fields that its reader must not see in what destinations have answered. */
+  readonly hiddenEcho?: string | undefined;
   /** The routes of the declared consumer that has made this store. */
   readonly routes?: readonly RouteName[] | undefined;
   /** The histories of that consumer's destinations. */

@@ -1,6 +1,5 @@
 import type { Command } from "commander";
-import { cancelAndRecord } from "../../operate/cancel-effect.ts";
-import type { CancelAnswer } from "../../store/effects/cancel.ts";
+import { cancelOrStop, type CancelEnd } from "../../operate/cancel-effect.ts";
 import { findNames } from "../../store/explain/find-traces.ts";
 import { deciderOf, decisionCommand, withStore } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
@@ -17,7 +16,8 @@ it back. Later effects with the same key continue. The possible results are:
   cancelled           it has not arrived, and never will (exit code 0)
   may-have-been-sent  a relay is sending it, or an earlier attempt got no clear
                       response (exit code 3)
-  already-sent        the destination has confirmed it (exit code 1)
+  already-sent        the destination has confirmed it. If a resend of it
+                      waits, that is stopped (exit code 1)
   unknown             there is no such effect (exit code 1)
 
 Without an id, the command cancels every effect that "inbox waiting" lists for
@@ -39,8 +39,13 @@ const ends = {
     dry: "may have been sent. A cancellation would stop further attempts",
   },
   "already-sent": { code: exitCodes.failed, text: "was sent already", dry: "was sent already" },
+  "resend-stopped": {
+    code: exitCodes.failed,
+    text: "was sent already. Its resend is stopped, unless a relay is sending it right now",
+    dry: "was sent already. A cancellation would stop its resend",
+  },
   unknown: { code: exitCodes.failed, text: "is unknown", dry: "is unknown" },
-} satisfies Record<CancelAnswer, unknown>;
+} satisfies Record<CancelEnd, unknown>;
 
 const onlyWithoutId = ["state", "key", "type", "code", "text", "since", "until", "atMost"] as const;
 
@@ -74,12 +79,13 @@ export const cancelCommand = (io: Io): Command =>
           );
         }
         const name = names[0] && { destination, id, producer: names[0].producer, tenant: names[0].tenant };
-        const answer =
+        const end =
           name === undefined
             ? "unknown"
-            : await cancelAndRecord(store, name, dryRun ? "dry run" : await deciderOf(io, options));
+            : await cancelOrStop(store, name, dryRun ? "dry run" : await deciderOf(io, options));
+        const answer = end === "resend-stopped" ? "already-sent" : end;
         if (json) io.print(JSON.stringify({ destination, id, ...name, answer }));
-        const { code, text, dry } = ends[answer];
+        const { code, text, dry } = ends[end];
         io.say(`The effect ${cell(id)} to ${cell(destination)} ${dryRun ? dry : text}.`);
         io.end(code);
       }),

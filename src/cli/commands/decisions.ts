@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { doneCount, subjectText, type Decision } from "../../store/quarantine/decision.ts";
+import { doneCount, leftCount, subjectText, type Decision } from "../../store/quarantine/decision.ts";
 import { storeCommand, withStore, type StoreOptions } from "../command.ts";
 import type { Io } from "../io.ts";
 import { wholeNumber } from "../flags/options.ts";
@@ -22,7 +22,7 @@ const cells = (decision: Decision) => ({
   at: decision.at,
   by: decision.by,
   done: doneCount(decision),
-  left: decision.finishedAt === undefined ? decision.matched - decision.done : 0,
+  left: leftCount(decision),
   about: subjectText(decision),
   why: decision.why,
 });

@@ -25,8 +25,8 @@ For a fast lookup, pass --producer and either --consumer or --destination.
 Otherwise the command searches all tables. A Kafka record without its own id has
 the id TOPIC-ID/PARTITION/OFFSET.
 
-The payload is shown if the message or effect is waiting, or if its route keeps
-a history.
+The payload is shown if the message or effect is waiting, or if its route or
+destination keeps a history.
 
 --key lists a key's messages and their effects in time order. It covers the
 history, the queue and the quarantine.
@@ -71,6 +71,11 @@ export const explainCommand = (io: Io): Command =>
                 ...one,
                 content: one.content && contentJson(one.content),
                 history: one.history?.map(contentJson),
+                effectHistory: one.effectHistory?.map(contentJson),
+                effects: one.effects.map((effect) => ({
+                  ...effect,
+                  effectHistory: effect.effectHistory?.map(contentJson),
+                })),
                 ...(one.consumer && (await oldFields(store, one))),
               }),
             );

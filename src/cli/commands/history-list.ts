@@ -1,5 +1,12 @@
 import { Option, type Command } from "commander";
-import { historyGaps, whyNoHistory, type HistoryListOptions } from "../../operate/show-history.ts";
+import {
+  historyGaps,
+  listHistory,
+  outcomeText,
+  whyNoHistory,
+  type AnyOutcome,
+  type HistoryListOptions,
+} from "../../operate/show-history.ts";
 import type { HistoryRow } from "../../store/history/history-row.ts";
 import { storeCommand, withStore, type StoreOptions } from "../command.ts";
 import { fewSchemas } from "../database/each-schema.ts";
@@ -7,16 +14,18 @@ import { exitCodes } from "../exit-codes.ts";
 import { time, wholeNumber } from "../flags/options.ts";
 import { routeFilter } from "../flags/quarantine-filter.ts";
 import type { Io } from "../io.ts";
-import { printRows, withTenant } from "../output/table.ts";
+import { printRows, withTenant, type Value } from "../output/table.ts";
+import { createRedaction } from "../../operate/redact.ts";
 
-interface Options extends HistoryListOptions, StoreOptions {
+interface Options extends HistoryListOptions<AnyOutcome>, StoreOptions {
   readonly from?: Date;
   readonly exhaustive?: true;
 }
 
 const notes = `
 A route keeps its messages if you set its history option, for example to "30d".
-To see a message's payload, run: inbox explain ID
+A destination with that option keeps its effects: list them with --destination.
+To see a payload, run: inbox explain ID
 
 --text is case-insensitive, and also finds escaped or Base64-encoded text. It
 does not search redacted fields. A search stops after five seconds and reports
@@ -26,14 +35,25 @@ Examples:
   $ inbox history list --key ch_123
   $ inbox history list --route stripe --outcome ignored
   $ inbox history list --from 2030-01-31T10:00Z --until 2030-01-31T12:00Z
-  $ inbox history list --text ann@example.com --exhaustive`;
+  $ inbox history list --text ann@example.com --exhaustive
+  $ inbox history list --destination email --key 4711`;
 
-/** `inbox history list`: one line for each message that a route has applied or ignored. */
+/** `inbox history list`: one line for each message that a route has applied or ignored, or for each effect that has ended. */
 export const historyListCommand = (io: Io): Command =>
-  storeCommand("list", "list applied and ignored messages, newest first", notes)
+  storeCommand("list", "list past messages or effects, newest first", notes)
     .option("--consumer <name>", "only messages of this consumer")
     .addOption(routeFilter())
-    .addOption(new Option("--outcome <outcome>", "only with this outcome").choices(["applied", "ignored"]))
+    .option("--destination <name>", "list the effects of this destination instead")
+    .addOption(
+      new Option("--outcome <outcome>", "only with this outcome").choices([
+        "applied",
+        "ignored",
+        "sent",
+        "cancelled",
+        "discarded",
+        "expired",
+      ]),
+    )
     .option("--producer <name>", "only from this producer")
     .option("--tenant <name>", "only for this tenant")
     .option("--message-id <id>", "only this message")
@@ -47,17 +67,39 @@ export const historyListCommand = (io: Io): Command =>
     .option("--limit <n>", "the maximum number of lines to print", wholeNumber(1, 1_000), 100)
     .option("--after <cursor>", "continue from where an earlier list ended")
     .action((options: Options) =>
-      withStore(io, options, async ({ admin, store }) => {
-        const { consumer, route, outcome, producer, tenant, messageId, type, key } = options;
+      withStore(io, options, async ({ store, config }) => {
+        const { consumer, route, destination, outcome, producer, tenant, messageId, type, key } = options;
         const { from, since = from, until, text, after, limit, json } = options;
-        const filter = { consumer, route, outcome, producer, tenant, messageId, type, key, since, until };
+        const filter = {
+          consumer,
+          route,
+          destination,
+          outcome,
+          producer,
+          tenant,
+          messageId,
+          type,
+          key,
+          since,
+          until,
+        };
         const withinMs = options.exhaustive ? Infinity : undefined;
-        const page = await admin.listHistory({ ...filter, text, after, limit, withinMs });
+        const page = await listHistory(store, createRedaction(config), {
+          ...filter,
+          text,
+          after,
+          limit,
+          withinMs,
+        });
         const { rows, next, stoppedAt } = page;
         const gaps = historyGaps(page);
         const isSure = rows.length === 0 && gaps.length === 0;
         const none = isSure ? (await whyNoHistory(store, filter)).join(" ") : "Nothing was found.";
-        printRows(io, rows, { json, none, cells: withTenant(rows, cells) });
+        printRows(io, rows, {
+          json,
+          none,
+          cells: withTenant(rows, destination === undefined ? cells : effectCells),
+        });
         for (const gap of gaps) io.say(gap);
         if (stoppedAt !== undefined)
           io.say(`To search to the end, add --exhaustive. To go on: --after ${next}`);
@@ -67,7 +109,16 @@ export const historyListCommand = (io: Io): Command =>
       }),
     );
 
-const cells = (row: HistoryRow) => ({
+const effectCells = (row: HistoryRow<AnyOutcome>): Record<string, Value> => ({
+  ended: row.handledAt,
+  outcome: outcomeText(row),
+  producer: row.producer,
+  type: row.type,
+  key: row.key,
+  "effect id": row.messageId,
+});
+
+const cells = (row: HistoryRow<AnyOutcome>): Record<string, Value> => ({
   handled: row.handledAt,
   outcome: row.outcome,
   consumer: row.consumer,

@@ -40,8 +40,9 @@ export async function runForEachSchema(args: readonly string[], io: Io, run: Run
   // An erase without an id counts the matches of all schemas before it erases any. Only an erase by id has a producer.
   if (command === "erase" && !args.some((arg) => /^--producer(=|$)/.test(arg)))
     return await run(argsFor(schemas[0]!), { ...io, manySchemas: schemas });
-  // Whether a key is still needed is one answer for all schemas.
-  if (command === "rekey") return await run(argsFor(schemas[0]!), { ...io, manySchemas: schemas });
+  // Whether a key is still needed is one answer for all schemas. So is the count of a resend.
+  if (command === "rekey" || (command === "history" && args[1] === "resend"))
+    return await run(argsFor(schemas[0]!), { ...io, manySchemas: schemas });
   const runAll = (all: Io): Promise<ExitCode> =>
     runEach({ schemas, skipped }, { ...all, schemaList: given }, (schema, own) => run(argsFor(schema), own));
   const seeksKey = command === "explain" && args.some((arg) => /^--key(=|$)/.test(arg));

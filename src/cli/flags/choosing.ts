@@ -73,6 +73,8 @@ export async function trimChoices(io: Io, command: Command): Promise<void> {
 export function warnOfEmptyRange(io: Io, command: Command): void {
   const { from, since = from, until } = command.opts<Partial<Record<"from" | "since" | "until", Date>>>();
   const text = emptyRangeText({ since, until });
-  const saysIt = ["history list", "inbox reconcile"].includes(`${command.parent?.name()} ${command.name()}`);
+  const saysIt = ["history list", "history resend", "inbox reconcile"].includes(
+    `${command.parent?.name()} ${command.name()}`,
+  );
   if (text !== undefined && !saysIt) io.say(`warning: ${text}`);
 }

@@ -69,7 +69,15 @@ export async function declaredIn(call: Call, env: Io["env"]): Promise<DeclaredMo
 
 /** These serve all schemas of a consumer at the same time. */
 const together = ["run", "relay", "console"];
-const needConsumer = ["run", "erase", "erase matching", "reconcile", "retention set", "retention retire"];
+const needConsumer = [
+  "run",
+  "erase",
+  "erase matching",
+  "reconcile",
+  "retention set",
+  "retention retire",
+  "history resend",
+];
 const ofFormat =
   /^--(identity|producer|decoder|fingerprint|except|(id|key|type|time|tenant)-(path|header)|id-rule)$/;
 const ofRun = /^--(lanes|max-batch|handler-version|id-time)$/;

@@ -8,6 +8,8 @@ import type { Io } from "../io.ts";
 import { duration } from "./options.ts";
 import { minutesWarning } from "../../util/duration.ts";
 import { readRouteNames } from "../../store/queue/route-names.ts";
+import { destinationHistories } from "../../store/history/destination-history.ts";
+import { ifAllowed } from "../../operate/show-history.ts";
 
 /** For each kind of name: how to find those that are in use, and what to say of another one. */
 const kinds = {
@@ -19,7 +21,10 @@ const kinds = {
     text: "is known here. Known consumers",
   },
   destination: {
-    known: async (store: Store) => (await queueStatus(store, 1)).flatMap((row) => row.destination ?? []),
+    known: async (store: Store) =>
+      [...(await queueStatus(store, 1)), ...((await ifAllowed(destinationHistories(store))) ?? [])].flatMap(
+        (row) => row.destination ?? [],
+      ),
     text: "is in use here. Destinations in use",
   },
   route: {

@@ -1,20 +1,29 @@
 import { showValue } from "../../message/show-value.ts";
 import {
   errorPlaceOf,
+  isDerivedEffectId,
   isOnlyIgnored,
+  resendTexts,
   waitsOnlyForPause,
   type Explanation,
   type MessageState,
 } from "../../operate/explain.ts";
 import type { AttemptRow } from "../../store/explain/find-traces.ts";
 import type { QuarantineRow } from "../../store/quarantine/quarantine-row.ts";
-import { unreadableTexts, type ShownHistory, type ShownOpened } from "../../operate/show-history.ts";
+import {
+  outcomeText,
+  unreadableTexts,
+  type AnyOutcome,
+  type ShownHistory,
+  type ShownOpened,
+} from "../../operate/show-history.ts";
 import { bodyLine } from "./body-output.ts";
 import { cell, factLines, type Value } from "./table.ts";
 import { printedCommand } from "../../message/printed-command.ts";
 import type { Advise } from "./with-module.ts";
 import type { EffectCause } from "../../operate/effect-causes.ts";
 import { pauseEnd, type HoldingPause } from "../../operate/holding-pauses.ts";
+import { effectName, labelsOf } from "../../operate/effect-name.ts";
 
 const states: Readonly<Record<MessageState, string>> = {
   applied: "applied: the handler's changes are committed",
@@ -81,14 +90,18 @@ export function explanationLines(
         ] as const,
     ),
     ...(content === undefined ? [] : bodyFacts(content)),
-    ...(one.history ?? []).flatMap(historyFacts),
+    ...[...(one.history ?? []), ...(one.effectHistory ?? [])].flatMap(historyFacts),
   ]);
 }
 
 type Fact = readonly [string, Value];
 
-const stateLine = ({ state, pauses }: Explanation): string =>
-  pauses === undefined || state === "failed" ? states[state] : `${state}: it waits for the end of a pause`;
+function stateLine({ state, pauses, resend }: Explanation): string {
+  if (resend !== undefined) return `sent, and ${resendTexts[resend]}`;
+  return pauses === undefined || state === "failed"
+    ? states[state]
+    : `${state}: it waits for the end of a pause`;
+}
 
 const pauseLine = (pause: HoldingPause): string =>
   `${pauseEnd(pause)} in the schema ${pause.schema}, by ${short(pause.by)}: ${short(pause.why)}`;
@@ -108,10 +121,12 @@ const bodyFacts = ({ body, unreadable }: ShownOpened): readonly Fact[] => [
   ["payload", body === undefined ? unreadableTexts[unreadable!] : bodyLine(body.payload, "--json")],
 ];
 
-const historyFacts = (row: ShownHistory): readonly Fact[] => [
+const historyFacts = (row: ShownHistory<AnyOutcome>): readonly Fact[] => [
   [
     "history",
-    `${row.handledAt.toISOString()} ${row.outcome} by the route ${row.route}, handler version ${row.handlerVersion}`,
+    row.destination !== undefined
+      ? `${row.handledAt.toISOString()} ${outcomeText(row)}`
+      : `${row.handledAt.toISOString()} ${row.outcome} by the route ${row.route}, handler version ${row.handlerVersion}`,
   ],
   ["  key", row.key],
   ["  type", row.type],
@@ -137,7 +152,10 @@ function quarantineLine(row: QuarantineRow): string {
 function effectLine(effect: Explanation, advise: Advise): string {
   const { id, destination, openEntries } = effect;
   const [entry] = openEntries;
-  const line = `${showValue(id, 200)} to ${showValue(destination)}: ${stateLine(effect)}`;
+  const labels = labelsOf(effect);
+  const name =
+    isDerivedEffectId(id) && (labels.type ?? labels.key) ? `${short(effectName(id, labels))}, ` : "";
+  const line = `${name}${showValue(id, 200)} to ${showValue(destination)}: ${stateLine(effect)}`;
   return entry === undefined ? line : `${line}: ${advise("quarantine show", { "--": entry })}`;
 }
 

@@ -1,9 +1,10 @@
 import { showValue } from "../../message/show-value.ts";
-import type { KeyExplanation, KeyLine } from "../../operate/explain-key.ts";
+import { keyGaps, type KeyExplanation, type KeyLine } from "../../operate/explain-key.ts";
 import { historyDenied } from "../../operate/show-history.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { printRows, queueName, withRoute, withTenant, type Value } from "./table.ts";
+import { resendTexts } from "../../operate/explain.ts";
 
 /** Prints the list of `inbox explain --key`, and sets the exit code. */
 export function printKey(
@@ -14,9 +15,7 @@ export function printKey(
   const none = `Nothing is stored with the key ${showValue(key, 200)}.`;
   printRows(io, lines, { json, none, cells: withRoute(lines, withTenant(lines, cells)) });
   if (hasMore) io.say("There may be older ones. Raise --limit, or add --tenant or --consumer.");
-  io.say(
-    isHistoryDenied ? historyDenied : "Applied messages keep their key only if their route has a history.",
-  );
+  io.say(isHistoryDenied ? historyDenied : keyGaps);
   if (lines.some(({ entry }) => entry !== undefined)) io.end(exitCodes.foundSomething);
   // A key is usually in only one of many schemas.
   else if (lines.length === 0 && io.manySchemas === undefined) io.end(exitCodes.failed);
@@ -24,7 +23,12 @@ export function printKey(
 
 const cells = (line: KeyLine): Record<string, Value> => ({
   time: line.at,
-  state: [line.state, line.pauses && "paused", line.entry && `entry ${line.entry}`]
+  state: [
+    line.state,
+    line.resend && resendTexts[line.resend],
+    line.pauses && "paused",
+    line.entry && `entry ${line.entry}`,
+  ]
     .filter(Boolean)
     .join(", "),
   queue: queueName(line),

@@ -10,6 +10,7 @@ import { comparable } from "../safe-text.ts";
 import { isLiveSchedule } from "../workers/schedule.ts";
 import { ignoredDigestSql } from "../ledger/ignored.ts";
 import { splitError } from "../../message/error-place.ts";
+import { hideEcho, hideInResponse } from "../../message/hide-echo.ts";
 
 /** An attempt that failed, or any attempt to send an effect. */
 export interface AttemptRow {
@@ -31,7 +32,7 @@ export interface AttemptRow {
   readonly route?: string | undefined;
   /** The status with which the destination answered. */
   readonly status: number | undefined;
-  /** The destination's answer, as text, up to 4 KiB. */
+  /** The destination's answer, as text, up to 4 KiB, without redacted fields. */
   readonly result: string | undefined;
   /** How long it took, in milliseconds, if that was measured. */
   readonly tookMs: number | undefined;
@@ -252,7 +253,7 @@ export const findTraces = (store: StoreCore, name: TraceName, digest: string): P
       ...(ignoredAt && { ignoredAt }),
       requestedAt,
       inBundle,
-      attempts: await Promise.all(attempts.map((attempt) => openAttempt(store, attempt))),
+      attempts: await Promise.all(attempts.map((attempt) => openAttempt(store, attempt, name))),
       waiting,
       quarantined: await openErrors(store, await connection.rows<QuarantineRow>(historySql, [digest])),
       suspectedBy: await connection.rows(suspectsSql, [digest]),
@@ -265,12 +266,17 @@ interface Standing extends LedgerRow, Pick<Traces, "at" | "ignoredAt" | "request
 }
 
 /** An answer can quote the effect, so it is encrypted like an error. */
-async function openAttempt({ sealer }: StoreCore, attempt: AttemptRow): Promise<AttemptRow> {
+async function openAttempt(
+  { sealer, hiddenEcho }: StoreCore,
+  attempt: AttemptRow,
+  { destination }: TraceName,
+): Promise<AttemptRow> {
   const { error, result } = attempt;
+  const hidden = destination === undefined ? undefined : hiddenEcho;
   return {
     ...attempt,
-    ...(error === undefined ? { error } : splitError(await sealer.openText(error))),
-    result: result === undefined ? undefined : await sealer.openText(result),
+    ...(error === undefined ? { error } : splitError(hideEcho(await sealer.openText(error), hidden))),
+    result: result === undefined ? undefined : hideInResponse(await sealer.openText(result), hidden),
   };
 }
 

@@ -1,22 +1,24 @@
 import { onlyValue, query, type StoreCore } from "../connection.ts";
 import { comparable } from "../safe-text.ts";
 import { mostFound, type IdentityFilter, type TraceName } from "./find-traces.ts";
+import { queueColumns, queueOf } from "../queue/queue-name.ts";
 
 /** A scan: an id alone is not a key, and every message would have to write another index. */
 const namesSql = `
-select distinct h.consumer, h.tenant, h.producer, h.message_id as id
+select distinct ${queueColumns("h.consumer")}, h.tenant, h.producer, h.message_id as id
   from inbox.inbox_history h
- where h.message_id = $1::text and not starts_with(h.consumer, '>') and ($2::text is null or h.consumer = $2::text)
+ where h.message_id = $1::text and ($2::text is null or h.consumer = $2::text)
    and ($3::text is null or h.tenant = $3::text) and ($4::text is null or h.producer = $4::text)
- order by 1, 2, 3
+ order by 1, 2, 3, 4
  limit ${mostFound}`;
 
-/** The names of the messages in the history that have this id, at most 50. */
+/** The names of the messages and effects in the history that have this id, at most 50. */
 export const historyNames = (
   store: StoreCore,
   id: string,
-  { consumer, tenant, producer }: IdentityFilter,
-): Promise<readonly TraceName[]> => query(store, namesSql, [id, consumer, tenant, producer].map(comparable));
+  filter: IdentityFilter,
+): Promise<readonly TraceName[]> =>
+  query(store, namesSql, [id, queueOf(filter), filter.tenant, filter.producer].map(comparable));
 
 /** A scan that ends after so many rows. */
 const largerSql = "select exists (select from inbox.inbox_history offset $1::int) as larger";

@@ -54,6 +54,8 @@ export interface ScanOptions {
   readonly bodies?: boolean | undefined;
   /** Whether to include erased rows, or to read only those. They have no key and no type. */
   readonly erased?: boolean | "only" | undefined;
+  /** Also reads the histories of all destinations, unless the filter names a consumer or a destination. */
+  readonly withEffects?: boolean | undefined;
 }
 
 /** The matching rows of a stretch of the history. There may be none. */
@@ -149,14 +151,20 @@ const stepRows = { first: 128, withBodies: 1_024, most: 8_192 };
 export async function* scanHistory<Outcome extends string = HistoryOutcome>(
   store: StoreCore,
   filter: HistoryFilter<NoInfer<Outcome>>,
-  { order, after, bodies = false, erased = false }: ScanOptions = {},
+  { order, after, bodies = false, erased = false, withEffects = false }: ScanOptions = {},
 ): AsyncGenerator<HistoryStep<Outcome>> {
   const isForward = order === "oldest-first";
   const [start, finish, lastDigest] = isForward
     ? ["-infinity", "infinity", "f"]
     : ["infinity", "-infinity", "0"];
   let [time, digest] = after === undefined ? [start, "0".repeat(32)] : cursorParts(after);
-  const routes = (await historySourcesOf(store, filter)).map((one) => `${one.consumer}\u001f${one.source}`);
+  const ofEffects =
+    withEffects && (filter.consumer ?? filter.destination) === undefined
+      ? await effectHistorySources(store)
+      : [];
+  const routes = [...(await historySourcesOf(store, filter)), ...ofEffects].map(
+    (one) => `${one.consumer}\u001f${one.source}`,
+  );
   if (routes.length === 0) return;
   const names = await readRouteNames(store);
   const given = { key: storableKey(filter.key), tenant: filter.tenant || undefined, type: filter.type };
@@ -192,12 +200,12 @@ export async function* scanHistory<Outcome extends string = HistoryOutcome>(
 const messageSql = `
 select ${historyColumns("true")} from inbox.inbox_history h where h.digest = any ($1::text::uuid[]) order by h.handled_at`;
 
-/** All rows of the messages with these digests, oldest first, also erased ones. */
-export async function historyOfMessages(
+/** All rows of the messages or effects with these digests, oldest first, also erased ones. */
+export async function historyOfMessages<Outcome = HistoryOutcome>(
   store: StoreCore,
   digests: readonly string[],
-): Promise<readonly HistoryEntry[]> {
-  const rows = await query<ReadRow>(store, messageSql, [textArray(digests)]);
+): Promise<readonly HistoryEntry<Outcome>[]> {
+  const rows = await query<ReadRow<Outcome>>(store, messageSql, [textArray(digests)]);
   if (rows.length === 0) return [];
   const names = await readRouteNames(store);
   return rows.map((row) => historyEntry(store, names, row));

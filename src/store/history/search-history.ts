@@ -3,6 +3,7 @@ import type { StoreCore } from "../connection.ts";
 import type { Body } from "../sealer.ts";
 import { cursorParts, scanHistory, type HistoryFilter, type ScanOptions } from "./find-history.ts";
 import type { HistoryEntry, HistoryRow, Unreadable } from "./history-row.ts";
+import type { HistoryOutcome } from "./keep.ts";
 
 /** How many messages could not be searched for a text, for each reason. */
 export interface Unsearched {
@@ -17,9 +18,9 @@ export interface Unsearched {
 }
 
 /** What a list of the history has found, and how far it has looked. */
-export interface HistoryPage {
+export interface HistoryPage<Outcome = HistoryOutcome> {
   /** The messages that match. */
-  readonly rows: readonly HistoryRow[];
+  readonly rows: readonly HistoryRow<Outcome>[];
   /** Give it as `after` to continue. `undefined`: the list has reached the end of the history. */
   readonly next: string | undefined;
   /** Set if the time ran out before the page was full: the time in the history up to which the list has looked. */
@@ -30,7 +31,7 @@ export interface HistoryPage {
   readonly unsearched: Unsearched;
 }
 
-export interface SearchOptions extends Pick<ScanOptions, "order" | "after"> {
+export interface SearchOptions extends Pick<ScanOptions, "order" | "after" | "withEffects"> {
   /** The most rows to return. Default: all. */
   readonly limit?: number | undefined;
   /** How long to look, in milliseconds. Default: it reads to the end. */
@@ -57,17 +58,17 @@ export function judgeBody(
 }
 
 /** The rows that match. A `text` matches an id or a key that equals it, and a body in which `textSearch` finds it. */
-export async function searchHistory(
+export async function searchHistory<Outcome extends string = HistoryOutcome>(
   store: StoreCore,
-  { text, ...filter }: HistoryFilter & { readonly text?: string | undefined },
+  { text, ...filter }: HistoryFilter<NoInfer<Outcome>> & { readonly text?: string | undefined },
   { limit = Infinity, withinMs = Infinity, visible = (body) => body, ...scan }: SearchOptions = {},
-): Promise<HistoryPage> {
+): Promise<HistoryPage<Outcome>> {
   const deadline = performance.now() + withinMs;
   const search = text === undefined ? undefined : textSearch(text);
-  const rows: HistoryRow[] = [];
+  const rows: HistoryRow<Outcome>[] = [];
   const unsearched = { keyMissing: 0, damaged: 0, redacted: 0, notText: 0 };
   let searched = 0;
-  const page = (next?: string, stoppedAt?: Date): HistoryPage => ({
+  const page = (next?: string, stoppedAt?: Date): HistoryPage<Outcome> => ({
     rows,
     next,
     stoppedAt,
@@ -75,12 +76,12 @@ export async function searchHistory(
     unsearched,
   });
 
-  async function judge(entry: HistoryEntry): Promise<Verdict> {
+  async function judge(entry: HistoryEntry<Outcome>): Promise<Verdict> {
     if (search === undefined || entry.row.messageId === text || entry.row.key === text) return "found";
     return judgeBody(await entry.open(), search, visible);
   }
 
-  for await (const { entries, next } of scanHistory(store, filter, {
+  for await (const { entries, next } of scanHistory<Outcome>(store, filter, {
     ...scan,
     bodies: search !== undefined,
   })) {

@@ -127,6 +127,12 @@ export function doneCount({ kind, subject, matched, done }: Decision): number | 
   return matched === 0 ? undefined : done;
 }
 
+/** How many a decision has still to reach. A resend that was interrupted never reaches them. */
+export function leftCount({ kind, subject, matched, done, finishedAt }: Decision): number {
+  if (kind === "resend") return Number(subject["matched"]) - Number(subject["queued"]);
+  return finishedAt === undefined ? matched - done : 0;
+}
+
 /** A scan of a table with one row for each decision. */
 const reachedSql = `
 select d.kind, sum(d.done)::float8 as entries from inbox.decision d

@@ -1,9 +1,10 @@
 import { invalidOption } from "../../errors.ts";
 import type { StoreFacts } from "../connection.ts";
 import { queueOf, type QueueFilter } from "../queue/queue-name.ts";
-import { comparable } from "../safe-text.ts";
+import { comparable, safeText } from "../safe-text.ts";
 import type { QuarantineStatus } from "./quarantine-row.ts";
 import { hasRoute } from "../queue/route-names.ts";
+import { textArray } from "../array.ts";
 
 /** Which rows of quarantine. Everything that is given must match. Without a filter: all open rows. */
 export interface QuarantineFilter extends QueueFilter {
@@ -51,7 +52,9 @@ export const matchesFilter = `
    and ($8::text is null or q.message_key = $8::text)
    and ($9::text is null or q.last_failed_at >= $9::text::timestamptz)
    and ($10::text is null or q.last_failed_at < $10::text::timestamptz)
-   and ($11::text is null or strpos(lower(q.error), lower($11::text)) > 0)
+   and ($11::text is null
+        or strpos(lower(coalesce(case when starts_with(q.queue, '>') then regexp_replace(q.error, ($11::text::text[])[2], '', 'i') end, q.error)),
+                  lower(($11::text::text[])[1])) > 0)
    and ($12::text is null or q.status = $12::text)`;
 
 /**
@@ -113,7 +116,7 @@ export const canBeDecided = `${matchesFilter}
 
 /** The parameters of `matchesFilter`. Throws `invalid-option` if it searches encrypted errors, because it would find nothing. */
 export function filterValues(
-  { sealer }: StoreFacts,
+  { sealer, hiddenEcho }: StoreFacts,
   filter: QuarantineFilter,
 ): readonly (string | undefined)[] {
   const { code, group, tenant, producer, messageId, type, key, since, until, text, status = "open" } = filter;
@@ -123,6 +126,11 @@ export function filterValues(
     );
   }
   const what = [queueOf(filter), code, group, tenant, producer, messageId, type, key];
-  const failed = [since?.toISOString(), until?.toISOString(), text, status === "all" ? undefined : status];
-  return [...what, ...failed].map(comparable);
+  // An effect's error is searched only up to its first redacted field. Otherwise the answers would tell what is hidden.
+  const sought =
+    text === undefined
+      ? undefined
+      : textArray([safeText(text, 16_384), ...(hiddenEcho === undefined ? [] : [`${hiddenEcho}.*`])]);
+  const failed = [since?.toISOString(), until?.toISOString()];
+  return [...[...what, ...failed].map(comparable), sought, comparable(status === "all" ? undefined : status)];
 }

@@ -1,6 +1,7 @@
 import type { StoreFacts } from "../connection.ts";
 import { queueColumns } from "../queue/queue-name.ts";
 import { splitError } from "../../message/error-place.ts";
+import { hideEcho } from "../../message/hide-echo.ts";
 
 /**
  * `open`: needs a decision. `retried`: was given back unchanged. `repaired`: was given back with another payload or id.
@@ -80,11 +81,21 @@ export const sourceColumn = "(select s.source from inbox.waiting s where s.posit
 
 /** Decrypts the errors of rows. An error that cannot be decrypted says so in its place. */
 export const openErrors = <Row extends { readonly error?: string | undefined }>(
-  { sealer }: StoreFacts,
+  { sealer, hiddenEcho }: StoreFacts,
   rows: readonly Row[],
 ): Promise<readonly Row[]> =>
   Promise.all(
     rows.map(async (row) =>
-      row.error === undefined ? row : { ...row, ...splitError(await sealer.openText(row.error)) },
+      row.error === undefined
+        ? row
+        : {
+            ...row,
+            ...splitError(
+              hideEcho(
+                await sealer.openText(row.error),
+                "destination" in row && row.destination !== undefined ? hiddenEcho : undefined,
+              ),
+            ),
+          },
     ),
   );

@@ -1,0 +1,108 @@
+import { invalidOption } from "../errors.ts";
+import { showValue } from "../message/show-value.ts";
+import { checkedDecider } from "../operate/decider.ts";
+import { leftOutLines } from "../operate/resend-lines.ts";
+import { carryOutResend, planResend, type ResendFilter } from "../operate/resend.ts";
+import { commandLine, longCommand } from "./command-line.ts";
+import { historyTable } from "./history-table.ts";
+import { timeFields, timeOf } from "./history.ts";
+import { exact, html, type Html } from "./html.ts";
+import { bar, facts, notice, refusal, type Page } from "./page.ts";
+import { hiddenFields } from "./selection.ts";
+import { count, counted } from "./show.ts";
+import { link, type Query, type Visit } from "./visit.ts";
+import { gapNotes } from "./waiting-filter.ts";
+
+const labels = {
+  destination: "Destination",
+  consumer: "Consumer",
+  producer: "Producer",
+  tenant: "Tenant",
+  id: "Id",
+  type: "Type",
+  key: "Key",
+  ...timeFields,
+};
+
+/** The filter in the address. It leaves out what was sent after the preview. */
+function filterIn({ query }: Visit, previewedAt: Date): ResendFilter {
+  const other = [...query.keys()].find((name) => !Object.hasOwn(labels, name));
+  if (other !== undefined) throw invalidOption(`A resend cannot filter by ${showValue(other)}.`);
+  const { destination = "", id, since, until, ...rest }: Query = Object.fromEntries(query);
+  const end = timeOf(until) ?? previewedAt;
+  return {
+    ...rest,
+    destination,
+    messageId: id,
+    since: timeOf(since),
+    until: end < previewedAt ? end : previewedAt,
+  };
+}
+
+/** The preview of a resend, with the form that confirms it. */
+export async function resendPage(
+  visit: Visit,
+  refused?: { readonly alert: Html; readonly why: string },
+): Promise<Page> {
+  const { admin, me, now, store, query } = visit;
+  if (me.may !== "decide")
+    return { ...notice(403, "Resend", "You can read here, but not decide."), tab: "history" };
+  const given: Query = Object.fromEntries(query);
+  const { filter, preview } = await planResend(store, filterIn(visit, now));
+  const { matched } = preview;
+  const { rows } = await admin.listHistory({ ...filter, outcome: "sent", limit: 5, withinMs: 1_000 });
+  const effects = counted(matched, "effect");
+  const flags = { ...given, since: filter.since?.toISOString(), until: filter.until?.toISOString() };
+  const form = html`<form class="panel alone" method="post" action="${link(visit, "resend", given)}">
+${hiddenFields({ matched: String(matched), at: now.toISOString() })}${facts(Object.entries(labels).map(([name, label]) => [label, given[name]] as const))}
+<label>Reason, recorded with your name (${me.name}) <input name="why" value="${exact(refused?.why ?? "")}" required maxlength="4096" autocomplete="off"></label>
+<label>To confirm, type ${matched} <input name="confirm" required inputmode="numeric" autocomplete="off"></label>
+<div class="row"><button class="main">Resend ${effects}</button></div>
+${longCommand(commandLine(visit, ["history", "resend"], { ...flags, "at-most": String(matched), why: "…" }))}</form>`;
+  const title = matched === 0 ? "There is nothing to resend" : `Resend ${effects} to ${filter.destination}`;
+  return {
+    title,
+    tab: "history",
+    body: html`<div class="title"><h1>${title}</h1><p>A relay sends the same bytes again, in each key's order. <a href="${link(visit, "history", given)}">Change the filter</a></p></div>
+${refused?.alert}${gapNotes([...preview.warnings, ...leftOutLines(preview)])}
+${historyTable(visit, bar("The newest that match the filter"), rows)}
+${matched > 0 && form}`,
+  };
+}
+
+/** Carries the form out, unless more effects match than it has shown. */
+export async function decideResend(visit: Visit, form: URLSearchParams): Promise<Page> {
+  const { admin, store, me } = visit;
+  const field = (name: string): string => form.get(name)?.trim() ?? "";
+  const [why, at, atMost] = [field("why"), timeOf(field("at") || undefined), Number(field("matched"))];
+  const refuse = async (text: string, status = 400): Promise<Page> => ({
+    ...(await resendPage(visit, { alert: refusal("Nothing was queued.", text), why })),
+    status,
+  });
+  if (at === undefined || !/^\d{1,9}$/.test(field("matched"))) return refuse("The form is incomplete.");
+  if (why === "") return refuse("Write down the reason first.");
+  if (field("confirm").replaceAll(/\D/g, "") !== String(atMost))
+    return refuse("Type the number of effects to confirm.");
+  const plan = await planResend(store, filterIn(visit, at));
+  const { destination } = plan.filter;
+  // A reload sends the form again, and the same effects match as soon as the relay has sent them.
+  const other = (await admin.decisions(1_000)).find(
+    (one) => one.kind === "resend" && one.subject["destination"] === destination && one.at >= at,
+  );
+  if (other !== undefined)
+    return refuse(
+      `${other.by} has resent effects to this destination since your preview. The preview below is new.`,
+      409,
+    );
+  const { matched } = plan.preview;
+  if (matched > atMost)
+    return refuse(`${count(matched)} match now, not ${count(atMost)}. The preview below is new.`, 409);
+  const result = await carryOutResend(store, plan, checkedDecider({ by: me.name, why }));
+  const title = `Queued ${count(result.queued)} of ${counted(atMost, "effect")}`;
+  return {
+    title,
+    tab: "history",
+    body: html`<div class="title"><h1>${title}</h1><p>A relay sends them to ${destination}. Its rate limit and pauses apply.</p>${gapNotes(leftOutLines(result))}
+<p><a href="${link(visit, "waiting", { destination })}">What still waits</a> · <a href="${link(visit, "decisions")}">Decisions</a></p></div>`,
+  };
+}
