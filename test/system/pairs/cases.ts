@@ -132,7 +132,9 @@ export const usualPairs: readonly Pair[] = pairs.possible.filter(
 
 /** Each event with the README's route and with a broker's, and each event that stores webhooks with a sender that does not repeat. */
 const ordinaryCases: readonly Case[] = [
-  ...eventNames.flatMap((event) => [caseWith(["stripe", event]), caseWith(["source", event])]),
+  ...eventNames
+    .filter((event) => !hasOwnCases(event))
+    .flatMap((event) => [caseWith(["stripe", event]), caseWith(["source", event])]),
   ...(["pause-route", "broken-release", "broken-type", "service-down"] as const).map((event) =>
     caseWith(["github", event]),
   ),

@@ -48,7 +48,17 @@ const weights = {
   "repair-effect": 1,
 } as const;
 
-const placed = ["send", "settle", "migrate", "deploy", "move", "move-back", "pause-parts", "rekey"] as const;
+const placed = [
+  "send",
+  "settle",
+  "migrate",
+  "deploy",
+  "move",
+  "move-back",
+  "pause-parts",
+  "rekey",
+  "resend",
+] as const;
 
 export type StepKind = keyof typeof weights | (typeof placed)[number];
 
@@ -130,7 +140,7 @@ export function planOf(seed: number, release: ReleaseName): Plan {
   const kept = keptHistories.get(seed);
   if (kept !== undefined) {
     const steps = kept.steps.map(([kind, seed], index) => ({ number: index + 1, kind, seed }));
-    const newer = { joined: false, returnsIgnored: false };
+    const newer = { joined: false, returnsIgnored: false, sentHistory: false };
     return { seed, release, setup: { ...setup, ...newer, ...kept.setup }, steps };
   }
   const kinds = chooseKinds(seed, setup);
@@ -149,6 +159,7 @@ export function planOf(seed: number, release: ReleaseName): Plan {
   if (setup.declared && setup.relay === "service" && randomFor(seed, "pause-parts").chance(0.25))
     kinds.push("pause-parts");
   if (setup.encrypted && release === "src" && setup.from === undefined) kinds.push("rekey");
+  if (setup.sentHistory === true) kinds.push("resend");
   return { seed, release, setup, steps: stepsOf(kinds, seed) };
 }
 

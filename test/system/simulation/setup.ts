@@ -67,6 +67,8 @@ export interface Setup {
   readonly declared: boolean;
   /** Whether its routes keep a history, if `keepsHistory` allows it. */
   readonly history: boolean;
+  /** Whether its destinations keep a history. Only if it is declared. */
+  readonly sentHistory?: boolean;
   readonly startService: boolean;
   /** `job`: the service has no relay, and one is started with `untilDrained` now and then. */
   readonly relay: "service" | "job";
@@ -147,6 +149,7 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
   const times = oneOf("times", { none: 7, zoned: 7, zoneless: from === "a35947f0" ? 0 : 1 });
   const relay = chance("relay", 0.2) && current && !declared ? "job" : "service";
   const byType = chance("byType", 0.4) && recent && form !== "batch";
+  const forgets = chance("forgets", 0.6) && times === "zoned" && protect === "ids";
   const knowsEarly =
     byType && outbox !== "around" && waysOfIgnoredCopies({ ways: others, declared }).length > 0;
   return {
@@ -188,9 +191,11 @@ export function chooseSetup(seed: number, release: ReleaseName): Setup {
     archive: chance("archive", 0.3) && tenants.length === 0,
     decodesJson: declared && (from ?? release) === "src" && chance("decodesJson", 0.3),
     sharedKeys: chance("sharedKeys", 0.6) && (from === undefined || since040),
-    forgets: chance("forgets", 0.6) && times === "zoned" && protect === "ids",
+    forgets,
     declared,
     history: chance("history", 0.8) && isSince(release, "e3030e72"),
+    // The check needs the outcomes of effects, which are deleted with their ids.
+    sentHistory: chance("sentHistory", 0.6) && declared && !forgets && (from ?? release) === "src",
     startService: chance("startService", 0.3),
     relay,
     scheduled,

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { seededRandom } from "../../../examples/demo/random.ts";
 import { checkHistory } from "./check/kept-history.ts";
 import { checkSafety } from "./check/safety.ts";
+import { checkSentHistory, sentHistory } from "./check/sent-history.ts";
 import { viewOf } from "./check/view.ts";
 import type { Plan } from "./history.ts";
 import { destinationNames } from "./protocol.ts";
@@ -40,8 +41,10 @@ async function playAndCheck(plan: Plan, stage: Stage): Promise<Journal> {
     // The commit of a killed process may still take a message out of the queue, so the queue is read first.
     const waiting = await waitingIds(world);
     const before = keepsHistory(plan.setup) && world.release.name === "src" && (await remembered(world));
+    const sentBefore = plan.setup.sentHistory === true && (await sentHistory(world));
     const evidence = { ...(await viewOf(world)), waiting };
     checkSafety(evidence);
+    if (sentBefore) checkSentHistory(evidence, sentBefore, await sentHistory(world));
     if (before) checkHistory(evidence, { before, after: await remembered(world) });
   } catch (error) {
     journal.violate("the result can be read", String(error));

@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { checkCleaned, clean, leaveOldRows } from "../world/cleanup.ts";
 import { checkGrowth } from "../oracle/cost.ts";
+import { checkResent } from "../oracle/sent-history.ts";
 import { correct, killCorrection } from "../world/corrections.ts";
 import { askForErasure, erase, eraseAll } from "../world/erasures.ts";
 import type { Run } from "../world/journal.ts";
@@ -110,6 +111,20 @@ export const events = {
     command: (world) => world.operator.untilDone("history", "apply", "--at-most", "9", "--why", "refunds"),
   },
   "cancel-by-filter": { since: "0.9.0", needs: ["effects"], heldBackBy: outages, command: cancelWrongMails },
+  // It gives the destination a history itself, so that it can meet a route's history too.
+  resend: {
+    since: "0.10.0",
+    needs: ["effects"],
+    ownCases: ["stripe", "source"],
+    heldBackBy: outages,
+    prepare: (world) => world.fleet.drain(),
+    command(world) {
+      const inSchema = world.has("many-schemas") ? ["--schema", world.schemas.at(-1)!] : [];
+      const filter = ["--destination", destination, ...inSchema];
+      return world.operator.untilDone("history", "resend", ...filter, "--at-most", "999", "--why", "lost");
+    },
+    finally: checkResent,
+  },
   "failing-destination": {
     needs: ["effects"],
     heldBackBy: [...noResults, "pause-destination", "function"],

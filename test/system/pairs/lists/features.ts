@@ -59,7 +59,15 @@ export const features = {
     shared: { route: { transactions: "shared" } },
     auto: { route: { transactions: "auto" } },
   },
-  history: { "no-history": {}, history: { route: { history: "30d" } } },
+  history: {
+    "no-history": {},
+    history: { route: { history: "30d" } },
+    "sent-history": {
+      since: "0.10.0",
+      needs: ["effects"],
+      ownCases: ["stripe,cancel-by-filter,erasure", "github,many-schemas,failing-destination,rekey"],
+    },
+  },
   values: {
     "plain-values": {},
     "decode-json-values": { route: { decodeJsonValues: true }, since: "0.9.0" },

@@ -7,6 +7,7 @@ import type { World } from "../world/world.ts";
 import { exceptions } from "./exceptions.ts";
 import { isDone, rules, type Breach } from "./history.ts";
 import type { Failure, PromiseName } from "./promises.ts";
+import { checkSentHistory } from "./sent-history.ts";
 
 /** How long something that must happen may stand still. The longest of the product's own waits is half as long. */
 const patienceMs = 60_000;
@@ -225,6 +226,7 @@ export class Oracle {
     for (const rule of rules)
       for (const { promise, detail, about, passers } of rule(this.#world, bookings))
         this.fail(promise, detail, about, passers);
+    if (this.#world.has("sent-history", "resend")) await checkSentHistory(this.#world);
     if (!this.#world.has("history")) return;
     for (const schema of this.#world.schemas) {
       const twice = `select message_id as id from ${schema}.inbox_history group by consumer, source, message_id, fingerprint having count(*) > 1`;

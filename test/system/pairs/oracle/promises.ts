@@ -9,6 +9,8 @@ export type PromiseName =
   | "a correction reaches each message"
   | "the history has each event once"
   | "each effect arrives"
+  | "the history has each ended effect once"
+  | "a resend sends the same again"
   | "work on a key does not overlap"
   | "a key keeps its order"
   | "a request keeps its place"

@@ -87,6 +87,15 @@ export interface Booking extends Pick<Run, "at" | "by">, Pick<Letter, "id" | "ke
   readonly seen: number;
 }
 
+/** An effect that the destination has confirmed. */
+export interface Arrival {
+  readonly id: string;
+  readonly letter: Letter;
+  readonly phase: Phase;
+  /** All that a resend must keep. */
+  readonly whole: string;
+}
+
 /** What a user can see, for `--against`: by subject, and then by the letter's id, or by "" for the whole case. */
 export type Facts = Record<string, Record<string, readonly string[]>>;
 
@@ -104,6 +113,9 @@ export class Journal {
   readonly callbacks: number[] = [];
   /** The ids of the letters whose effect has arrived. */
   readonly effects = new Set<string>();
+  readonly arrivals: Arrival[] = [];
+  /** The ids of the effects that the operator cancels. */
+  readonly wrongMails: string[] = [];
   /** The ids of the letters that the operator has retried from quarantine. */
   readonly retried = new Set<string>();
   readonly spans: { readonly event: EventName; readonly from: number; to: number }[] = [];

@@ -13,6 +13,7 @@ import {
   type RouteContext,
   type Source,
 } from "transactional-inbox";
+import type { Effect } from "transactional-inbox/relay";
 import { eraseFromHandler } from "./erasures.ts";
 import { callMs } from "./gate.ts";
 import { joinedOn, type JoinedClient } from "./joined-client.ts";
@@ -86,7 +87,12 @@ export function consumerOf(world: World, name: string, source?: Source): Consume
     },
     routes: { [release.route]: route },
     destinations: world.has("effects")
-      ? { [destination]: { deliver: (effect) => receive(world, effect.json() as Letter) } }
+      ? {
+          [destination]: {
+            deliver: (effect) => receive(world, effect),
+            ...(world.has("sent-history", "resend") && { history: "30d" }),
+          },
+        }
       : {},
   });
 }
@@ -146,7 +152,9 @@ async function handle(
 }
 
 /** A mail server that is down refuses some mails for good, and quotes the address. */
-async function receive(world: World, { id, marker, version, trait }: Letter) {
+async function receive(world: World, effect: Effect) {
+  const letter = effect.json() as Letter;
+  const { id, marker, version, trait } = letter;
   const { journal } = world;
   if (trait === "refund" && !takesRefunds(world))
     world.oracle.fail("an ignored letter leaves no work", `the effect of ${id} was sent`);
@@ -159,5 +167,7 @@ async function receive(world: World, { id, marker, version, trait }: Letter) {
   if (isDestinationDown && !gate && version % 2 === 0) return refused(error);
   if (isDestinationDown) throw error;
   journal.effects.add(id);
+  const whole = JSON.stringify([effect.digest, effect.key, effect.type, effect.headers, effect.text()]);
+  journal.arrivals.push({ id: effect.id, letter, phase: journal.phase, whole });
   return sent();
 }

@@ -15,8 +15,10 @@ export async function cancelWrongMails(world: World): Promise<void> {
   const tx = (await pool.connect()).on("error", () => undefined);
   try {
     await tx.query("begin");
-    await outbox.sendAll(tx, [mail(), mail(), mail()]);
+    const mails = [mail(), mail(), mail()];
+    await outbox.sendAll(tx, mails);
     await tx.query("commit");
+    world.journal.wrongMails.push(...mails.map(({ id }) => id));
   } finally {
     tx.release();
     await pool.end();

@@ -159,7 +159,9 @@ function checkTimes({ setup: { maxElapsedMs = Infinity }, journal }: View): void
     // The first attempt is recorded before the second call, so the time counts from there.
     const limitMs = Math.min(maxElapsedMs, lifetimeMs);
     if (second === undefined || limitMs === Infinity || retried(journal, name).length > 0) continue;
-    const late = others.filter(({ at }) => at > second.at + limitMs).length;
+    // A resend has its own maxElapsedMs, but the lifetime goes on.
+    const resentAt = journal.resentAt.get(name) ?? Infinity;
+    const late = others.filter(({ at }) => at > second.at + (at > resentAt ? lifetimeMs : limitMs)).length;
     const isKept = late <= callsOnTheirWay + unrecordedAttempts(journal, calls).length;
     journal.expect(
       "no attempt begins after maxElapsedMs or the lifetime",

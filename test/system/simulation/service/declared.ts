@@ -38,8 +38,10 @@ export async function serveDeclared(materials: Materials): Promise<Served> {
 function definitionOf(materials: Materials): ConsumerDefinition {
   const { start, application, pool, orm, options } = materials;
   const { product, setup } = application;
+  const history = setup.sentHistory === true && { history: "90d" };
   const destinations = Object.entries(destinationsOf(product, start, report)).map(
-    ([key, made]) => [key, setup.destinations === "http" ? { via: () => made } : made] as const,
+    ([key, made]) =>
+      [key, { ...(setup.destinations === "http" ? { via: () => made } : made), ...history }] as const,
   );
   return {
     ...options,

@@ -121,6 +121,8 @@ export interface Line {
 export class Journal {
   readonly sent = new Map<string, Sent>();
   readonly calls: Call[] = [];
+  /** When the operator first resent each effect, by its name. */
+  readonly resentAt = new Map<string, number>();
   /** Effects that the application requested itself. */
   readonly requested: EffectBody[] = [];
   /** The messages after which it has named an effect. */

@@ -20,6 +20,7 @@ import { sendPremature } from "./premature.ts";
 import { redrive, sendBacklog, sendBurst } from "./producer.ts";
 import { renameConsumer } from "./rename-consumer.ts";
 import { replayAgain, replayHistory } from "./replay.ts";
+import { resend } from "./resend.ts";
 import { cleanUp, forget, passDays, rotate } from "./retention.ts";
 import { transmitAll } from "./senders.ts";
 import { settle } from "./settle.ts";
@@ -72,6 +73,7 @@ export const actions: Readonly<Record<StepKind, Action>> = {
   advice: followAdvice,
   hurry,
   rekey,
+  resend,
   explain,
   namesake,
   "ignored-copies": sendIgnoredCopies,
