@@ -7,7 +7,7 @@ import { textSearch } from "../../message/text-search.ts";
 import { textArray } from "../array.ts";
 import type { InHand } from "../built-work.ts";
 import { query, transaction, type StoreCore } from "../connection.ts";
-import { scanHistory } from "../history/find-history.ts";
+import { effectHistorySources, scanHistory } from "../history/find-history.ts";
 import type { Unreadable } from "../history/history-row.ts";
 import { comparable } from "../safe-text.ts";
 import { storedBody, type Body, type BodyRow } from "../sealer.ts";
@@ -230,13 +230,18 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
   return { ...found, errors: found.errors.filter(({ error }) => !lockedErrors.has(error)) };
 }
 
-/** Leaves out the effects of other consumers, as `rowsSql` does. */
-const effectHistoriesSql = `
-select substr(r.consumer, 2) as destination, r.source as consumer from inbox.history_routes() r
- where starts_with(r.consumer, '>') and r.source not in (select k.consumer from inbox.retention k where k.consumer not ${among("$1", "text")})`;
+const otherConsumersSql = `select k.consumer from inbox.retention k where k.consumer not ${among("$1", "text")}`;
 
-const effectHistoriesOf = ({ store, names }: Place): Promise<Record<"destination" | "consumer", string>[]> =>
-  query(store, effectHistoriesSql, [textArray(names)]);
+/** Leaves out the effects of other consumers, as `rowsSql` does. */
+async function effectHistoriesOf({
+  store,
+  names,
+}: Place): Promise<Record<"destination" | "consumer", string>[]> {
+  const others = await query<{ readonly consumer: string }>(store, otherConsumersSql, [textArray(names)]);
+  return (await effectHistorySources(store))
+    .filter(({ source }) => !others.some(({ consumer }) => consumer === source))
+    .map(({ consumer: queue, source }) => ({ destination: queue.slice(1), consumer: source }));
+}
 
 async function bodyOf({ sealer }: StoreCore, row: Row): Promise<Body | Unreadable> {
   const owner = { consumer: row.queue, digest: row.owner, identity: row };

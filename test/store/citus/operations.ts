@@ -5,6 +5,7 @@ import { pauseOperations } from "./pause-operations.ts";
 import { peopleOperations } from "./people-operations.ts";
 import { rekeyOperations } from "./rekey-operations.ts";
 import { replayedHistoryOperations } from "./replayed-history-operations.ts";
+import { resendOperations } from "./resend-operations.ts";
 import { routeOperations } from "./route-operations.ts";
 
 /** Every operation that sends SQL. `statements.test.ts` finds statements that none of them sends. */
@@ -17,4 +18,5 @@ export const operations: Operations = {
   ...pauseOperations,
   ...effectOperations,
   ...rekeyOperations,
+  ...resendOperations,
 };

@@ -16,10 +16,10 @@ import { indexesOf, scansThatReadTooMuch, scansWithoutBound } from "./wasteful-s
 const exempt = [
   // These run only when someone asks.
   /^(?:doctor|explain|reconcile|rekey|replay)\//,
-  /^history\/(?:coverage|find-history)\.ts/,
+  /^history\/(?:coverage|destination-history|find-history)\.ts/,
   /^quarantine\/(?:decide|decision|entry-source|may-have-arrived|fate|find-entry|group-history|list-quarantine|open-groups|purge|quarantine-filter|repair|selection)\.ts/,
   /^queue\/(?:count-behind|list-waiting|next-waiting|queue-status|read-bodies|route-status|scan-waiting)\.ts/,
-  /^retention\/(?:erase|erase-found|find-to-erase|kept-by|measure-ledger|set-window)\.ts/,
+  /^retention\/(?:erase|erase-effect-history|erase-found|requested-with|find-to-erase|kept-by|measure-ledger|set-window)\.ts/,
   // These read all rows on purpose: after the clock went back, after a restore, and to begin a new generation.
   /^(?:follow_clock|raise_sequences|rotate)\(/,
   // This lists all pauses, from an index that has nothing else. It runs for people, and when something looks stuck.

@@ -1,0 +1,54 @@
+import { defineConsumer, refused, sent } from "../../../src/index.ts";
+import { downRecipients } from "../../../src/store/stuck/down-recipients.ts";
+import { keepLog } from "../../support/log.ts";
+import type { Operations } from "./message-operations.ts";
+
+const ann = { by: "ann", why: "lost" };
+const partner = { destination: "partner" };
+
+export const resendOperations: Operations = {
+  "find recipients that are down": async ({ store, pool }) => {
+    await pool.query(
+      "insert into breaker (queue, name, version, saved_at, state) values ('>customers', 'acme', 1, now(), $1)",
+      [{ breaker: { inARow: ["0"] } }],
+    );
+    return downRecipients(store, "customers", 1);
+  },
+  "keep effects, resend them, and erase them": async ({ store, schema, pool, admin, column }) => {
+    const consumer = defineConsumer({
+      name: "sender",
+      schema,
+      pool: store.driver.pool as never,
+      logger: keepLog().logger,
+      routes: {
+        orders: {
+          handler(_, { outbox }) {
+            for (const id of ["kept", "forgotten", "cancelled", "refused"])
+              outbox.send({ destination: "partner", id, key: id, json: {} });
+          },
+        },
+      },
+      destinations: {
+        partner: {
+          history: "1d",
+          via: () => ({
+            sendsIdAsKey: true,
+            deliver: async ({ id }) => (id === "refused" ? refused("no") : sent()),
+          }),
+        },
+      },
+    });
+    const order = { tenant: "", producer: "web", id: "order" };
+    await consumer.route("orders").process({ ...order, json: {} });
+    await admin.cancel({ ...partner, producer: "sender", id: "cancelled" }, ann);
+    await consumer.runDue({ timeLimitMs: 120_000 });
+    await admin.decideMany("discard", partner, { ...ann, expected: 1 });
+    const [digest] = await column("select digest_of('>partner', '', 'sender', 'forgotten')");
+    for (const table of ["effect", "attempt", "effect_key"])
+      await pool.query(`delete from ${table} where digest = $1`, [digest]);
+    const { queued } = await admin.resend(partner, ann, { atMost: 2 });
+    await consumer.runDue({ timeLimitMs: 120_000 });
+    await consumer.close();
+    return [queued, (await admin.erase("sender", order, ann)).history];
+  },
+};
