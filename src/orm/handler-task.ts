@@ -29,6 +29,8 @@ export interface Task {
   isRolledBack?: boolean;
   /** Set once a joined client has begun a transaction in it. */
   transaction?: { send(text: string): Promise<unknown> | undefined; readonly isOpen: boolean };
+  /** Prisma's description of the handler's transaction, once a call has needed it. */
+  prismaTransaction?: object | undefined;
   /** The calls of a joined Prisma client in its transaction. */
   calls?: unknown[];
   /** Resolves when the last transaction that a joined client has asked for inside it has ended. */

@@ -34,8 +34,9 @@ export function joinPrisma(given: Client): Client {
     if (isUndone(currentTask()))
       throw new InboxError("transaction-sealed", "This $transaction has been rolled back.");
     // Prisma batches only calls with the same transaction, so a page's `findUnique` never travels with a handler's.
-    const inHandler = ({ run, calls }: Task): unknown => {
-      const transaction = transactionOf(run.ormTransaction as Client);
+    const inHandler = (task: Task): unknown => {
+      const { run, calls } = task;
+      const transaction = (task.prismaTransaction ??= transactionOf(run.ormTransaction as Client));
       if (transaction === undefined) throw run.refuse("joined does not know this version of Prisma.");
       const answer = self._request({ ...request, transaction });
       calls?.push(answer);

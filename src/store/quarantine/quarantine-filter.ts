@@ -4,7 +4,6 @@ import { queueOf, type QueueFilter } from "../queue/queue-name.ts";
 import { comparable, safeText } from "../safe-text.ts";
 import type { QuarantineStatus } from "./quarantine-row.ts";
 import { hasRoute } from "../queue/route-names.ts";
-import { textArray } from "../array.ts";
 
 /** Which rows of quarantine. Everything that is given must match. Without a filter: all open rows. */
 export interface QuarantineFilter extends QueueFilter {
@@ -53,8 +52,8 @@ export const matchesFilter = `
    and ($9::text is null or q.last_failed_at >= $9::text::timestamptz)
    and ($10::text is null or q.last_failed_at < $10::text::timestamptz)
    and ($11::text is null
-        or strpos(lower(coalesce(case when starts_with(q.queue, '>') then regexp_replace(q.error, ($11::text::text[])[2], '', 'i') end, q.error)),
-                  lower(($11::text::text[])[1])) > 0)
+        or strpos(lower(coalesce(case when starts_with(q.queue, '>') then regexp_replace(q.error, $11::text::json ->> 1, '', 'i') end, q.error)),
+                  lower($11::text::json ->> 0)) > 0)
    and ($12::text is null or q.status = $12::text)`;
 
 /**
@@ -130,7 +129,7 @@ export function filterValues(
   const sought =
     text === undefined
       ? undefined
-      : textArray([safeText(text, 16_384), ...(hiddenEcho === undefined ? [] : [`${hiddenEcho}.*`])]);
+      : JSON.stringify([safeText(text, 16_384), ...(hiddenEcho === undefined ? [] : [`${hiddenEcho}.*`])]);
   const failed = [since?.toISOString(), until?.toISOString()];
   return [...[...what, ...failed].map(comparable), sought, comparable(status === "all" ? undefined : status)];
 }
