@@ -266,4 +266,4 @@ export {
 export type { BulkDecision, CarryOnOptions } from "./compat/operate/side.ts";
 export { typeormRepositories } from "./orm/typeorm-repositories.ts";
 export type { ResendFilter, ResendOptions, ResendPreview, Resent } from "./operate/resend.ts";
-export type { EffectOutcome } from "./store/history/destination-history.ts";
+export type { EffectHistoryOutcome } from "./store/history/destination-history.ts";

@@ -70,7 +70,7 @@ import { listPausedParts, type Pausable, type PausedPart } from "../store/queue/
 import { withKnownNames, warnOfNames } from "../options/known-options.ts";
 import { routeStatus, type RouteStatus } from "../store/queue/route-status.ts";
 import { refuseRetryOfRepaired } from "../store/many-schemas/other-repairs.ts";
-import type { EffectOutcome } from "../store/history/destination-history.ts";
+import type { EffectHistoryOutcome } from "../store/history/destination-history.ts";
 import { hidingStore } from "./hiding-store.ts";
 
 export interface AdminOptions extends RedactionOptions {
@@ -224,11 +224,11 @@ export interface Admin extends Added<AdminAdditions> {
 interface AdminAdditions {
   // Both overloads have the same type parameter, so that a mock or a wrapper which only knows messages still compiles.
   /** The effects in the history of a destination, newest first. */
-  listHistory<Outcome extends EffectOutcome>(
+  listHistory<Outcome extends EffectHistoryOutcome>(
     options: EffectHistoryListOptions<Outcome>,
   ): Promise<HistoryPage<Outcome>>;
   /** What routes with the option `history` have applied or ignored, newest first. The page says how far it has looked. `explain` has the payloads. */
-  listHistory<Outcome extends EffectOutcome>(
+  listHistory<Outcome extends EffectHistoryOutcome>(
     options?: HistoryListOptions | EffectHistoryListOptions<Outcome>,
   ): Promise<HistoryPage>;
   /**

@@ -26,7 +26,7 @@ import { effectCauses, type EffectCause } from "./effect-causes.ts";
 import { holdingPauses, type HoldingPause, type PausesOf } from "./holding-pauses.ts";
 import type { ShownBody } from "./show-entry.ts";
 import { transaction } from "../store/connection.ts";
-import { destinationHistories, type EffectOutcome } from "../store/history/destination-history.ts";
+import { destinationHistories, type EffectHistoryOutcome } from "../store/history/destination-history.ts";
 import { resendWaits } from "../store/history/resend-effects.ts";
 
 export { isDerivedEffectId };
@@ -93,7 +93,7 @@ export interface Explanation extends Traces {
   /** Its rows in the history with their payloads, oldest first. There are several if two routes got it, or two payloads had its id. Missing without any. */
   readonly history?: readonly ShownHistory[] | undefined;
   /** For an effect: its rows in the history of its destination, with their payloads, oldest first. Missing without any. */
-  readonly effectHistory?: readonly ShownHistory<EffectOutcome>[] | undefined;
+  readonly effectHistory?: readonly ShownHistory<EffectHistoryOutcome>[] | undefined;
   /** Set while a sent effect is queued again. Its state stays `sent`. */
   readonly resend?: "waiting" | "quarantined" | undefined;
   /** Set if the database role may not read the history. */
@@ -221,7 +221,7 @@ export async function allNames(
 }
 
 async function withEffectHistory(store: Store, redaction: Redaction, one: Explanation): Promise<Explanation> {
-  const entries = await ifAllowed(historyOfMessages<EffectOutcome>(store, [one.digest]));
+  const entries = await ifAllowed(historyOfMessages<EffectHistoryOutcome>(store, [one.digest]));
   if (entries === undefined) return { ...one, historyDenied: true };
   if (entries.length === 0) return one;
   const effectHistory = await Promise.all(entries.map((entry) => showHistory(redaction, entry)));

@@ -16,7 +16,7 @@ import {
   type HistoryListOptions,
 } from "./show-history.ts";
 import { findStored, type StoredFindings } from "./find-stored.ts";
-import { destinationHistories, type EffectOutcome } from "../store/history/destination-history.ts";
+import { destinationHistories, type EffectHistoryOutcome } from "../store/history/destination-history.ts";
 
 /** A message or an effect that was found. */
 export interface Found extends QueueFilter {
@@ -33,7 +33,7 @@ export interface Found extends QueueFilter {
   /** What its route did with it, if it is in the history. */
   readonly outcome?: HistoryRow["outcome"] | undefined;
   /** How an effect has ended, if it is in the history of its destination. */
-  readonly effectOutcome?: EffectOutcome | undefined;
+  readonly effectOutcome?: EffectHistoryOutcome | undefined;
   /** The type of an effect, if that is still known. */
   readonly type?: string | undefined;
   /** The key of an effect, if that is still known. */

@@ -6,7 +6,7 @@ import { transaction, type StoreCore } from "../store/connection.ts";
 import {
   destinationHistories,
   type DestinationHistory,
-  type EffectOutcome,
+  type EffectHistoryOutcome,
 } from "../store/history/destination-history.ts";
 import { scanHistory } from "../store/history/find-history.ts";
 import type { HistoryRow } from "../store/history/history-row.ts";
@@ -106,8 +106,8 @@ const noAnswers = (): Record<ResendAnswer, number> => ({
 async function* sentEffects(
   store: StoreCore,
   filter: ResendFilter,
-): AsyncGenerator<readonly HistoryRow<EffectOutcome>[]> {
-  const steps = scanHistory<EffectOutcome>(
+): AsyncGenerator<readonly HistoryRow<EffectHistoryOutcome>[]> {
+  const steps = scanHistory<EffectHistoryOutcome>(
     store,
     { ...filter, outcome: "sent" },
     { order: "oldest-first", erased: true },

@@ -12,7 +12,7 @@ import type { Redaction } from "./redact.ts";
 import type { ShownBody } from "./show-entry.ts";
 import { comparable, showPayload } from "./shown-body.ts";
 import { emptyRangeText } from "./typed-input.ts";
-import type { EffectOutcome } from "../store/history/destination-history.ts";
+import type { EffectHistoryOutcome } from "../store/history/destination-history.ts";
 import type { HistoryOutcome } from "../store/history/keep.ts";
 import type { TraceName } from "../store/explain/find-traces.ts";
 
@@ -29,13 +29,15 @@ export interface HistoryListOptions<Outcome = HistoryOutcome> extends HistoryFil
 }
 
 /** Which effects of a destination's history to list. */
-export interface EffectHistoryListOptions<Outcome = EffectOutcome> extends HistoryListOptions<Outcome> {
+export interface EffectHistoryListOptions<
+  Outcome = EffectHistoryOutcome,
+> extends HistoryListOptions<Outcome> {
   /** The destination's name. */
   readonly destination: string;
 }
 
 /** The outcome of a message or an effect. */
-export type AnyOutcome = HistoryOutcome | EffectOutcome;
+export type AnyOutcome = HistoryOutcome | EffectHistoryOutcome;
 
 /** The outcomes in the history of a destination, or without one, in those of routes. */
 export const outcomesOf = (destination: string | undefined): readonly AnyOutcome[] =>

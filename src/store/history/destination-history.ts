@@ -4,7 +4,7 @@ import { query, type Connection, type StoreCore } from "../connection.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
 
 /** How an effect in a history has ended. `discarded`: someone has given it up in quarantine. */
-export type EffectOutcome = "sent" | "cancelled" | "discarded" | "expired";
+export type EffectHistoryOutcome = "sent" | "cancelled" | "discarded" | "expired";
 
 /** What a declared consumer says about the histories of its destinations. */
 export interface DeclaredHistories {

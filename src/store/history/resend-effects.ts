@@ -1,7 +1,7 @@
 import { hexArray, textArray } from "../array.ts";
 import { onlyValue, type Connection } from "../connection.ts";
 import { keyDigestsOf } from "../effects/shared-ids.ts";
-import type { EffectOutcome } from "./destination-history.ts";
+import type { EffectHistoryOutcome } from "./destination-history.ts";
 import type { HistoryRow } from "./history-row.ts";
 
 /** The `source` of an effect that waits to be sent again. */
@@ -25,7 +25,7 @@ interface Resending {
 /** Queues effects of one destination again, in this order, and resolves with the answer for each. Bodies are copied as they are stored. */
 export async function resendEffects(
   tx: Connection,
-  rows: readonly HistoryRow<EffectOutcome>[],
+  rows: readonly HistoryRow<EffectHistoryOutcome>[],
   { destination, countedAt, isDryRun }: Resending,
 ): Promise<readonly ResendAnswer[]> {
   const named = isDryRun
