@@ -23,7 +23,7 @@ const resend: BulkCommand = {
   table: "inbox_history",
   traffic: { payload: "{}" },
   async fill({ pool, rows }) {
-    await pool.query("select declare_history('>partner', 'shop', $1, true)", [30 * 86_400_000]);
+    await pool.query("select declare_history('>partner', 'shop', $1, 'shop', true)", [30 * 86_400_000]);
     await pool.query(fillSql, [rows]);
   },
   args: (rows) => ["history", "resend", "--destination", "partner", "--at-most", String(rows)],

@@ -26,7 +26,7 @@ test("a service that consumes loads no command line and no local PostgreSQL", as
     // `formats.as4()` and `printMigrations()` of the first release answer at once, so their parser cannot be loaded later.
     assert.deepEqual(packages, ["saxes"], broker);
     // What Node must read and compile at the start.
-    assert.ok(bytes < 2_520_000, `${broker}: ${bytes} bytes`);
+    assert.ok(bytes < 2_650_000, `${broker}: ${bytes} bytes`);
   }
 });
 

@@ -83,7 +83,11 @@ async function makeParts(definition: ConsumerDefinition, setup: Setup): Promise<
     payloadKeys,
     prepare,
     connectTimeoutMs,
-    [ownHistories]: { consumer: name, windows: destinationWindows(log, destinations) },
+    [ownHistories]: {
+      consumer: name,
+      producer: definition.outbox?.producer ?? name,
+      windows: destinationWindows(log, destinations),
+    },
     [ownRoutes]: named.flatMap(({ name: route, names }) =>
       names.map((source) => ({ consumer: name, source, route })),
     ),

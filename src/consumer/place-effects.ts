@@ -45,7 +45,12 @@ export function placeEffects(definition: ConsumerDefinition): PlaceEffects {
   async function beginHistory(tx: Tx, store: StoreFacts, destination: string): Promise<void> {
     const ms = destinationWindow((destinations[destination] as { readonly history?: string }).history);
     if (ms !== undefined)
-      await tx.query(inSchema(declareSql, store.schema), [destinationQueue(destination), name, String(ms)]);
+      await tx.query(inSchema(declareSql, store.schema), [
+        destinationQueue(destination),
+        name,
+        String(ms),
+        definition.outbox?.producer ?? name,
+      ]);
   }
 
   return async (tx, all, caller) => {

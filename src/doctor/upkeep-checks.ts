@@ -12,7 +12,7 @@ const forecastMs = 30 * 86_400_000;
 /** What makes the inbox slower with time, or does harm one day. */
 export const upkeepChecks = {
   "erasure-incomplete": ({ histories }) => {
-    const missed = histories.filter(({ missedErasureAt }) => missedErasureAt !== undefined);
+    const missed = histories.filter((one) => one.missedErasureAt !== undefined && !one.hasErasedSince);
     return ifAny([...new Set(missed.map(({ destination }) => showValue(destination)))], (list) => ({
       problem: `An earlier release erased data at ${missed[0]!.missedErasureAt!.toISOString()}, and did not search the history of ${list}.`,
       why: "That history may still hold the data, and a resend would send it again.",

@@ -22,6 +22,7 @@ import {
 } from "../store/retention/find-to-erase.ts";
 import { unnamedEntries } from "../store/retention/kept-by.ts";
 import { checkedDecider } from "./decider.ts";
+import { keptEffects } from "../store/retention/erase-effect-history.ts";
 import { requestedWith } from "../store/retention/requested-with.ts";
 
 export interface EraseMatchingOptions {
@@ -43,6 +44,8 @@ export interface EraseUnsearched {
   readonly notText: number;
   /** How many deliveries in quarantine have no id, so that their key and tenant are unknown. A search for a text alone reads them. */
   readonly withoutId: number;
+  /** How many effects in a history may belong to a match or to another message, because both shared a transaction. Missing if none. */
+  readonly sharedEffects?: number;
   /** The schemas whose history the database role may not read and update. */
   readonly histories: readonly string[];
   /** The other consumers in these schemas, such as an archive. */
@@ -101,7 +104,7 @@ export async function planErase(
   const atHome = stores.find(({ schema }) => schema === homeName) ?? home?.store;
   const places: [Place, Matches][] = [];
   const [consumers, histories] = [new Set<string>(), [] as string[]];
-  let [matched, withoutId] = [0, 0];
+  let [matched, withoutId, sharedEffects] = [0, 0, 0];
   let otherSchemas = home !== undefined && [homeName, ...home.others].some((one) => !schemas.includes(one));
   for (const store of new Set(atHome === undefined ? stores : [atHome, ...stores])) {
     const isWhole = stores.includes(store);
@@ -123,6 +126,7 @@ export async function planErase(
     const found = await findToErase(place, search);
     places.push([place, found]);
     matched += await countMatches(store, found);
+    if (reachesHistory) sharedEffects += await countSharedEffects(store, found);
     if (isHome && tenant === undefined) otherSchemas = true;
     if (!reachesHistory) histories.push(store.schema);
     if (!isWhole) continue;
@@ -132,9 +136,26 @@ export async function planErase(
         withoutId += (await unnamedEntries(store, name)).filter((id) => !found.messages.has(id)).length;
   }
   const unreadable = sum(places.map(([, found]) => found.unreadable));
-  const unsearched = { ...unreadable, withoutId, histories, consumers: [...consumers].sort(), otherSchemas };
+  const unsearched = {
+    ...unreadable,
+    ...(sharedEffects > 0 && { sharedEffects }),
+    withoutId,
+    histories,
+    consumers: [...consumers].sort(),
+    otherSchemas,
+  };
   return { consumer, search, places, matched, unsearched };
 }
+
+/** An effect with its own id is tied to its message only by their transaction. */
+const countSharedEffects = (store: StoreCore, { messages, effects }: Matches): Promise<number> =>
+  transaction(store, async (tx) => {
+    const shared = async (): Promise<string[]> =>
+      (await requestedWith(tx, digestsOf([...messages.values()]))).flatMap((one) =>
+        one.isShared ? one.effects : [],
+      );
+    return (await keptEffects(tx, shared)).filter((digest) => !effects.has(digest)).length;
+  });
 
 /** An effect or an error of a message that matches is a part of that message. */
 async function countMatches(store: StoreCore, { messages, effects, errors }: Matches): Promise<number> {
@@ -180,8 +201,9 @@ export async function carryOutErase(
     if (!dryRun) await stored.eraseMentions(place, search);
     staying.push(await stored.countStaying(place, search));
   }
-  const { keyMissing, damaged, notText, withoutId, histories } = unsearched;
-  const isComplete = left.size + keyMissing + damaged + notText + withoutId + histories.length === 0;
+  const { keyMissing, damaged, notText, withoutId, sharedEffects = 0, histories } = unsearched;
+  const isComplete =
+    left.size + keyMissing + damaged + notText + withoutId + sharedEffects + histories.length === 0;
   return {
     matched,
     erased: sum(erased),

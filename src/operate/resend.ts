@@ -90,6 +90,7 @@ const filterNames: OptionNames<ResendFilter> = {
 const risks = [
   "The receiver gets these old events after newer ones. If it keeps the last state that it got, that state will be out of date.",
   "Each effect keeps its id and idempotency key. A provider that has forgotten the key will act again, for example by charging a card.",
+  "They share their keys with live effects. If the receiver refuses one, later effects of its key may wait until you discard it.",
 ];
 
 const partSize = 1_000;
@@ -123,9 +124,8 @@ async function* sentEffects(
 export async function planResend(store: StoreCore, given: ResendFilter): Promise<ResendPlan> {
   checkFilter(given);
   const { destination, consumer } = given;
-  const histories = (await destinationHistories(store)).filter(
-    (one) => one.destination === destination && (consumer ?? one.consumer) === one.consumer,
-  );
+  const all = (await destinationHistories(store)).filter((one) => one.destination === destination);
+  const histories = all.filter((one) => (consumer ?? one.consumer) === one.consumer);
   if (histories.length === 0)
     throw invalidOption(
       `The destination ${showValue(destination)} has no history. It keeps its effects once you give it the option history, such as history: "30d".`,
@@ -141,6 +141,10 @@ export async function planResend(store: StoreCore, given: ResendFilter): Promise
       counts[answer]++;
   const { queued: matched, ...leftOut } = counts;
   const warnings = [...risks, ...histories.flatMap((history) => gapsOf(history, filter))];
+  for (const other of all.filter((one) => !histories.includes(one)))
+    warnings.push(
+      `The consumer ${showValue(other.consumer)} has its own history of this destination, which is left out.`,
+    );
   if (matched > 0 && leftOut.waiting > 0)
     warnings.push(
       "An earlier resend is still waiting. These effects are sent after it, even if they are older.",

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { effectResults, refused, sent } from "../../src/index.ts";
+import { defineConsumer, effectResults, refused, sent } from "../../src/index.ts";
 import { gate } from "../support/wait.ts";
 import { ann, partner, payloadKeys, sendingShop } from "./sending.ts";
 
@@ -71,11 +71,12 @@ test("a sent effect stays sent while its resend waits, is in hand, is in quarant
       "already-sent",
     ]);
     assert.deepEqual([await results(), await kept()], [before, ["a sent"]]);
+    assert.equal((await resend()).leftOut.waiting, 1, "Only a person stops a resend.");
+    assert.equal(await admin.cancel(named("a"), ann), "already-sent");
+    assert.deepEqual(await results(), before);
   }
   await resend();
   await staysSent();
-  await resend();
-  assert.equal(await admin.cancel(named("a"), ann), "already-sent");
   await relay();
   assert.equal(arrived.length, 1);
 
@@ -152,4 +153,54 @@ test("each consumer of a destination decides about its own history, whichever re
   assert.deepEqual(await kept(), ["shop-0 sent", "shop-1 sent"]);
   assert.match((await resend()).warnings.join(), /turned off/);
   await assert.rejects(resend({ consumer: "billing" }), /has no history/);
+});
+
+test("a history follows its consumer's producer, and an erasure finds an effect in another consumer's history", async (t) => {
+  const { ask, relay, open, admin, kept } = await sendingShop(t, { outbox: { producer: "billing" } });
+  const billing = open({ name: "billing", outbox: { producer: "accounts" } }, { history: undefined });
+  await ask({ id: "own" });
+  await billing.ask({ id: "unclaimed", json: "jane" });
+  await relay();
+  await billing.ask({ id: "claimed" });
+  await billing.relay();
+  assert.deepEqual((await kept()).sort(), ["own sent", "unclaimed sent"]);
+  await admin.eraseMatching("billing", { text: "jane" }, ann, { atMost: 1 });
+  assert.deepEqual(await kept(), ["own sent"]);
+});
+
+test("an erasure of a named effect leaves another tenant's effect with that id", async (t) => {
+  const { consumer, relay, admin } = await sendingShop(t);
+  const order = (tenant: string) => ({ tenant, producer: "web", id: "1" });
+  for (const tenant of "ab")
+    await consumer.route("orders").process({ ...order(tenant), json: [{ id: "receipt" }] });
+  await relay();
+  await admin.erase("shop", order("a"), ann, { effects: [{ ...partner, id: "receipt" }] });
+  assert.deepEqual(
+    (await admin.listHistory(partner)).rows.map(({ tenant }) => tenant),
+    ["b"],
+  );
+});
+
+test("an erasure is not complete if it cannot tell whose an effect of a shared transaction is", async (t) => {
+  const { options, closing, admin } = await sendingShop(t);
+  const consumer = closing(
+    defineConsumer({
+      ...options,
+      routes: {
+        orders: {
+          history: "1d",
+          lanes: 1,
+          handleBatch: (all, { outbox }) =>
+            all.forEach(({ id }) => outbox.send({ destination: "partner", id, json: {} })),
+        },
+      },
+      destinations: { partner: { history: "1d", deliver: () => sent() } },
+    }),
+  );
+  await consumer
+    .route("orders")
+    .processBatch([..."abcdefgh"].map((id) => ({ producer: "web", id, key: id, json: {} })));
+  await consumer.runDue({ timeLimitMs: 120_000 });
+  const { isComplete, unsearched } = await admin.eraseMatching("shop", { key: "f" }, ann, { atMost: 1 });
+  assert.deepEqual([isComplete, unsearched.sharedEffects! > 1], [false, true]);
 });

@@ -61,6 +61,10 @@ function otherLines({ unsearched, staying }: ErasedMatching): readonly string[] 
   const { keyMissing, damaged, notText, withoutId, histories, consumers, otherSchemas } = unsearched;
   const lines = [
     [
+      unsearched.sharedEffects ?? 0,
+      "Not erased: effects in a history whose transaction these messages shared with others. Give --text the id of each that is this customer's",
+    ],
+    [
       keyMissing,
       "Not searched: encrypted bodies and errors whose key is missing. Give it with --module or --config",
     ],

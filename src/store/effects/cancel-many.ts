@@ -44,7 +44,7 @@ select replace(f.digest::text, '-', '') as digest, f.position::text as "position
 
 /** The function finds its rows by primary keys and attempt_digest. */
 const cancelSql = `
-select inbox.cancel_by(null, $1::text, e.digest, null, $3::text) as answer
+select inbox.cancel_by(null, $1::text, e.digest, null, $3::text, true) as answer
   from unnest($2::text::uuid[]) with ordinality as e (digest, n) order by e.n`;
 
 /** Otherwise PostgreSQL plans four statements of the function again for each effect, which takes about as long as all its other work. */

@@ -34,13 +34,14 @@ export interface ChangeIn {
   readonly proof?: string | undefined;
   /** The message whose handler makes the change: a digest that all versions of its consumer share, and its own. */
   readonly cause?: { readonly shared: string; readonly own: string } | undefined;
-  /** Who cancels, for the history. Default: the effect's producer. */
+  /** The person who cancels. Without one, the history names the effect's producer. */
   readonly by?: string | undefined;
   query(text: string, values: readonly unknown[]): Promise<{ readonly rows: readonly unknown[] }>;
 }
 
 /** By primary keys and attempt_digest. */
-const cancelSql = "select inbox.cancel_by($1::text, $2::text, $3::text::uuid, $4::text, $5::text) as answer";
+const cancelSql =
+  "select inbox.cancel_by($1::text, $2::text, $3::text::uuid, $4::text, $5::text, $6::text::boolean) as answer";
 
 /** The same. */
 const replaceSql = `
@@ -62,6 +63,7 @@ export async function cancelEffect(tx: ChangeIn, effect: EffectAddress): Promise
   const { rows } = await tx.query(inSchema(cancelSql, tx.store.schema), [
     ...addressValues(tx, effect),
     safeText(tx.by ?? effect.producer, 256),
+    String(tx.by !== undefined),
   ]);
   return answerIn(rows, cancelAnswers);
 }

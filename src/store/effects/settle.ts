@@ -47,7 +47,7 @@ const settling = stated(
   "settled",
   6,
   `
-       inbox.settle(inbox.declare_history($1::text, $19::text, $20::text::bigint, true),
+       inbox.settle(inbox.declare_history($1::text, $19::text, $20::text::bigint, $21::text, true),
                     $2::text::smallint[], $3::text::bigint[], $4::text::smallint[],
                     $5::text::bigint[], $6::text::bigint[], $7::text::text[], $8::text::boolean[], $9::text::bigint[],
                     $10::text::boolean[], $11::text::text[], $12::text::text[], $13::text::text[], $14::text::integer[],
@@ -91,6 +91,7 @@ export async function settle(
     nullableTextArray(texts.map(({ shape }) => shape)),
     store.histories?.consumer,
     store.histories?.windows.get(destination)?.toString(),
+    store.histories?.producer,
   ];
   return exceptionList(settling.exceptions(await queryCommitted(store, settling.sql, values), values));
 }

@@ -9,6 +9,8 @@ export type EffectHistoryOutcome = "sent" | "cancelled" | "discarded" | "expired
 /** What a declared consumer says about the histories of its destinations. */
 export interface DeclaredHistories {
   readonly consumer: string;
+  /** The producer of its effects. */
+  readonly producer: string;
   /** For each destination with a history, how long that is kept, in milliseconds. */
   readonly windows: ReadonlyMap<string, number>;
 }
@@ -17,7 +19,8 @@ export interface DeclaredHistories {
 export const ownHistories: unique symbol = Symbol.for("transactional-inbox.own-histories") as never;
 
 /** Begins the history of the queue `$1` for the consumer `$2` with a window of `$3` milliseconds, unless it was declared before. */
-export const declareSql = "select inbox.declare_history($1::text, $2::text, $3::text::bigint, false)";
+export const declareSql =
+  "select inbox.declare_history($1::text, $2::text, $3::text::bigint, $4::text, false)";
 
 /** Whether an error says that this connection may only read. */
 const isReadOnly = (error: unknown): boolean => hasCode(error, "42501") || hasCode(error, "25006");
@@ -28,11 +31,11 @@ const isReadOnly = (error: unknown): boolean => hasCode(error, "42501") || hasCo
  */
 export async function beginHistories(
   connection: Connection,
-  { consumer, windows }: DeclaredHistories,
+  { consumer, producer, windows }: DeclaredHistories,
 ): Promise<void> {
   for (const [destination, ms] of windows)
     await connection
-      .rows(declareSql, [destinationQueue(destination), consumer, String(ms)])
+      .rows(declareSql, [destinationQueue(destination), consumer, String(ms), producer])
       .catch((error: unknown) => {
         // After a serialization failure, another process has just done the same.
         if (!isReadOnly(error) && !hasCode(error, "40001")) throw error;
@@ -49,16 +52,19 @@ export interface DestinationHistory {
   readonly changedAt: Date;
   /** The time of the newest effect that the cleanup has deleted from it. */
   readonly deletedTo: Date | undefined;
-  /** When a release before 0.10.0 last erased something without looking here, unless a later release has erased since. */
+  /** When a release before 0.10.0 last erased something without looking here. */
   readonly missedErasureAt: Date | undefined;
+  /** Whether a later release has erased something since, which may have been a repeat of that. */
+  readonly hasErasedSince: boolean | undefined;
 }
 
 /** Scans of small tables, and `inbox_history_time`. */
 const historiesSql = `
 select d.route as destination, d.source as consumer, d.keeps_effects as "isOn", d.history_since as "changedAt",
        d.history_deleted_to as "deletedTo",
-       (select e.decided_at from (select e.* from inbox.decision e where e.kind = 'erase' order by e.id desc limit 1) e
-         where not e.knows_effect_history
+       (select e.knows_effect_history from inbox.decision e where e.kind = 'erase' order by e.id desc limit 1) as "hasErasedSince",
+       (select max(e.decided_at) from inbox.decision e
+         where e.kind = 'erase' and not e.knows_effect_history
            and e.decided_at > (select min(h.handled_at) from inbox.inbox_history h where h.consumer = d.consumer and h.source = d.source))
          as "missedErasureAt"
   from inbox.declared_route d

@@ -1,4 +1,4 @@
-// The statements take the first four values of `effectValues` in erase.ts.
+// The statements take `historyValues` in erase.ts.
 import { hexArray } from "../array.ts";
 import type { Connection } from "../connection.ts";
 
@@ -6,7 +6,7 @@ import type { Connection } from "../connection.ts";
 const isTarget = `
        h.consumer >= '>' and h.consumer < '?' and h.headers is not null
    and (left(h.message_id, 33) in (select d || '-' from unnest($1::text::text[]) d) or h.digest in (select unnest($4::text::uuid[]))
-        or (h.consumer, h.message_id) in (select * from unnest($2::text::text[], $3::text::text[])))`;
+        or (h.consumer, h.message_id) in (select * from unnest($2::text::text[], $3::text::text[])) and h.tenant in ('', $5::text))`;
 
 const lockSql = `select from inbox.inbox_history h where ${isTarget} order by h.digest for update`;
 
@@ -28,9 +28,9 @@ const anySql = "select from inbox.history_routes() r where starts_with(r.consume
 
 /** By primary key. */
 const keptSql =
-  "select replace(h.digest::text, '-', '') as digest from inbox.inbox_history h where h.digest = any ($1::text::uuid[])";
+  "select replace(h.digest::text, '-', '') as digest from inbox.inbox_history h where h.digest = any ($1::text::uuid[]) and h.headers is not null and h.message_id !~ '^[0-9a-f]{32}-[0-9]+$'";
 
-/** Resolves with those of some effects that are in a history. `find` is called only if a destination has one. */
+/** Resolves with those of some effects that have their own ids, and a body in a history. `find` is called only if a destination has one. */
 export async function keptEffects(
   tx: Connection,
   find: () => Promise<readonly string[]>,

@@ -223,7 +223,14 @@ async function eraseIn(
   const requested = async (): Promise<string[]> =>
     (await requestedWith(connection, [...digests])).flatMap((one) => (one.isShared ? [] : one.effects));
   const inHistory = reachesHistory ? await keptEffects(connection, requested) : [];
-  const targets = { digests: [...digests], entries: [], effects: inHistory, named: effects, reachesHistory };
+  const targets = {
+    digests: [...digests],
+    entries: [],
+    effects: inHistory,
+    named: effects,
+    tenant: identity.tenant,
+    reachesHistory,
+  };
   const locked = await lockTargets(connection, targets);
   const known = await connection.rows(knownSql, [digest]);
   const kept = reachesHistory ? await connection.rows(keptSql, [digest]) : [];
@@ -263,6 +270,8 @@ export interface Targets {
   /** The digests of effects, besides those whose ids follow from the messages. */
   readonly effects: readonly string[];
   readonly named: readonly ErasedEffect[];
+  /** The tenant of the message that has requested the named effects. Other tenants may use the same ids. */
+  readonly tenant?: string;
   /**
    * Ignored events that a vendor has given one id keep that id in the history. If this is set, only those with these digests and
    * fingerprint modes are erased.
@@ -290,7 +299,7 @@ export async function unsentEffects(
   connection: Connection,
   targets: Targets & { readonly reachesHistory: boolean },
 ): Promise<readonly UnsentEffect[]> {
-  if (targets.reachesHistory) await lockEffectHistory(connection, effectValues(targets));
+  if (targets.reachesHistory) await lockEffectHistory(connection, historyValues(targets));
   return connection.rows(unsentSql, effectValues(targets));
 }
 
@@ -303,6 +312,11 @@ const effectValues = ({ digests, named, effects }: Targets): readonly string[] =
   textArray(named.map(({ destination }) => destinationQueue(destination))),
   textArray(named.map(({ id }) => id)),
   hexArray(effects),
+];
+
+const historyValues = (targets: Targets): readonly string[] => [
+  ...effectValues(targets),
+  targets.tenant ?? "",
 ];
 
 /** Discards those of the locked messages that are not processed yet, and erases all of them. None of their effects may be unsent. */
@@ -331,7 +345,7 @@ export async function eraseLocked(
   const inHistory = hexArray([...digests, ...(ignored ?? []).map((name) => name.slice(0, 32))]);
   const history = targets.reachesHistory
     ? (await count(eraseHistorySql, [inHistory, ignored && textArray(ignored), hexArray(digests)])) +
-      (await eraseEffectHistory(connection, named))
+      (await eraseEffectHistory(connection, historyValues(targets)))
     : 0;
   return {
     bodies: await count(eraseBodiesSql, [positionsOf(bodies)]),

@@ -8,7 +8,7 @@ import { textArray } from "../array.ts";
 import type { InHand } from "../built-work.ts";
 import { query, transaction, type StoreCore } from "../connection.ts";
 import { effectHistorySources, scanHistory } from "../history/find-history.ts";
-import type { Unreadable } from "../history/history-row.ts";
+import type { HistoryEntry, Unreadable } from "../history/history-row.ts";
 import { comparable } from "../safe-text.ts";
 import { storedBody, type Body, type BodyRow } from "../sealer.ts";
 import { among, hexOf } from "./erase.ts";
@@ -218,13 +218,12 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
           add(digest, { queue, digest, id, copies: copiesOf({ ...entry.row, id }) });
         else found.messages.set(digest + mode, { queue, digest: undefined, ignored: digest + mode, id });
       }
-  for (const history of place.reachesHistory && place.isWhole ? await effectHistoriesOf(place) : [])
-    for await (const { entries } of scanHistory(store, { ...history, key, tenant }, { bodies: !!search }))
-      for (const entry of entries) {
-        const { digest, messageId: id } = entry.row;
-        if (await matches({ id, key: entry.row.key }, () => entry.open()))
-          found.effects.set(digest, { queue: destinationQueue(history.destination), digest, id });
-      }
+  if (place.reachesHistory && place.isWhole)
+    for await (const entry of effectsInHistories(place, { text, key, tenant })) {
+      const { digest, destination, messageId: id } = entry.row;
+      if (await matches({ id, key: entry.row.key }, () => entry.open()))
+        found.effects.set(digest, { queue: destinationQueue(destination!), digest, id });
+    }
   for (const { error, of } of found.errors)
     if (lockedErrors.has(error) && !found.messages.has(of)) found.inHand.add(lockedErrors.get(error)!);
   return { ...found, errors: found.errors.filter(({ error }) => !lockedErrors.has(error)) };
@@ -232,15 +231,20 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
 
 const otherConsumersSql = `select k.consumer from inbox.retention k where k.consumer not ${among("$1", "text")}`;
 
-/** Leaves out the effects of other consumers, as `rowsSql` does. */
-async function effectHistoriesOf({
-  store,
-  names,
-}: Place): Promise<Record<"destination" | "consumer", string>[]> {
-  const others = await query<{ readonly consumer: string }>(store, otherConsumersSql, [textArray(names)]);
-  return (await effectHistorySources(store))
-    .filter(({ source }) => !others.some(({ consumer }) => consumer === source))
-    .map(({ consumer: queue, source }) => ({ destination: queue.slice(1), consumer: source }));
+/** Yields the effects in the histories of destinations. It leaves out those of other consumers, as `rowsSql` does. */
+async function* effectsInHistories(
+  { store, names }: Place,
+  { text, ...filter }: EraseSearch,
+): AsyncGenerator<HistoryEntry> {
+  const rows = await query<{ readonly consumer: string }>(store, otherConsumersSql, [textArray(names)]);
+  const others = new Set(rows.map(({ consumer }) => consumer));
+  for (const queue of new Set((await effectHistorySources(store)).map(({ consumer }) => consumer)))
+    for await (const { entries } of scanHistory(
+      store,
+      { ...filter, destination: queue.slice(1) },
+      { bodies: text !== undefined },
+    ))
+      yield* entries.filter(({ row }) => names.includes(row.consumer) || !others.has(row.producer));
 }
 
 async function bodyOf({ sealer }: StoreCore, row: Row): Promise<Body | Unreadable> {

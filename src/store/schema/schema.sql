@@ -154,6 +154,8 @@ create table inbox.declared_route (
   turns_away boolean,
   -- Set if the row is about a destination, named as in inbox_history: whether effects enter its history now.
   keeps_effects boolean,
+  -- For a destination: the producer of the effects of its consumer.
+  producer text collate "C",
   constraint declared_route_pkey PRIMARY KEY (consumer, source)
 ) with (fillfactor=50);
 

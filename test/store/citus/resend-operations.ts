@@ -1,4 +1,5 @@
 import { defineConsumer, refused, sent } from "../../../src/index.ts";
+import { knownEffects } from "../../../src/store/effects/known-effects.ts";
 import { downRecipients } from "../../../src/store/stuck/down-recipients.ts";
 import { keepLog } from "../../support/log.ts";
 import type { Operations } from "./message-operations.ts";
@@ -7,6 +8,8 @@ const ann = { by: "ann", why: "lost" };
 const partner = { destination: "partner" };
 
 export const resendOperations: Operations = {
+  "find effects that were requested before": ({ pool, schema }) =>
+    knownEffects(pool as never, schema, [{ digest: "0".repeat(32) }]),
   "find recipients that are down": async ({ store, pool }) => {
     await pool.query(
       "insert into breaker (queue, name, version, saved_at, state) values ('>customers', 'acme', 1, now(), $1)",

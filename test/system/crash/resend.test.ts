@@ -36,7 +36,7 @@ test("a resend restores the half of 10,000 effects that their receiver has lost,
     const child = fork(program, [sender.url, receiver.url, point, String(count / 4)], { execArgv: [] });
     const exited = once(child, "exit");
     const kill = () => (child.kill("SIGKILL"), exited);
-    onTestEnd(t, kill);
+    onTestEnd(t, async () => void (await kill()));
     return { exited, kill };
   }
   /** Resolves with the number of effects that the receiver knew already. */

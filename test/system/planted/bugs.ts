@@ -171,7 +171,7 @@ export const bugs: readonly Bug[] = [
   {
     name: "cancelled-though-arrived",
     harm: 'A cancellation answers "cancelled" for an effect that arrived without an answer, so the caller pays again.',
-    file: "src/store/schema/functions/effects/cancel.sql",
+    file: "src/store/schema/functions/effects/cancel_by.sql",
     right: "when seen.standing = 'in-hand' or seen.unclear then",
     wrong: "when seen.standing = 'in-hand' then",
   },

@@ -91,9 +91,10 @@ begin
      -- producer that is not a consumer enter the longest history.
      cross join lateral (select d.source, d.keeps_effects from inbox.declared_route d
                           where d.consumer = w.queue
-                            and (d.source in (w.producer, split_part(w.producer, '#', 1))
+                            and (d.producer in (w.producer, split_part(w.producer, '#', 1))
                                  or d.keeps_effects and not exists (select from inbox.retention r where r.consumer = w.producer offset 0))
-                          order by d.source in (w.producer, split_part(w.producer, '#', 1)) desc, d.history_ms desc limit 1) keeper
+                          order by d.producer in (w.producer, split_part(w.producer, '#', 1)) desc, d.keeps_effects desc,
+                                   d.history_ms desc limit 1) keeper
      where keeper.keeps_effects and w.source <> '(resend)'
      order by w.position
   loop
@@ -107,7 +108,13 @@ begin
             e.may_have_arrived, e.shares_id)
     on conflict (digest, source, fingerprint) do update
        set handled_at = excluded.handled_at, outcome = excluded.outcome, expires_at = excluded.expires_at, ended_by = excluded.ended_by,
-           may_have_arrived = excluded.may_have_arrived, shares_id = excluded.shares_id
+           may_have_arrived = excluded.may_have_arrived, shares_id = excluded.shares_id,
+           message_key = case when h.headers is not null then excluded.message_key end,
+           message_type = case when h.headers is not null then excluded.message_type end,
+           message_time = case when h.headers is not null then excluded.message_time end,
+           payload_key_id = case when h.headers is not null then excluded.payload_key_id end,
+           headers = case when h.headers is not null then excluded.headers end,
+           payload = case when h.headers is not null then excluded.payload end
      where excluded.outcome = 'sent' or h.outcome <> 'sent';
   end loop;
 end
@@ -130,7 +137,7 @@ $$;
 
 comment on function inbox.withdraw_by is 'As withdraw, and tells the history of the effect''s destination who has cancelled it.';
 
-create or replace function inbox.cancel_by(proof text, queue_name text, identity uuid, bundled_id text, who text)
+create or replace function inbox.cancel_by(proof text, queue_name text, identity uuid, bundled_id text, who text, is_person bool)
 returns text
 language plpgsql
 set jit = off
@@ -142,7 +149,9 @@ declare
 begin
   seen := inbox.lock_unsent(proof, queue_name, identity, bundled_id);
   effect := seen.effect;
-  if seen.standing = 'in-hand' then
+  if effect.source = '(resend)' and not is_person then
+    return 'already-sent';
+  elsif seen.standing = 'in-hand' then
     new_id := gen_random_uuid();
     insert into inbox.cancellation (id, position, queue, slot, pending, tenant, message_key, cancelled_by)
     values (new_id, effect.position, effect.queue, effect.slot, true, effect.tenant, effect.message_key, who);
@@ -157,7 +166,7 @@ begin
 end
 $$;
 
-comment on function inbox.cancel_by is 'Cancels an effect in the current transaction. After the commit no relay takes it again, also not as a resend. Returns cancelled only if it has never arrived and never will. proof: as for send.';
+comment on function inbox.cancel_by is 'Cancels an effect in the current transaction. After the commit no relay takes it again. Returns cancelled only if it has never arrived and never will. proof: as for send. A resend is a person''s decision, so only a person stops it.';
 
 create or replace function inbox.cancel(proof text, queue_name text, identity uuid, bundled_id text)
 returns text
@@ -165,7 +174,7 @@ language plpgsql
 set jit = off
 as $$
 begin
-  return inbox.cancel_by(proof, queue_name, identity, bundled_id, null);
+  return inbox.cancel_by(proof, queue_name, identity, bundled_id, null, false);
 end
 $$;
 
@@ -1040,7 +1049,7 @@ $$;
 
 comment on function inbox.take_effects is 'Only releases before 0.10.0 call this. As take_effects_spread, but one slot may fill the whole hand.';
 
-create or replace function inbox.declare_history(queue_name text, consumer_name text, window_ms bigint, overrides bool)
+create or replace function inbox.declare_history(queue_name text, consumer_name text, window_ms bigint, producer_name text, overrides bool)
 returns text
 language plpgsql
 set jit = off
@@ -1054,13 +1063,14 @@ begin
   end if;
   -- Null: nobody has ever kept a history of this destination.
   select bool_or(d.source = consumer_name
-                 and (not overrides or case when d.keeps_effects then d.history_ms end is not distinct from window_ms))
+                 and (not overrides
+                      or d.producer = producer_name and case when d.keeps_effects then d.history_ms end is not distinct from window_ms))
     into is_current from inbox.declared_route d where d.consumer = queue_name;
   if not coalesce(is_current, window_ms is null) then
-    insert into inbox.declared_route as d (consumer, source, route, history_ms, keeps_effects, history_since)
-    values (queue_name, consumer_name, substr(queue_name, 2), window_ms, window_ms is not null, now_at)
+    insert into inbox.declared_route as d (consumer, source, route, history_ms, keeps_effects, history_since, producer)
+    values (queue_name, consumer_name, substr(queue_name, 2), window_ms, window_ms is not null, now_at, producer_name)
     on conflict (consumer, source) do update
-       set history_ms = coalesce(excluded.history_ms, d.history_ms), keeps_effects = excluded.keeps_effects,
+       set history_ms = coalesce(excluded.history_ms, d.history_ms), keeps_effects = excluded.keeps_effects, producer = excluded.producer,
            history_since = case when d.keeps_effects and excluded.keeps_effects then d.history_since else excluded.history_since end;
   end if;
   return queue_name;
@@ -1085,6 +1095,7 @@ declare
   answers text[] := '{}';
   h inbox.inbox_history;
   known record;
+  last_sent_at timestamptz;
   new_position bigint;
   new_slot smallint;
 begin
@@ -1101,9 +1112,11 @@ begin
            exists (select from inbox.attempt a where a.digest = f.digest and a.at > counted_at offset 0) as was_waiting
       into known
       from inbox.effect f where f.digest = digests[n];
+    select max(o.handled_at) into last_sent_at
+      from (select o.handled_at, o.outcome from inbox.inbox_history o where o.digest = digests[n] offset 0) o where o.outcome = 'sent';
     answers[n] := case when h.headers is null then 'erased'
                        when h.expires_at <= now_at then 'expired'
-                       when known.requested_at > h.handled_at then 'reused'
+                       when greatest(known.requested_at, last_sent_at) > h.handled_at then 'reused'
                        when known.state <> 'discarded' or known.was_waiting then 'waiting'
                        else 'queued' end;
     continue when is_dry_run or answers[n] <> 'queued';

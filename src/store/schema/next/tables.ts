@@ -18,6 +18,8 @@ comment on column inbox.inbox_history.expires_at is 'The end of the lifetime of 
 comment on column inbox.inbox_history.ended_by is 'Who has cancelled or discarded an effect. Releases before 0.10.0 do not say who cancels.';
 comment on column inbox.inbox_history.shares_id is 'As in effect_key, which may be cleaned up before the history is.';
 alter table inbox.declared_route add column keeps_effects boolean;
+alter table inbox.declared_route add column producer text collate "C";
+comment on column inbox.declared_route.producer is 'For a destination: the producer of the effects of its consumer.';
 comment on column inbox.declared_route.keeps_effects is
   'Set if the row is about a destination, named as in inbox_history: whether effects enter its history now.';`,
   ),

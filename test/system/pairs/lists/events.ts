@@ -118,7 +118,7 @@ export const events = {
     ownCases: ["stripe", "source"],
     heldBackBy: outages,
     prepare: (world) => world.fleet.drain(),
-    command(world) {
+    command(world): Promise<unknown> {
       const inSchema = world.has("many-schemas") ? ["--schema", world.schemas.at(-1)!] : [];
       const filter = ["--destination", destination, ...inSchema];
       return world.operator.untilDone("history", "resend", ...filter, "--at-most", "999", "--why", "lost");

@@ -5,6 +5,6 @@ language plpgsql
 set jit = off
 as $$
 begin
-  return inbox.cancel_by(proof, queue_name, identity, bundled_id, null);
+  return inbox.cancel_by(proof, queue_name, identity, bundled_id, null, false);
 end
 $$;

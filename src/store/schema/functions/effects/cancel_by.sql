@@ -1,6 +1,6 @@
--- Cancels an effect in the current transaction. After the commit no relay takes it again, also not as a resend. Returns cancelled only
--- if it has never arrived and never will. proof: as for send.
-create or replace function inbox.cancel_by(proof text, queue_name text, identity uuid, bundled_id text, who text)
+-- Cancels an effect in the current transaction. After the commit no relay takes it again. Returns cancelled only if it has never
+-- arrived and never will. proof: as for send. A resend is a person's decision, so only a person stops it.
+create or replace function inbox.cancel_by(proof text, queue_name text, identity uuid, bundled_id text, who text, is_person bool)
 returns text
 language plpgsql
 set jit = off
@@ -12,7 +12,9 @@ declare
 begin
   seen := inbox.lock_unsent(proof, queue_name, identity, bundled_id);
   effect := seen.effect;
-  if seen.standing = 'in-hand' then
+  if effect.source = '(resend)' and not is_person then
+    return 'already-sent';
+  elsif seen.standing = 'in-hand' then
     new_id := gen_random_uuid();
     insert into inbox.cancellation (id, position, queue, slot, pending, tenant, message_key, cancelled_by)
     values (new_id, effect.position, effect.queue, effect.slot, true, effect.tenant, effect.message_key, who);

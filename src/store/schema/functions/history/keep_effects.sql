@@ -26,9 +26,10 @@ begin
      -- producer that is not a consumer enter the longest history.
      cross join lateral (select d.source, d.keeps_effects from inbox.declared_route d
                           where d.consumer = w.queue
-                            and (d.source in (w.producer, split_part(w.producer, '#', 1))
+                            and (d.producer in (w.producer, split_part(w.producer, '#', 1))
                                  or d.keeps_effects and not exists (select from inbox.retention r where r.consumer = w.producer offset 0))
-                          order by d.source in (w.producer, split_part(w.producer, '#', 1)) desc, d.history_ms desc limit 1) keeper
+                          order by d.producer in (w.producer, split_part(w.producer, '#', 1)) desc, d.keeps_effects desc,
+                                   d.history_ms desc limit 1) keeper
      where keeper.keeps_effects and w.source <> '(resend)'
      order by w.position
   loop
@@ -42,7 +43,13 @@ begin
             e.may_have_arrived, e.shares_id)
     on conflict (digest, source, fingerprint) do update
        set handled_at = excluded.handled_at, outcome = excluded.outcome, expires_at = excluded.expires_at, ended_by = excluded.ended_by,
-           may_have_arrived = excluded.may_have_arrived, shares_id = excluded.shares_id
+           may_have_arrived = excluded.may_have_arrived, shares_id = excluded.shares_id,
+           message_key = case when h.headers is not null then excluded.message_key end,
+           message_type = case when h.headers is not null then excluded.message_type end,
+           message_time = case when h.headers is not null then excluded.message_time end,
+           payload_key_id = case when h.headers is not null then excluded.payload_key_id end,
+           headers = case when h.headers is not null then excluded.headers end,
+           payload = case when h.headers is not null then excluded.payload end
      where excluded.outcome = 'sent' or h.outcome <> 'sent';
   end loop;
 end

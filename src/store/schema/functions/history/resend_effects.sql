@@ -16,6 +16,7 @@ declare
   answers text[] := '{}';
   h inbox.inbox_history;
   known record;
+  last_sent_at timestamptz;
   new_position bigint;
   new_slot smallint;
 begin
@@ -32,9 +33,11 @@ begin
            exists (select from inbox.attempt a where a.digest = f.digest and a.at > counted_at offset 0) as was_waiting
       into known
       from inbox.effect f where f.digest = digests[n];
+    select max(o.handled_at) into last_sent_at
+      from (select o.handled_at, o.outcome from inbox.inbox_history o where o.digest = digests[n] offset 0) o where o.outcome = 'sent';
     answers[n] := case when h.headers is null then 'erased'
                        when h.expires_at <= now_at then 'expired'
-                       when known.requested_at > h.handled_at then 'reused'
+                       when greatest(known.requested_at, last_sent_at) > h.handled_at then 'reused'
                        when known.state <> 'discarded' or known.was_waiting then 'waiting'
                        else 'queued' end;
     continue when is_dry_run or answers[n] <> 'queued';
