@@ -14,7 +14,6 @@ import { resendEffects, type ResendAnswer } from "../store/history/resend-effect
 import { amendDecisionIn, insertDecision, type Decider } from "../store/quarantine/decision.ts";
 import { destinationQueue } from "../store/queue/queue-name.ts";
 import { databaseTime } from "../store/replay/find-records.ts";
-import { chunksOf } from "../util/in-parallel.ts";
 import { checkedDecider } from "./decider.ts";
 
 /** Which sent effects of a destination's history to send again. Everything that is given must match. */
@@ -45,7 +44,7 @@ export interface ResendOptions {
   readonly atMost?: number | undefined;
   /** Counts, and queues nothing. Default false. */
   readonly dryRun?: boolean | undefined;
-  /** Called after each thousand effects, with how many are queued so far, and how many there will be. */
+  /** Called after each part of up to 500 effects, with how many are queued so far, and how many there will be. */
   readonly onProgress?: ((queued: number, matched: number) => void) | undefined;
 }
 
@@ -93,7 +92,7 @@ const risks = [
   "They share their keys with live effects. If the receiver refuses one, later effects of its key may wait until you discard it.",
 ];
 
-const partSize = 1_000;
+const partSize = 500;
 
 const noAnswers = (): Record<ResendAnswer, number> => ({
   queued: 0,
@@ -111,13 +110,9 @@ async function* sentEffects(
   const steps = scanHistory<EffectHistoryOutcome>(
     store,
     { ...filter, outcome: "sent" },
-    { order: "oldest-first", erased: true },
+    { order: "oldest-first", erased: true, mostRows: partSize },
   );
-  for await (const { entries } of steps)
-    yield* chunksOf(
-      entries.map(({ row }) => row),
-      partSize,
-    );
+  for await (const { entries } of steps) if (entries.length > 0) yield entries.map(({ row }) => row);
 }
 
 /** Counts what a resend would queue. Rejects with `invalid-option` for a wrong filter, or a destination without a history. */

@@ -186,12 +186,13 @@ test("an erasure is not complete if it cannot tell whose an effect of a shared t
   const consumer = closing(
     defineConsumer({
       ...options,
+      maxTransactionMs: 60_000,
       routes: {
         orders: {
           history: "1d",
           lanes: 1,
-          handleBatch: (all, { outbox }) =>
-            all.forEach(({ id }) => outbox.send({ destination: "partner", id, json: {} })),
+          transactions: "shared",
+          handler: ({ id }, { outbox }) => void outbox.send({ destination: "partner", id, json: {} }),
         },
       },
       destinations: { partner: { history: "1d", deliver: () => sent() } },

@@ -52,6 +52,8 @@ export interface ScanOptions {
   readonly after?: string | undefined;
   /** Set it if you will open most bodies. They are then read together with their rows. */
   readonly bodies?: boolean | undefined;
+  /** The most rows of a step. Set it if most rows match, and you work on each step for a while. */
+  readonly mostRows?: number | undefined;
   /** Whether to include erased rows, or to read only those. They have no key and no type. */
   readonly erased?: boolean | "only" | undefined;
   /** Also reads the histories of all destinations, unless the filter names a consumer or a destination. */
@@ -151,7 +153,7 @@ const stepRows = { first: 128, withBodies: 1_024, most: 8_192 };
 export async function* scanHistory<Outcome extends string = HistoryOutcome>(
   store: StoreCore,
   filter: HistoryFilter<NoInfer<Outcome>>,
-  { order, after, bodies = false, erased = false, withEffects = false }: ScanOptions = {},
+  { order, after, bodies = false, erased = false, mostRows, withEffects = false }: ScanOptions = {},
 ): AsyncGenerator<HistoryStep<Outcome>> {
   const isForward = order === "oldest-first";
   const [start, finish, lastDigest] = isForward
@@ -178,7 +180,7 @@ export async function* scanHistory<Outcome extends string = HistoryOutcome>(
   const rest = [filter.outcome, filter.tenant, filter.producer, filter.messageId, filter.type].map(
     comparable,
   );
-  const most = bodies ? stepRows.withBodies : stepRows.most;
+  const most = mostRows ?? (bodies ? stepRows.withBodies : stepRows.most);
 
   for (let size = stepRows.first; ; size = Math.min(size * 4, most)) {
     const from = [led, ...period, time, size];
