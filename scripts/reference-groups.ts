@@ -20,7 +20,9 @@ export const mainGroups: readonly ExportGroup[] = [
   },
   {
     title: "In handlers and destinations",
-    calls: names("sql statement quarantine retryIn ignored joined afterCommit detached PermanentError sent again refused"),
+    calls: names(
+      "sql statement quarantine retryIn ignored joined afterCommit detached PermanentError sent again refused",
+    ),
     objects: [],
   },
   {

@@ -105,7 +105,7 @@ export function defineConsumer<
       readonly destinations?: Record<Destinations, unknown> & Validating<Bodies>;
     },
 ): Consumer<Routes, EffectsOf<Complete<Bodies, Destinations>>> {
-  return createConsumer(definition as unknown as ConsumerDefinition, undefined) as never;
+  return createConsumer(definition as unknown as ConsumerDefinition, undefined);
 }
 
 // TypeScript checks a definition twice: first without the functions whose parameters have no types, and then whole. `Orm` is still

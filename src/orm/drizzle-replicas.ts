@@ -11,7 +11,7 @@ export function chooseReader(db: WithReplicas<object>, usesPrimary: () => boolea
   const primary = db.$primary;
   if (primary === undefined) return;
   const before = Object.defineProperties({}, Object.getOwnPropertyDescriptors(db));
-  const reader = (): Record<string, unknown> => (usesPrimary() ? primary : before) as never;
+  const reader = (): Record<string, unknown> => (usesPrimary() ? primary : before);
   for (const name of readMethods.filter((one) => one in db))
     Reflect.set(db, name, (...args: unknown[]) => {
       const chosen = reader();

@@ -7,7 +7,6 @@ import {
   type MessageHandler,
 } from "../../src/index.ts";
 import type { Effect } from "../../src/relay.ts";
-import type { Store } from "../../src/store/store.ts";
 import { shop } from "../consumer/support.ts";
 
 export const ann = { by: "ann", why: "the partner has lost them" };
@@ -74,7 +73,7 @@ export async function sendingShop(t: TestContext, options: object = {}) {
     };
   }
   const first = open();
-  const store = (await first.consumer.store()) as Store;
+  const store = await first.consumer.store();
   const admin = createAdmin({ store });
   return {
     ...place,

@@ -23,6 +23,10 @@ export function apiNames(entryPoints: Readonly<Record<string, string>>): Map<str
     if (type.isStringLiteral()) return /^[\w-]*$/.test(type.value) ? [`=${type.value}`] : [];
     if (type.flags & ts.TypeFlags.IndexedAccess)
       return namesIn(checker.getBaseConstraintOfType(type) ?? checker.getNeverType(), depth);
+    // A program that names a generic type without arguments gets these values.
+    const byDefault = type.flags & ts.TypeFlags.TypeParameter ? type.getDefault() : undefined;
+    if (byDefault?.isUnion() && byDefault.types.every((one) => one.isStringLiteral()))
+      return namesIn(byDefault, depth);
     if (type.isUnion()) return type.types.flatMap((one) => namesIn(one, depth));
     if (depth === 0 || opaque.test((type.aliasSymbol ?? type.getSymbol())?.name ?? "")) return [];
     if (checker.isArrayLikeType(type))

@@ -16,6 +16,6 @@ export function routeCall(
     task.run.admit(source);
     return inHandler(task);
   } catch (error) {
-    return Promise.reject(error as Error);
+    return Promise.reject(error);
   }
 }

@@ -69,7 +69,6 @@ function withDrizzle(db: NodePgDatabase<typeof tables.schema>) {
 }
 
 function withPostgresJs(sql: postgresJs.Sql): Application {
-  // eslint-disable-next-line @typescript-eslint/unbound-method -- applications do this
   const { unsafe } = sql;
   const table = sql`${sql("orders")}`;
   return {

@@ -9,7 +9,7 @@ const partner = { destination: "partner" };
 
 export const resendOperations: Operations = {
   "find effects that were requested before": ({ pool, schema }) =>
-    knownEffects(pool as never, schema, [{ digest: "0".repeat(32) }]),
+    knownEffects(pool, schema, [{ digest: "0".repeat(32) }]),
   "find recipients that are down": async ({ store, pool }) => {
     await pool.query(
       "insert into breaker (queue, name, version, saved_at, state) values ('>customers', 'acme', 1, now(), $1)",
