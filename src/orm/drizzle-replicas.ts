@@ -11,11 +11,14 @@ export function chooseReader(db: WithReplicas<object>, usesPrimary: () => boolea
   const primary = db.$primary;
   if (primary === undefined) return;
   const before = Object.defineProperties({}, Object.getOwnPropertyDescriptors(db));
-  const reader = (): Record<string, unknown> => (usesPrimary() ? primary : before);
+  const reader = (): object => (usesPrimary() ? primary : before);
   for (const name of readMethods.filter((one) => one in db))
     Reflect.set(db, name, (...args: unknown[]) => {
       const chosen = reader();
-      return Reflect.apply(chosen[name] as () => unknown, chosen, args) as unknown;
+      return Reflect.apply(Reflect.get(chosen, name) as () => unknown, chosen, args) as unknown;
     });
-  Object.defineProperty(db, "query", { get: () => reader()["query"], configurable: true });
+  Object.defineProperty(db, "query", {
+    get: (): unknown => Reflect.get(reader(), "query"),
+    configurable: true,
+  });
 }
