@@ -3,7 +3,12 @@ export { InboxError, PermanentError, errorCatalogue, type ErrorCode } from "./er
 export { defineConsumer, type Consumer } from "./consumer/define-consumer.ts";
 export type { ConsumerOutbox } from "./consumer/consumer-outbox.ts";
 export type { ConsumerChanges, ConsumerDefinition, ConsumerOptions } from "./consumer/definition.ts";
-export type { MadeDestination, OwnDestination, RouteOutbox } from "./consumer/destination-definition.ts";
+export type {
+  EffectsOf,
+  MadeDestination,
+  OwnDestination,
+  RouteOutbox,
+} from "./consumer/destination-definition.ts";
 export type { RouteContext, RouteDefinition, RouteHandler, Webhook } from "./consumer/route-definition.ts";
 export type { Route } from "./consumer/route.ts";
 export type { Setup } from "./consumer/setup.ts";
@@ -113,6 +118,7 @@ export type { HoldingPause } from "./operate/holding-pauses.ts";
 export type { Found } from "./operate/find.ts";
 export type { EffectHistoryListOptions, HistoryListOptions, ShownHistory } from "./operate/show-history.ts";
 export type { HistoryRow } from "./store/history/history-row.ts";
+export type { HistoryOutcome } from "./store/history/keep.ts";
 export type { HistoryPage, Unsearched } from "./store/history/search-history.ts";
 export type { RetentionStatus } from "./operate/retention/retention-status.ts";
 export type { Erased } from "./store/retention/erase.ts";

@@ -63,6 +63,7 @@ export interface Quarantine {
 /** Says that there is nothing to do for the message. Its work is rolled back, it is acknowledged, and its id stays free. */
 export interface Ignored {
   readonly [word]: "ignored";
+  /** Why there is nothing to do. */
   readonly reason: string;
 }
 
