@@ -170,7 +170,7 @@ test("the start refuses what the import could not see, and ends the pool", async
   ];
   for (const [definition, text] of cases) {
     const pool = new pg.Pool({ connectionString: url });
-    const consumer = defineConsumer({ ...definition, ...options, pool: () => pool } as never);
+    const consumer = defineConsumer({ ...definition, ...options, pool: () => pool });
     await assert.rejects(consumer.start(quietly), text);
     assert.equal(pool.ended, true);
   }

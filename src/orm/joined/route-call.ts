@@ -16,6 +16,7 @@ export function routeCall(
     task.run.admit(source);
     return inHandler(task);
   } catch (error) {
+    // eslint-disable-next-line @typescript-eslint/prefer-promise-reject-errors -- the caller gets what its client threw, unchanged
     return Promise.reject(error);
   }
 }
