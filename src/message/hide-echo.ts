@@ -7,8 +7,8 @@ import { parsePointer } from "./json-pointer.ts";
  * `number`. A pointer without a name, such as `/0`, hides all JSON.
  */
 export function echoPattern(pointers: readonly string[]): string {
-  const names = pointers.map((one) =>
-    parsePointer(one, "redact").findLast((token) => !/^(\*|\d+)$/.test(token)),
+  const names = pointers.map((one, index) =>
+    parsePointer(one, `redact[${index}]`).findLast((token) => !/^(\*|\d+)$/.test(token)),
   );
   if (names.includes(undefined)) return String.raw`(?=[{\[])`;
   // JSON may have escapes in place of other characters.
