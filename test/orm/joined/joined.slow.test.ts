@@ -258,6 +258,11 @@ const variants = [
   ["own", "two copies"],
 ] as const;
 
+const whySkipped = (client: string, title: string) =>
+  client === "Prisma 6" &&
+  title.includes("a failed commit") &&
+  "Prisma 6.19 never releases a connection whose COMMIT has failed, so $disconnect() would hang.";
+
 for (const name of Object.keys(clients))
   for (const [transactions, copies] of variants)
     test(`a joined ${name}, with ${transactions} transactions and ${copies} of the package`, async (t) => {
@@ -267,7 +272,9 @@ for (const name of Object.keys(clients))
         transactions,
       });
       for (const [title, run] of Object.entries(cases))
-        await t.test(title, () => run(scene, calls).finally(scene.takeRows));
+        await t.test(title, { skip: whySkipped(name, title) }, () =>
+          run(scene, calls).finally(scene.takeRows),
+        );
       assert.deepEqual(
         scene.logged.filter((line) => /outside (its|the message's) transaction/.test(line)),
         [],
