@@ -54,10 +54,10 @@ export class Prober {
   }
 
   /** A lane is done with a stored message. */
-  ran(position: string, processed: Processed | undefined, time: LaneTime): void {
+  ran(position: string, processed: Processed | undefined, { tookMs, wasInTheWay }: LaneTime): void {
     const { limit } = this.gate;
-    if (processed?.outcome === "applied") return limit.ran(position, { ...time, end: "applied" });
+    if (processed?.outcome === "applied") return limit.ran(position, { tookMs, wasInTheWay, end: "applied" });
     if (processed?.waitsFor !== "attempt" || hasCode(processed.error, "handler-deferred")) return;
-    limit.ran(position, { ...time, end: processed.attempts === undefined ? "outside" : "own" });
+    limit.ran(position, { tookMs, wasInTheWay, end: processed.attempts === undefined ? "outside" : "own" });
   }
 }

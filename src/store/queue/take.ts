@@ -202,9 +202,9 @@ async function toMessage(
     headers,
     payload,
     origin,
+    sealed,
     ...(topic !== undefined && { topic }),
     ...(sealer.seals && !row.keyId && { lacksEncryption: true }),
-    sealed,
   };
 }
 
@@ -217,10 +217,9 @@ async function openBody(
   sealer: Sealer,
   queue: string,
   row: TakenRow,
-): Promise<Body & { readonly sealed: Error | undefined }> {
+): Promise<Body & { readonly sealed?: Error }> {
   try {
-    const body = await sealer.open({ consumer: queue, digest: row.digest, identity: row }, storedBody(row));
-    return { ...body, sealed: undefined };
+    return await sealer.open({ consumer: queue, digest: row.digest, identity: row }, storedBody(row));
   } catch (error) {
     return { payload: null, headers: {}, sealed: error as Error };
   }
