@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { processMetrics, storeMetrics, type Metric } from "../src/observe/metrics.ts";
-import { prometheusName } from "../src/telemetry/prometheus.ts";
+import { prometheusName } from "../src/prometheus.ts";
 import { commentOf, membersOf, type PublicApi } from "./public-api.ts";
 
 const inCode = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(", ");

@@ -4,7 +4,7 @@ import { dirname, join, relative, resolve } from "node:path";
 import { test } from "node:test";
 import { checks } from "../src/doctor/all-checks.ts";
 import { metrics } from "../src/observe/metrics.ts";
-import { prometheusName } from "../src/telemetry/prometheus.ts";
+import { prometheusName } from "../src/prometheus.ts";
 import { compileErrors } from "./support/compile-examples.ts";
 import { exampleDatabase, examplesOf, runExample } from "./support/run-example.ts";
 

@@ -4,6 +4,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import test from "node:test";
 import ts from "typescript";
+import { entryPoints } from "../scripts/entry-points.ts";
 
 const root = resolve(import.meta.dirname, "..");
 const src = join(root, "src");
@@ -37,7 +38,6 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
   // A receiver binds its handler in the same way as a route.
   webhooks: [
     "consumer/bind-handler",
-    "brokers/read-items",
     "queue/wait-after",
     "store/queue/webhook-state",
     "inbox",
@@ -145,13 +145,6 @@ function importsOf(file: string): Import[] {
 }
 
 const nameOf = (file: string): string => relative(src, file).replaceAll("\\", "/").replace(/\.ts$/, "");
-/** Files of `src/` itself that users import by name: `transactional-inbox`, `transactional-inbox/relay` and so on. */
-const entryPoints = ["edi", "index", "joined", "relay", "retention", "replay", "senders"];
-
-/** Entry points in other layers. Besides the others and the command line, only they import `src/compat`. */
-const takeOldCalls = ["kafka", "nats", "rabbitmq", "sqs"]
-  .map((name) => `brokers/${name}/${name}`)
-  .concat("webhooks/http");
 
 /** These also serve the lower-level calls, whose inboxes infer which handler a stored message has. */
 const makeOldInboxes = ["nestjs/inboxes", "testing/consumer"];
@@ -159,7 +152,7 @@ const makeOldInboxes = ["nestjs/inboxes", "testing/consumer"];
 function layerOf(file: string): string {
   const name = nameOf(file);
   if (name.includes("/")) return name.slice(0, name.indexOf("/"));
-  return entryPoints.includes(name) ? "entry point" : name;
+  return name in entryPoints ? "entry point" : name;
 }
 
 function cyclesIn(edges: ReadonlyMap<string, readonly string[]>): string[][] {
@@ -244,15 +237,20 @@ test("counting the imports of types too, no circle has more than 23 modules", ()
   );
 });
 
+test("each entry point is a file of src itself, above the layers", () => {
+  for (const [name, file] of Object.entries(entryPoints)) assert.equal(file, `./src/${name}.ts`);
+});
+
 test("imports between layers point one way", () => {
   const wrong = imports.filter(({ from, to }) => {
     const [here, there] = [layerOf(from), layerOf(to)];
-    if (there === "compat" && takeOldCalls.includes(nameOf(from))) return false;
     if (nameOf(to) === "compat/inference/create-inbox" && makeOldInboxes.includes(nameOf(from))) return false;
     if (here === there || ground.includes(there) || ground.includes(nameOf(to))) return false;
     const allowed = arrows[here];
     assert.ok(allowed !== undefined, `src/${here} is a layer that test/structure.test.ts does not know`);
-    return !allowed.some((name) => name === "*" || name === there || name === nameOf(to));
+    return !allowed.some(
+      (name) => name === "*" || name === there || (name.includes("/") && name === nameOf(to)),
+    );
   });
   assert.deepEqual(
     wrong.map(({ from, to }) => `${nameOf(from)} -> ${nameOf(to)}`),
@@ -274,8 +272,8 @@ test("optional packages are imported where they are asked for, never when the li
     "nestjs/inbox-module",
     "nestjs/inboxes",
     "nestjs/join-methods",
-    "nestjs/nestjs",
-  ].concat("telemetry/opentelemetry", "telemetry/traced");
+    "nestjs",
+  ].concat("opentelemetry", "telemetry/opentelemetry", "telemetry/traced");
   assert.deepEqual(
     imports.filter(({ from, to }) => integration.includes(nameOf(to)) && !integration.includes(nameOf(from))),
     [],

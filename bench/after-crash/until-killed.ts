@@ -1,5 +1,5 @@
 // A consumer process that works until it is killed.
-import { confluent, kafka, type ConfluentModule } from "../../src/brokers/kafka/kafka.ts";
+import { confluent, kafka, type ConfluentModule } from "../../src/kafka.ts";
 import { createInbox, formats, postgres, sql } from "../../src/index.ts";
 import { loadConfluent } from "../../test/support/services/confluent.ts";
 import { benchPool } from "../setup.ts";

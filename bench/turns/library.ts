@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { bundle } from "../../scripts/bundle.ts";
-import type * as Kafka from "../../src/brokers/kafka/kafka.ts";
-import type * as Rabbitmq from "../../src/brokers/rabbitmq/rabbitmq.ts";
+import type * as Kafka from "../../src/kafka.ts";
+import type * as Rabbitmq from "../../src/rabbitmq.ts";
 import type * as Index from "../../src/index.ts";
 import type * as Relay from "../../src/relay.ts";
 import type * as Senders from "../../src/senders.ts";
@@ -16,10 +16,11 @@ export type Library = typeof Index &
   Pick<typeof Relay, "kafkaDestination" | "kafkajsProducer"> &
   Pick<typeof Senders, "github" | "stripe">;
 
+/** The `tsconfig.json` of each commit says where its entry points are. */
 const code = `
 export * from "./src/index.ts";
-export { kafka, kafkajs } from "./src/brokers/kafka/kafka.ts";
-export { rabbitmq } from "./src/brokers/rabbitmq/rabbitmq.ts";
+export { kafka, kafkajs } from "transactional-inbox/kafka";
+export { rabbitmq } from "transactional-inbox/rabbitmq";
 export { kafkaDestination, kafkajsProducer } from "./src/relay.ts";
 export { github, stripe } from "./src/senders.ts";`;
 

@@ -23,7 +23,10 @@ export function declarationFiles(root: string): Map<string, string> {
   const files = new Map([...used].map(([file, text]) => [`cjs/types/${file}.d.ts`, text]));
   for (const [file, text] of used) {
     if (!isTwice(file)) continue;
-    files.set(`types/${file}.d.ts`, text.replaceAll('"../', '"../../cjs/types/'));
+    const copy = file.includes("/")
+      ? text.replaceAll('"../', '"../../cjs/types/')
+      : text.replace(/"\.\/(?!nestjs\/)/g, '"../cjs/types/');
+    files.set(`types/${file}.d.ts`, copy);
   }
   for (const [name, source] of Object.entries(entryPoints)) {
     const file = stem(source);
@@ -34,4 +37,4 @@ export function declarationFiles(root: string): Map<string, string> {
 }
 
 /** NestJS 12 has only ES modules. With `module: node16`, CommonJS declarations may not import it. */
-const isTwice = (file: string): boolean => /^nestjs\/[^/]+$/.test(file);
+const isTwice = (file: string): boolean => /^nestjs(\/[^/]+)?$/.test(file);

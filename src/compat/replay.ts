@@ -16,7 +16,7 @@ import type { Store } from "../store/store.ts";
 import { ndjsonOptions, type NdjsonOptions } from "./files.ts";
 import { inboxOptions, type InboxOptions } from "./inbox.ts";
 import { inferredBasis as basis } from "./inference/inferred-basis.ts";
-import { isCursor, kafkaLimits, withCursor, type CursorStrategy, type KafkaLimits } from "./kafka.ts";
+import { isCursor, kafka, kafkaLimits, withCursor, type CursorStrategy, type KafkaLimits } from "./kafka.ts";
 import { withFormat, type WithNames } from "./named-formats.ts";
 import { storeOf, type PoolOptions } from "./old-options.ts";
 import { tuned } from "../util/tuning.ts";
@@ -141,6 +141,6 @@ export interface ReplayKafkaOptions
 /** Replays Kafka topics, up to where they end now. Throws `invalid-option`. */
 export function replayKafka(options: ReplayKafkaOptions): sources.ReplaySource {
   const { identity, ...rest } = kafkaLimits(options);
-  if (isCursor(identity)) return withCursor(rest, identity, range.replayKafka);
-  return range.replayKafka(withFormat<range.ReplayKafkaOptions>({ ...rest, identity }));
+  if (isCursor(identity)) return withCursor(rest, identity, (one) => range.replayKafka(one, kafka));
+  return range.replayKafka(withFormat<range.ReplayKafkaOptions>({ ...rest, identity }), kafka);
 }

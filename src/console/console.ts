@@ -45,9 +45,6 @@ import { hidingStore } from "../operate/hiding-store.ts";
 import { keyPage } from "./key-page.ts";
 import { decideResend, resendPage } from "./resend-page.ts";
 
-export type { Who } from "./access.ts";
-export type { Operator, TryHandler } from "./visit.ts";
-
 export interface ConsoleOptions extends RedactionOptions {
   /** With many schemas, the console begins with a list of them. */
   readonly store: Store | SchemaStores;

@@ -11,10 +11,6 @@ import type { Series } from "../observe/tally.ts";
 import { version } from "../store/version.ts";
 import { Meter, type MeterOptions } from "./meter.ts";
 
-export type { Destination } from "../relay/destination.ts";
-export type { MeterOptions } from "./meter.ts";
-export { traced, tracedDestination, traceHeaders } from "./traced.ts";
-
 /**
  * The inbox's metrics for OpenTelemetry: `new NodeSDK({ instrumentations: [new InboxInstrumentation({ store })] })`. It has the shape
  * of an instrumentation, so it fits every version of the SDK.

@@ -3,8 +3,6 @@ import type { Series } from "../observe/tally.ts";
 import { Meter, type MeterOptions, type Reading } from "./meter.ts";
 import { warnOfNames } from "../options/known-options.ts";
 
-export type { MeterOptions } from "./meter.ts";
-
 /** What the inbox needs of a `Registry` of `prom-client`. */
 export interface PrometheusRegistry {
   registerMetric(metric: never): void;

@@ -7,7 +7,7 @@ import type { RawDelivery } from "../message/formats/format.ts";
 import { decodeAll } from "../message/formats/undecoded.ts";
 import type { Log } from "../observe/log.ts";
 import { noteOtherPath, pathsIn } from "../message/former-paths.ts";
-import { createItemReader } from "../brokers/read-items.ts";
+import { createItemReader } from "../message/formats/read-items.ts";
 import {
   receiverSettings,
   type HttpReceiverOptions,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { kafka } from "../../src/brokers/kafka/kafka.ts";
-import { rabbitmq } from "../../src/brokers/rabbitmq/rabbitmq.ts";
+import { kafka } from "../../src/kafka.ts";
+import { rabbitmq } from "../../src/rabbitmq.ts";
 import type { Source } from "../../src/inbox/source.ts";
 import { recordEffect, testInbox, type TestInbox } from "../inbox/support.ts";
 import { until } from "../support/wait.ts";

@@ -168,9 +168,7 @@ test("the programs of docs/sources/dead-letters.md compile in strict mode", asyn
     const file = join(directory, `program-${i}.mts`);
     const imported = example
       .replace('"transactional-inbox"', JSON.stringify(join(source, "index.ts")))
-      .replace(/"transactional-inbox\/(\w+)"/, (_, name) =>
-        JSON.stringify(join(source, `brokers/${name}/${name}.ts`)),
-      );
+      .replace(/"transactional-inbox\/(\w+)"/, (_, name) => JSON.stringify(join(source, `${name}.ts`)));
     writeFileSync(file, imported);
     return file;
   });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { nats } from "../../src/brokers/nats/nats.ts";
-import { rabbitmq } from "../../src/brokers/rabbitmq/rabbitmq.ts";
+import { nats } from "../../src/nats.ts";
+import { rabbitmq } from "../../src/rabbitmq.ts";
 import { byType, formats, quarantine, type Message, type RouteDefinition } from "../../src/index.ts";
 import { quietly } from "../consumer/support.ts";
 import { correction, releases, replayed } from "../history/using.ts";

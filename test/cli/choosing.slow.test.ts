@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test, { type TestContext } from "node:test";
-import { inboxConsole } from "../../src/console/console.ts";
+import { inboxConsole } from "../../src/console.ts";
 import { createInbox, defineConsumer, quarantine, type MessageHandler } from "../../src/index.ts";
 import { shop } from "../consumer/support.ts";
 import { runHere } from "./in-process.ts";

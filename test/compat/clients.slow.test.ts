@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import test, { type TestContext } from "node:test";
 import { Connection } from "rabbitmq-client";
-import { cursor, kafka, platformatic } from "../../src/brokers/kafka/kafka.ts";
-import { rabbitmq } from "../../src/brokers/rabbitmq/rabbitmq.ts";
+import { cursor, kafka, platformatic } from "../../src/kafka.ts";
+import { rabbitmq } from "../../src/rabbitmq.ts";
 import { createInbox, formats, sql, type Source } from "../../src/index.ts";
 import {
   createRelay,

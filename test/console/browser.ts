@@ -1,8 +1,8 @@
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { chromium, type Browser } from "playwright-core";
-import { toNodeListener } from "../../src/webhooks/http.ts";
-import { inboxConsole, type ConsoleOptions } from "../../src/console/console.ts";
+import { toNodeListener } from "../../src/http.ts";
+import { inboxConsole, type ConsoleOptions } from "../../src/console.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
 
 export const chromiumPath = "/usr/bin/chromium";

@@ -1,4 +1,4 @@
-import { inboxConsole, type ConsoleOptions } from "../../src/console/console.ts";
+import { inboxConsole, type ConsoleOptions } from "../../src/console.ts";
 import type { Store } from "../../src/store/store.ts";
 import { keepLog } from "../support/log.ts";
 import { until } from "../support/wait.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { inboxConsole } from "../../src/console/console.ts";
+import { inboxConsole } from "../../src/console.ts";
 import { defineConsumer, quarantine, sent } from "../../src/index.ts";
 import { recordPartPause } from "../../src/store/queue/part-pauses.ts";
 import { message, quietly, shop } from "../consumer/support.ts";

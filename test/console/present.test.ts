@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { inboxConsole } from "../../src/console/console.ts";
+import { inboxConsole } from "../../src/console.ts";
 import { doctor } from "../../src/doctor/doctor.ts";
 import { groupHistory } from "../../src/store/quarantine/group-history.ts";
 import { addToTally } from "../../src/store/tally.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import pg from "pg";
-import { inboxConsole } from "../../src/console/console.ts";
+import { inboxConsole } from "../../src/console.ts";
 import { doctor } from "../../src/doctor/doctor.ts";
 import { createOutbox } from "../../src/index.ts";
 import { postgres } from "../../src/store/postgres.ts";

@@ -5,7 +5,7 @@ import pg from "pg";
 import { batch, defineConsumer, formats, ndjson, type MessageHandler } from "../../src/index.ts";
 import { pubsubPush } from "../../src/brokers/pubsub/push.ts";
 import type { ForReceiver, ForSource } from "../../src/consumer/route-definition.ts";
-import { rabbitmq } from "../../src/brokers/rabbitmq/rabbitmq.ts";
+import { rabbitmq } from "../../src/rabbitmq.ts";
 import { httpDestination } from "../../src/relay.ts";
 import { testSchema } from "../support/postgres.ts";
 import { books, quietly, shop } from "./support.ts";

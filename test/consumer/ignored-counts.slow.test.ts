@@ -4,7 +4,7 @@ import { processIo } from "../../src/cli/io.ts";
 import { redactFor } from "../../src/cli/output/redact.ts";
 import type { Status } from "../../src/cli/output/status-page.ts";
 import { runProgram } from "../../src/cli/program.ts";
-import { inboxConsole } from "../../src/console/console.ts";
+import { inboxConsole } from "../../src/console.ts";
 import { byType, createInbox, defineConsumer, formats, type MessageHandler } from "../../src/index.ts";
 import { createMessage } from "../../src/message/create-message.ts";
 import { addToTally, recentActivity } from "../../src/store/tally.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { test, type TestContext } from "node:test";
-import { httpReceiver } from "../../src/webhooks/http.ts";
+import { httpReceiver } from "../../src/http.ts";
 import { defineConsumer, formats, type RouteDefinition } from "../../src/index.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { books, shop } from "./support.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { test, type TestContext } from "node:test";
-import { httpReceiver } from "../../src/webhooks/http.ts";
+import { httpReceiver } from "../../src/http.ts";
 import {
   createInbox,
   defineConsumer,

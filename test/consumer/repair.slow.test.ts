@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { inboxConsole } from "../../src/console/console.ts";
+import { inboxConsole } from "../../src/console.ts";
 import { defineConsumer, formats, quarantine, sql, type Consumer } from "../../src/index.ts";
 import { runHere } from "../cli/in-process.ts";
 import { onTestEnd } from "../support/cleanup.ts";

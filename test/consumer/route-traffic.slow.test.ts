@@ -4,7 +4,7 @@ import { test, type TestContext } from "node:test";
 import { OAuth2Client } from "google-auth-library";
 import pg from "pg";
 import { pubsubPush } from "../../src/brokers/pubsub/push.ts";
-import { inboxConsole } from "../../src/console/console.ts";
+import { inboxConsole } from "../../src/console.ts";
 import {
   createAdmin,
   defineConsumer,
@@ -18,7 +18,7 @@ import { createCleanup } from "../../src/inbox/maintenance/cleanup.ts";
 import { subscribe } from "../../src/observe/events.ts";
 import { createLog } from "../../src/observe/log.ts";
 import { github, stripe } from "../../src/senders.ts";
-import { prometheus } from "../../src/telemetry/prometheus.ts";
+import { prometheus } from "../../src/prometheus.ts";
 import { tuning } from "../../src/util/tuning.ts";
 import { runHere } from "../cli/in-process.ts";
 import { listSource } from "../inbox/waiting/support.ts";

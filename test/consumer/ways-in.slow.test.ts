@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "node:test";
 import pg from "pg";
-import { sqsLambda } from "../../src/brokers/sqs/sqs.ts";
+import { sqsLambda } from "../../src/sqs.ts";
 import {
   createAdmin,
   defineConsumer,
@@ -24,7 +24,7 @@ import type { Message } from "../../src/message/message.ts";
 import { replay, replayFile } from "../../src/replay.ts";
 import { routeHere } from "../../src/testing/route-here.ts";
 import { samplesFrom } from "../../src/testing/samples.ts";
-import { createTestKit, type TestKit } from "../../src/testing/testing.ts";
+import { createTestKit, type TestKit } from "../../src/testing.ts";
 import { memoryBroker } from "../inbox/many-schemas/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";

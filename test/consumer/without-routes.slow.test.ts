@@ -4,7 +4,7 @@ import { test } from "node:test";
 import pg from "pg";
 import { defineConsumer, sent, type Consumer } from "../../src/index.ts";
 import { ConsumerService } from "../../src/nestjs/consumer-service.ts";
-import { createTestKit } from "../../src/testing/testing.ts";
+import { createTestKit } from "../../src/testing.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { testUrl } from "../support/postgres.ts";
 import { until } from "../support/wait.ts";

@@ -3,7 +3,7 @@ import { randomUUID } from "node:crypto";
 import { test } from "node:test";
 import { doctor, sql, type Finding, type MessageInput, type Store } from "../../src/index.ts";
 import { noteStoppedDuplicates } from "../../src/store/doctor/id-faults.ts";
-import { prometheus } from "../../src/telemetry/prometheus.ts";
+import { prometheus } from "../../src/prometheus.ts";
 import { testInbox } from "../inbox/support.ts";
 import { listSource } from "../inbox/waiting/support.ts";
 import { testStore } from "../operate/quarantine/support.ts";

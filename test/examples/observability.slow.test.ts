@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { test, type TestContext } from "node:test";
-import { prometheus } from "../../src/telemetry/prometheus.ts";
+import { prometheus } from "../../src/prometheus.ts";
 import { testInbox } from "../inbox/support.ts";
 import { programPath, startBroker } from "../support/services/broker.ts";
 import { onTestEnd } from "../support/cleanup.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test, { type TestContext } from "node:test";
 import { gzipSync } from "node:zlib";
-import { createItemReader } from "../../src/brokers/read-items.ts";
+import { createItemReader } from "../../src/message/formats/read-items.ts";
 import {
   createAdmin,
   createInbox,

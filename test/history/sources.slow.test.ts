@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { nats } from "../../src/brokers/nats/nats.ts";
+import { nats } from "../../src/nats.ts";
 import { formats, type MessageHandler, type Message, type RouteContext } from "../../src/index.ts";
 import { replay } from "../../src/replay.ts";
 import { testStream } from "../brokers/nats/support.ts";

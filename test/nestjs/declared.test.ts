@@ -13,7 +13,7 @@ import {
   injected,
   withProviders,
   type ConsumerModuleOptions,
-} from "../../src/nestjs/nestjs.ts";
+} from "../../src/nestjs.ts";
 import { message, secret, shop } from "../consumer/support.ts";
 import { listSource } from "../inbox/waiting/support.ts";
 import { message as listed } from "../inbox/support.ts";

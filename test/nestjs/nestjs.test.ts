@@ -14,7 +14,7 @@ import {
   type Message,
   type Source,
 } from "../../src/index.ts";
-import { Inboxes, InboxHandler, InboxModule, type InboxModuleOptions } from "../../src/nestjs/nestjs.ts";
+import { Inboxes, InboxHandler, InboxModule, type InboxModuleOptions } from "../../src/nestjs.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";
 import { exampleDatabase } from "../support/run-example.ts";
 import { gate, until } from "../support/wait.ts";

@@ -15,7 +15,7 @@ import {
   typeormRepositories,
   type InboxHandlerOptions,
   type InboxModuleOptions,
-} from "../../src/nestjs/nestjs.ts";
+} from "../../src/nestjs.ts";
 import { message, testInbox } from "../inbox/support.ts";
 import { testOrm } from "../orm/test-orm.ts";
 import { listSource } from "../inbox/waiting/support.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test, { type TestContext } from "node:test";
-import { inboxConsole } from "../../src/console/console.ts";
+import { inboxConsole } from "../../src/console.ts";
 import { defineConsumer, sent } from "../../src/index.ts";
 import { runHere } from "../cli/in-process.ts";
 import { books, quietly, shop } from "../consumer/support.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { httpReceiver, type HttpReceiver } from "../../src/webhooks/http.ts";
+import { httpReceiver, type HttpReceiver } from "../../src/http.ts";
 import {
   createAdmin,
   createMessage,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { offsets } from "../../src/index.ts";
 import { again, httpDestination, refused, sent, type Effect } from "../../src/relay.ts";
-import { httpReceiver } from "../../src/webhooks/http.ts";
+import { httpReceiver } from "../../src/http.ts";
 import { until } from "../support/wait.ts";
 import { allFields, longAgo, payment } from "./shop.ts";
 import { applied, log, post, webhooks } from "./stored-cases.ts";

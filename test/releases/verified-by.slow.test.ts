@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { inspect } from "node:util";
-import { verifiedBy } from "../../src/webhooks/http.ts";
+import { verifiedBy } from "../../src/http.ts";
 import { importReleased } from "./build-release.ts";
 import type { Released } from "./restore-dump.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import pg from "pg";
 import { defineConsumer, type Message } from "../../src/index.ts";
-import { createTestKit } from "../../src/testing/testing.ts";
+import { createTestKit } from "../../src/testing.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { keepLog } from "../support/log.ts";
 import { cases, type Case } from "./support.ts";

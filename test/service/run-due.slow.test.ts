@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { httpReceiver } from "../../src/webhooks/http.ts";
+import { httpReceiver } from "../../src/http.ts";
 import {
   createAdmin,
   createOutbox,

@@ -7,10 +7,10 @@ import {
   SimpleSpanProcessor,
   type ReadableSpan,
 } from "@opentelemetry/sdk-trace-node";
-import { sqsLambda } from "../../src/brokers/sqs/sqs.ts";
+import { sqsLambda } from "../../src/sqs.ts";
 import { batch, createMessage, createOutbox, PermanentError, type Message } from "../../src/index.ts";
 import { createRelay, sent, type Effect } from "../../src/relay.ts";
-import { traced, tracedDestination, traceHeaders } from "../../src/telemetry/opentelemetry.ts";
+import { traced, tracedDestination, traceHeaders } from "../../src/opentelemetry.ts";
 import { message, testInbox } from "../inbox/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";
 import { until } from "../support/wait.ts";

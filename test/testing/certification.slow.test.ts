@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { certification, type CertificationOptions } from "../../src/testing/testing.ts";
+import { certification, type CertificationOptions } from "../../src/testing.ts";
 import { right, wrong } from "./handlers.ts";
 import { common } from "./support.ts";
 

@@ -7,7 +7,7 @@ import pg from "pg";
 import postgresJs from "postgres";
 import { DataSource, type EntityManager } from "typeorm";
 import { defineConsumer, type MessageHandler } from "../../src/index.ts";
-import { certification } from "../../src/testing/testing.ts";
+import { certification } from "../../src/testing.ts";
 import { common } from "./support.ts";
 
 type Context = Parameters<MessageHandler>[1];

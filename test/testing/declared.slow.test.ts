@@ -6,7 +6,7 @@ import postgresJs from "postgres";
 import { DataSource } from "typeorm";
 import { z } from "zod";
 import { createAdmin, defineConsumer, sent, formats, migrate, sql } from "../../src/index.ts";
-import { certification, createTestKit } from "../../src/testing/testing.ts";
+import { certification, createTestKit } from "../../src/testing.ts";
 import { keepLog } from "../support/log.ts";
 import { testUrl } from "../support/postgres.ts";
 

@@ -4,7 +4,7 @@ import type { AddressInfo } from "node:net";
 import pg from "pg";
 import type { EntityManager } from "typeorm";
 import { batch, idempotent, sql, versions, type MessageHandler } from "../../src/index.ts";
-import type { CertificationOptions } from "../../src/testing/testing.ts";
+import type { CertificationOptions } from "../../src/testing.ts";
 import { openOrm } from "../orm/subjects.ts";
 import { testUrl } from "../support/postgres.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { sql, type MessageHandler } from "../../src/index.ts";
-import { certification, type CertificationCase } from "../../src/testing/testing.ts";
+import { certification, type CertificationCase } from "../../src/testing.ts";
 import { testUrl } from "../support/postgres.ts";
 
 async function caseOf(

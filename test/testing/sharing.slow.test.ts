@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { batch, sql, type MessageHandler } from "../../src/index.ts";
-import { certification, type CertificationOptions } from "../../src/testing/testing.ts";
+import { certification, type CertificationOptions } from "../../src/testing.ts";
 import { common } from "./support.ts";
 
 async function sharingCase(subject: Pick<CertificationOptions, "handler" | "options">): Promise<void> {

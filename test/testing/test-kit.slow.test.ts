@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { after, beforeEach, test } from "node:test";
 import pg from "pg";
 import { Webhook } from "standardwebhooks";
-import { httpReceiver } from "../../src/webhooks/http.ts";
+import { httpReceiver } from "../../src/http.ts";
 import {
   createInbox,
   postgres,
@@ -13,7 +13,7 @@ import {
   type MessageHandler,
 } from "../../src/index.ts";
 import { again, createRelay, sent, type DeliverFunction, type Relay } from "../../src/relay.ts";
-import { createTestKit, type TestWebhook } from "../../src/testing/testing.ts";
+import { createTestKit, type TestWebhook } from "../../src/testing.ts";
 import { keepLog } from "../support/log.ts";
 import { testUrl } from "../support/postgres.ts";
 

@@ -7,7 +7,7 @@ import postgres4 from "postgres-4";
 import { defineConsumer, sent, type MessageHandler } from "../../src/index.ts";
 import { again } from "../../src/relay.ts";
 import { stripe } from "../../src/senders.ts";
-import { createTestKit } from "../../src/testing/testing.ts";
+import { createTestKit } from "../../src/testing.ts";
 import { keepLog } from "../support/log.ts";
 
 const pools = {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { httpReceiver } from "../../src/webhooks/http.ts";
+import { httpReceiver } from "../../src/http.ts";
 import { formats, PermanentError } from "../../src/index.ts";
 import { httpCase, record } from "./support.ts";
 

@@ -3,7 +3,7 @@ import pg from "pg";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { createInbox, postgres } from "../../src/index.ts";
-import { httpReceiver, toNodeListener } from "../../src/webhooks/http.ts";
+import { httpReceiver, toNodeListener } from "../../src/http.ts";
 import { subscribe } from "../../src/observe/events.ts";
 import { record } from "./support.ts";
 

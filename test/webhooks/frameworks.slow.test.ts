@@ -5,7 +5,7 @@ import test from "node:test";
 import express from "express";
 import fastify from "fastify";
 import { Hono } from "hono";
-import { httpReceiver, toFastifyPlugin, toNodeListener, type HttpReceiver } from "../../src/webhooks/http.ts";
+import { httpReceiver, toFastifyPlugin, toNodeListener, type HttpReceiver } from "../../src/http.ts";
 import { sampleJson } from "../message/samples.ts";
 import { testInbox, type TestInbox } from "../inbox/support.ts";
 import { onTestEnd, type Scope } from "../support/cleanup.ts";

@@ -3,7 +3,7 @@ import { createServer } from "node:http";
 import { Readable } from "node:stream";
 import test from "node:test";
 import { idempotent, offsets, sql, versions } from "../../src/index.ts";
-import { httpReceiver, toNodeListener, type HttpReceiverOptions } from "../../src/webhooks/http.ts";
+import { httpReceiver, toNodeListener, type HttpReceiverOptions } from "../../src/http.ts";
 import { storedResponse } from "../../src/webhooks/answer/stored-response.ts";
 import { gate, testInbox } from "../inbox/support.ts";
 import type { Scope } from "../support/cleanup.ts";

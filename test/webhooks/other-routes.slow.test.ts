@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test, { type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import pg from "pg";
-import { httpReceiver, type HttpReceiver, type RequestHandler } from "../../src/webhooks/http.ts";
+import { httpReceiver, type HttpReceiver, type RequestHandler } from "../../src/http.ts";
 import { postgres, runDue } from "../../src/index.ts";
 import { testInbox } from "../inbox/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";

@@ -6,7 +6,7 @@ import postgres3 from "postgres";
 import postgres4 from "postgres-4";
 import { defineConsumer, sql } from "../../src/index.ts";
 import { github } from "../../src/senders.ts";
-import { createTestKit } from "../../src/testing/testing.ts";
+import { createTestKit } from "../../src/testing.ts";
 import { keepLog } from "../support/log.ts";
 import { testUrl } from "../support/postgres.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { httpReceiver, type HttpReceiver, type RequestHandler } from "../../src/webhooks/http.ts";
+import { httpReceiver, type HttpReceiver, type RequestHandler } from "../../src/http.ts";
 import { createAdmin, createInbox, formats, PermanentError, postgres, runDue } from "../../src/index.ts";
 import { declared } from "../../src/options/rules.ts";
 import { listFailing } from "../../src/store/stuck/failing.ts";

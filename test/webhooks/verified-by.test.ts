@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { inspect } from "node:util";
-import { httpReceiver, unlessThrows, verifiedBy } from "../../src/webhooks/http.ts";
+import { httpReceiver, unlessThrows, verifiedBy } from "../../src/http.ts";
 import { property } from "../../src/message/property.ts";
 import { declared } from "../../src/options/rules.ts";
 import { testInbox } from "../inbox/support.ts";

@@ -3,7 +3,7 @@ import test from "node:test";
 import { Webhook } from "standardwebhooks";
 import { createHmac } from "node:crypto";
 import { formats, PermanentError, retryIn, sql } from "../../src/index.ts";
-import { httpReceiver, verifiedBy } from "../../src/webhooks/http.ts";
+import { httpReceiver, verifiedBy } from "../../src/http.ts";
 import { sampleJson } from "../message/samples.ts";
 import { gate, testInbox } from "../inbox/support.ts";
 import { onTestEnd } from "../support/cleanup.ts";

@@ -8,7 +8,7 @@ import { isRejected, type Received } from "../../message/message.ts";
 import { rejectMessage } from "../../message/reject-message.ts";
 import { wholeNumber } from "../../options/whole-number.ts";
 import { HandedOver } from "../handed-over.ts";
-import { createItemReader, type ItemReader } from "../read-items.ts";
+import { createItemReader, type ItemReader } from "../../message/formats/read-items.ts";
 import { readingMark, type CheckpointStore } from "./checkpoint.ts";
 import { documentPaths, readDocument, type DocumentFile } from "./document-files.ts";
 import { warnOfNames } from "../../options/known-options.ts";

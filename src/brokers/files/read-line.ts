@@ -4,7 +4,7 @@ import { readCloudEvent } from "../../message/formats/cloudevents.ts";
 import { toFormat, type FormatChoice } from "../../message/formats/formats.ts";
 import { isRejected, type Received } from "../../message/message.ts";
 import { rejectMessage } from "../../message/reject-message.ts";
-import { createItemReader } from "../read-items.ts";
+import { createItemReader } from "../../message/formats/read-items.ts";
 import type { Line } from "./line-splitter.ts";
 import { restoreExported } from "../../message/formats/exported.ts";
 

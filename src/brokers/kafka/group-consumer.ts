@@ -1,7 +1,7 @@
 import { InboxError } from "../../errors.ts";
 import type { BacklogPart, Delivery, Intake, SettledNote, Settlement } from "../../inbox/source.ts";
 import { errorToLog } from "../../message/error-text.ts";
-import type { ItemReader } from "../read-items.ts";
+import type { ItemReader } from "../../message/formats/read-items.ts";
 import { Assignments } from "./assignments.ts";
 import { createBrokerWatch, type BrokerWatch } from "./broker-watch.ts";
 import { createCommitter, type Committer } from "./committer.ts";

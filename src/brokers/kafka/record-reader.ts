@@ -1,6 +1,6 @@
 import type { SettledNote } from "../../inbox/source.ts";
 import type { Received } from "../../message/message.ts";
-import type { ItemReader } from "../read-items.ts";
+import type { ItemReader } from "../../message/formats/read-items.ts";
 import type { Assignments } from "./assignments.ts";
 import type { CursorPartitions } from "./cursor-partitions.ts";
 import { recordDigest, recordTime } from "./incoming-record.ts";

@@ -1,5 +1,5 @@
 import type { Source } from "../../inbox/source.ts";
-import { createItemReader } from "../read-items.ts";
+import { createItemReader } from "../../message/formats/read-items.ts";
 import { GroupConsumer } from "./group-consumer.ts";
 import { kafkaSettings, type KafkaOptions, type KafkaSettings } from "./kafka-options.ts";
 import { tuned } from "../../util/tuning.ts";

@@ -6,7 +6,7 @@ import { Wake } from "../../util/wake.ts";
 import { within } from "../../util/within.ts";
 import { readKey } from "../message-key.ts";
 import { pauseAfterFailure } from "../pause-after-failure.ts";
-import type { ItemReader } from "../read-items.ts";
+import type { ItemReader } from "../../message/formats/read-items.ts";
 import type { NatsConsumer, NatsMessage } from "./jetstream.ts";
 import type { NatsSettings } from "./nats-options.ts";
 import { pull, pullMs } from "./pull.ts";

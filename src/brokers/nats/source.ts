@@ -2,7 +2,7 @@ import { InboxError } from "../../errors.ts";
 import type { Intake, Source } from "../../inbox/source.ts";
 import { errorToLog } from "../../message/error-text.ts";
 import { noteSystem } from "../../observe/messaging-system.ts";
-import { createItemReader } from "../read-items.ts";
+import { createItemReader } from "../../message/formats/read-items.ts";
 import type { NatsConsumer, NatsConsumerInfo } from "./jetstream.ts";
 import { ackWaitsMs, reportKept } from "./kept.ts";
 import { natsSettings, type NatsOptions, type NatsSettings } from "./nats-options.ts";

@@ -4,7 +4,7 @@ import { groupBy } from "../../util/group-by.ts";
 import { within } from "../../util/within.ts";
 import { GroupOrder } from "../group-order.ts";
 import { MessagesInHand, type HeldMessage } from "../messages-in-hand.ts";
-import type { ItemReader } from "../read-items.ts";
+import type { ItemReader } from "../../message/formats/read-items.ts";
 import { Receiver } from "../receiver.ts";
 import { failureText, isWrongSetup } from "./grpc-status.ts";
 import { Leases } from "./leases.ts";

@@ -3,7 +3,7 @@ import type { Intake, Source } from "../../inbox/source.ts";
 import { refuseInvisible } from "../../message/check-name.ts";
 import type { SourceIdentity } from "../../message/formats/formats.ts";
 import { warnOfNames } from "../../options/known-options.ts";
-import { createItemReader } from "../read-items.ts";
+import { createItemReader } from "../../message/formats/read-items.ts";
 import { connectSubscriber, disconnect } from "./connect.ts";
 import { checkResource, type PubsubClient } from "./pubsub-client.ts";
 import { failureText, hasStatus } from "./grpc-status.ts";

@@ -5,7 +5,7 @@ import type { Received } from "../../message/message.ts";
 import { within } from "../../util/within.ts";
 import { DelayedEntries } from "../delayed-entries.ts";
 import { DeliveryQueue } from "../delivery-queue.ts";
-import type { ItemReader } from "../read-items.ts";
+import type { ItemReader } from "../../message/formats/read-items.ts";
 import type { AckTracker, UnackedMessage } from "./ack-tracker.ts";
 import { RabbitmqConnection } from "./connection.ts";
 import {

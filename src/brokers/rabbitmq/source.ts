@@ -1,6 +1,6 @@
 import type { Source } from "../../inbox/source.ts";
 import { noteSystem } from "../../observe/messaging-system.ts";
-import { createItemReader } from "../read-items.ts";
+import { createItemReader } from "../../message/formats/read-items.ts";
 import { findQueueFacts } from "./queue-facts.ts";
 import { RabbitmqSession, streamRefused } from "./rabbitmq-session.ts";
 import { rabbitmqSettings, type RabbitmqOptions } from "./rabbitmq-options.ts";

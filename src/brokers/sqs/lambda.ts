@@ -9,7 +9,7 @@ import { decodeAll } from "../../message/formats/undecoded.ts";
 import type { Received } from "../../message/message.ts";
 import { within } from "../../util/within.ts";
 import { groupBy } from "../../util/group-by.ts";
-import { createItemReader } from "../read-items.ts";
+import { createItemReader } from "../../message/formats/read-items.ts";
 import { chunksOf } from "../../util/in-parallel.ts";
 import { withDeadline } from "./lambda-deadline.ts";
 import {

@@ -2,7 +2,7 @@ import type { RawDelivery } from "../../message/formats/format.ts";
 import type { Received } from "../../message/message.ts";
 import { noteSystem } from "../../observe/messaging-system.ts";
 import { inGroup } from "../in-group.ts";
-import type { ItemReader } from "../read-items.ts";
+import type { ItemReader } from "../../message/formats/read-items.ts";
 
 /** A message as the SDK receives it. */
 export interface RawMessage {

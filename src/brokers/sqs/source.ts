@@ -1,7 +1,7 @@
 import { InboxError } from "../../errors.ts";
 import type { Source } from "../../inbox/source.ts";
 import { alsoInsideSns } from "../../message/formats/sns-envelope.ts";
-import { createItemReader } from "../read-items.ts";
+import { createItemReader } from "../../message/formats/read-items.ts";
 import { readQueueAttributes, type QueueAttributes } from "./queue-attributes.ts";
 import { errorAdvice, errorName, isDenied } from "./sdk-error.ts";
 import { connectSqs, type SqsApi } from "./sqs-api.ts";

@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { InboxError } from "../../errors.ts";
 import type { Delivery, Intake, Settlement } from "../../inbox/source.ts";
 import { isRejected } from "../../message/message.ts";
-import type { ItemReader } from "../read-items.ts";
+import type { ItemReader } from "../../message/formats/read-items.ts";
 import { GroupOrder } from "../group-order.ts";
 import { MessagesInHand } from "../messages-in-hand.ts";
 import { readRaw, sentTimestamp, wasReceivedBefore, type RawMessage } from "./raw-message.ts";

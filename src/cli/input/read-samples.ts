@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { basename } from "node:path";
 import { foreignFormat, isSpread } from "../../brokers/files/input.ts";
-import { createItemReader } from "../../brokers/read-items.ts";
+import { createItemReader } from "../../message/formats/read-items.ts";
 import { receiveMessage } from "../../message/create-message.ts";
 import { decodeAll } from "../../message/formats/undecoded.ts";
 import { isRejected, type MessageInput, type Received } from "../../message/message.ts";

@@ -9,7 +9,7 @@ import type {
   TopicPartition,
 } from "../../brokers/kafka/kafka-client.ts";
 import { nameOf } from "../../brokers/kafka/kafka-client.ts";
-import { kafka } from "../../brokers/kafka/kafka.ts";
+import { kafka } from "../../brokers/kafka/source.ts";
 import type { KafkaOptions } from "../../brokers/kafka/kafka-options.ts";
 import type { Intake, Source } from "../../inbox/source.ts";
 import type { ReplaySource } from "./replay-source.ts";
@@ -42,7 +42,7 @@ interface Range {
 }
 
 /** The records of Kafka topics, up to where they end when the replay starts. A run that continues an earlier one starts at the committed offsets. */
-export function replayKafka(options: ReplayKafkaOptions): ReplaySource {
+export function replayKafka(options: ReplayKafkaOptions, makeSource: typeof kafka = kafka): ReplaySource {
   const { admin, from, ...ofSource } = options;
   const { groupId, topics } = options;
   if (from !== undefined && from !== "beginning" && typeof from !== "object")
@@ -52,7 +52,7 @@ export function replayKafka(options: ReplayKafkaOptions): ReplaySource {
     async open({ planning, resumes }) {
       const ranges = await rangesOf(admin, topics, from ?? "beginning");
       const state: State = { ranges, resumes: resumes && !planning, check: () => undefined };
-      const source = kafka({
+      const source = makeSource({
         ...ofSource,
         // A run must not find the offsets of a plan.
         groupId: planning ? `${groupId}-plan` : groupId,

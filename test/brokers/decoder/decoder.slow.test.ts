@@ -4,7 +4,7 @@ import { join } from "node:path";
 import test from "node:test";
 import { runInThisContext } from "node:vm";
 import { transform } from "esbuild";
-import { createItemReader } from "../../../src/brokers/read-items.ts";
+import { createItemReader } from "../../../src/message/formats/read-items.ts";
 import { sqsLambda } from "../../../src/brokers/sqs/lambda.ts";
 import { createAdmin } from "../../../src/index.ts";
 import { decodingSource } from "../../../src/inbox/run/decoding-source.ts";

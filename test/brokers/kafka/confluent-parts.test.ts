@@ -5,7 +5,7 @@ import { ConfluentPauses } from "../../../src/brokers/kafka/confluent-pauses.ts"
 import type { ClientEvents } from "../../../src/brokers/kafka/kafka-client.ts";
 import type { ConfluentConsumer } from "../../../src/brokers/kafka/confluent-shapes.ts";
 import { Turns } from "../../../src/brokers/kafka/confluent-turns.ts";
-import { confluent, kafka, type ConfluentModule } from "../../../src/brokers/kafka/kafka.ts";
+import { confluent, kafka, type ConfluentModule } from "../../../src/kafka.ts";
 import { testIntake } from "../../support/intake.ts";
 
 // Parts of the adapter for confluent's client that need no broker.

@@ -9,7 +9,7 @@ import {
   type MessageHandler,
   type OffsetsOptions,
 } from "../../../src/index.ts";
-import { kafka } from "../../../src/brokers/kafka/kafka.ts";
+import { kafka } from "../../../src/kafka.ts";
 import { migrate } from "../../../src/store/schema/install.ts";
 import { testDatabase } from "../../support/postgres.ts";
 import { recordEffect, testInbox } from "../../inbox/support.ts";

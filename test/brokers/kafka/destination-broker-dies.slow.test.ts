@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { kafkaDestination } from "../../../src/brokers/kafka/destination.ts";
 import { isRejected } from "../../../src/message/message.ts";
-import { kafka } from "../../../src/brokers/kafka/kafka.ts";
+import { kafka } from "../../../src/kafka.ts";
 import { ownService } from "../../support/services/service.ts";
 import { kafkajsClient } from "./kafkajs-client.ts";
 import { drive, topicAt } from "./support.ts";

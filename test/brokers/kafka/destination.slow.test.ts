@@ -8,7 +8,7 @@ import { kafkaDestination, type KafkaDestinationOptions } from "../../../src/bro
 import { kafkajsProducer } from "../../../src/brokers/kafka/kafkajs-producer.ts";
 import { effectOf } from "../../../src/relay/effect.ts";
 import { isRejected } from "../../../src/message/message.ts";
-import { kafka } from "../../../src/brokers/kafka/kafka.ts";
+import { kafka } from "../../../src/kafka.ts";
 import { createTopic } from "./create-topic.ts";
 import { kafkajsClient } from "./kafkajs-client.ts";
 import { drive, testTopic, type TestTopic } from "./support.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import test, { describe } from "node:test";
 import { InboxError } from "../../../src/errors.ts";
-import { kafka } from "../../../src/brokers/kafka/kafka.ts";
+import { kafka } from "../../../src/kafka.ts";
 import { ownService } from "../../support/services/service.ts";
 import { testIntake } from "../../support/intake.ts";
 import { faultProxy } from "../../support/fault-proxy.ts";

@@ -1,6 +1,6 @@
 import type { TestContext } from "node:test";
 import { Kafka, logLevel } from "kafkajs";
-import { kafkajs, type KafkaClient } from "../../../src/brokers/kafka/kafka.ts";
+import { kafkajs, type KafkaClient } from "../../../src/kafka.ts";
 import type { ClientSettings } from "./support.ts";
 
 /** As a user would make it. */

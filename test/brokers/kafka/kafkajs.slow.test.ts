@@ -4,7 +4,7 @@ import net from "node:net";
 import test from "node:test";
 import { Kafka, logLevel, PartitionAssigners, type ConsumerConfig, type ISocketFactory } from "kafkajs";
 import { InboxError } from "../../../src/errors.ts";
-import { kafka, kafkajs, type KafkaClient, type KafkajsKafka } from "../../../src/brokers/kafka/kafka.ts";
+import { kafka, kafkajs, type KafkaClient, type KafkajsKafka } from "../../../src/kafka.ts";
 import { connectKafka } from "./connect.ts";
 import { assertCommitted, drive, eventually, identity, idOf, quickKafka, testTopic } from "./support.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test, { describe, type TestContext } from "node:test";
-import type { KafkaSource } from "../../../src/brokers/kafka/kafka.ts";
+import type { KafkaSource } from "../../../src/kafka.ts";
 import type { Intake, SettledNote } from "../../../src/inbox/source.ts";
 import type { Logger } from "../../../src/observe/log.ts";
 import { recordEffect, testInbox } from "../../inbox/support.ts";

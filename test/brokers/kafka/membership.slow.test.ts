@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
 import { InboxError } from "../../../src/errors.ts";
-import { kafka } from "../../../src/brokers/kafka/kafka.ts";
+import { kafka } from "../../../src/kafka.ts";
 import { expel } from "./expel.ts";
 import { ack, assertCommitted, clients, drive, identity, idOf, quickKafka, testTopic } from "./support.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
-import type { KafkaSource } from "../../../src/brokers/kafka/kafka.ts";
+import type { KafkaSource } from "../../../src/kafka.ts";
 import {
   ack,
   assertCommitted,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test, { describe, type TestContext } from "node:test";
-import type { KafkaClient } from "../../../src/brokers/kafka/kafka.ts";
+import type { KafkaClient } from "../../../src/kafka.ts";
 import { backUp } from "../../system/failover/backup.ts";
 import { recordEffect, testInbox } from "../../inbox/support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";

@@ -5,7 +5,7 @@ import type { TestContext } from "node:test";
 import { Partitioners, type Admin, type IHeaders, type ITopicConfig, type Kafka } from "kafkajs";
 import { formats } from "../../../src/index.ts";
 import { isRejected } from "../../../src/message/message.ts";
-import { confluent, type ConfluentModule, type KafkaClient } from "../../../src/brokers/kafka/kafka.ts";
+import { confluent, type ConfluentModule, type KafkaClient } from "../../../src/kafka.ts";
 import { createKafkaSource, type KafkaSource } from "../../../src/brokers/kafka/source.ts";
 import {
   kafkaSettings,

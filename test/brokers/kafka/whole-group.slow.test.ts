@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test, { describe, type TestContext } from "node:test";
 import { Kafka, logLevel, PartitionAssigners } from "kafkajs";
-import { kafkajs, type KafkaClient, type KafkaSource } from "../../../src/brokers/kafka/kafka.ts";
+import { kafkajs, type KafkaClient, type KafkaSource } from "../../../src/kafka.ts";
 import { createAdmin } from "../../../src/index.ts";
 import { recordEffect, testInbox } from "../../inbox/support.ts";
 import { onTestEnd } from "../../support/cleanup.ts";

@@ -5,7 +5,7 @@ import { connect, headers } from "@nats-io/transport-node";
 import { isAgain, isRefused, isSent, type Answer } from "../../../src/relay/answer.ts";
 import { natsDestination, type NatsDestinationOptions } from "../../../src/brokers/nats/destination.ts";
 import { effectOf } from "../../../src/relay/effect.ts";
-import { nats } from "../../../src/brokers/nats/nats.ts";
+import { nats } from "../../../src/nats.ts";
 import { ownService, service } from "../../support/services/service.ts";
 import { withTuning } from "../../support/tuning.ts";
 import { streamAt, testStream, type TestStream } from "./support.ts";

@@ -2,7 +2,7 @@ import { nanos } from "@nats-io/transport-node";
 import assert from "node:assert/strict";
 import test from "node:test";
 import { isRejected } from "../../../src/message/message.ts";
-import { isPublished, nats } from "../../../src/brokers/nats/nats.ts";
+import { isPublished, nats } from "../../../src/nats.ts";
 import { ownService } from "../../support/services/service.ts";
 import { until } from "../../support/wait.ts";
 import { drive, idOf, streamAt, testStream } from "./support.ts";

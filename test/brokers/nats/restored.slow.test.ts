@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { nats } from "../../../src/brokers/nats/nats.ts";
+import { nats } from "../../../src/nats.ts";
 import { formats } from "../../../src/index.ts";
 import { backUp } from "../../system/failover/backup.ts";
 import { recordEffect, testInbox } from "../../inbox/support.ts";

@@ -4,7 +4,7 @@ import { randomUUID } from "node:crypto";
 import type { TestContext } from "node:test";
 import type { FormatChoice } from "../../../src/message/formats/formats.ts";
 import { isRejected } from "../../../src/message/message.ts";
-import type { NatsOptions, NatsSource } from "../../../src/brokers/nats/nats.ts";
+import type { NatsOptions, NatsSource } from "../../../src/nats.ts";
 import { nats } from "../../../src/brokers/nats/source.ts";
 import type { Delivery, Intake, RunFacts, Settlement } from "../../../src/inbox/source.ts";
 import type { NatsFacts } from "../../support/services/service.ts";

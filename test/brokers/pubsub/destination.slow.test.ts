@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { pubsub } from "../../../src/brokers/pubsub/pubsub.ts";
+import { pubsub } from "../../../src/pubsub.ts";
 import { pubsubDestination, type Destination } from "../../../src/relay.ts";
 import { isAgain, isSent, type Answer } from "../../../src/relay/answer.ts";
 import { effectOf } from "../../../src/relay/effect.ts";

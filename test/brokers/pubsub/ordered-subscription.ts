@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { pubsubFormat } from "../../../src/brokers/pubsub/pubsub-format.ts";
 import { PubsubSession } from "../../../src/brokers/pubsub/pubsub-session.ts";
 import type { Pulled, Subscriber } from "../../../src/brokers/pubsub/subscription-api.ts";
-import { createItemReader } from "../../../src/brokers/read-items.ts";
+import { createItemReader } from "../../../src/message/formats/read-items.ts";
 import type { Source } from "../../../src/inbox/source.ts";
 
 interface Entry {

@@ -5,7 +5,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import test, { type TestContext } from "node:test";
 import { OAuth2Client } from "google-auth-library";
-import { pubsubMessageId, pubsubPush } from "../../../src/brokers/pubsub/pubsub.ts";
+import { pubsubMessageId, pubsubPush } from "../../../src/pubsub.ts";
 import { createAdmin, formats, PermanentError, type Message } from "../../../src/index.ts";
 import { declared } from "../../../src/options/rules.ts";
 import { testInbox } from "../../inbox/support.ts";

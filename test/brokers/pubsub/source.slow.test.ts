@@ -3,7 +3,7 @@ import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { createServer, type AddressInfo } from "node:net";
 import test from "node:test";
-import { pubsub, pubsubMessageId } from "../../../src/brokers/pubsub/pubsub.ts";
+import { pubsub, pubsubMessageId } from "../../../src/pubsub.ts";
 import { formats } from "../../../src/index.ts";
 import { askPubsub } from "../../../src/retention.ts";
 import { handlerPath, summaryIn } from "../../cli/run-case.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import fc from "fast-check";
 import type { AmqplibChannel } from "../../../src/brokers/rabbitmq/amqplib.ts";
-import type { AmqpMessage } from "../../../src/brokers/rabbitmq/rabbitmq.ts";
+import type { AmqpMessage } from "../../../src/rabbitmq.ts";
 import { AckTracker, type UnackedMessage } from "../../../src/brokers/rabbitmq/ack-tracker.ts";
 
 interface Tagged {

@@ -7,7 +7,7 @@ import {
   rabbitmqDestination,
   type RabbitmqDestinationOptions,
 } from "../../../src/brokers/rabbitmq/destination.ts";
-import { rabbitmq } from "../../../src/brokers/rabbitmq/rabbitmq.ts";
+import { rabbitmq } from "../../../src/rabbitmq.ts";
 import { onTestEnd, type Scope } from "../../support/cleanup.ts";
 import { faultProxy } from "../../support/fault-proxy.ts";
 import { ownService } from "../../support/services/service.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { rabbitmq } from "../../../src/brokers/rabbitmq/rabbitmq.ts";
+import { rabbitmq } from "../../../src/rabbitmq.ts";
 
 const client = (): never => {
   throw new Error("not connected in this test");

@@ -4,7 +4,7 @@ import type { TestContext } from "node:test";
 import type { FormatChoice } from "../../../src/message/formats/formats.ts";
 import { isRejected } from "../../../src/message/message.ts";
 import type { Delivery, Intake, RunFacts, Settlement } from "../../../src/inbox/source.ts";
-import type { RabbitmqClient, RabbitmqSource } from "../../../src/brokers/rabbitmq/rabbitmq.ts";
+import type { RabbitmqClient, RabbitmqSource } from "../../../src/rabbitmq.ts";
 import type { RabbitmqOptions, RabbitmqTiming } from "../../../src/brokers/rabbitmq/rabbitmq-options.ts";
 import { rabbitmq } from "../../../src/brokers/rabbitmq/source.ts";
 import { service } from "../../support/services/service.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { formats } from "../../../src/index.ts";
-import { sqs } from "../../../src/brokers/sqs/sqs.ts";
+import { sqs } from "../../../src/sqs.ts";
 import { faultProxy } from "../../support/fault-proxy.ts";
 import { until } from "../../support/wait.ts";
 import { idOf, inHand } from "./hand.ts";

@@ -8,7 +8,7 @@ import {
   type SqsDestinationOptions,
 } from "../../../src/brokers/sqs/destination.ts";
 import { effectOf } from "../../../src/relay/effect.ts";
-import { sqs } from "../../../src/brokers/sqs/sqs.ts";
+import { sqs } from "../../../src/sqs.ts";
 import { withTuning } from "../../support/tuning.ts";
 import { testQueue } from "./support.ts";
 import { taken } from "../../relay/support.ts";

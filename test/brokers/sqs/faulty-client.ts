@@ -1,5 +1,5 @@
 import type { SQSClient } from "@aws-sdk/client-sqs";
-import type { SqsClient } from "../../../src/brokers/sqs/sqs.ts";
+import type { SqsClient } from "../../../src/sqs.ts";
 
 type Command = { readonly constructor: { readonly name: string }; readonly input: Record<string, unknown> };
 

@@ -3,7 +3,7 @@ import test from "node:test";
 import fc from "fast-check";
 import { formats } from "../../../src/index.ts";
 import { GroupOrder, type Grouped } from "../../../src/brokers/group-order.ts";
-import { sqs } from "../../../src/brokers/sqs/sqs.ts";
+import { sqs } from "../../../src/sqs.ts";
 import { faultyClient } from "./faulty-client.ts";
 import { idOf, inHand } from "./hand.ts";
 import { body, testQueue } from "./support.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { batch, formats, PermanentError, type InboxError, type MessageHandler } from "../../../src/index.ts";
 import { createSqsLambda } from "../../../src/brokers/sqs/lambda.ts";
-import { sqsLambda, type SqsEvent, type SqsRecord } from "../../../src/brokers/sqs/sqs.ts";
+import { sqsLambda, type SqsEvent, type SqsRecord } from "../../../src/sqs.ts";
 import { gate, recordEffect, testInbox, type TestInbox } from "../../inbox/support.ts";
 import { until } from "../../support/wait.ts";
 import { ownServer } from "../../support/postgres.ts";

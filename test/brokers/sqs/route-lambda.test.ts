@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { sqsLambda, type SqsEvent } from "../../../src/brokers/sqs/sqs.ts";
+import { sqsLambda, type SqsEvent } from "../../../src/sqs.ts";
 import { defineConsumer, formats, quarantine } from "../../../src/index.ts";
 import { books, shop } from "../../consumer/support.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { createItemReader } from "../../../src/brokers/read-items.ts";
+import { createItemReader } from "../../../src/message/formats/read-items.ts";
 import type { SqsEvent } from "../../../src/brokers/sqs/lambda-event.ts";
 import { sqsLambda } from "../../../src/brokers/sqs/lambda.ts";
 import { header, sqs } from "../../../src/message/formats/public.ts";

@@ -3,7 +3,7 @@ import test from "node:test";
 import { formats, type InboxError, type MessageHandler } from "../../../src/index.ts";
 import { isRejected, type Message } from "../../../src/message/message.ts";
 import type { SqsClient } from "../../../src/brokers/sqs/sqs-api.ts";
-import { sqs } from "../../../src/brokers/sqs/sqs.ts";
+import { sqs } from "../../../src/sqs.ts";
 import { gate, recordEffect, testInbox } from "../../inbox/support.ts";
 import { sampleJson } from "../../message/samples.ts";
 import { withTuning } from "../../support/tuning.ts";

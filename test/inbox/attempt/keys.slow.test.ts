@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { httpReceiver } from "../../../src/webhooks/http.ts";
-import { sqsLambda } from "../../../src/brokers/sqs/sqs.ts";
+import { httpReceiver } from "../../../src/http.ts";
+import { sqsLambda } from "../../../src/sqs.ts";
 import {
   batch,
   formats,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createInbox, postgres, quarantine } from "../../../src/index.ts";
-import { inboxConsole } from "../../../src/console/console.ts";
+import { inboxConsole } from "../../../src/console.ts";
 import { createRelay, sent, type Effect } from "../../../src/relay.ts";
 import { runHere } from "../../cli/in-process.ts";
 import { keepLog } from "../../support/log.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import type pg from "pg";
-import { httpReceiver } from "../../../src/webhooks/http.ts";
+import { httpReceiver } from "../../../src/http.ts";
 import { statement, type Inbox, type MessageHandler } from "../../../src/index.ts";
 import type { MessageInput } from "../../../src/message/message.ts";
 import { groupBy } from "../../../src/util/group-by.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { test, type TestContext } from "node:test";
-import { httpReceiver } from "../../../src/webhooks/http.ts";
-import { createItemReader } from "../../../src/brokers/read-items.ts";
+import { httpReceiver } from "../../../src/http.ts";
+import { createItemReader } from "../../../src/message/formats/read-items.ts";
 import {
   createAdmin,
   createInbox,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import test, { type TestContext } from "node:test";
-import { createItemReader } from "../../../src/brokers/read-items.ts";
+import { createItemReader } from "../../../src/message/formats/read-items.ts";
 import { createAdmin, formats, quarantine, type MessageHandler } from "../../../src/index.ts";
 import type { Format } from "../../../src/message/formats/format.ts";
 import { decodeAll } from "../../../src/message/formats/undecoded.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { kafka } from "../../../src/brokers/kafka/kafka.ts";
+import { kafka } from "../../../src/kafka.ts";
 import { gate, recordEffect } from "../../inbox/support.ts";
 import { assertCommitted, clients, eventually, identity, testTopic } from "../../brokers/kafka/support.ts";
 import { hour, outageCase } from "./outage-case.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { defineConsumer, joined } from "../../../src/index.ts";
-import { createTestKit } from "../../../src/testing/testing.ts";
+import { createTestKit } from "../../../src/testing.ts";
 import { onTestEnd } from "../../support/cleanup.ts";
 import { testUrl } from "../../support/postgres.ts";
 import { clients } from "./clients.ts";

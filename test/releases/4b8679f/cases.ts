@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { inboxConsole } from "../../../src/console/console.ts";
+import { inboxConsole } from "../../../src/console.ts";
 import { versions } from "../../../src/index.ts";
 import { payment, type Shop } from "../shop.ts";
 

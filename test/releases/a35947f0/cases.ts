@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { inboxConsole } from "../../../src/console/console.ts";
+import { inboxConsole } from "../../../src/console.ts";
 import { createAdmin, migrate, postgres, type Inbox, type Source } from "../../../src/index.ts";
 import { listReplays } from "../../../src/replay.ts";
 import { until } from "../../support/wait.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { httpReceiver, type HttpReceiverOptions } from "../../../src/webhooks/http.ts";
+import { httpReceiver, type HttpReceiverOptions } from "../../../src/http.ts";
 import { createAdmin, effectResults, formats, type Message } from "../../../src/index.ts";
 import { createRelay, sent, type Effect } from "../../../src/relay.ts";
 import { replay, replayFile } from "../../../src/replay.ts";

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { createItemReader } from "../../../src/brokers/read-items.ts";
+import { createItemReader } from "../../../src/message/formats/read-items.ts";
 import { createAdmin, formats, PermanentError } from "../../../src/index.ts";
 import { decodeAll } from "../../../src/message/formats/undecoded.ts";
 import { sent } from "../../../src/relay.ts";
-import { httpReceiver } from "../../../src/webhooks/http.ts";
+import { httpReceiver } from "../../../src/http.ts";
 import { gate } from "../../support/wait.ts";
 import { mended, payment } from "../shop.ts";
 import { post } from "../stored-cases.ts";

@@ -8,7 +8,7 @@ import { eraseMatching } from "../../../src/operate/erase-matching.ts";
 import { unnamedEntries } from "../../../src/store/retention/kept-by.ts";
 import { findUnread, replaceUnread } from "../../../src/store/quarantine/reread.ts";
 import { otherNames, recordFormerName } from "../../../src/store/former-names.ts";
-import { inboxConsole } from "../../../src/console/console.ts";
+import { inboxConsole } from "../../../src/console.ts";
 import { doctor } from "../../../src/doctor/doctor.ts";
 import { reconcile } from "../../../src/operate/reconcile/reconcile.ts";
 import { sentFile } from "../../../src/operate/reconcile/sent-file.ts";

@@ -2,7 +2,7 @@
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import pg from "pg";
-import { httpReceiver, toNodeListener } from "../../../src/webhooks/http.ts";
+import { httpReceiver, toNodeListener } from "../../../src/http.ts";
 import { createInbox, PermanentError, postgres, runDue } from "../../../src/index.ts";
 import { createRelay } from "../../../src/relay.ts";
 

@@ -4,7 +4,7 @@ import { connect, headers } from "@nats-io/transport-node";
 import pg from "pg";
 import { createInbox, defineConsumer, PermanentError, postgres } from "../../../src/index.ts";
 import type { Consumer, MessageHandler, Source } from "../../../src/index.ts";
-import { nats } from "../../../src/brokers/nats/nats.ts";
+import { nats } from "../../../src/nats.ts";
 import { createRelay, natsDestination } from "../../../src/relay.ts";
 import { tuning } from "../../../src/util/tuning.ts";
 import type { Payment } from "./books.ts";

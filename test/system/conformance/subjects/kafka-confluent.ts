@@ -1,6 +1,6 @@
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { confluent, type ConfluentModule } from "../../../../src/brokers/kafka/kafka.ts";
+import { confluent, type ConfluentModule } from "../../../../src/kafka.ts";
 import type { MadeSource, Subject } from "../subject.ts";
 import type { KafkaConfig } from "./kafka-place.ts";
 import { sourceOf } from "./kafka-source.ts";

@@ -1,5 +1,5 @@
 import { Kafka, logLevel } from "kafkajs";
-import { kafkajs } from "../../../../src/brokers/kafka/kafka.ts";
+import { kafkajs } from "../../../../src/kafka.ts";
 import type { MadeSource, Subject } from "../subject.ts";
 import type { KafkaConfig } from "./kafka-place.ts";
 import { sourceOf } from "./kafka-source.ts";

@@ -1,5 +1,5 @@
 import { formats, offsets, type Protection } from "../../../../src/index.ts";
-import type { KafkaClient } from "../../../../src/brokers/kafka/kafka.ts";
+import type { KafkaClient } from "../../../../src/kafka.ts";
 import { createKafkaSource } from "../../../../src/brokers/kafka/source.ts";
 import { kafkaSettings } from "../../../../src/brokers/kafka/kafka-options.ts";
 import type { Source } from "../../../../src/inbox/source.ts";

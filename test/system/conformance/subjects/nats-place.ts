@@ -2,7 +2,7 @@ import { jetstream, jetstreamManager } from "@nats-io/jetstream";
 import { connect, headers, nanos } from "@nats-io/transport-node";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { TestContext } from "node:test";
-import { isPublished } from "../../../../src/brokers/nats/nats.ts";
+import { isPublished } from "../../../../src/nats.ts";
 import { ownService, service } from "../../../support/services/service.ts";
 import { onTestEnd } from "../../../support/cleanup.ts";
 import { faultProxy } from "../../../support/fault-proxy.ts";

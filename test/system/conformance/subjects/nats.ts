@@ -1,7 +1,7 @@
 import { jetstream } from "@nats-io/jetstream";
 import { connect } from "@nats-io/transport-node";
 import { formats } from "../../../../src/index.ts";
-import { nats } from "../../../../src/brokers/nats/nats.ts";
+import { nats } from "../../../../src/nats.ts";
 import type { Source } from "../../../../src/inbox/source.ts";
 import type { Subject } from "../subject.ts";
 

@@ -1,4 +1,4 @@
-import { pubsub } from "../../../../src/brokers/pubsub/pubsub.ts";
+import { pubsub } from "../../../../src/pubsub.ts";
 import { formats } from "../../../../src/index.ts";
 import type { Source } from "../../../../src/inbox/source.ts";
 import { localPubsub } from "../../../support/pubsub-client.ts";

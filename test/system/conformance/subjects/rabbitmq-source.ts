@@ -1,5 +1,5 @@
 import type { Source } from "../../../../src/inbox/source.ts";
-import { rabbitmq, type RabbitmqClient } from "../../../../src/brokers/rabbitmq/rabbitmq.ts";
+import { rabbitmq, type RabbitmqClient } from "../../../../src/rabbitmq.ts";
 
 /** What a consumer process makes its source of. */
 export interface RabbitmqConfig {

@@ -7,7 +7,7 @@ import {
   SQSClient,
 } from "@aws-sdk/client-sqs";
 import type { FormatChoice } from "../../../../src/message/formats/formats.ts";
-import { sqs } from "../../../../src/brokers/sqs/sqs.ts";
+import { sqs } from "../../../../src/sqs.ts";
 import type { Source } from "../../../../src/inbox/source.ts";
 import type { SqsFacts } from "../../../support/services/service.ts";
 import { onTestEnd, type Scope } from "../../../support/cleanup.ts";

@@ -1,9 +1,9 @@
-import { collectItems, type Format, type RawDelivery, type ReadItem } from "../message/formats/format.ts";
-import { messagesOf } from "../message/formats/messages-of.ts";
-import { afterDecoding, isUndecoded } from "../message/formats/undecoded.ts";
-import { addNotes, withOrigin } from "../message/create-message.ts";
-import { maxMessagesPerDelivery } from "../message/limits.ts";
-import type { Received } from "../message/message.ts";
+import { collectItems, type Format, type RawDelivery, type ReadItem } from "./format.ts";
+import { messagesOf } from "./messages-of.ts";
+import { afterDecoding, isUndecoded } from "./undecoded.ts";
+import { addNotes, withOrigin } from "../create-message.ts";
+import { maxMessagesPerDelivery } from "../limits.ts";
+import type { Received } from "../message.ts";
 
 /** Reads the messages of a delivery, in order, and counts the parts that are not messages. */
 export interface ItemReader {

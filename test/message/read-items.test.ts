@@ -3,8 +3,8 @@ import { test } from "node:test";
 import { edifact, x12 } from "../../src/edi.ts";
 import { formats, type formats as Formats } from "../../src/index.ts";
 import { isRejected, type RejectedMessage } from "../../src/message/message.ts";
-import { httpReceiver } from "../../src/webhooks/http.ts";
-import { createItemReader } from "../../src/brokers/read-items.ts";
+import { httpReceiver } from "../../src/http.ts";
+import { createItemReader } from "../../src/message/formats/read-items.ts";
 import { recordEffect, testInbox } from "../inbox/support.ts";
 
 const rejectedIn = (format: Formats.Format, delivery: Formats.RawDelivery): readonly RejectedMessage[] =>

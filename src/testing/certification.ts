@@ -14,12 +14,6 @@ import { routeHere } from "./route-here.ts";
 import { keepTimersReal } from "./real-timers.ts";
 import { samplesFrom, type SampleMessage } from "./samples.ts";
 
-export { createTestKit, type TestKit, type TestKitOptions, type TestMessage } from "./test-kit.ts";
-export type { RequestedEffect } from "./requested-effects.ts";
-export type { DrainOptions } from "./retries.ts";
-export type { RouteWebhook, TestWebhook } from "./signed-request.ts";
-export type { SampleMessage } from "./samples.ts";
-
 /** Options of `createInbox` without the store. */
 export type ProductionOptions<Schema extends StandardSchemaV1 | undefined, Orm> = Partial<
   Omit<InboxOptions<Schema, Orm>, "store">
