@@ -85,3 +85,33 @@ test("ignoring a message whose type is the name of its queue is logged", async (
   await until(() => warnings.some((text) => text.includes("lost their type")));
   assert.ok(warnings.some((text) => text.includes(`ignores the type "${at.queue}"`)));
 });
+
+for (const [typing, expected] of [
+  [{ typeFrom: "topic" }, { handled: [], kept: ["order.paid"] }],
+  [{ typeHeader: "x-first-death-routing-key" }, { handled: ["order.paid"], kept: [] }],
+] as const)
+  test(`with ${Object.keys(typing)[0]}, RabbitMQ's dead letter under a new routing key is not lost`, async (t) => {
+    const dead = await testQueue(t);
+    if (dead === undefined) return;
+    const expiring = {
+      "x-message-ttl": 0,
+      "x-dead-letter-exchange": "",
+      "x-dead-letter-routing-key": dead.queue,
+    };
+    const live = (await testQueue(t, expiring))!;
+    await live.admin.assertExchange(live.queue, "fanout", { autoDelete: true });
+    await live.admin.bindQueue(live.queue, live.queue, "");
+    for (const id of ["order.created", "order.paid"])
+      live.admin.publish(live.queue, id, Buffer.from(JSON.stringify({ id, order: "17" })));
+    const { open, admin } = await releases(t);
+    const handled: string[] = [];
+    const orders: RouteDefinition<unknown, unknown, Record<string, unknown>> = {
+      source: (route) => rabbitmq({ ...route, client: clientOf(dead.url), queue: dead.queue }),
+      format: formats.json({ producer: "shop", idPath: "/id", keyPath: "/order", ...typing }),
+      handler: byType({ "order.paid": ({ id }) => (handled.push(id), []) }, { others: "ignore" }),
+    };
+    await open({ orders }).start(quietly);
+    await until(async () => handled.length + (await admin.countQuarantine()) > 0);
+    const kept = (await admin.listQuarantine()).map(({ messageId }) => messageId);
+    assert.deepEqual({ handled, kept }, expected);
+  });

@@ -56,3 +56,69 @@ test("a wrong typeFrom is refused", () => {
   assert.throws(() => formats.nats({ typeFrom: "subject" as never }), /typeFrom must be "topic"/);
   assert.throws(() => formats.nats({ typeFrom: "topic", typePath: "/type" }), /only one of/);
 });
+
+const captured = (...records: [id: string, topic: string, headers?: object][]) =>
+  Readable.from(
+    records.map(([id, topic, headers = {}]) =>
+      Buffer.from(`${JSON.stringify({ topic, headers, value: JSON.stringify({ id }) })}\n`),
+    ),
+  );
+
+const paid = byType({ "order.paid": books("paid") }, { others: "ignore" });
+
+for (const [form, handler] of Object.entries({
+  plain: paid,
+  nested: byType(
+    { "order.paid": books("paid") },
+    { others: byType({ other: () => [] }, { others: "ignore" }) },
+  ),
+  wrapped: ((message, context) => paid(message, context) as unknown) as typeof paid,
+}))
+  test(`a ${form} byType keeps the dead letters of its types, unless they are applied`, async (t) => {
+    const { open, admin, booked } = await releases(t);
+    const from = captured(
+      ["applied", "order.paid"],
+      ["spring", "failed", { "kafka_dlt-original-topic": "order.paid" }],
+      ["connect", "failed", { "__connect.errors.topic": "order.paid" }],
+      ["amqp", "failed", { "x-original-routingKey": "order.paid" }],
+      ["not ours", "failed", { "kafka_dlt-original-topic": "order.created" }],
+    );
+    const again = captured(["applied", "failed", { "kafka_dlt-original-topic": "order.paid" }]);
+    for (const lines of [from, again]) {
+      const orders = open({ orders: { format, handler } }).route("orders");
+      await (
+        await orders.run((route) => ndjson({ ...route, from: lines }))
+      ).finished;
+    }
+    const kept = await admin.listQuarantine();
+    assert.deepEqual(kept.map(({ messageId }) => messageId).sort(), ["amqp", "connect", "spring"]);
+    assert.match(kept[0]!.error, /published as "order.paid"/);
+    for (const { id } of kept) await admin.decide("retry", id, decider);
+    await open({
+      orders: { format, handler: byType({ failed: books("paid") }, { others: "ignore" }) },
+    }).start(quietly);
+    assert.deepEqual((await booked(4)).sort(), [
+      "paid: amqp",
+      "paid: applied",
+      "paid: connect",
+      "paid: spring",
+    ]);
+  });
+
+test("dead letters that cannot be told from other types are ignored with a warning", async (t) => {
+  const { open } = await releases(t);
+  const warned: string[] = [];
+  const warn = (text: string) => void warned.push(...(/"([^"]+)", which seems/.exec(text)?.slice(1) ?? []));
+  const ignore = ({ type }: Message) => type === "failed";
+  const logger = { debug() {}, info() {}, error() {}, warn };
+  const orders = open({ orders: { format, handler: paid, ignore } }, { logger }).route("orders");
+  const from = captured(
+    ["1", "orders.dlq"],
+    ["2", "order.deadline"],
+    ["3", "failed", { "x-original-topic": "order.paid" }],
+  );
+  await (
+    await orders.run((route) => ndjson({ ...route, from }))
+  ).finished;
+  assert.deepEqual(warned.sort(), ["failed", "orders.dlq"]);
+});

@@ -1,4 +1,5 @@
 import type { RawDelivery } from "../../message/formats/format.ts";
+import { firstRoutingKeyHeader } from "../../message/former-topic.ts";
 import { property } from "../../message/property.ts";
 import { readKey } from "../message-key.ts";
 import type { AmqplibMessage } from "./amqplib.ts";
@@ -32,7 +33,7 @@ export function rawDelivery(
   warn: (text: string, cause: unknown) => void,
 ): RawDelivery {
   const { properties, body, routingKey } = message;
-  const headers = properties["headers"];
+  const headers = withFirstRoutingKey(properties["headers"]);
   return {
     body,
     properties,
@@ -42,6 +43,16 @@ export function rawDelivery(
     origin: { source: queue, position: "", topic: routingKey },
     key: readKey(key, { message, part: routingKey, headers }, warn),
   };
+}
+
+function withFirstRoutingKey(headers: unknown): unknown {
+  const deaths = property(headers, "x-death");
+  if (!Array.isArray(deaths)) return headers;
+  const queue = property(headers, "x-first-death-queue");
+  // The newest entry comes first, but a message that dies in a queue again moves that queue's entry to the front.
+  const first: unknown = deaths.findLast((death) => property(death, "queue") === queue) ?? deaths.at(-1);
+  const key = property(property(first, "routing-keys"), "0");
+  return typeof key === "string" ? { ...(headers as object), [firstRoutingKeyHeader]: key } : headers;
 }
 
 /** How often the message was returned to its queue. Only quorum queues count that. */

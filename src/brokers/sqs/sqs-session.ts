@@ -260,4 +260,5 @@ const oldClient =
 
 const transportOnly =
   "the ids of messages are their SQS MessageIds, which are transport-only: a message that is published again, or redriven from a " +
-  'dead-letter queue, is a new one. Set identity: formats.sqs({ idPath: "/eventId", producer: "shop" })';
+  'dead-letter queue, is a new one. Give the route format: formats.sqs({ idPath: "/eventId", producer: "shop" }). ' +
+  "Without a route, that is the option identity";

@@ -10,7 +10,7 @@ import { quarantine, type HandlerContext } from "../handler.ts";
 import type { DataOf } from "../inbox.ts";
 import { collectTypes, handledTypesOf, type HandledTypes } from "./handled-types.ts";
 import { bound, injection, injectionOf, type Injection } from "./injection.ts";
-import { ignoresType, ignoresTypeOf, notTakenResult } from "./ignoring.ts";
+import { ignoresType, ignoresTypeOf, lostType, notTakenResult } from "./ignoring.ts";
 import { decodeJsonValue } from "../../message/formats/json-value.ts";
 
 type Handle<Data, Context> = (message: Message<Data>, context: Context) => unknown;
@@ -102,8 +102,9 @@ export function byType<Schemas, Context = HandlerContext, Data = unknown>(
     const own = type === undefined ? undefined : known.get(type);
     // A wrapper may give the message to a second `byType` too.
     if (own !== undefined || typeof options.others === "function") addNotes(message, { hasHandler: true });
-    if (own === undefined) return other(message, context);
-    return own(type === message.type ? message : shownAs(message, { type }), context);
+    if (own !== undefined) return own(type === message.type ? message : shownAs(message, { type }), context);
+    const lost = lostType(handler, message);
+    return lost === undefined ? other(message, context) : quarantine(lostTypeText(lost, type));
   };
   return Object.assign(handler, {
     [injection]: injectionIn(given, options as ByTypeOptions),
@@ -120,6 +121,10 @@ export function byType<Schemas, Context = HandlerContext, Data = unknown>(
     },
   });
 }
+
+const lostTypeText = (lost: string, type: string | undefined): string =>
+  `This dead letter was published as ${showValue(lost, 256)}, but has come back as ${showValue(type, 256)}, and no handler takes that type. ` +
+  "To apply it, give byType a handler for the new type, and retry it.";
 
 /** Turns `{ validate, handler }` into `{ schema, handle }`. An object with `handle` stays as it is, whatever else it has. */
 function withOlderNames(type: string, given: unknown): TypeHandler {

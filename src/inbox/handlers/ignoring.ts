@@ -1,6 +1,7 @@
 import { ignore, InboxError } from "../../errors.ts";
 import { addNotes, notesOf } from "../../message/create-message.ts";
 import { errorToStore } from "../../message/error-text.ts";
+import { formerTopics } from "../../message/former-topic.ts";
 import type { Message } from "../../message/message.ts";
 import { onlyReads } from "../../orm/only-reads.ts";
 import type { Item } from "../item.ts";
@@ -14,6 +15,16 @@ const notTaken: unique symbol = Symbol.for("transactional-inbox.not-taken") as n
 export const ignoresType = (handler: unknown, type: string | undefined): boolean =>
   !!type &&
   (handler as { [ignoresTypeOf]?: (type: string) => boolean } | undefined)?.[ignoresTypeOf]?.(type) === true;
+
+/** Returns the type that a dead letter has lost, if a `byType` ignores its new type and would have taken the old one. */
+export const lostType = (handler: unknown, message: Message): string | undefined =>
+  ignoresType(handler, message.type)
+    ? formerTopics(message).find((topic) => !ignoresType(handler, topic))
+    : undefined;
+
+/** Whether a handler is a `byType` that ignores this message. */
+export const ignoresMessage = (handler: unknown, message: Message): boolean =>
+  ignoresType(handler, message.type) && lostType(handler, message) === undefined;
 
 /** What `byType` returns for a type that it ignores. To any wrapper it is a list of statements, which run only if the wrapper has done work. */
 export const notTakenResult = (...statements: readonly object[]): object[] =>
@@ -43,7 +54,7 @@ export function ignoring({ settings: { route, around } }: LaneContext, item: Ite
   const isKnownEarly =
     around === undefined && (item.position === undefined || route?.historyMs !== undefined);
   return (item.ignoring =
-    answer || (isKnownEarly && ignoresType(route?.handler ?? item.handler, item.message.type)));
+    answer || (isKnownEarly && ignoresMessage(route?.handler ?? item.handler, item.message)));
 }
 
 /**
@@ -51,9 +62,7 @@ export function ignoring({ settings: { route, around } }: LaneContext, item: Ite
  * would hold the id, and the other route's copy would count as stored too.
  */
 export const mustNotWait = ({ settings: { route } }: LaneContext, item: Item): boolean =>
-  route?.hasNeighbours === true &&
-  item.position === undefined &&
-  ignoresType(route.handler, item.message.type);
+  route?.hasNeighbours === true && item.position === undefined && ignoresMessage(route.handler, item.message);
 
 /** Whether to ignore a message in place of storing it. */
 export function ignoringUnstored(context: LaneContext, item: Item): boolean {

@@ -1,4 +1,5 @@
 import { addNotes } from "../../message/create-message.ts";
+import { formerTopics } from "../../message/former-topic.ts";
 import { wasIgnored } from "../handlers/ignoring.ts";
 import type { Item } from "../item.ts";
 import type { LaneContext } from "../lane-context.ts";
@@ -16,6 +17,7 @@ export function reportIfIgnored(context: LaneContext, item: Item): void {
   if (route !== undefined) context.tally.addToRoute(route.storesAs, "ignored");
   warnOfSpelling(context, item);
   warnOfSourceAsType(context, item);
+  warnOfDeadLetter(context, item);
   // The caller may give the same message to another route, whose handler takes it.
   addNotes(item.message, { notAmong: undefined });
 }
@@ -26,5 +28,20 @@ function warnOfSourceAsType({ settings, name }: LaneContext, { message: { type, 
   (settings.route?.log ?? settings.log).warnOnce(
     `Consumer ${showValue(name.consumer)} ignores the type ${showValue(type, 256)}, which is the name of the queue or topic that it reads. ` +
       'If these messages were moved or dead-lettered there, they have lost their type. To keep them, give byType others: "quarantine".',
+  );
+}
+
+const deadLetterName = /(?:^|[^a-z])(?:dead(?:letters?)?|dl[qtx])(?![a-z])/i;
+
+/** `byType` keeps a dead letter whose headers name a type that it handles. This is for one without such headers, or that a route's `ignore` drops. */
+function warnOfDeadLetter({ settings: { route, log }, name }: LaneContext, { message }: Item): void {
+  const { type, origin } = message;
+  if (type === undefined || type !== origin?.topic || type === origin.source) return;
+  const isInDoubt =
+    formerTopics(message).length > 0 ? route?.ignore !== undefined : deadLetterName.test(type);
+  if (!isInDoubt) return;
+  (route?.log ?? log).warnOnce(
+    `Consumer ${showValue(name.consumer)} ignores the type ${showValue(type, 256)}, which seems to be a topic or routing key of dead letters. ` +
+      "If so, they have lost their type. To keep them, give that type a handler.",
   );
 }
