@@ -57,8 +57,7 @@ function workloadOf(name: string, commit: string | undefined): Workload {
   if (workload === undefined)
     throw new Error(`There is no workload "${name}". Choose from ${Object.keys(workloads).join(", ")}.`);
   if (commit === undefined) return workload;
-  return {
-    ...workload,
-    sides: workload.sides.toSpliced(1, 0, { ...workload.sides[0]!, name: commit, commit }),
-  };
+  // With only two sides, both wait equally long between their turns.
+  const own = workload.sides[0]!;
+  return { ...workload, sides: [own, { ...own, name: commit, commit }] };
 }

@@ -35,7 +35,7 @@ const usual: Omit<Workload, "title"> = {
   replicas: 1,
 };
 
-/** The workloads by name. `--against` repeats the first side of each with another commit. */
+/** The workloads by name. `--against` compares the first side of each with another commit. */
 export const workloads: Readonly<Record<string, Workload>> = {
   service: {
     ...usual,
