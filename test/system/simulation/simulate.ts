@@ -8,6 +8,7 @@ import type { Plan } from "./history.ts";
 import { destinationNames } from "./protocol.ts";
 import { keepsHistory } from "./setup.ts";
 import type { Stage } from "./stage.ts";
+import { saveStandstill } from "./standstill.ts";
 import type { Journal } from "./world/journal.ts";
 import { decide } from "./world/operator.ts";
 import { setPause } from "./world/pause.ts";
@@ -33,9 +34,16 @@ async function playAndCheck(plan: Plan, stage: Stage): Promise<Journal> {
   const world = new World(plan, stage);
   const { journal } = world;
   try {
-    await play(world).catch((error: unknown) => {
+    await play(world).catch(async (error: unknown) => {
       if (!(error instanceof GaveUp))
         journal.violate("no operation fails", (error as Error).stack ?? String(error));
+      // An operation that times out stands still too. The processes still run here, and hold their locks.
+      const path = await saveStandstill(
+        `${plan.seed}-${world.name}`,
+        stage.databaseUrl,
+        world.database.schemas,
+      );
+      journal.note(`the tables, sessions and locks are saved in ${path}`);
     });
     await world.halt();
     // The commit of a killed process may still take a message out of the queue, so the queue is read first.
