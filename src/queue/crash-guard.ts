@@ -56,7 +56,7 @@ export interface CrashGuardParts {
   /** How often a suspect may end its process. */
   readonly maxCrashes: number;
   /** Returns what each heartbeat records about the consumer's health. */
-  readonly health?: (() => HealthNote | undefined) | undefined;
+  readonly health?: (() => Promise<HealthNote | undefined>) | undefined;
   /** Runs each heartbeat. Default: in a transaction of its own. */
   readonly inTransaction?: InTransaction | undefined;
   /**
@@ -162,10 +162,11 @@ export class CrashGuard {
 
   async #beat(): Promise<void> {
     const { store, queue, leaseMs, inTransaction } = this.#parts;
+    const health = this.#parts.health && (await this.#parts.health());
     const careful = this.#together > 0;
     // A batch that begins while this is on its way needs a heartbeat of its own.
     if (!careful) this.#careful = false;
-    const beat = { workerId: this.workerId, queue, leaseMs, careful, health: this.#parts.health?.() };
+    const beat = { workerId: this.workerId, queue, leaseMs, careful, health };
     const { now, diedAt, diedWithSuspectsAt, hasDecisions } = await heartbeat(store, beat, inTransaction);
     this.#careful = careful;
     this.#death = deathAt(diedAt, now);

@@ -7,6 +7,8 @@ interface Tried {
   /** 0 if it was applied. */
   failures: number;
   at: number;
+  /** Whether it had failed before this process first tried it. */
+  readonly isRetry?: boolean;
 }
 
 const maxMessages = 100;
@@ -16,10 +18,14 @@ const hinderedMs = 10_000;
 const outageMs = 10_000;
 // One message that fails once says nothing about the consumer.
 const minFailures = 3;
+// The database has the time of this process's own last success too, but a little later.
+const ownSuccessMs = 1_000;
 
 /**
  * Knows whether nearly every recent message fails. A consumer is failing if at most one in ten of its last 100 messages, within
  * ten minutes, was applied. Duplicates and waiting messages do not count, because they say nothing about the handler.
+ *
+ * A standby gets only the retries of bad messages. So if other processes apply messages, three new messages must have failed here.
  */
 export class RecentOutcomes {
   readonly #now: () => number;
@@ -28,14 +34,35 @@ export class RecentOutcomes {
   #failedAt = -Infinity;
   #begun = false;
   #hinderedAt = -Infinity;
+  #elsewhereAt = -Infinity;
+  readonly #startedAt: number;
 
   constructor(now = (): number => performance.now()) {
     this.#now = now;
+    this.#startedAt = now();
   }
 
   /** Returns true if the consumer was failing and no longer is. */
   applied(message: Identity | undefined): boolean {
     this.#add(message, 0);
+    return this.#ends();
+  }
+
+  /** Takes the age of the last success in any process. Returns true if the consumer was failing and no longer is. */
+  lastApplied(agoMs: number): boolean {
+    const at = this.#now() - agoMs;
+    const isOwn = this.#recent.some((one) => one.failures === 0 && at < one.at + ownSuccessMs);
+    // A success before the start may be that of the previous release.
+    if (!isOwn && at > this.#startedAt) this.#elsewhereAt = at;
+    return this.#ends();
+  }
+
+  /** Whether the consumer is failing unless other processes apply messages. Call `lastApplied` then. */
+  dependsOnOthers(): boolean {
+    return this.#failsHere(0.1) && !this.#failsOnNew();
+  }
+
+  #ends(): boolean {
     // The limit to end is higher than the one to begin, so the state does not change with every message.
     if (!this.#begun || this.#isFailing(0.2)) return false;
     this.#begun = false;
@@ -46,10 +73,10 @@ export class RecentOutcomes {
    * Called when a message failed or went to quarantine. `undefined`: it has no id, or the id belongs to another message.
    * Returns true if the consumer begins to fail.
    */
-  failed(message: Identity | undefined, error: Error): boolean {
+  failed(message: Identity | undefined, error: Error, isRetry = false): boolean {
     this.#lastError = error;
     this.#failedAt = this.#now();
-    this.#add(message, 1);
+    this.#add(message, 1, isRetry);
     if (this.#begun || !this.#isFailing(0.1)) return false;
     this.#begun = true;
     return true;
@@ -76,7 +103,7 @@ export class RecentOutcomes {
     return this.#now() - this.#hinderedAt < hinderedMs;
   }
 
-  #add(message: Identity | undefined, failures: 0 | 1): void {
+  #add(message: Identity | undefined, failures: 0 | 1, isRetry = false): void {
     // Usually nothing has failed lately, and no id is needed.
     if (this.#lastError === undefined) {
       this.#recent.push({ identity: undefined, failures, at: this.#now() });
@@ -88,7 +115,12 @@ export class RecentOutcomes {
     const identity = message && JSON.stringify([message.tenant, message.producer, message.id]);
     const known = identity === undefined ? undefined : this.#recent.find((one) => one.identity === identity);
     if (known === undefined) {
-      this.#recent.push({ identity: failures === 0 ? undefined : identity, failures, at: this.#now() });
+      this.#recent.push({
+        identity: failures === 0 ? undefined : identity,
+        failures,
+        at: this.#now(),
+        isRetry,
+      });
       if (this.#recent.length > maxMessages && this.#recent.shift()!.failures > 0) this.#forgetError();
       return;
     }
@@ -105,8 +137,16 @@ export class RecentOutcomes {
     if (this.#recent.every((one) => one.failures === 0)) this.#lastError = undefined;
   }
 
-  /** Whether messages fail, and at most this part of them was applied. */
   #isFailing(atMost: number): boolean {
+    return this.#failsHere(atMost) && (this.#now() - this.#elsewhereAt > maxAgeMs || this.#failsOnNew());
+  }
+
+  #failsOnNew(): boolean {
+    return this.#recent.filter(({ failures, isRetry }) => failures > 0 && !isRetry).length >= minFailures;
+  }
+
+  /** Whether messages fail in this process, and at most this part of them was applied. */
+  #failsHere(atMost: number): boolean {
     const oldest = this.#now() - maxAgeMs;
     this.#recent = this.#recent.filter(({ at }) => at > oldest);
     const failures = this.failures();

@@ -79,3 +79,26 @@ test("an open breaker means failing only while failures go on", () => {
   time = 10_000;
   assert.equal(outcomes.failing(true), undefined);
 });
+
+test("retries alone are not failing while other processes apply messages, but three new messages are", () => {
+  let now = 0;
+  const recent = new RecentOutcomes(() => now);
+  recent.applied(message(0));
+  now = 60_000;
+  for (let id = 1; id < 20; id++) recent.failed(message(id), error, true);
+  assert.equal(recent.lastApplied(59_900), false, "that was its own success");
+  assert.equal(recent.lastApplied(5_000), true);
+  assert.equal(recent.failing(), undefined);
+  assert.equal(recent.failing(true), error, "an open breaker always counts");
+  assert.deepEqual(
+    [20, 21, 22].map((id) => recent.failed(message(id), error)),
+    [false, false, true],
+  );
+});
+
+test("a success from before the start of the process does not count", () => {
+  const recent = new RecentOutcomes(() => 0);
+  for (let i = 0; i < 3; i++) recent.failed(message(1), error);
+  recent.lastApplied(1_000);
+  assert.equal(recent.failing(), error);
+});

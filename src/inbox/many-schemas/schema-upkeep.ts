@@ -76,7 +76,7 @@ export class SchemaUpkeep {
     const { store, name } = this.#context;
     const leaseMs = Math.max(3 * stuckLookMs, scansOfLease * scan.poller.scanMs);
     const own = { workerId: this.#workerId, queue: name.consumer, leaseMs, careful: false };
-    const health = healthNote([...new Set([...this.#registered, this.#context])]);
+    const health = await healthNote([...new Set([...this.#registered, this.#context])]);
     const { hasDecisions } = await heartbeat(store, { ...own, health });
     this.#registered.add(this.#context);
     await reportTaker(store, this.#workerId, host.watch.taker);

@@ -1,9 +1,12 @@
 import { errorToLog } from "../../message/error-text.ts";
 import type { RefusalReason } from "../../message/refusal-reason.ts";
+import { showValue } from "../../message/show-value.ts";
 import type { LostTime } from "../../store/retention/report-use.ts";
 import type { Stuck } from "../../store/stuck/stuck.ts";
 import type { HealthNote } from "../../store/workers/heartbeat.ts";
-import { failureText } from "./announce.ts";
+import { within } from "../../util/within.ts";
+import { failureText, inRoute } from "./announce.ts";
+import { countOthers } from "./health-of-others.ts";
 import type { CleanupHealth } from "../maintenance/cleanup.ts";
 import type { LaneContext } from "../lane-context.ts";
 import type { TransactionsHealth } from "../sharing/sharing.ts";
@@ -14,7 +17,8 @@ export interface Health {
   readonly route?: string | undefined;
   /**
    * `ok`: messages are processed, or there are none. `failing`: a handler fails for one message after another, or
-   * at most one in ten of the consumer's last 100 messages was applied. `stalled`: messages wait, and none was
+   * at most one in ten of the consumer's last 100 messages was applied. While other processes apply messages, three new messages
+   * must have failed in this one. `stalled`: messages wait, and none was
    * settled for `stalledAfterMs`. `store-away`: the database does not answer, or a table stays locked. `ended`: the run is over.
    */
   readonly status: "ok" | "failing" | "stalled" | "store-away" | "ended";
@@ -75,10 +79,22 @@ export function troubleIn(context: LaneContext, isStoreAway: boolean): Trouble {
     : { status: "failing", ...found, lastError: failureText(context, error) };
 }
 
+async function compareWithOthers(context: LaneContext): Promise<void> {
+  if (await countOthers(context))
+    context.settings.log.warn(
+      `Consumer ${showValue(context.name.consumer)} is no longer failing: other processes apply messages.${inRoute(context)}`,
+    );
+}
+
+/** A heartbeat must not be late. A slower answer counts for the next heartbeat. */
+const othersWaitMs = 500;
+
 /** What the process records with each heartbeat, so that `admin.consumers()` gives the same answer as `health()`. */
-export function healthNote(routes: readonly LaneContext[]): HealthNote | undefined {
+export async function healthNote(routes: readonly LaneContext[]): Promise<HealthNote | undefined> {
   // What succeeds is counted in other schemas.
   if (routes.some(({ isStandIn }) => isStandIn === true)) return undefined;
+  const unsure = routes.filter(({ recent }) => recent.dependsOnOthers());
+  if (unsure.length > 0) await within(Promise.all(unsure.map(compareWithOthers)), othersWaitMs);
   const failing = routes.filter(({ recent, breakers }) => recent.failing(breakers.isAnyOpen) !== undefined);
   const names = failing.flatMap(({ settings }) => settings.route?.name ?? []);
   return {

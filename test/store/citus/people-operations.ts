@@ -40,6 +40,7 @@ import { forgetHeld, recordHeld, thinBusy } from "../../../src/store/queue/attem
 import { nextWaiting } from "../../../src/store/queue/next-waiting.ts";
 import { readApplied, reportRoutes } from "../../../src/store/queue/route-names.ts";
 import { failingRoutes } from "../../../src/store/queue/failing-routes.ts";
+import { lastAppliedMs } from "../../../src/store/workers/last-applied.ts";
 import { addToTallies } from "../../../src/store/route-tally.ts";
 import { routeStatus } from "../../../src/store/queue/route-status.ts";
 import { countBehind } from "../../../src/store/queue/count-behind.ts";
@@ -88,6 +89,8 @@ export const peopleOperations: Operations = {
     return [
       (await admin.routes()).map((row) => [row.refused, row.refusing]),
       await failingRoutes(store, consumer),
+      await lastAppliedMs(store, "unknown"),
+      await lastAppliedMs(store, consumer, "unknown"),
       await readApplied(store, consumer),
       (await admin.routes()).map((row) => row.quarantined),
       (await routeStatus(store, { most: 9 })).map((row) => row.quarantined),
