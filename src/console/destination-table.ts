@@ -65,8 +65,8 @@ function destinationState(row: QueueStatus): Html {
   if (row.workers === 0 && row.calledEveryMs !== undefined)
     return row.pausedForMs === undefined
       ? is("good", `Called every ${duration(row.calledEveryMs)}`)
-      : is("wait", `Paused for ${duration(row.pausedForMs)}`);
+      : is("wait", `Backing off for ${duration(row.pausedForMs)}`);
   if (row.workers === 0) return waitingIn(row) > 0 ? is("bad", "No relay is running") : is("", "Idle");
-  if (row.paused > 0) return is("wait", `Paused for ${duration(row.pausedForMs)}`);
+  if (row.paused > 0) return is("wait", `Backing off for ${duration(row.pausedForMs)}`);
   return row.rateLimited === undefined ? is("good", "Sending") : is("wait", "At its rate limit");
 }

@@ -6,7 +6,7 @@ import { short } from "./show.ts";
 import { link, type Visit } from "./visit.ts";
 
 const whatHappens =
-  "Within a few seconds, the relays end their pause and send again, even if the destination asked them to wait. Scheduled calls do so at their next call. If it still fails, they pause again. Effects with a delay keep waiting. If someone has paused the destination, it stays paused.";
+  "Within a few seconds, the relays stop backing off and send again, even if the destination asked them to wait. Scheduled calls do so at their next call. If it still fails, they back off again. Effects with a delay keep waiting. If someone has paused the destination, it stays paused.";
 
 const noRelay = (destination: string): Page =>
   notice(

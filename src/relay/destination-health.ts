@@ -3,7 +3,7 @@ import type { RelayLimits } from "./limits.ts";
 
 /** How one destination is doing, as this relay sees it. */
 export interface DestinationHealth {
-  /** `paused`: it or the database does not answer, and is tried again. `failing`: nearly all of its last 100 effects failed. */
+  /** `paused`: it or the database does not answer, so the relay is backing off. For `inbox pause`, see `pausedByOperator`. `failing`: nearly all of its last 100 effects failed. */
   readonly state: "open" | "paused" | "failing";
   /** Effects that were taken and have no result yet. */
   readonly inHand: number;
@@ -13,11 +13,11 @@ export interface DestinationHealth {
   readonly failed: number;
   /** Milliseconds since the last confirmation. `undefined` before the first one. */
   readonly lastSentMs: number | undefined;
-  /** Milliseconds until it is tried again. `undefined` unless it is paused. */
+  /** Milliseconds until it is tried again. `undefined` unless the relay is backing off. */
   readonly pausedForMs: number | undefined;
   /** Why the last attempt failed. `undefined` if an effect was sent since. */
   readonly lastError: string | undefined;
-  /** How many of its recipients are paused, such as customers with their own URLs. */
+  /** From how many of its recipients the relay is backing off, such as customers with their own URLs. */
   readonly pausedRecipients: number;
   /** Set while its effects wait because someone has run `inbox pause`. `state` is `open` then, so that nothing restarts the process. */
   readonly pausedByOperator?: true | undefined;

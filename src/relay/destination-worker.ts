@@ -274,7 +274,7 @@ export class DestinationWorker {
     if (wasWaiting || !this.isWaitingOutPause || this.#memory.isPausedByOperator) return unread;
     const name = showValue(this.name);
     const seconds = (this.#pause.waitMs(performance.now(), true) / 1_000).toFixed(1);
-    const text = `${name} is paused for ${seconds} s, because of its answers to another relay or an earlier call.`;
+    const text = `The relay backs off from ${name} for ${seconds} s, because of its answers to another relay or an earlier call.`;
     this.#context.log.repeated("warn", `${name} still paused`, text);
     return unread;
   }

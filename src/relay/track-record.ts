@@ -99,7 +99,11 @@ export class TrackRecord {
     const name = this.#nameOf(recipient);
     const seconds = (forMs / 1_000).toFixed(1);
     const logged = this.#logged(this.#lastError, error);
-    this.#log.repeated("warn", `${name} paused`, `${name} is paused for ${seconds} s: ${logged}.`);
+    this.#log.repeated(
+      "warn",
+      `${name} paused`,
+      `The relay backs off from ${name} for ${seconds} s: ${logged}.`,
+    );
   }
 
   /** It answers again. */

@@ -22,7 +22,7 @@ test("an operator tries a destination that asked for an hour's pause, and the re
   await place.commit((client) => place.outbox.send(client, effect("mail")));
   await until(
     () => get("/"),
-    ({ text }) => /Paused for[^]*>Try now</.test(text),
+    ({ text }) => /Backing off for[^]*>Try now</.test(text),
   );
 
   assert.equal((await post(path, form, { "sec-fetch-site": "cross-site" })).status, 403);
@@ -56,7 +56,7 @@ test("a relay of many schemas reacts too", async (t) => {
   const { get, post } = desk({ store: store.storeOf("tenant_a") });
   await until(
     () => get("/"),
-    ({ text }) => /Paused for[^]*>Try now</.test(text),
+    ({ text }) => /Backing off for[^]*>Try now</.test(text),
   );
   assert.equal((await post("/try?destination=mail", { why: "the quota was raised" })).status, 303);
   await until(() => relay.health()["mail"]!.sent === 1);

@@ -27,8 +27,8 @@ const fail = (): never => {
 const lines = [
   /"refusing" did not accept/,
   /"throwing" did not accept/,
-  /"pausing" is paused/,
-  /"closed" is paused/,
+  /backs off from "pausing"/,
+  /backs off from "closed"/,
   /afterCommit callback failed/,
   /key function threw/,
   /management API could not be asked/,

@@ -255,7 +255,7 @@ test("each customer that fails is logged at once, and so is its recovery", async
         (line) => line.startsWith(`warn: "customers" ("${new URL(url).origin}`) && line.includes(what),
       ),
     );
-  await until(() => isLogged("is paused for"));
+  await until(() => isLogged("backs off from"));
   away = false;
   await until(() => isLogged("answers again."));
 });

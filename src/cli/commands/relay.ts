@@ -45,7 +45,8 @@ The health check responds with JSON and status 200, or 503 while the database is
 unavailable. With several schemas, it always responds with 200 and lists the
 unavailable schemas.
 
-Exit code 3, with --once: effects are in quarantine, or a destination is paused.`;
+Exit code 3, with --once: effects are in quarantine, someone has paused a
+destination, or the relay is backing off from one.`;
 
 const healthEveryMs = 10_000;
 

@@ -128,11 +128,11 @@ function consumerStateOf(
 function stateOf({ workers = 0, paused = 0, pausedForMs, calledEveryMs, rateLimited }: QueueLine): string {
   if (workers === 0) {
     const state = calledEveryMs === undefined ? "stopped" : `called every ${age(calledEveryMs)}`;
-    return pausedForMs === undefined ? state : `${state}, paused, ${age(pausedForMs)} left`;
+    return pausedForMs === undefined ? state : `${state}, backing off, ${age(pausedForMs)} left`;
   }
   if (paused === 0)
     return `${workers === 1 ? "running" : `${workers} running`}${rateLimited ? ", rate limited" : ""}`;
-  return `paused${paused < workers ? ` by ${paused} of ${workers}` : ""}, ${age(pausedForMs)} left`;
+  return `${paused < workers ? `${paused} of ${workers} ` : ""}backing off, ${age(pausedForMs)} left`;
 }
 
 function routeCells(row: RouteStatus): Readonly<Record<string, Value>> {
