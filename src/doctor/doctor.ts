@@ -1,7 +1,9 @@
+import { hasCode } from "../errors.ts";
 import { withKnownNames } from "../options/known-options.ts";
 import { launcher } from "../message/printed-command.ts";
 import { wholeNumber } from "../options/whole-number.ts";
 import { checkStore } from "../store/check-store.ts";
+import { checkDefinitions } from "../store/doctor/lost-definitions.ts";
 import { findLoss } from "../store/schema/check-schema.ts";
 import { quoteSchema } from "../store/schema/schema-name.ts";
 import type { Store } from "../store/store.ts";
@@ -36,7 +38,13 @@ export async function doctor(store: Store, options: DoctorOptions = {}): Promise
   withKnownNames("doctor: ", options, { stuckAfterMs: true, now: true, oldMs: true });
   const { now = Date.now, oldMs = 3_600_000 } = options;
   const afterMs = wholeNumber("stuckAfterMs", options.stuckAfterMs, stuckAfterMs, 0, 1e12);
-  const loss = await findLoss(await store.connect(), store.schema);
+  const connection = await store.connect().catch(async (error: unknown) => {
+    // The store calls a function when it connects.
+    if (hasCode(error, "42883"))
+      await checkDefinitions({ ...store, connect: () => store.driver.connect(5_000) });
+    throw error;
+  });
+  const loss = await findLoss(connection, store.schema);
   if (loss !== undefined) throw loss;
   const facts = await readFacts(store, now, { oldMs, stuckAfterMs: afterMs });
   return (Object.entries(checks) as [FindingCode, Check][]).flatMap(([code, check]) => {

@@ -2,6 +2,7 @@ import { tablesApart } from "../store/doctor/citus-placement.ts";
 import { listIdFaults } from "../store/doctor/id-faults.ts";
 import { ledgerGrowth } from "../store/doctor/ledger-growth.ts";
 import { likelyRenames } from "../store/doctor/likely-renames.ts";
+import { checkDefinitions } from "../store/doctor/lost-definitions.ts";
 import { missingKeys } from "../store/doctor/missing-keys.ts";
 import { oldTransaction } from "../store/doctor/old-transaction.ts";
 import {
@@ -39,6 +40,7 @@ interface Ages {
 export async function readFacts(given: Store, now: () => number, { oldMs, stuckAfterMs }: Ages) {
   const canBegin = await allowsTransactions(given);
   const store = canBegin ? given : withoutBegin(given);
+  await checkDefinitions(store);
   const askedAt = now();
   const server = await serverFacts(store);
   const answeredAt = now();

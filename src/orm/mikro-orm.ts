@@ -23,6 +23,8 @@ interface Settings {
   readonly schemaGenerator?: {
     readonly ignoreSchema?: readonly string[];
     readonly skipTables?: readonly (string | RegExp)[];
+    readonly skipViews?: readonly (string | RegExp)[];
+    readonly ignoreRoutines?: boolean;
   };
 }
 
@@ -54,7 +56,8 @@ export const mikroOrm: OrmKind<MikroOrm, EntityManager> = {
     return [connection, "executeQuery"];
   },
   transaction: ({ em }, work) => em.fork().transactional(work),
-  schemaWarning: ({ config }, schema) => config && schemaWarning(config.getAll(), schema),
+  schemaWarning: ({ config, em }, schema) =>
+    config && schemaWarning(config.getAll(), schema, em.getConnection().getKnex === undefined),
   usesContext: true,
   // A manager remembers entities and filters, and the next handler of a shared transaction must not work with old ones.
   forHandler: (em, tx, shared) =>
@@ -68,16 +71,29 @@ export const mikroOrm: OrmKind<MikroOrm, EntityManager> = {
   },
 };
 
-/** MikroORM drops each table without an entity, in all schemas. */
-function schemaWarning(settings: Settings, schema: string): string | undefined {
-  const { ignoreSchema = [], skipTables = [] } = settings.schemaGenerator ?? {};
-  const skipsIds = skipTables.some((name) =>
-    typeof name === "string" ? name === "message" : "message".search(name) >= 0,
-  );
-  if (ignoreSchema.includes(schema) || skipsIds) return undefined;
+const lists = (names: readonly (string | RegExp)[], wanted: string): boolean =>
+  names.some((name) => (typeof name === "string" ? name === wanted : wanted.search(name) >= 0));
+
+const keepDefinitions =
+  'Add skipViews: ["any_entry", "ledger", "seen"] and ignoreRoutines: true to schemaGenerator.';
+
+/** MikroORM drops each table without an entity, in all schemas. Version 7 also drops views and functions. */
+function schemaWarning(settings: Settings, schema: string, isVersion7: boolean): string | undefined {
+  const {
+    ignoreSchema = [],
+    skipTables = [],
+    skipViews = [],
+    ignoreRoutines = false,
+  } = settings.schemaGenerator ?? {};
+  if (ignoreSchema.includes(schema)) return undefined;
+  const dropsDefinitions = isVersion7 && !(ignoreRoutines && lists(skipViews, "ledger"));
+  if (lists(skipTables, "message"))
+    return dropsDefinitions
+      ? `MikroORM's schema tool would drop the inbox's views or functions in schema "${schema}", and messages would fail. ${keepDefinitions}`
+      : undefined;
   const advice =
     schema === (settings.schema ?? "public")
-      ? "Your entities share that schema, so list the inbox's tables in schemaGenerator.skipTables."
+      ? `Your entities share that schema, so list the inbox's tables in schemaGenerator.skipTables.${dropsDefinitions ? ` ${keepDefinitions}` : ""}`
       : `Add schemaGenerator: { ignoreSchema: ["${schema}"] } to MikroORM's configuration.`;
   return `MikroORM's schema tool would drop the inbox's tables in schema "${schema}", and old messages would be applied again. ${advice}`;
 }
