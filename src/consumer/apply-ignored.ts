@@ -18,7 +18,7 @@ import {
 import { decidedIn, placesOf } from "../operate/replay/originals.ts";
 import { transaction } from "../store/connection.ts";
 import type { HistoryFilter } from "../store/history/find-history.ts";
-import { amendDecision, insertDecision, type Decider } from "../store/quarantine/decision.ts";
+import { amendDecision, insertDecision, noteProgress, type Decider } from "../store/quarantine/decision.ts";
 import { databaseTime, findRecordsOf } from "../store/replay/find-records.ts";
 import {
   checkedRange,
@@ -97,6 +97,7 @@ export async function findIgnored(place: RouteInSchema, given: HistoryRange): Pr
       since,
       until,
       confirmed: wouldRun,
+      progress: { done: 0, left: wouldRun },
     };
     const decision = await transaction(store, (tx) =>
       insertDecision(tx, decider, { kind: "apply", queue: consumer, subject }),
@@ -104,7 +105,12 @@ export async function findIgnored(place: RouteInSchema, given: HistoryRange): Pr
     const counts = { ...noCounts, erased: leftOut.erased };
     const failedKeys = new Set<string>();
     let [left, paused] = [wouldRun, false];
+    let notedAt = performance.now();
     for await (const message of chosen(counts)) {
+      if (performance.now() - notedAt > 250) {
+        await noteProgress(store, decision, { done: counts.applied, left });
+        notedAt = performance.now();
+      }
       if (left-- === 0) break;
       const key = message.key === undefined ? undefined : `${message.tenant}\0${message.key}`;
       if (key !== undefined && failedKeys.has(key)) {
@@ -121,6 +127,8 @@ export async function findIgnored(place: RouteInSchema, given: HistoryRange): Pr
         warn(`${showValue(message.id)} was not applied: ${inbox.log.textOf(processed.error)}`);
     }
     await amendDecision(store, decision, { appliedFromHistory: counts.applied });
+    const unapplied = counts.failed + counts.heldBack + (paused ? left + 1 : 0);
+    await noteProgress(store, decision, { done: counts.applied, left: unapplied });
     return { decision, ...counts, paused };
   }
   // A gap is only worth a warning here, so it must not cost a reading of the whole ledger.

@@ -3,7 +3,7 @@ import { descentOf } from "../message/descent.ts";
 import { transaction, type StoreCore } from "../store/connection.ts";
 import { detourIn } from "../store/many-schemas/detour-name.ts";
 import { homeOf } from "../store/many-schemas/home.ts";
-import { insertDecision, type Decider } from "../store/quarantine/decision.ts";
+import { insertDecision, noteProgress, type Decider } from "../store/quarantine/decision.ts";
 import { countKeys, type KeyGroup } from "../store/rekey/count-keys.ts";
 import { encryptedTables, type RowOwner } from "../store/rekey/encrypted-tables.ts";
 import { rekeyTable, type Rekeyed } from "../store/rekey/rekey-table.ts";
@@ -65,12 +65,15 @@ export async function rekey(store: StoreCore, request: RekeyRequest): Promise<Re
 
   let groups = await count();
   let [rekeyed, damaged] = [0, 0];
-  for (const [i, waitMs] of (dryRun ? [] : waitsMs).entries()) {
+  let decision: string | undefined;
+  for (const waitMs of dryRun ? [] : waitsMs) {
     const due = groups.filter((group) => group.keyIds.some((keyId) => takes(group, keyId)));
     const left = due.reduce((sum, { rows }) => sum + rows, 0);
     if (left <= damaged) break;
-    const decision = { kind: "repair", queue: consumer, subject: { consumer, rekey: resealer.keyId } };
-    if (i === 0) await transaction(store, (connection) => insertDecision(connection, decider, decision));
+    const subject = { consumer, rekey: resealer.keyId, progress: { done: 0, left } };
+    decision ??= await transaction(store, (tx) =>
+      insertDecision(tx, decider, { kind: "repair", queue: consumer, subject }),
+    );
     await sleep(waitMs);
     const total = rekeyed + left;
     damaged = 0;
@@ -82,12 +85,20 @@ export async function rekey(store: StoreCore, request: RekeyRequest): Promise<Re
       for await (const part of rekeyTable(store, { table, firstPage, lastPage, resealer, takes })) {
         rekeyed += part.rekeyed;
         damaged += part.damaged;
+        // Only the next count can tell that nothing is left.
+        if (part.rekeyed > 0 && rekeyed < total)
+          await noteProgress(store, decision, { done: rekeyed, left: total - rekeyed });
         onProgress?.(rekeyed, Math.max(rekeyed, total));
         await sleep(Math.min(rest * (performance.now() - started), 1_000));
         started = performance.now();
       }
     }
     groups = await count();
+    const old = groups.filter((group) => isOwn(group) && group.keyIds.some((id) => id !== resealer.keyId));
+    await noteProgress(store, decision, {
+      done: rekeyed,
+      left: old.reduce((sum, { rows }) => sum + rows, 0),
+    });
   }
 
   function useOf(group: KeyGroup, key: string): KeyUse {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { byType, idempotent, PermanentError, type Message, type MessageHandler } from "../../src/index.ts";
-import { doneCount } from "../../src/store/quarantine/decision.ts";
+import { doneCount, leftCount } from "../../src/store/quarantine/decision.ts";
 import { addTenant } from "../inbox/many-schemas/support.ts";
 import { books } from "../consumer/support.ts";
 import { applied, decider, ignoredOf, order, releases } from "./using.ts";
@@ -33,6 +33,7 @@ test("ignored messages are applied in order and once, whenever their sender repe
     ["apply asked", "apply asked"],
   );
   assert.equal(doneCount(decisions[0]!)! + doneCount(decisions[1]!)!, 38);
+  assert.deepEqual(decisions.map(leftCount), [0, 0]);
 });
 
 test("another shape that is applied while the command runs is no conflict", async (t) => {
@@ -100,6 +101,8 @@ test("a failure holds back its key, a pause holds back all, and a late message g
   await pool.query("select inbox.publish_horizon()");
   await admin.pause("shop", decider);
   assert.deepEqual(await applied(open({ orders: taking })), { paused: true });
+  const [stopped] = await admin.decisions();
+  assert.deepEqual([leftCount(stopped!), stopped!.finishedAt], [stopped!.subject["confirmed"], undefined]);
   await admin.resume("shop", decider);
   const handler = (message: Message, context: Parameters<MessageHandler>[1]) =>
     message.id === "a" ? assert.fail("Not now.") : taking.handler(message, context);

@@ -1,6 +1,6 @@
 // The first release kept messages and effects in separate tables. Its calls see only one of the two sides.
 import { InboxError } from "../../errors.ts";
-import type { ManyDecider } from "../../operate/admin.ts";
+import type { ManyDecider } from "../../operate/admin-types.ts";
 import { checkedDecider } from "../../operate/decider.ts";
 import { onlyValue, query, transaction } from "../../store/connection.ts";
 import { carryOut, entryMissing } from "../../store/quarantine/decide.ts";
@@ -168,10 +168,10 @@ select count(*)::int from chosen`;
     carryOn: async (id, { onBatch, signal } = {}) => {
       if (!isRowId(id)) throw new InboxError("entry-missing", `There is no decision ${JSON.stringify(id)}.`);
       for (;;) {
-        await carryOut(this.#store, id);
+        const isOver = await carryOut(this.#store, id);
         const decision = await this.#decision(id);
         onBatch?.(decision);
-        if (decision.finishedAt !== undefined || signal?.aborted === true) return decision;
+        if (isOver || decision.finishedAt !== undefined || signal?.aborted === true) return decision;
       }
     },
     unfinished: async () => (await this.#decisions({ unfinished: true, limit: 1_000 })).reverse(),

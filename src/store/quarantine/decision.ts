@@ -26,13 +26,14 @@ export interface Decision extends Decider {
   readonly done: number;
   /** Rows that it could not reach: someone else decided about them first, or they could not be retried. */
   readonly skipped: number;
-  /** `undefined`: it is still being carried out. */
+  /** `undefined`: it is still being carried out, or its command ended with work left. */
   readonly finishedAt: Date | undefined;
 }
 
 const columns = `
-       d.id::text as id, d.kind, d.decided_at as at, d.decided_by as by, d.reason as why, d.subject, d.matched, d.done,
-       d.skipped, d.finished_at as "finishedAt"`;
+       d.id::text as id, d.kind, d.decided_at as at, d.decided_by as by, d.reason as why, d.subject, d.matched,
+       coalesce((d.subject -> 'progress' ->> 'done')::int, d.done) as done, d.skipped,
+       case when d.subject -> 'progress' is null then d.finished_at end as "finishedAt"`;
 
 const insertSql = `
 insert into inbox.decision (kind, queue, decided_by, reason, subject, matched, done, finished_at, knows_effect_history)
@@ -95,6 +96,23 @@ export const amendDecisionIn = (
   counts: Record<string, number>,
 ): Promise<unknown> => tx.rows(amendSql, [id, JSON.stringify(counts)]);
 
+/**
+ * How far a long command has come. The subject of its decision has this as `progress`, from the start until nothing is left.
+ * `finished_at` cannot tell, because workers carry out and finish each decision that lacks it.
+ */
+export interface Progress {
+  readonly done: number;
+  readonly left: number;
+}
+
+/** By primary key. */
+const progressSql =
+  "update inbox.decision set subject = (subject - 'progress') || $2::text::jsonb where id = $1::text::bigint";
+
+/** Updates the progress of a decision, and removes it if nothing is left. */
+export const noteProgress = (store: StoreCore, id: string, progress: Progress): Promise<unknown> =>
+  query(store, progressSql, [id, JSON.stringify(progress.left > 0 ? { progress } : {})]);
+
 /** One decision. Throws `entry-missing` if it does not exist. */
 export async function findDecision(store: StoreCore, id: string): Promise<Decision> {
   const [decision] = await query<Decision>(store, findSql, [id]);
@@ -113,7 +131,9 @@ export const unfinishedDecisions = async (store: StoreCore): Promise<readonly st
 /** What a decision is about: `id 17`, or a filter such as `consumer accounting, code late`. */
 export const subjectText = ({ subject }: Pick<Decision, "subject">): string =>
   Object.entries(subject)
-    .filter(([, value]) => value !== "")
+    .filter(([name, value]) => value !== "" && name !== "progress")
+    // "Try now" is stored as the end of a pause.
+    .map(([name, value]) => [name === "pause" ? "backoff" : name, value] as const)
     .map(([name, value]) => `${name} ${typeof value === "string" ? value : JSON.stringify(value)}`)
     .join(", ") || "all";
 
@@ -124,11 +144,23 @@ export function doneCount({ kind, subject, matched, done }: Decision): number | 
   if (kind === "resend") return Number(subject["queued"]);
   if (typeof subject["appliedFromHistory"] === "number") return subject["appliedFromHistory"];
   if (typeof subject["retriedNow"] === "number") return subject["retriedNow"];
-  return matched === 0 ? undefined : done;
+  return matched === 0 && subject["progress"] === undefined ? undefined : done;
 }
 
-/** How many a decision has still to reach. A resend that was interrupted never reaches them. */
+/** A cancellation of many effects counts each effect under one of these. */
+const cancelAnswers: readonly string[] = [
+  "cancelled",
+  "may-have-been-sent",
+  "already-sent",
+  "unknown",
+  "changed",
+];
+
+/** How many a decision has still to reach. Workers finish a decision about open entries. Any other interrupted command must be run again. */
 export function leftCount({ kind, subject, matched, done, finishedAt }: Decision): number {
+  if (subject["progress"] !== undefined) return (subject["progress"] as Progress).left;
+  if (kind === "cancel" && typeof subject["matched"] === "number")
+    return cancelAnswers.reduce((left, answer) => left - Number(subject[answer] ?? 0), subject["matched"]);
   if (kind === "resend") return Number(subject["matched"]) - Number(subject["queued"]);
   return finishedAt === undefined ? matched - done : 0;
 }

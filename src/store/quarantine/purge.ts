@@ -55,16 +55,18 @@ export const purge = (
   queue: string | undefined,
 ): Promise<number> => onlyValue(query(store, purgeSql, [decidedBeforeMs, queue]));
 
-/** Records who purges, and why. Written before anything is deleted. */
+/** Records who purges, and why. Written before anything is deleted. Resolves with the decision's id, for `noteProgress`. */
 export async function recordPurge(
   store: StoreCore,
   decider: Decider,
   queue: string | undefined,
   decidedBeforeMs: number,
   matched: number,
-): Promise<void> {
-  const decision = { kind: "purge", queue, subject: { decidedBeforeMs }, matched };
-  await transaction(store, async (connection) =>
-    connection.rows(keepsSql, [await insertDecision(connection, decider, decision)]),
-  );
+): Promise<string> {
+  const subject = { decidedBeforeMs, progress: { done: 0, left: matched } };
+  return transaction(store, async (connection) => {
+    const id = await insertDecision(connection, decider, { kind: "purge", queue, subject, matched });
+    await connection.rows(keepsSql, [id]);
+    return id;
+  });
 }
