@@ -4,7 +4,7 @@ import { queueOf } from "../store/queue/queue-name.ts";
 import type { ConsumerState } from "../store/consumer-states.ts";
 import type { LastRun } from "../store/replay/last-runs.ts";
 import type { SourceRow } from "../store/sources/list-sources.ts";
-import { countStuck, type Stuck } from "../store/stuck/stuck.ts";
+import { countStuck, isOnlyRecipients, type Stuck } from "../store/stuck/stuck.ts";
 import { showDuration } from "../util/duration.ts";
 import { countedPart, ifAny, type Part, type Problem } from "./check.ts";
 import { stalledSources } from "./stalled-sources.ts";
@@ -44,7 +44,10 @@ export const stuckChecks = {
     );
     const why = "These messages are stored, and wait until a process handles them.";
     const fix =
-      "Start the consumer. Its log says why it ended. An HTTP receiver needs receiver.work(); process and sqsLambda need inbox.work(handler). " +
+      "Start the consumer with consumer.start() or inbox run. If it has ended, its log says why. " +
+      (rows.every(({ routes }) => routes !== undefined)
+        ? ""
+        : "Without a declared consumer, an HTTP receiver needs receiver.work(), and process and sqsLambda need inbox.work(handler). ") +
       `${checkSchedule} If the consumer is running, its handlers may hold its whole pool: look for a lock on your tables.` +
       (commands.length > 0 ? " If the consumer only runs in a replay, run that replay again:" : "");
     return ifAny(partsOf(rows), (list) =>
@@ -65,12 +68,14 @@ export const stuckChecks = {
       (list) => ({
         problem: `No relay sends to ${list}.`,
         why: "These effects were requested, and wait until a relay sends them.",
-        fix: "Start the relay. If one is running, add the destination to its configuration. " + checkSchedule,
+        fix:
+          "Start the consumer that declares the destination, or your separate relay. If it is running, add the destination to its destinations. " +
+          checkSchedule,
       }),
     ),
 
   "destination-paused": ({ stuck }) =>
-    ifAny(partsOf(besideRecipients(stuck).filter(({ cause }) => cause === "destination-paused")), (list) => ({
+    ifAny(partsOf(stuck.filter(({ cause }) => cause === "destination-paused")), (list) => ({
       problem: `Relays cannot send to ${list}.`,
       why: "These effects wait. Relays try again by themselves.",
       fix: "Find out what is wrong with the destination. This shows its last error:",
@@ -103,13 +108,13 @@ export const stuckChecks = {
   "keeps-failing": ({ stuck, consumers }) => {
     // The finding consumer-failing says more about these.
     const failing = consumers.filter(({ state }) => state === "failing").map(({ consumer }) => consumer);
-    const rows = withoutCause(besideRecipients(stuck), "attempt").filter(
-      ({ consumer = "" }) => !failing.includes(consumer),
-    );
+    const rows = withoutCause(stuck, "attempt").filter(({ consumer = "" }) => !failing.includes(consumer));
     // A message that another transaction holds stays ready.
     const state = busyIn(rows) === "" ? " --state scheduled" : "";
+    // Alerts select this code, so it stays even if the finding recipient-down names the cause.
+    const scope = rows.every(isOnlyRecipients) ? " Only recipients that are down are affected." : "";
     return ifAny(partsOf(rows), (list) => ({
-      problem: `Attempts keep failing: ${list}.`,
+      problem: `Attempts keep failing: ${list}.${scope}`,
       why:
         "They are tried again by themselves. Later ones with the same key may wait behind them." +
         busyIn(rows),
@@ -138,14 +143,6 @@ export const stuckChecks = {
 
 const withoutCause = (stuck: readonly Stuck[], waitsFor: Stuck["waitsFor"]): readonly Stuck[] =>
   stuck.filter((one) => one.cause === undefined && one.waitsFor === waitsFor);
-
-/** Leaves out the effects that the finding recipient-down explains. */
-const besideRecipients = (stuck: readonly Stuck[]): readonly Stuck[] =>
-  stuck.flatMap((one) => {
-    if (one.recipients === undefined) return [one];
-    const count = one.recipients.reduce((left, recipient) => left - recipient.count, one.count);
-    return count > 0 ? [{ ...one, count }] : [];
-  });
 
 /** `the tenant "acme" of "webhooks" (12 failed effects, for 5m)`. The oldest effect changes, so it is not part of the name. */
 const recipientParts = ({ destination, recipients = [] }: Stuck): readonly Part[] =>

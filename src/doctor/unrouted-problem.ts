@@ -7,7 +7,7 @@ export const unroutedProblem = (unrouted: readonly Unrouted[]): Problem | undefi
   ifAny(unrouted.map(partOf), (list) => ({
     problem: `No running handler takes the waiting messages ${list}.`,
     why: "A message only goes to the handler of its own source. Later messages with the same key wait behind it.",
-    fix: "If a route of your declared consumer has that name, start the consumer, or run that route's replay. If no route has it, add it to the formerNames of the route that these messages are for. Without a declared consumer, start the run of that source, or call inbox.work(handler, { sources: [name] }) with the handler for these messages. For an HTTP receiver, call receiver.work().",
+    fix: "If a route of your declared consumer has that name, start the consumer, or run that route's replay. If no route has it, add it to the formerNames of the route that these messages are for. Without a declared consumer, start the run of that source, call receiver.work() on its HTTP receiver, or call inbox.work(handler, { sources: [name] }) with the handler for these messages.",
     commands: [...new Set(unrouted.map(({ consumer }) => `inbox waiting --consumer ${shellWord(consumer)}`))],
   }));
 

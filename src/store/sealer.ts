@@ -306,7 +306,7 @@ async function currentKey(keys: PayloadKeys): Promise<PayloadKey> {
 
 async function keyOf(keys: PayloadKeys | undefined, id: string): Promise<Uint8Array> {
   if (keys === undefined) {
-    const text = `A stored message is encrypted with the key ${showValue(id)}. Give postgres(pool, { payloadKeys }).`;
+    const text = `A stored message is encrypted with the key ${showValue(id)}. Set payloadKeys in your consumer, and run commands with its --module. Without a declared consumer, pass payloadKeys to postgres(), or with --config.`;
     throw missing(text);
   }
   let given: PayloadKey | Uint8Array | undefined;

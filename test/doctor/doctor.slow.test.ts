@@ -169,6 +169,11 @@ const faults: Record<FindingCode, (given: Given) => Promise<Planted | "skipped" 
       email: { deliver, recipientOf: () => "acme", retry: { delayMs: 60_000 } },
     });
     await until(async () => (await given.pool.query("select from breaker, attempt")).rowCount);
+    await until(
+      async () => (await given.pool.query("select from worker where report ? 'lastError'")).rowCount,
+    );
+    // It is the only recipient.
+    return { also: ["destination-paused"] };
   },
   "sender-must-retry": async ({ store }) =>
     void (await createInbox({ store, consumer, logger: keepLog().logger }).process(message("1"), () =>

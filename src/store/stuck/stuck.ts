@@ -114,7 +114,7 @@ async function findStored(
     const stuck = explained(row, queue, unrouted);
     const name = `${row.waitsFor} ${queueOf(row)}`;
     if (stuck === undefined) continue;
-    if (!found.has(name)) found.set(name, { oldest: await withRecipients(store, stuck), sources: [] });
+    if (!found.has(name)) found.set(name, { oldest: await withRecipients(store, stuck, queue), sources: [] });
     found.get(name)!.sources.push(...row.sources);
   }
   return [...found.values()].map(({ oldest, sources }) => ({
@@ -123,12 +123,25 @@ async function findStored(
   }));
 }
 
-async function withRecipients(store: StoreCore, stuck: Stuck): Promise<Stuck> {
+async function withRecipients(
+  store: StoreCore,
+  stuck: Stuck,
+  queue: QueueStatus | undefined,
+): Promise<Stuck> {
   const { destination, waitsFor, cause, count } = stuck;
   if (destination === undefined || waitsFor !== "attempt" || cause === "no-process") return stuck;
   const recipients = await downRecipients(store, destination, count);
-  return recipients.length === 0 ? stuck : { ...stuck, recipients };
+  if (recipients.length === 0) return stuck;
+  const found = { ...stuck, recipients };
+  const othersWork =
+    queue?.pausedForMs === undefined &&
+    recipients.every(({ forMs }) => (queue?.lastSentMs ?? Infinity) < forMs);
+  return othersWork && isOnlyRecipients(found) ? { ...found, cause: undefined } : found;
 }
+
+/** Whether all of these effects go to recipients that are down. */
+export const isOnlyRecipients = ({ recipients, count }: Stuck): boolean =>
+  recipients !== undefined && recipients.reduce((sum, one) => sum + one.count, 0) >= count;
 
 /** The backlog of a paused route would hide what is stuck behind it, so its queue is searched again without it. */
 async function olderThan(store: StoreCore, names: readonly string[], ms: number): Promise<readonly Row[]> {

@@ -103,7 +103,11 @@ test("customers that are down hold up no other, and doctor and status name them 
   await until(() => seen.length >= 6);
   const findings = async () =>
     (await doctor(place.store, { stuckAfterMs: 500 })).filter(({ problem }) => problem.includes('"there"'));
-  const [finding] = await until(findings, (all) => all.length === 1 && all[0]!.about.length === 3);
+  const [finding, general] = await until(
+    findings,
+    (all) => all.length === 2 && all[0]!.about.length === 3 && all[1]!.problem.includes("Only recipients"),
+  );
+  assert.equal(general!.code, "keeps-failing");
   assert.equal(finding!.code, "recipient-down");
   assert.deepEqual(
     finding!.about.toSorted(),
@@ -116,6 +120,28 @@ test("customers that are down hold up no other, and doctor and status name them 
   assert.match(stdout + stderr, /Recipients are down: .*"acme".*lifetimeMs/s);
   down.clear();
   await until(findings, ({ length }) => length === 0);
+});
+
+test("a quiet destination is blamed only if it has sent nothing since its recipient went down", async (t) => {
+  const { url } = await receiver(t);
+  const place = await testOutbox(t);
+  await startRelay(t, place, {
+    there: httpDestination({ url: () => `${url}/down`, allowPrivateAddresses: true }),
+  });
+  const codes = async () =>
+    (await doctor(place.store))
+      .flatMap(({ code, problem }) => (problem.includes('"there"') ? code : []))
+      .join();
+  await place.commit((tx) => place.outbox.send(tx, effect("1", { tenant: "acme" })));
+  await until(
+    async () => (await place.pool.query("update attempt set at = at - interval '10 minutes'")).rowCount,
+  );
+  await until(codes, (text) => text === "destination-paused,recipient-down");
+  await place.pool.query(
+    "insert into worker (id, queue, lease_until, report) values (gen_random_uuid(), '>there', now() + interval '30 seconds', $1)",
+    [{ lastSentMs: 120_000 }],
+  );
+  assert.equal(await codes(), "recipient-down,keeps-failing");
 });
 
 test("a bad effect of a recipient that accepts others is not blamed on the recipient", async (t) => {

@@ -1,0 +1,55 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { createInbox, defineConsumer, doctor, postgres, quarantine } from "../../src/index.ts";
+import { doneCount, leftCount } from "../../src/store/quarantine/decision.ts";
+import { desk } from "../console/desk.ts";
+import { message, shop } from "../consumer/support.ts";
+import { keysOf } from "../operate/rekey/support.ts";
+
+const ann = { by: "ann", why: "asked" };
+const routes = { orders: { handler: () => quarantine("no account") } };
+
+test("the doctor names the lower-level calls only for messages without a route", async (t) => {
+  const { options, closing, store } = await shop(t);
+  const advice = async () =>
+    (await doctor(store, { stuckAfterMs: 0 })).find(({ code }) => code === "consumer-stopped")!.fix;
+  await closing(defineConsumer({ ...options, routes }))
+    .route("orders")
+    .accept(message("1"));
+  assert.doesNotMatch(await advice(), /work\(/);
+  await createInbox({ store, consumer: "older" }).accept(message("1"));
+  assert.match(await advice(), /inbox\.work\(/);
+});
+
+test("the console names the payload key that it lacks", async (t) => {
+  const { options, closing, pool } = await shop(t);
+  await closing(defineConsumer({ ...options, routes, payloadKeys: keysOf("old") }))
+    .route("orders")
+    .process(message("1"));
+  for (const store of [postgres(pool), postgres(pool, { payloadKeys: keysOf("new") })]) {
+    const { status, text } = await desk({ store }).get("/entry/1");
+    assert.equal(status, 503);
+    assert.match(text, /lacks a payload key[^]*key &\S+;old&/);
+  }
+});
+
+test("an interrupted purge or cancellation is listed with what it has left", async (t) => {
+  const { options, closing, admin, pool } = await shop(t);
+  await closing(defineConsumer({ ...options, routes }))
+    .route("orders")
+    .process(message("1"));
+  await admin.decideMany("discard", {}, { ...ann, expected: 1 });
+  await pool.query("update inbox.quarantine set decided_at = now() - interval '9 days'");
+  for (const signal of [AbortSignal.abort(), undefined])
+    await admin.purge({ decidedBeforeMs: 86_400_000 }, ann, signal);
+  const purges = await admin.decisions(2);
+  assert.deepEqual(
+    purges.map((one) => [doneCount(one), leftCount(one), one.finishedAt !== undefined]),
+    [
+      [1, 0, true],
+      [0, 1, false],
+    ],
+  );
+  const subject = { matched: 9, cancelled: 3, "already-sent": 1 };
+  assert.equal(leftCount({ ...purges[0]!, kind: "cancel", subject }), 5);
+});
