@@ -103,7 +103,7 @@ export async function historyFor(
     if (allowDoubts === true) return warn(text);
     throw new InboxError(
       "replay-refused",
-      `${text} Replay in three runs: the history up to that time with --until, that time from another source, and the rest with --from. To go on without those messages, ` +
+      `${text} Replay in three runs: the history up to that time with --until, that time from another source, and the rest with --since. To go on without those messages, ` +
         "add --allow-doubts, or allowDoubts in code.",
     );
   }

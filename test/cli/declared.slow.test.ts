@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { Server, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
@@ -346,6 +347,27 @@ test("inbox run without a source runs the service until a signal comes", async (
   process.emit("SIGINT");
   assert.match(await running, /shop is running/);
   assert.deepEqual(await bookings(), ["refund 7 r-1"]);
+});
+
+test("inbox run listens on the address of --host", async (t) => {
+  const { inbox, module, loaded, url, closing } = await project(t, "", { served: true });
+  for (const host of ["", "8080", "127.0.0.1:8080"]) await inbox(2, "run", module, "--host", host);
+  assert.match(await inbox(2, "run", module, "--host", "127.0.0.1", "--source", "-"), /cannot be used with/);
+  const other = closing(loaded.default.with({ url }));
+  await other.route("refunds").accept({ producer: "shop", id: "r-1", payload: '{"back":3}' });
+  await other.close();
+  process.env["PORT"] = "0";
+  onTestEnd(t, () => void delete process.env["PORT"]);
+  const { mock } = t.mock.method(Server.prototype, "listen");
+  const running = inbox(0, "run", module, "--host", "127.0.0.1");
+  await Promise.race([
+    running,
+    until(() => loaded.sent.length === 1 && mock.calls[0]?.result?.listening === true),
+  ]);
+  const { address } = mock.calls[0]!.result!.address() as AddressInfo;
+  process.emit("SIGINT");
+  assert.match(await running, /running on port \d+ of 127\.0\.0\.1/);
+  assert.equal(address, "127.0.0.1");
 });
 
 test("with many schemas, commands and the console find each tenant by the module", async (t) => {

@@ -1,3 +1,4 @@
+import { isIP } from "node:net";
 import { InvalidArgumentError, Option, type Command } from "commander";
 import type { CheckpointStore } from "../../brokers/files/checkpoint.ts";
 import { withTenantPath } from "../../store/many-schemas/home.ts";
@@ -42,6 +43,7 @@ interface Options extends Omit<RunSourceOptions, "source">, StoreOptions, AlertO
   readonly maxBatch?: number;
   readonly idTime?: IdTime;
   readonly drain?: number;
+  readonly host?: string;
   readonly migrate: boolean;
   readonly resume: boolean;
 }
@@ -100,6 +102,14 @@ export const runCommand = (io: Io): Command =>
         .argParser(drainTime)
         .conflicts("source"),
     )
+    .addOption(
+      new Option(
+        "--host <address>",
+        "serve webhooks and /health on this address, such as 127.0.0.1 (default: all addresses)",
+      )
+        .argParser(hostOf)
+        .conflicts("source"),
+    )
     .option("--no-migrate", "do not update the inbox's tables")
     .option("--no-resume", "start from the beginning of the file; applied messages are skipped as duplicates")
     .addOption(metricsOption())
@@ -107,6 +117,15 @@ export const runCommand = (io: Io): Command =>
     .action((path: string, options: Options) =>
       io.declared === undefined ? runHandler(io, path, options) : runDeclared(io, io.declared, options),
     );
+
+/** Node.js would take an empty host for all addresses. */
+function hostOf(text: string): string {
+  const host = text.replace(/^\[(.*)\]$/, "$1");
+  if (isIP(host) !== 0 || /^(?!\d+$)[\w.-]+$/.test(host)) return host;
+  throw new InvalidArgumentError(
+    "It must be an address or a name, such as 127.0.0.1. The variable PORT sets the port.",
+  );
+}
 
 function drainTime(text: string): number {
   const ms = duration(text);
@@ -158,7 +177,8 @@ async function runDeclared(io: Io, module: DeclaredModule, flags: Options): Prom
     if (flags.migrate) await migrate(io, opened);
     await prepare?.(opened.pool);
     const { consumer, parts } = await module.connect(io, starting(plan).local);
-    if (options === undefined || plan === undefined) return runService(io, consumer, flags.drain);
+    if (options === undefined || plan === undefined)
+      return runService(io, consumer, { drainMs: flags.drain, host: flags.host });
     const own = parts.routes.get(options.route)!;
     const reading = { consumer: consumer.name, store: opened.store, plan, reader: own.storesAs };
     await read(io, { ...options, ...reading }, (source) => own.run(source));

@@ -32,6 +32,7 @@ export interface ReplayFlags extends Omit<RunSourceOptions, "source">, StoreOpti
   readonly kafka?: readonly string[];
   readonly kafkaGroup?: string;
   readonly history?: true;
+  /** From `--since` or `--from`. */
   readonly from?: Date;
   readonly until?: Date;
   readonly type?: string;
@@ -66,7 +67,16 @@ export const addReplayOptions = (command: Command): Command =>
       .option("--quarantined", "with --stored: include messages in quarantine")
       .option("--kafka <topics...>", "replay these topics from KAFKA_BROKERS, up to their current end")
       .option("--kafka-group <name>", "with --kafka: a consumer group that nothing else uses")
-      .option("--from <time>", "with --history or --kafka: start at this time (default: the beginning)", time)
+      .option(
+        "--since <time>",
+        "with --history or --kafka: start at this time (default: the beginning)",
+        time,
+      )
+      .addOption(new Option("--from <time>", "an alias for --since").argParser(time).conflicts("since"))
+      .hook("preAction", (own) => {
+        const { since } = own.opts<{ since?: Date }>();
+        if (since !== undefined) own.setOptionValue("from", since);
+      })
       .option("--until <time>", "with --history: only messages handled before this time", time)
       .option("--type <type>", "with --history: only messages of this type")
       .option("--allow-missing-tenant", "continue even if the messages have no tenant but the originals did")
@@ -116,7 +126,7 @@ export function checkSourceFlags(flags: ReplayFlags): void {
   if ((storedSchema ?? quarantined ?? flags.include) !== undefined && stored === undefined)
     throw new UsageError("--stored-schema and --quarantined need --stored.");
   if ((groupId ?? (flags.history ? undefined : from)) !== undefined && topics === undefined)
-    throw new UsageError("--kafka-group and --from need --kafka. --from also works with --history.");
+    throw new UsageError("--kafka-group needs --kafka. --since and --from need --kafka or --history.");
 }
 
 /** Where the messages come from. Throws a usage error for flags that exclude each other. */
