@@ -1,7 +1,7 @@
 import { answerLines, carryOutCancel } from "../operate/cancel-matching.ts";
 import { checkedDecider } from "../operate/decider.ts";
 import { holdingPauses } from "../operate/holding-pauses.ts";
-import { cancelGaps, planCancel, type CancelSearch } from "../operate/plan-cancel.ts";
+import { cancelGaps, noFilterText, planCancel, type CancelSearch } from "../operate/plan-cancel.ts";
 import { commandLine, longCommand } from "./command-line.ts";
 import { timeOf } from "./history.ts";
 import { exact, html, type Html } from "./html.ts";
@@ -37,8 +37,9 @@ export async function cancelMatchingPage(
   const effects = counted(matched, "effect");
   const isPaused = (await holdingPauses(store, { destination }))({}).length > 0;
   const filter = Object.entries(filterLabels).map(([name, label]) => [label, given[name]] as const);
+  const hasFilter = Object.keys(given).length > 0;
   const form = html`<form class="panel alone" method="post" action="${link(visit, "cancel-matching", { destination, ...given })}">
-${hiddenFields({ matched: String(matched), at: now.toISOString() })}${facts([["Destination", destination], ...filter])}
+${hiddenFields({ matched: String(matched), at: now.toISOString() })}
 ${!isPaused && html`<p>A relay may send some of them while you decide. To prevent that, <a href="${link(visit, "pause", { destination })}">pause the destination</a>.</p>`}
 <label>Reason, recorded with your name (${me.name}) <input name="why" value="${exact(refused?.why ?? "")}" required maxlength="4096" autocomplete="off"></label>
 <label>To confirm, type ${matched} <input name="confirm" required inputmode="numeric" autocomplete="off"></label>
@@ -55,6 +56,7 @@ ${longCommand(commandLine(visit, ["cancel"], { destination, ...flags, "at-most":
     title,
     tab: "waiting",
     body: html`<div class="title"><h1>${title}</h1><p>A cancellation cannot be undone. Later effects with the same keys go on. <a href="${link(visit, "waiting", { destination, ...given })}">Change the filter</a></p></div>
+${facts([["Destination", destination], ...filter, ["Filter", hasFilter ? undefined : noFilterText]])}
 ${refused?.alert}${gapNotes([...preview.warnings, ...cancelGaps(preview)])}
 ${table({
   heading: bar(

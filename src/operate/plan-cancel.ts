@@ -88,13 +88,16 @@ export async function planCancel(
   if (part.length > 0) parts.push(JSON.stringify(part));
   const warnings = [
     inexact.count > 0 &&
-      `Matches that have the text only in another case, encoded, or in a header: ${inexact.count.toLocaleString("en-US")}, such as ${quoted(inexact.ids)}. If you do not mean them, give a longer text.`,
+      `Matches that have the text only in another case, encoded, or in a header: ${inexact.count.toLocaleString("en-US")}, such as ${quoted(inexact.ids)}. They will be cancelled too. If you do not mean them, give a longer text.`,
     producers.size > 1 &&
-      `Several producers have requested the matches: ${quoted([...producers])}. If you mean only one, filter by that producer.`,
+      `Several producers have requested the matches: ${quoted([...producers])}. The effects of all of them will be cancelled. If you mean only one, filter by that producer.`,
   ].filter((warning) => warning !== false);
   const preview = { ...counts, examples: await openWaiting(reader.store, examples), unsearched, warnings };
   return { search, preview, parts, timedOut };
 }
+
+/** What a preview shows if only the destination is given. */
+export const noFilterText = "none, so every waiting effect matches";
 
 const quoted = (names: readonly string[]): string => showList(names.map((name) => showValue(name, 200)));
 

@@ -38,6 +38,7 @@ test("the form cancels no more than it has shown, and a reader can only look", a
     assert.match(text, /You owe NaN/);
     assert.doesNotMatch(text, /Cancel all|method="post"/);
   }
+  assert.match((await reader.get(path)).text, /Destination<\/dt><dd>there<[^]*Contains<\/dt><dd>owe NaN</);
   const { get, post } = desk(place);
   const at = /name="at" value="([^"]+)"/.exec((await get(path)).text)![1]!;
   const form = { at, matched: "3", confirm: "3", why: "a bug" };

@@ -93,6 +93,7 @@ test("a dry run warns of inexact matches and of other producers beyond its ten e
   const admin = createAdmin({ store, redact: ["/card"] });
   const broad = await admin.cancelMatching({ ...search, text: "NaN" }, ann, { dryRun: true });
   assert.match(broad.warnings.join("\n"), /: 2, such as "name", "header"\..*\n.*: "orders", "billing"\./);
+  for (const warning of broad.warnings) assert.match(warning, /will be cancelled/);
   const narrow = await admin.cancelMatching({ ...search, text: "owe NaN", producer: "orders" }, ann, {
     dryRun: true,
   });
@@ -229,6 +230,8 @@ test("the commands share their filters, and refuse those that they would ignore"
   for (const more of [[], ["right"], ["--at-most", "2"]])
     assert.equal((await inbox(...cancel, ...more)).code, 2);
   const dry = await inbox(...cancel, "--dry-run", ...config);
+  assert.match(dry.stderr, /Destination: there\. Filter: text "owe NaN"\./);
+  assert.match((await inbox("cancel", "--destination", "there", "--dry-run")).stderr, /Filter: none/);
   assert.match(dry.stdout + dry.stderr, /"card":"\*\*\*"[^]*3 waiting effects match. Nothing was cancelled/);
   for (const more of [
     ["--tenant", "acme"],

@@ -1,5 +1,5 @@
 import { answerLines, cancelResult, carryOutCancel } from "../../operate/cancel-matching.ts";
-import { cancelGaps, planCancel, type CancelSearch } from "../../operate/plan-cancel.ts";
+import { cancelGaps, noFilterText, planCancel, type CancelSearch } from "../../operate/plan-cancel.ts";
 import { createRedaction } from "../../operate/redact.ts";
 import { confirmAtMost, deciderOf, type DecisionOptions, type Opened } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
@@ -7,10 +7,20 @@ import { searchOf } from "../flags/waiting-filter.ts";
 import type { Io } from "../io.ts";
 import { cell, counted } from "../output/table.ts";
 import { printWaiting } from "../output/waiting-rows.ts";
+import { showValue } from "../../message/show-value.ts";
 
 /** The options of `inbox cancel`. */
 export interface CancelOptions extends DecisionOptions, CancelSearch {
   readonly atMost?: number;
+}
+
+function filterText({ destination: _, ...filter }: CancelSearch): string {
+  const parts = Object.entries<string | Date | undefined>({ ...filter }).flatMap(([name, value]) =>
+    value === undefined
+      ? []
+      : `${name} ${value instanceof Date ? value.toISOString() : showValue(value, 200)}`,
+  );
+  return parts.join(", ") || noFilterText;
 }
 
 /** `inbox cancel` without an id: cancels all waiting effects that match. */
@@ -29,6 +39,7 @@ export async function cancelByFilter(
   const { matched: count, examples } = plan.preview;
   const fit = counted(count, "waiting effect matches", "waiting effects match");
   const gaps = cancelGaps(plan.preview);
+  io.say(`Destination: ${cell(destination)}. Filter: ${filterText(plan.search)}.`);
   if (!json && count > 0 && (dryRun || atMost === undefined)) printWaiting(io, examples, undefined);
   for (const line of [...plan.preview.warnings, ...gaps]) io.say(line);
   if (count > 0 && (!dryRun || atMost !== undefined))
