@@ -103,7 +103,7 @@ export type {
   ManyDecider,
   OpenFilter,
   PurgeOptions,
-} from "./operate/admin.ts";
+} from "./operate/admin-types.ts";
 export type { OnProblem } from "./doctor/alarm.ts";
 export { doctor, type Finding, type FindingCode } from "./doctor/doctor.ts";
 export type {

@@ -31,4 +31,4 @@ export {
 } from "./compat/operate/cleanup.ts";
 export type { CleanupBacklog, CleanupStatus, ConsumerRetention } from "./compat/operate/cleanup-status.ts";
 export type { PoolOptions as MeasureOptions } from "./compat/old-options.ts";
-export type { EraseOptions } from "./operate/admin.ts";
+export type { EraseOptions } from "./operate/admin-types.ts";

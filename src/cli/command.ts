@@ -3,7 +3,8 @@ import { userInfo } from "node:os";
 import type { ConsumerChanges } from "../consumer/definition.ts";
 import { EntryRoutes } from "../consumer/entry-route.ts";
 import type { OpenConsumer } from "../consumer/open-consumer.ts";
-import { adminWith, type Admin } from "../operate/admin.ts";
+import { adminWith } from "../operate/admin.ts";
+import type { Admin } from "../operate/admin-types.ts";
 import type { Driver } from "../store/drivers/driver.ts";
 import { shapeOf } from "../store/drivers/shapes.ts";
 import { postgres } from "../store/postgres.ts";
@@ -25,6 +26,7 @@ import { warnOfUnknown } from "./flags/typed-values.ts";
 import { ownHistories } from "../store/history/destination-history.ts";
 import { ownRoutes } from "../store/queue/route-names.ts";
 import { hidingStore } from "../operate/hiding-store.ts";
+import { createRedaction } from "../operate/redact.ts";
 
 /** A command with the options that all have. `notes` stand below its options, in lines of at most 80 characters. */
 export const command = (name: string, description: string, notes = ""): Command =>
@@ -126,7 +128,7 @@ export async function withStore<Result>(
     const consumer = [options.consumer, options.of, options.successor];
     await warnOfUnknown(io, store, { consumer, destination: [options.destination], route: [options.route] });
     return await use({
-      store: hidingStore(store, redact),
+      store: hidingStore(store, createRedaction(config)),
       stores: isSchemaStores(parts?.store) ? parts.store : stores,
       admin: adminWith({ store, redact, redactHeaders }, parts && new EntryRoutes(parts, store).checksOf),
       pool,

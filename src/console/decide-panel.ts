@@ -1,4 +1,11 @@
-import { countByRoute, countSelection, type Counted, type Selection } from "../store/quarantine/selection.ts";
+import {
+  countByRoute,
+  countEncoded,
+  countSelection,
+  encodedText,
+  type Counted,
+  type Selection,
+} from "../store/quarantine/selection.ts";
 import { commandLine, longCommand } from "./command-line.ts";
 import { exact, html, type Html } from "./html.ts";
 import { hiddenFields } from "./selection.ts";
@@ -45,6 +52,9 @@ export async function decidePanel(visit: Visit, subject: Subject, why = ""): Pro
       html`<p>There are more than ${count(mostCounted)}. Count them first, which can take some seconds.</p>
 <p><a class="button" href="${link(visit, path, { ...filter, count: "all" })}#decide">Count them</a></p>`,
     );
+  const encoded = await countEncoded(store, selection);
+  const leftOut = html`<p>${encodedText(encoded)}</p>`;
+  if (open.count === 0 && encoded > 0) return panel("Change the filter to decide", leftOut);
   if (open.count === 0)
     return decidedBy === undefined
       ? panel("It failed just now", html`<p>Load the page again to decide.</p>`)
@@ -63,7 +73,7 @@ export async function decidePanel(visit: Visit, subject: Subject, why = ""): Pro
     ids === undefined ? { ...filter, until: seen.until?.replace(".000", ""), expected: retryable.count } : {};
   const words = ["quarantine", "retry", ...(ids ?? []), kind === "apply" ? "--late" : undefined];
   return html`<form class="panel" id="decide" method="post" action="${link(visit, path, { ...filter, id: ids, count: query.get("count") ?? undefined })}" aria-labelledby="decide-title">
-<div><h2 id="decide-title">Decide on ${all(open.count)}</h2>${about}</div>
+<div><h2 id="decide-title">Decide on ${all(open.count)}</h2>${about}${encoded > 0 && leftOut}</div>
 ${routes.size > 0 && routeList(visit, subject, { routes, retryable: retryable.count })}
 ${hiddenFields(seen)}
 <label>Reason, recorded with your name (${me.name}) <input name="why" value="${exact(why)}" required maxlength="4096" autocomplete="off"></label>

@@ -1,7 +1,7 @@
 import type { EntryRoutes } from "../consumer/entry-route.ts";
 import type { DryRun } from "../inbox/calls/dry-run.ts";
 import type { Message } from "../message/message.ts";
-import type { Admin } from "../operate/admin.ts";
+import type { Admin } from "../operate/admin-types.ts";
 import type { Redaction } from "../operate/redact.ts";
 import type { QuarantineRow } from "../store/quarantine/quarantine-row.ts";
 import type { QueueFilter } from "../store/queue/queue-name.ts";

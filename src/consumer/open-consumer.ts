@@ -89,7 +89,12 @@ async function makeParts(definition: ConsumerDefinition, setup: Setup): Promise<
       windows: destinationWindows(log, destinations),
     },
     [ownRoutes]: named.flatMap(({ name: route, names }) =>
-      names.map((source) => ({ consumer: name, source, route })),
+      names.map((source) => ({
+        consumer: name,
+        source,
+        route,
+        ...(defined[route]?.decodeJsonValues === true && { decodes: true }),
+      })),
     ),
   } as PostgresOptions);
   const orm = await makeOrm?.(pool as never, setup);

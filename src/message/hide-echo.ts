@@ -1,18 +1,25 @@
 // A destination often repeats an effect in its response, but at another depth, and only the beginning of a response is stored.
 // So a redacted field is found by its name, and the text need not be a whole JSON document.
-import { parsePointer } from "./json-pointer.ts";
+import type { PointerTree } from "./json-pointer.ts";
+
+/** The last name in each pointer of a tree, if it has one. */
+const lastNames = ({ leftOut, children }: PointerTree, last?: string): readonly (string | undefined)[] => [
+  ...(leftOut ? [last] : []),
+  ...[...children].flatMap(([token, child]) => lastNames(child, /^(\*|\d+)$/.test(token) ? last : token)),
+];
 
 /**
  * A regular expression, for JavaScript and PostgreSQL, that ends where a redacted value begins. `/cards/0/number` hides every member
  * `number`. A pointer without a name, such as `/0`, hides all JSON.
  */
-export function echoPattern(pointers: readonly string[]): string {
-  const names = pointers.map((one, index) =>
-    parsePointer(one, `redact[${index}]`).findLast((token) => !/^(\*|\d+)$/.test(token)),
-  );
-  if (names.includes(undefined)) return String.raw`(?=[{\[])`;
+export function echoPattern(pointers: PointerTree): RegExp {
+  const names = lastNames(pointers);
+  if (names.includes(undefined)) return /(?=[{[])/;
   // JSON may have escapes in place of other characters.
-  return String.raw`"(?:${names.map((name) => name!.replace(/[^\w-]+/g, '[^"]+')).join("|")})\\*"\s*:\s*`;
+  return new RegExp(
+    String.raw`"(?:${names.map((name) => name!.replace(/[^\w-]+/g, '[^"]+')).join("|")})\\*"\s*:\s*`,
+    "i",
+  );
 }
 
 /** The length of the JSON value at the start of a text. A value that was cut reaches to the end. */
@@ -27,11 +34,10 @@ function valueLength(text: string): number {
 }
 
 /** Puts `"***"` in place of each value that an `echoPattern` finds. */
-export function hideEcho(text: string, pattern: string | undefined): string {
+export function hideEcho(text: string, pattern: RegExp | undefined): string {
   if (pattern === undefined) return text;
-  const name = new RegExp(pattern, "i");
   let [shown, rest] = ["", text];
-  for (let found = name.exec(rest); found !== null; found = name.exec(rest)) {
+  for (let found = pattern.exec(rest); found !== null; found = pattern.exec(rest)) {
     const start = found.index + found[0].length;
     shown += `${rest.slice(0, start)}"***"`;
     // In JSON that is quoted inside a string, the end of the value is not certain.
@@ -42,7 +48,7 @@ export function hideEcho(text: string, pattern: string | undefined): string {
 }
 
 /** `hideEcho` for a response. Like a payload, it is hidden as a whole unless it is JSON. */
-export const hideInResponse = (text: string, pattern: string | undefined): string =>
+export const hideInResponse = (text: string, pattern: RegExp | undefined): string =>
   pattern === undefined || /^[\s[]*(\{\s*["}]|\]?$)/.test(text)
     ? hideEcho(text, pattern)
     : "(hidden, because the parts to redact cannot be found in this response)";

@@ -1,40 +1,20 @@
-import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { InboxError } from "../errors.ts";
 import { createIdentityDigest } from "../message/identity.ts";
-import type { Identity, Message } from "../message/message.ts";
 import { noteAdmin } from "../store/built-work.ts";
-import type { Store } from "../store/store.ts";
 import { alreadyDecided, carryOut, decide, decideMany, entryMissing } from "../store/quarantine/decide.ts";
-import { findDecision, listDecisions, type Decider, type Decision } from "../store/quarantine/decision.ts";
+import { findDecision, listDecisions, noteProgress, type Decider } from "../store/quarantine/decision.ts";
 import { findEntry, type QuarantineEntry } from "../store/quarantine/find-entry.ts";
-import {
-  countQuarantine,
-  groupQuarantine,
-  listQuarantine,
-  type QuarantineGroup,
-  type QuarantineListOptions,
-} from "../store/quarantine/list-quarantine.ts";
+import { countQuarantine, groupQuarantine, listQuarantine } from "../store/quarantine/list-quarantine.ts";
 import { mayHaveArrived } from "../store/quarantine/may-have-arrived.ts";
 import { countPurgeable, purge, recordPurge } from "../store/quarantine/purge.ts";
-import type { DecisionKind, QuarantineFilter } from "../store/quarantine/quarantine-filter.ts";
-import type { QuarantineRow } from "../store/quarantine/quarantine-row.ts";
 import { repair, type Repair } from "../store/quarantine/repair.ts";
-import {
-  countWaiting,
-  listWaiting,
-  retryNow,
-  type WaitingFilter,
-  type WaitingListOptions,
-  type WaitingRow,
-} from "../store/queue/list-waiting.ts";
-import { queueOf, type QueueFilter } from "../store/queue/queue-name.ts";
-import { queueStatus, type QueueStatus } from "../store/queue/queue-status.ts";
-import { erase, type Erased, type ErasedEffect } from "../store/retention/erase.ts";
-import type { EraseSearch } from "../store/retention/find-to-erase.ts";
-import { keptBy } from "../store/retention/kept-by.ts";
-import { countOlder, setWindow, type RetentionScope } from "../store/retention/set-window.ts";
+import { countWaiting, listWaiting, retryNow } from "../store/queue/list-waiting.ts";
+import { queueOf } from "../store/queue/queue-name.ts";
+import { queueStatus } from "../store/queue/queue-status.ts";
+import { erase } from "../store/retention/erase.ts";
+import { countOlder, setWindow } from "../store/retention/set-window.ts";
 import { retireSource } from "../store/sources/retire-source.ts";
-import { findStuck, stuckAfterMs, type Stuck } from "../store/stuck/stuck.ts";
+import { findStuck, stuckAfterMs } from "../store/stuck/stuck.ts";
 import { wholeNumber } from "../options/whole-number.ts";
 import {
   checkedAge,
@@ -46,220 +26,28 @@ import {
   repairFields,
   waitingFields,
 } from "./admin-fields.ts";
-import type { CancelAnswer } from "../store/effects/cancel.ts";
-import type { Added } from "../util/added.ts";
 import { cancelAndRecord } from "./cancel-effect.ts";
-import { cancelMatching, type CancelledMatching, type CancelMatchingOptions } from "./cancel-matching.ts";
-import type { CancelSearch } from "./plan-cancel.ts";
+import { cancelMatching } from "./cancel-matching.ts";
 import { checkedDecider } from "./decider.ts";
-import type { EffectName } from "./effect-results.ts";
-import { eraseMatching, type ErasedMatching, type EraseMatchingOptions } from "./erase-matching.ts";
-import { explain, type Explanation, type ExplainRequest } from "./explain.ts";
-import { find, type Found } from "./find.ts";
-import { createRedaction, type RedactionOptions } from "./redact.ts";
-import { retentionStatus, type RetentionStatus } from "./retention/retention-status.ts";
+import { eraseMatching } from "./erase-matching.ts";
+import { explain } from "./explain.ts";
+import { find } from "./find.ts";
+import { createRedaction } from "./redact.ts";
+import { retentionStatus } from "./retention/retention-status.ts";
 import { bodyOf, repairOf, triedMessage, type RepairChecks, type RepairInput } from "./repair-message.ts";
-import { searchWaiting, type WaitingPage, type WaitingSearchOptions } from "./search-waiting.ts";
-import { showEntry, showRepair, type RepairPreview, type ShownEntry } from "./show-entry.ts";
-import { resend, type ResendFilter, type ResendOptions, type Resent } from "./resend.ts";
-import { listHistory, type EffectHistoryListOptions, type HistoryListOptions } from "./show-history.ts";
-import type { HistoryPage } from "../store/history/search-history.ts";
-import { consumerStates, type ConsumerState } from "../store/consumer-states.ts";
+import { searchWaiting } from "./search-waiting.ts";
+import { showEntry, showRepair } from "./show-entry.ts";
+import { resend } from "./resend.ts";
+import { listHistory, type HistoryListOptions } from "./show-history.ts";
+import { consumerStates } from "../store/consumer-states.ts";
 import { setPause } from "./pause-consumer.ts";
-import { listPausedParts, type Pausable, type PausedPart } from "../store/queue/part-pauses.ts";
+import { listPausedParts } from "../store/queue/part-pauses.ts";
 import { withKnownNames, warnOfNames } from "../options/known-options.ts";
-import { routeStatus, type RouteStatus } from "../store/queue/route-status.ts";
+import { routeStatus } from "../store/queue/route-status.ts";
 import { refuseRetryOfRepaired } from "../store/many-schemas/other-repairs.ts";
-import type { EffectHistoryOutcome } from "../store/history/destination-history.ts";
 import { hidingStore } from "./hiding-store.ts";
-
-export interface AdminOptions extends RedactionOptions {
-  /** Where the inbox keeps its tables: `postgres(pool)`. */
-  readonly store: Store;
-  /** What the payload of a repaired message must match: usually the schema that the consumer uses. */
-  readonly payloadSchema?: StandardSchemaV1 | undefined;
-  /** The consumer's handler. If `byType` made it, a repaired payload must also match the schema of its type. It is never called. */
-  readonly handler?: object | undefined;
-}
-
-/** The entries that a decision about many covers. Only open entries can be decided about. */
-export type OpenFilter = Omit<QuarantineFilter, "status">;
-
-/** Nothing is decided unless exactly as many entries match as you expect. Count them first. */
-export interface ManyDecider extends Decider {
-  /** How many entries you counted. */
-  readonly expected: number;
-}
-
-export interface DecideManyOptions {
-  /** Called after each part. */
-  readonly onProgress?: ((decision: Decision) => void) | undefined;
-  /** Stops after the part that is being carried out. Workers and relays carry out the rest. */
-  readonly signal?: AbortSignal | undefined;
-}
-
-export interface PurgeOptions extends QueueFilter {
-  /** Deletes entries that were decided about longer ago than this, in milliseconds. */
-  readonly decidedBeforeMs: number;
-}
-
-export interface EraseOptions {
-  /** Erases a message that is not processed yet, too. It is discarded, and never applied. Default false. */
-  readonly discard?: boolean | undefined;
-  /** Effects of the message to which its handler gave ids. The others are found by the message. */
-  readonly effects?: readonly ErasedEffect[] | undefined;
-  /** Counts what would be erased, and erases nothing. Default false. */
-  readonly dryRun?: boolean | undefined;
-}
-
-/**
- * What people see and decide: for the commands, for a console, or for a page of your own. Messages and effects are handled
- * alike: a message waits for its `consumer`, an effect for its `destination`.
- */
-export interface Admin extends Added<AdminAdditions> {
-  /** How each consumer and each destination is doing. */
-  status(): Promise<readonly QueueStatus[]>;
-  /** What each consumer is doing now, and when it last applied a message. */
-  consumers(): Promise<readonly ConsumerState[]>;
-  /** What has been failing or overdue for longer than `afterMs` (default: a minute), whatever the cause. Empty in a healthy system. */
-  stuck(options?: { readonly afterMs?: number | undefined }): Promise<readonly Stuck[]>;
-  /**
-   * Keeps all processes of a consumer from starting handlers, within two seconds. Resolves with false if it was paused already.
-   * `{ consumer, route }` pauses one route, and `{ destination }` keeps relays from sending there.
-   * Rejects with `invalid-option` for a name that has never been used in this inbox.
-   */
-  pause(consumer: string | Pausable, decider: Decider): Promise<boolean>;
-  /** Ends one pause. Resolves with false if there was none. The pause of a consumer and that of its route are independent. */
-  resume(consumer: string | Pausable, decider: Decider): Promise<boolean>;
-  /** What became of a message or an effect, and what it waits for. While it waits, or with a history, it also has the redacted payload. */
-  explain(request: ExplainRequest): Promise<readonly Explanation[]>;
-
-  /**
-   * Finds messages and effects by an id, or by a text in the payload of what waits or failed. Fast, so it does not look everywhere: an id is
-   * found if its producer was active in the last six hours, and a key also in the history. It looks for the text for one second in
-   * what is stored, and for another in the history. Redacted parts are not searched.
-   */
-  find(text: string): Promise<readonly Found[]>;
-
-  /** What is stored and not processed yet, in order. */
-  listWaiting(options?: WaitingListOptions): Promise<readonly WaitingRow[]>;
-  /** How many waiting messages and effects match. */
-  countWaiting(filter?: WaitingFilter): Promise<number>;
-  /**
-   * Lets messages and effects that wait for their next attempt run now, records that as a decision, and resolves with how many.
-   * Attempts still count, and what waits behind another message keeps waiting. An effect's `delayMs` ends only if the filter has a
-   * `messageId` and matches nothing else. A handler that returned `retryIn` runs now, and may ask for a delay again.
-   */
-  retryNow(filter: WaitingFilter, decider?: Decider): Promise<number>;
-
-  /** What could not be processed, newest first. */
-  listQuarantine(options?: QuarantineListOptions): Promise<readonly QuarantineRow[]>;
-  /** Errors that look alike, the largest group first. Default limit 100. */
-  groupQuarantine(filter?: QuarantineFilter, limit?: number): Promise<readonly QuarantineGroup[]>;
-  /** How many entries match. With a decision: how many of them it can reach, which is the number that it expects. */
-  countQuarantine(filter?: QuarantineFilter, decision?: DecisionKind): Promise<number>;
-  /** One entry with sensitive parts redacted; `undefined` if it does not exist. */
-  show(id: string): Promise<ShownEntry | undefined>;
-  /** One entry with nothing redacted; `undefined` if it does not exist. */
-  entry(id: string): Promise<QuarantineEntry | undefined>;
-
-  /**
-   * Decides about one entry and resolves with the decision's id.
-   * - `retry`: a worker or relay processes it again, in its old place.
-   * - `apply`: the same for a `late` message. It may have been applied before its id was deleted, so find out first.
-   * - `discard`: it is not processed. Messages that wait behind it go on.
-   *
-   * Rejects with `entry-missing`, `already-decided`, `already-applied`, `already-waiting` or `decision-needs`.
-   */
-  decide(kind: DecisionKind, id: string, decider: Decider): Promise<string>;
-  /**
-   * Decides about all open entries that match, and carries the decision out. Rejects with `count-changed` if more or fewer
-   * match than expected. If this process ends on the way, workers and relays carry out the rest.
-   */
-  decideMany(
-    kind: DecisionKind,
-    filter: OpenFilter,
-    decider: ManyDecider,
-    options?: DecideManyOptions,
-  ): Promise<Decision>;
-  /**
-   * Retries an entry with changes. The entry keeps what arrived. Where the new payload still has `"***"`, a redacted part keeps its value.
-   * Rejects as `decide` does, or with `invalid-payload`. An effect that may have arrived needs `notArrived`.
-   */
-  repair(id: string, changes: RepairInput, decider: Decider): Promise<string>;
-  /** What a repair would change. Rejects if `repair` would refuse the message, and decides nothing. */
-  previewRepair(id: string, changes: RepairInput): Promise<RepairPreview>;
-  /** The message as a retry or a repair would process it, for a dry run. Nothing in it is redacted. */
-  repairedMessage(id: string, changes?: RepairInput): Promise<Message>;
-  /** The last decisions, newest first. Default limit 100. */
-  decisions(limit?: number): Promise<readonly Decision[]>;
-
-  /** How many entries `purge` would delete. */
-  countPurgeable(options: PurgeOptions): Promise<number>;
-  /**
-   * Deletes entries that were decided about long ago, with their bodies, and resolves with how many. Ids stay, so a redelivery
-   * is still recognized. Decisions stay for good, and hold in later replays.
-   */
-  purge(options: PurgeOptions, decider: Decider, signal?: AbortSignal): Promise<number>;
-
-  /** How long ids are kept, and whether they are deleted in time. */
-  retention(): Promise<RetentionStatus>;
-  /**
-   * Sets how long ids are kept, in milliseconds. What is deleted stays deleted. A process that declares a longer `windowMs` makes the
-   * window longer again.
-   */
-  setWindow(scope: RetentionScope, windowMs: number | "forever", decider: Decider): Promise<void>;
-  /** How many ids are older than a window. Scans the ledger. */
-  countOlder(scope: RetentionScope, windowMs: number): Promise<number>;
-  /** Records that a source will not deliver anything again, so that deleting no longer waits for it. Rejects with `source-unknown`. */
-  retireSource(consumer: string, source: string, decider: Decider): Promise<void>;
-  /**
-   * Erases the payload of a message wherever it is kept, for good: in quarantine, in the response, in errors, and in what is kept of its
-   * effects. Its id stays, so a redelivery is still recognized. Rejects with `identity-unknown`, or with `decision-needs` if it is not
-   * processed yet and `discard` is not set, or if one of its effects is not sent yet.
-   */
-  erase(consumer: string, identity: Identity, decider: Decider, options?: EraseOptions): Promise<Erased>;
-}
-
-interface AdminAdditions {
-  // Both overloads have the same type parameter, so that a mock or a wrapper which only knows messages still compiles.
-  /** The effects in the history of a destination, newest first. */
-  listHistory<Outcome extends EffectHistoryOutcome>(
-    options: EffectHistoryListOptions<Outcome>,
-  ): Promise<HistoryPage<Outcome>>;
-  /** What routes with the option `history` have applied or ignored, newest first. The page says how far it has looked. `explain` has the payloads. */
-  listHistory<Outcome extends EffectHistoryOutcome>(
-    options?: HistoryListOptions | EffectHistoryListOptions<Outcome>,
-  ): Promise<HistoryPage>;
-  /**
-   * Queues the sent effects of a destination's history again, with the same ids and bodies, in each key's order. Read the warnings of a
-   * dry run first. Rejects with `count-changed` if more than `atMost` match.
-   */
-  resend(filter: ResendFilter, decider: Decider, options: ResendOptions): Promise<Resent>;
-  /** The routes and destinations that someone has paused. `consumers` has the pauses of whole consumers. */
-  pausedParts(): Promise<readonly PausedPart[]>;
-  /** What waits for each route of the declared consumers. Counting ends at 10,000, and `atLeast` says where it did. */
-  routes(): Promise<readonly RouteStatus[]>;
-  /** Searches what waits, also by a text or a time, and shows the beginning of each payload. The page says what it has not searched. */
-  searchWaiting(options?: WaitingSearchOptions): Promise<WaitingPage>;
-  /** Cancels an effect that has not been sent, records that as a decision, and says whether it came in time. */
-  cancel(effect: EffectName, decider: Decider): Promise<CancelAnswer>;
-  /** Cancels all waiting effects that match, as one decision, and counts each answer. Rejects with `count-changed` if more than `atMost` match. */
-  cancelMatching(
-    search: CancelSearch,
-    decider: Decider,
-    options: CancelMatchingOptions,
-  ): Promise<CancelledMatching>;
-  /** The consumers that have the payload of a message or an answer to it, such as an archive. `erase` reaches one consumer a call. */
-  keptBy(identity: Identity): Promise<readonly string[]>;
-  /** Erases all messages with a text, a key or a tenant, and says what it has left. Rejects with `count-changed` if more than `atMost` match. */
-  eraseMatching(
-    consumer: string,
-    search: EraseSearch,
-    decider: Decider,
-    options: EraseMatchingOptions,
-  ): Promise<ErasedMatching>;
-}
+import { declaredIdentity, keptByDecoded, namingEncoded } from "./stored-identity.ts";
+import type { Admin, AdminOptions } from "./admin-types.ts";
 
 /** Returns the operations of the command line as functions. Throws `invalid-option` if `redact` contains something that is not a JSON pointer. */
 export const createAdmin = (options: AdminOptions): Admin => adminWith(options, undefined);
@@ -280,7 +68,7 @@ export function adminWith(
   const { store: whole, payloadSchema, handler, ...hidden } = options;
   const checks = { payloadSchema, handler };
   const redaction = createRedaction(hidden);
-  const store = hidingStore(whole, hidden.redact);
+  const store = hidingStore(whole, redaction);
 
   async function openEntry(id: string): Promise<QuarantineEntry> {
     const entry = await findEntry(store, id);
@@ -395,12 +183,13 @@ export function adminWith(
       const checked = checkedDecider(decider);
       const matched = await countPurgeable(store, ageMs, queue);
       if (matched === 0) return 0;
-      await recordPurge(store, checked, queue, ageMs, matched);
+      const decision = await recordPurge(store, checked, queue, ageMs, matched);
       let total = 0;
       while (signal?.aborted !== true) {
         const deleted = await purge(store, ageMs, queue);
-        if (deleted === 0) break;
         total += deleted;
+        await noteProgress(store, decision, { done: total, left: deleted === 0 ? 0 : matched - total });
+        if (deleted === 0) break;
       }
       return total;
     },
@@ -418,18 +207,19 @@ export function adminWith(
         `${JSON.stringify(consumer)} has no source ${JSON.stringify(source)}. To see its sources, run: npx --no-install inbox status`,
       );
     },
-    keptBy: (identity) => keptBy(store, identity),
+    keptBy: (identity) => keptByDecoded(store, identity),
     eraseMatching: (consumer, search, decider, options) =>
       eraseMatching(store, { consumer, search, options }, decider),
-    async erase(consumer, identity, decider, options = {}) {
+    async erase(consumer, given, decider, options = {}) {
       const { discard = false, effects = [], dryRun = false, ...others } = options;
       refuseUnseenDryRun(others, "Did you mean dryRun?");
       withKnownNames("erase: ", options, { discard: true, effects: true, dryRun: true });
+      const identity = await declaredIdentity(store, consumer, given);
       return erase(
         store,
         { consumer, identity, digest: createIdentityDigest(consumer)(identity), discard, effects, dryRun },
         checkedDecider(decider),
-      );
+      ).catch(namingEncoded(store, consumer, identity));
     },
   };
 }

@@ -24,6 +24,7 @@ import { unnamedEntries } from "../store/retention/kept-by.ts";
 import { checkedDecider } from "./decider.ts";
 import { keptEffects } from "../store/retention/erase-effect-history.ts";
 import { requestedWith } from "../store/retention/requested-with.ts";
+import { decodes } from "../store/decoded-values.ts";
 
 export interface EraseMatchingOptions {
   /** Nothing is erased if more messages match. Only a dry run can do without it. */
@@ -46,6 +47,8 @@ export interface EraseUnsearched {
   readonly withoutId: number;
   /** How many effects in a history may belong to a match or to another message, because both shared a transaction. Missing if none. */
   readonly sharedEffects?: number;
+  /** How many messages have the key or id only encoded as JSON. They are erased only with the store of a consumer that has `decodeJsonValues`. Missing if none. */
+  readonly encoded?: number;
   /** The schemas whose history the database role may not read and update. */
   readonly histories: readonly string[];
   /** The other consumers in these schemas, such as an archive. */
@@ -122,7 +125,15 @@ export async function planErase(
     const names = all.filter(isWhole ? isOwn : (name) => detours.includes(name));
     const held = inHandOfCaller(store.schema);
     const inHand = held !== undefined && names.includes(held.consumer) ? held : undefined;
-    const place = { store, names, corrections, isWhole, reachesHistory, inHand };
+    const place = {
+      store,
+      names,
+      corrections,
+      isWhole,
+      reachesHistory,
+      inHand,
+      decodes: decodes(stores[0]!, consumer, "declared"),
+    };
     const found = await findToErase(place, search);
     places.push([place, found]);
     matched += await countMatches(store, found);
@@ -136,8 +147,10 @@ export async function planErase(
         withoutId += (await unnamedEntries(store, name)).filter((id) => !found.messages.has(id)).length;
   }
   const unreadable = sum(places.map(([, found]) => found.unreadable));
+  const encoded = places.reduce((count, [, found]) => count + found.undecoded.size, 0);
   const unsearched = {
     ...unreadable,
+    ...(encoded > 0 && { encoded }),
     ...(sharedEffects > 0 && { sharedEffects }),
     withoutId,
     histories,
@@ -198,12 +211,13 @@ export async function carryOutErase(
     }
     for (const id of found.inHand)
       left.set(`${left.size}`, { reason: "unprocessed", schema: place.store.schema, id });
-    if (!dryRun) await stored.eraseMentions(place, search);
+    for (const form of dryRun ? [] : [key, ...found.encodedKeys])
+      await stored.eraseMentions(place, { text, key: form });
     staying.push(await stored.countStaying(place, search));
   }
-  const { keyMissing, damaged, notText, withoutId, sharedEffects = 0, histories } = unsearched;
+  const { keyMissing, damaged, notText, withoutId, sharedEffects = 0, encoded = 0, histories } = unsearched;
   const isComplete =
-    left.size + keyMissing + damaged + notText + withoutId + sharedEffects + histories.length === 0;
+    left.size + keyMissing + damaged + notText + withoutId + sharedEffects + encoded + histories.length === 0;
   return {
     matched,
     erased: sum(erased),

@@ -28,6 +28,7 @@ import type { ShownBody } from "./show-entry.ts";
 import { transaction } from "../store/connection.ts";
 import { destinationHistories, type EffectHistoryOutcome } from "../store/history/destination-history.ts";
 import { resendWaits } from "../store/history/resend-effects.ts";
+import { storedIdentity } from "./stored-identity.ts";
 
 export { isDerivedEffectId };
 
@@ -156,6 +157,11 @@ export async function explain(
     : await (redaction === undefined ? findNames : allNames)(store, id, request);
   const all = await explainNamed(store, names, redaction);
   if (redaction === undefined) return all;
+  if (exact && request.consumer !== undefined && all[0]?.state === "unknown") {
+    const stored = await storedIdentity(store, request.consumer, { tenant, producer, id });
+    if (stored.id !== id || stored.producer !== producer)
+      return explain(store, { ...request, ...stored }, redaction);
+  }
   const shown: Explanation[] = [];
   for (const one of all) {
     const causedBy =

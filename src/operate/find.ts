@@ -17,6 +17,7 @@ import {
 } from "./show-history.ts";
 import { findStored, type StoredFindings } from "./find-stored.ts";
 import { destinationHistories, type EffectHistoryOutcome } from "../store/history/destination-history.ts";
+import { decodes } from "../store/decoded-values.ts";
 
 /** A message or an effect that was found. */
 export interface Found extends QueueFilter {
@@ -74,8 +75,11 @@ export async function find(store: Store, redaction: Redaction, text: string): Pr
   const names = queues.flatMap((queue) =>
     producers.map((producer) => ({ ...queue, tenant: "", producer, id: text })),
   );
+  const quoted = names
+    .filter(({ consumer }) => consumer !== undefined && decodes(store, consumer, "possible"))
+    .map((name) => ({ ...name, id: JSON.stringify(text) }));
   const byDigest = new Map(
-    names.slice(0, mostNames).map((name) => [identityDigest(queueOf(name)!, name), name]),
+    [...names, ...quoted].slice(0, mostNames).map((name) => [identityDigest(queueOf(name)!, name), name]),
   );
   const known = await knownDigests(store, [...byDigest.keys()]);
   const found: Found[] = known.map((digest) => byDigest.get(digest)!);

@@ -1,13 +1,12 @@
-import { echoPattern } from "../message/hide-echo.ts";
 import type { Store } from "../store/store.ts";
+import type { Redaction } from "./redact.ts";
 
 /** A console may be created for each request, and caches its findings by the store. */
 const made = new WeakMap<Store, Store>();
 
 /** The same store for people: the responses and errors of destinations lack the redacted fields. */
-export function hidingStore(store: Store, redact: readonly string[] = []): Store {
-  if (redact.length === 0) return store;
-  const hiddenEcho = echoPattern(redact);
-  if (made.get(store)?.hiddenEcho !== hiddenEcho) made.set(store, { ...store, hiddenEcho });
+export function hidingStore(store: Store, { echo }: Redaction): Store {
+  if (echo === undefined) return store;
+  if (made.get(store)?.hiddenEcho?.source !== echo.source) made.set(store, { ...store, hiddenEcho: echo });
   return made.get(store)!;
 }

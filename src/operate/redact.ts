@@ -4,6 +4,7 @@ import { readJson } from "../message/json-document.ts";
 import { unsignedHeader } from "../message/stored-webhook.ts";
 import { decodeUtf8 } from "../message/utf8.ts";
 import { hide, mask, putBack } from "./hidden-parts.ts";
+import { echoPattern } from "../message/hide-echo.ts";
 
 /** Hides parts of payloads and headers from people. */
 export interface Redaction {
@@ -17,6 +18,8 @@ export interface Redaction {
   restore(edited: Uint8Array | string, original: Uint8Array | null): Uint8Array | string;
   /** Whether any part of payloads is redacted. */
   readonly namesParts: boolean;
+  /** The `echoPattern` of the redacted parts, if there are any. */
+  readonly echo: RegExp | undefined;
 }
 
 export interface RedactionOptions {
@@ -44,6 +47,7 @@ export function createRedaction({ redact = [], redactHeaders = [] }: RedactionOp
   const names = new Set([...credentials, ...withPayload, ...redactHeaders].map((name) => name.toLowerCase()));
   return {
     namesParts: root.children.size > 0,
+    echo: root.children.size > 0 ? echoPattern(root) : undefined,
     payload(text) {
       if (root.children.size === 0) return text;
       return typeof readJson(text) === "string" ? undefined : hide(text, [root]);

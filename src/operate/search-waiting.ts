@@ -18,6 +18,7 @@ import { waitingFields } from "./admin-fields.ts";
 import type { Redaction } from "./redact.ts";
 import { historyGaps, visibleUnder } from "./show-history.ts";
 import { showPayload } from "./shown-body.ts";
+import { hasIdOrKey } from "../store/decoded-values.ts";
 
 /** Which waiting messages and effects to search for. Everything that is given must match. */
 export interface WaitingSearch extends WaitingRange {
@@ -93,7 +94,7 @@ export function textJudge(
   const search = textSearch(text);
   const visible = visibleUnder(redaction);
   return async (row) => {
-    if (row.messageId === text || row.key === text) return "found";
+    if (hasIdOrKey(store, row, text)) return "found";
     const searchRow: typeof search = (shown) => {
       const result = search(shown);
       if (onInexact && result === "found" && !Buffer.from(shown.payload ?? "").includes(text)) onInexact(row);

@@ -12,7 +12,7 @@ export interface StoreFacts {
   readonly schema: string;
   readonly sealer: Sealer;
   /** Internal. The `echoPattern` of the fields that its reader must not see in what destinations have answered. */
-  readonly hiddenEcho?: string | undefined;
+  readonly hiddenEcho?: RegExp | undefined;
   /** The routes of the declared consumer that has made this store. */
   readonly routes?: readonly RouteName[] | undefined;
   /** The histories of that consumer's destinations. */

@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { createAdmin, sent } from "../../src/index.ts";
-import { echoPattern, hideInResponse } from "../../src/message/hide-echo.ts";
+import { hideInResponse } from "../../src/message/hide-echo.ts";
 import { refused } from "../../src/relay.ts";
 import { runHere } from "../cli/in-process.ts";
 import { desk } from "../console/desk.ts";
 import { ann, partner, sendingShop } from "./sending.ts";
+import { createRedaction } from "../../src/operate/redact.ts";
 
 const redact = ["/iban"];
 const json = { item: "green lamp", iban: "XXSECRET" };
@@ -116,6 +117,12 @@ test("a response hides a field wherever it is cut", () => {
   for (const pointers of [["/payee/iban", "/straße/*"], ["/*"]])
     for (const text of texts)
       for (let end = 0; end <= text.length; end++)
-        assert.doesNotMatch(hideInResponse(text.slice(0, end), echoPattern(pointers)), /Z/);
-  assert.equal(hideInResponse('{"iban":12,"id":1}', echoPattern(redact)), '{"iban":"***","id":1}');
+        assert.doesNotMatch(
+          hideInResponse(text.slice(0, end), createRedaction({ redact: pointers }).echo),
+          /Z/,
+        );
+  assert.equal(
+    hideInResponse('{"iban":12,"id":1}', createRedaction({ redact }).echo),
+    '{"iban":"***","id":1}',
+  );
 });

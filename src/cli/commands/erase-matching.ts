@@ -5,6 +5,7 @@ import { confirmAtMost, deciderOf, withStore, type DecisionOptions } from "../co
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { cell, counted, countsOf } from "../output/table.ts";
+import { encodedAdvice } from "../../store/decoded-values.ts";
 
 /** The values of `inbox erase` without an id. */
 export interface SearchOptions extends DecisionOptions, EraseSearch {
@@ -60,6 +61,10 @@ const leftLines = (left: readonly EraseLeft[], withSchema: boolean): readonly st
 function otherLines({ unsearched, staying }: ErasedMatching): readonly string[] {
   const { keyMissing, damaged, notText, withoutId, histories, consumers, otherSchemas } = unsearched;
   const lines = [
+    [
+      unsearched.encoded ?? 0,
+      `Not erased: messages that have this key or id encoded as JSON, such as in quotes. ${encodedAdvice}`,
+    ],
     [
       unsearched.sharedEffects ?? 0,
       "Not erased: effects in a history whose transaction these messages shared with others. Give --text the id of each that is this customer's",

@@ -9,6 +9,7 @@ import { routeOption, wholeNumber } from "../flags/options.ts";
 import { cell, counted } from "../output/table.ts";
 import { oldErased } from "../../compat/retention.ts";
 import { eraseBySearch, type SearchOptions } from "./erase-matching.ts";
+import { declaredIdentity } from "../../operate/stored-identity.ts";
 
 interface Options extends SearchOptions {
   readonly producer?: string;
@@ -67,7 +68,7 @@ export const eraseCommand = (io: Io): Command =>
       return withStore(io, options, async ({ admin, store }) => {
         const decider = dryRun ? { by: "-", why: "dry run" } : await deciderOf(io, options);
         const choice = { effects: effect, discard, dryRun };
-        const identity = { tenant, producer, id };
+        const identity = await declaredIdentity(store, consumer, { tenant, producer, id });
         const elsewhere = (await admin.keptBy(identity)).filter((name) => name !== consumer);
         const unsearched = await unnamedEntries(store, consumer);
         const home = (await homeOf(store, consumer))?.store;

@@ -29,7 +29,8 @@ The payload is shown if the message or effect is waiting, or if its route or
 destination keeps a history.
 
 --key lists a key's messages and their effects in time order. It covers the
-history, the queue and the quarantine.
+history, the queue and the quarantine. If an id is not found, but a key has that
+name, the command lists the key and still exits with 1.
 
 Examples:
   $ inbox explain order-17 --consumer accounting --producer shop
@@ -87,8 +88,17 @@ export const explainCommand = (io: Io): Command =>
         if (all.length >= mostFound)
           io.say("There may be more with this id. Add --tenant, --producer, --consumer or --destination.");
         if (known.length === 0) {
-          io.say(`inbox: There is no trace of ${printable(id)}.`);
-          if (producer !== undefined && tenant === undefined) io.say("If it has a tenant, add --tenant.");
+          const keyed = await explainKey(store, { key: id, limit, consumer, destination, producer, tenant });
+          if (keyed.lines.length === 0) io.say(`inbox: There is no trace of ${printable(id)}.`);
+          else {
+            io.say(
+              `${printable(id)} is a key, and not an id.${json ? " To list its messages, give it as --key." : ""}`,
+            );
+            // Scripts ask whether an id has arrived, so the JSON and the exit code speak only of the id.
+            if (!json) printKey(io, keyed, { key: id, json });
+          }
+          if (keyed.lines.length === 0 && producer !== undefined && tenant === undefined)
+            io.say("If it has a tenant, add --tenant.");
           io.end(exitCodes.failed);
         } else if (known.some((one) => one.openEntries.length > 0 || one.waitsFor === "decision"))
           io.end(exitCodes.foundSomething);

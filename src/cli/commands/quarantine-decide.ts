@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import { InboxError } from "../../errors.ts";
 import { printable } from "../../message/show-value.ts";
-import type { Admin } from "../../operate/admin.ts";
+import type { Admin } from "../../operate/admin-types.ts";
 import type { DecisionKind, QuarantineFilter } from "../../store/quarantine/quarantine-filter.ts";
 import { confirmCount, deciderOf, decisionCommand, withStore, type DecisionOptions } from "../command.ts";
 import { exitCodes, UsageError } from "../exit-codes.ts";
@@ -13,7 +13,7 @@ import { counted, printRows, tableWithTexts, withRoute } from "../output/table.t
 import { entryColumns, groupCells } from "./quarantine-list.ts";
 import { listQuarantine } from "../../store/quarantine/list-quarantine.ts";
 import type { QuarantineRow } from "../../store/quarantine/quarantine-row.ts";
-import { countByRoute } from "../../store/quarantine/selection.ts";
+import { countByRoute, countEncoded, encodedText } from "../../store/quarantine/selection.ts";
 import type { Store } from "../../store/store.ts";
 
 interface Options extends QuarantineFilter, DecisionOptions {
@@ -69,10 +69,12 @@ const decideCommand = (io: Io, verb: keyof typeof about, description: string): C
       if (ways === 0)
         throw new UsageError("Say which entries: by id, with a filter such as --group, or --all.");
       if (ways > 1) throw new UsageError("Give either ids, or a filter, or --all.");
-      return withStore(io, options, ({ admin, store }) => {
+      return withStore(io, options, async ({ admin, store }) => {
         const work: Work = { io, admin, store, kind: options.late ? "apply" : verb, verb, options };
         if (ids.length > 0) return options.dryRun ? previewEach(work, ids) : decideEach(work, ids);
-        return options.dryRun ? previewMany(work, filter) : decideMany(work, filter);
+        const encoded = await countEncoded(store, filter);
+        if (encoded > 0) io.say(encodedText(encoded));
+        return options.dryRun ? previewMany(work, filter, encoded) : decideMany(work, filter);
       });
     });
 
@@ -100,13 +102,17 @@ async function previewEach({ io, admin, options: { json } }: Work, ids: readonly
   }
 }
 
-async function previewMany({ io, admin, kind, options }: Work, filter: QuarantineFilter): Promise<void> {
+async function previewMany(
+  { io, admin, kind, options }: Work,
+  filter: QuarantineFilter,
+  encoded: number,
+): Promise<void> {
   const entries = await admin.countQuarantine(filter, kind);
   const groups = await admin.groupQuarantine(filter, 1_000);
   if (options.json) io.print(JSON.stringify({ entries, groups }));
   else if (groups.length > 0) io.print(tableWithTexts(groups, withRoute(groups, groupCells)));
   io.say(`${matches(entries)}.${entries === 0 ? "" : ` To decide about them, add --expected ${entries}.`}`);
-  const left = groups.reduce((sum, { count }) => sum + count, 0) - entries;
+  const left = groups.reduce((sum, { count }) => sum + count, 0) - entries - encoded;
   if (left === 0) return;
   io.say(
     `${counted(left, "other entry", "other entries")} cannot be retried like this. Late messages need --late. Messages without an id, and ` +

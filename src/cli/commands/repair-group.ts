@@ -1,5 +1,5 @@
 import { InboxError } from "../../errors.ts";
-import type { Admin } from "../../operate/admin.ts";
+import type { Admin } from "../../operate/admin-types.ts";
 import type { RepairInput } from "../../operate/repair-message.ts";
 import { confirmCount, deciderOf, type DecisionOptions } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";

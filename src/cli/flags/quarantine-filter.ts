@@ -1,5 +1,5 @@
 import { Option, type Command } from "commander";
-import type { Admin } from "../../operate/admin.ts";
+import type { Admin } from "../../operate/admin-types.ts";
 import type { QuarantineFilter } from "../../store/quarantine/quarantine-filter.ts";
 import type { QuarantineRow } from "../../store/quarantine/quarantine-row.ts";
 import { time } from "./options.ts";

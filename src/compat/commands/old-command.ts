@@ -4,7 +4,7 @@ import { UsageError } from "../../cli/exit-codes.ts";
 import type { Io } from "../../cli/io.ts";
 import { time, wholeNumber } from "../../cli/flags/options.ts";
 import { factLines, printRows, type Value } from "../../cli/output/table.ts";
-import type { AdminOptions } from "../../operate/admin.ts";
+import type { AdminOptions } from "../../operate/admin-types.ts";
 import type { QuarantineFilter } from "../../store/quarantine/quarantine-filter.ts";
 import type { WaitingState } from "../../store/queue/list-waiting.ts";
 

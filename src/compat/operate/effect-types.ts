@@ -1,4 +1,4 @@
-import type { AdminOptions, ManyDecider } from "../../operate/admin.ts";
+import type { AdminOptions, ManyDecider } from "../../operate/admin-types.ts";
 import type { EffectName } from "../../operate/effect-results.ts";
 import type { RepairInput } from "../../operate/repair-message.ts";
 import type { ShownBody } from "../../operate/show-entry.ts";

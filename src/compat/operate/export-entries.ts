@@ -1,5 +1,5 @@
 import { oneOf } from "../../options/known-options.ts";
-import type { AdminOptions } from "../../operate/admin.ts";
+import type { AdminOptions } from "../../operate/admin-types.ts";
 import { createRedaction } from "../../operate/redact.ts";
 import { showPayload } from "../../operate/shown-body.ts";
 import { query } from "../../store/connection.ts";

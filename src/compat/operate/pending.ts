@@ -1,7 +1,8 @@
 import type { FingerprintMode } from "../../message/fingerprint.ts";
 import { identityDigest } from "../../message/identity.ts";
 import type { Identity } from "../../message/message.ts";
-import { createAdmin, type AdminOptions } from "../../operate/admin.ts";
+import { createAdmin } from "../../operate/admin.ts";
+import type { AdminOptions } from "../../operate/admin-types.ts";
 import { createRedaction } from "../../operate/redact.ts";
 import { showPayload, type ShownPayload } from "../../operate/shown-body.ts";
 import { query } from "../../store/connection.ts";

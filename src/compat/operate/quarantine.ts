@@ -1,14 +1,14 @@
 import { hasCode, InboxError } from "../../errors.ts";
 import { identityDigest } from "../../message/identity.ts";
 import type { Identity } from "../../message/message.ts";
-import {
-  createAdmin,
-  type Admin,
-  type AdminOptions,
-  type ManyDecider,
-  type OpenFilter,
-  type PurgeOptions,
-} from "../../operate/admin.ts";
+import { createAdmin } from "../../operate/admin.ts";
+import type {
+  Admin,
+  AdminOptions,
+  ManyDecider,
+  OpenFilter,
+  PurgeOptions,
+} from "../../operate/admin-types.ts";
 import type { Decider } from "../../store/quarantine/decision.ts";
 import type { QuarantineGroup } from "../../store/quarantine/list-quarantine.ts";
 import type { DecisionKind, QuarantineFilter } from "../../store/quarantine/quarantine-filter.ts";

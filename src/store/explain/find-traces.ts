@@ -11,6 +11,7 @@ import { isLiveSchedule } from "../workers/schedule.ts";
 import { ignoredDigestSql } from "../ledger/ignored.ts";
 import { splitError } from "../../message/error-place.ts";
 import { hideEcho, hideInResponse } from "../../message/hide-echo.ts";
+import { givenValue, hasValue, soughtValue } from "../decoded-values.ts";
 
 /** An attempt that failed, or any attempt to send an effect. */
 export interface AttemptRow {
@@ -129,23 +130,35 @@ export interface TraceName extends Identity, QueueFilter {}
 /** A search for an id finds no more than so many. */
 export const mostFound = 50;
 
+/** The parameters of a search for an id or a key: that value, the queue, the tenant and the producer. */
+export const nameValues = (
+  store: StoreCore,
+  value: string,
+  filter: IdentityFilter,
+): readonly (string | undefined)[] => [
+  // A missing value must not match every row.
+  soughtValue(store, value ?? "", "possible"),
+  ...[queueOf(filter), filter.tenant].map(comparable),
+  soughtValue(store, filter.producer, "possible"),
+];
+
 /** A scan of four tables: an id alone is not a key. */
 const findSql = `
 select ${queueColumns("i.queue")}, i.tenant, i.producer, i.message_id as id
-  from (select m.consumer as queue, m.tenant, m.producer, m.message_id from inbox.ledger m where m.message_id = $1::text
+  from (select m.consumer as queue, m.tenant, m.producer, m.message_id from inbox.ledger m where ${hasValue("m.message_id", "$1", "m.consumer")}
         union
-        select a.queue, a.tenant, a.producer, a.message_id from inbox.attempt a where a.message_id = $1::text
+        select a.queue, a.tenant, a.producer, a.message_id from inbox.attempt a where ${hasValue("a.message_id", "$1", "a.queue")}
         union
-        select w.queue, w.tenant, w.producer, w.message_id from inbox.waiting w where w.message_id = $1::text
+        select w.queue, w.tenant, w.producer, w.message_id from inbox.waiting w where ${hasValue("w.message_id", "$1", "w.queue")}
         union
         select b.queue, e.tenant, e.producer, e.id
           from inbox.effect_bundle b
          cross join unnest(b.tenants::text[], b.producers::text[], b.ids::text[]) as e (tenant, producer, id)
-         where e.id = $1::text) i
+         where e.id = ${givenValue("$1")}) i
  where i.tenant is not null
    and ($2::text is null or i.queue = $2::text)
    and ($3::text is null or i.tenant = $3::text)
-   and ($4::text is null or i.producer = $4::text)
+   and ${hasValue("i.producer", "$4", "i.queue")}
  order by 1, 2, 3, 4
  limit ${mostFound}`;
 
@@ -223,7 +236,7 @@ export async function findNames(
 ): Promise<readonly TraceName[]> {
   const { tenant, producer } = filter;
   const queue = queueOf(filter);
-  const found = await query<TraceName>(store, findSql, [id, queue, tenant, producer].map(comparable));
+  const found = await query<TraceName>(store, findSql, nameValues(store, id, filter));
   const place = recordPlace(id);
   if (found.length > 0 || place === undefined) return found;
   const values = [place.incarnation, place.part, queue, producer].map(comparable);

@@ -4,6 +4,7 @@ import { waitingColumns, type WaitingRow } from "../queue/list-waiting.ts";
 import { comparable } from "../safe-text.ts";
 import { mostFound } from "./find-traces.ts";
 import { ignoredDigestSql } from "../ledger/ignored.ts";
+import { decodesTo } from "../decoded-values.ts";
 
 /** By the first column of its primary key. */
 const producersSql = `
@@ -36,6 +37,7 @@ const likelySql = `
 select ${waitingColumns}
   from (select l.* from inbox.waiting l order by l.position desc limit 5000) w
  order by (w.message_id = $1::text or w.message_key = $1::text
+           or ${decodesTo("w.message_id", "$1::text")} or ${decodesTo("w.message_key", "$1::text")}
            or case when w.payload_key_id is null and octet_length(w.payload) <= 16384
                    then position(convert_to($1::text, 'utf8') in w.payload) > 0 end) is true desc, w.position desc
  limit ${500 + mostFound}`;

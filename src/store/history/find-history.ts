@@ -17,6 +17,8 @@ import {
   type ReadRow,
 } from "./history-row.ts";
 import type { HistoryOutcome } from "./keep.ts";
+import { encodedForms } from "./encoded-forms.ts";
+import { hasValue, soughtValue, type Decoding } from "../decoded-values.ts";
 
 /** Which messages of the history. Everything that is given must match. */
 export interface HistoryFilter<Outcome = HistoryOutcome> {
@@ -58,6 +60,8 @@ export interface ScanOptions {
   readonly erased?: boolean | "only" | undefined;
   /** Also reads the histories of all destinations, unless the filter names a consumer or a destination. */
   readonly withEffects?: boolean | undefined;
+  /** Default `possible`. */
+  readonly decoding?: Decoding | undefined;
 }
 
 /** The matching rows of a stretch of the history. There may be none. */
@@ -69,11 +73,11 @@ export interface HistoryStep<Outcome = HistoryOutcome> {
 
 const ofRoute = "h.consumer = split_part(r.name, chr(31), 1) and h.source = split_part(r.name, chr(31), 2)";
 
-/** What leads a scan, and the condition of its index. Parameter 1 holds the value, or the consumer and source of each route. */
+/** What leads a scan, and the condition of its index. Parameter 1 holds the forms of the value, or the consumer and source of each route. */
 const leads = {
-  key: "h.message_key = ($1::text::text[])[1]",
+  key: "h.message_key = r.name",
   tenant: "h.tenant = ($1::text::text[])[1] and h.tenant <> ''",
-  type: "h.message_type = ($1::text::text[])[1]",
+  type: "h.message_type = r.name",
   route: ofRoute,
   ignored: `${ofRoute} and h.outcome like 'ignored%'`,
   erased: `${ofRoute} and num_nulls(h.headers) = 1`,
@@ -100,9 +104,10 @@ select ${historyColumns("$8::boolean")}
            and h.consumer || chr(31) || h.source = any ($10::text::text[])
            and ($11::text is null or h.outcome = $11::text)
            and ($12::text is null or h.tenant = $12::text)
-           and ($13::text is null or h.producer = $13::text)
-           and ($14::text is null or h.message_id = $14::text)
-           and ($15::text is null or h.message_type = $15::text)
+           and ${hasValue("h.producer", "$13", "h.consumer")}
+           and ${hasValue("h.message_id", "$14", "h.consumer")}
+           and ${hasValue("h.message_type", "$15", "h.consumer")}
+           and ${hasValue("h.message_key", "$16", "h.consumer")}
          order by h.handled_at ${direction}, h.digest ${direction}
          limit $5::int) h
  order by h.handled_at ${direction}, h.digest ${direction}`;
@@ -153,7 +158,15 @@ const stepRows = { first: 128, withBodies: 1_024, most: 8_192 };
 export async function* scanHistory<Outcome extends string = HistoryOutcome>(
   store: StoreCore,
   filter: HistoryFilter<NoInfer<Outcome>>,
-  { order, after, bodies = false, erased = false, mostRows, withEffects = false }: ScanOptions = {},
+  {
+    order,
+    after,
+    bodies = false,
+    erased = false,
+    mostRows,
+    withEffects = false,
+    decoding = "possible",
+  }: ScanOptions = {},
 ): AsyncGenerator<HistoryStep<Outcome>> {
   const isForward = order === "oldest-first";
   const [start, finish, lastDigest] = isForward
@@ -175,11 +188,15 @@ export async function* scanHistory<Outcome extends string = HistoryOutcome>(
   );
   const ofRoutes = erased === "only" ? "erased" : filter.outcome === "ignored" ? "ignored" : "route";
   const sql = statements(lead ?? ofRoutes, isForward);
-  const led = textArray(lead === undefined ? routes : [comparable(given[lead])!]);
+  const encoded =
+    lead === "key" || lead === "type" ? await encodedForms(store, lead, comparable(given[lead])!) : [];
+  const led = textArray(lead === undefined ? routes : [comparable(given[lead])!, ...encoded]);
   const period = [filter.since?.toISOString() ?? "-infinity", filter.until?.toISOString() ?? "infinity"];
-  const rest = [filter.outcome, filter.tenant, filter.producer, filter.messageId, filter.type].map(
-    comparable,
-  );
+  const sought = [filter.producer, filter.messageId, filter.type, lead === "key" ? given.key : undefined];
+  const rest = [
+    ...[filter.outcome, filter.tenant].map(comparable),
+    ...sought.map((value) => soughtValue(store, value, decoding)),
+  ];
   const most = mostRows ?? (bodies ? stepRows.withBodies : stepRows.most);
 
   for (let size = stepRows.first; ; size = Math.min(size * 4, most)) {

@@ -4,6 +4,7 @@ import type { Body } from "../sealer.ts";
 import { cursorParts, scanHistory, type HistoryFilter, type ScanOptions } from "./find-history.ts";
 import type { HistoryEntry, HistoryRow, Unreadable } from "./history-row.ts";
 import type { HistoryOutcome } from "./keep.ts";
+import { hasIdOrKey } from "../decoded-values.ts";
 
 /** How many messages could not be searched for a text, for each reason. */
 export interface Unsearched {
@@ -77,7 +78,7 @@ export async function searchHistory<Outcome extends string = HistoryOutcome>(
   });
 
   async function judge(entry: HistoryEntry<Outcome>): Promise<Verdict> {
-    if (search === undefined || entry.row.messageId === text || entry.row.key === text) return "found";
+    if (search === undefined || hasIdOrKey(store, entry.row, text!)) return "found";
     return judgeBody(await entry.open(), search, visible);
   }
 

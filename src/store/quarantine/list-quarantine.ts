@@ -118,7 +118,7 @@ export async function listQuarantine(
   { after, limit = 100, ...filter }: QuarantineListOptions & Selection,
 ): Promise<readonly QuarantineRow[]> {
   if (after !== undefined && !isRowId(after)) return [];
-  const values = [...filterValues(store, filter), after, within(limit, 1_000), idsValue(filter)];
+  const values = [...filterValues(store, filter, "possible"), after, within(limit, 1_000), idsValue(filter)];
   const route = await routeValue(store, filter.route);
   const rows = await query<QuarantineRow>(store, listSql(filter), [...values, route]);
   return withRoutes(store, await openErrors(store, rows));
@@ -132,7 +132,7 @@ export async function groupQuarantine(
 ): Promise<readonly QuarantineGroup[]> {
   const names = await readRouteNames(store);
   const values = [
-    ...filterValues(store, filter),
+    ...filterValues(store, filter, "possible"),
     within(limit, 10_000),
     await routeValue(store, filter.route),
   ];
@@ -145,6 +145,7 @@ export async function countQuarantine(
   filter: QuarantineFilter,
   decision: DecisionKind | undefined,
 ): Promise<number> {
-  const values = [...filterValues(store, filter), decision, await routeValue(store, filter.route)];
+  const decoding = decision === undefined ? "possible" : "declared";
+  const values = [...filterValues(store, filter, decoding), decision, await routeValue(store, filter.route)];
   return onlyValue(query(store, countSql(filter), values));
 }

@@ -4,6 +4,7 @@ import { queueOf, type QueueFilter } from "../queue/queue-name.ts";
 import { comparable, safeText } from "../safe-text.ts";
 import type { QuarantineStatus } from "./quarantine-row.ts";
 import { hasRoute } from "../queue/route-names.ts";
+import { hasValue, soughtValue, type Decoding } from "../decoded-values.ts";
 
 /** Which rows of quarantine. Everything that is given must match. Without a filter: all open rows. */
 export interface QuarantineFilter extends QueueFilter {
@@ -45,10 +46,10 @@ export const matchesFilter = `
    and ($2::text is null or q.code = $2::text)
    and ($3::text is null or q.error_group = $3::text)
    and ($4::text is null or q.tenant = $4::text)
-   and ($5::text is null or q.producer = $5::text)
-   and ($6::text is null or q.message_id = $6::text)
-   and ($7::text is null or q.message_type = $7::text)
-   and ($8::text is null or q.message_key = $8::text)
+   and ${hasValue("q.producer", "$5", "q.queue")}
+   and ${hasValue("q.message_id", "$6", "q.queue")}
+   and ${hasValue("q.message_type", "$7", "q.queue")}
+   and ${hasValue("q.message_key", "$8", "q.queue")}
    and ($9::text is null or q.last_failed_at >= $9::text::timestamptz)
    and ($10::text is null or q.last_failed_at < $10::text::timestamptz)
    and ($11::text is null
@@ -115,21 +116,27 @@ export const canBeDecided = `${matchesFilter}
 
 /** The parameters of `matchesFilter`. Throws `invalid-option` if it searches encrypted errors, because it would find nothing. */
 export function filterValues(
-  { sealer, hiddenEcho }: StoreFacts,
+  store: StoreFacts,
   filter: QuarantineFilter,
+  decoding: Decoding = "declared",
 ): readonly (string | undefined)[] {
+  const { sealer, hiddenEcho } = store;
   const { code, group, tenant, producer, messageId, type, key, since, until, text, status = "open" } = filter;
   if (sealer.seals && text !== undefined) {
     throw invalidOption(
       "Error texts are encrypted with payloadKeys and cannot be searched. Filter by group or code instead.",
     );
   }
-  const what = [queueOf(filter), code, group, tenant, producer, messageId, type, key];
+  const what = [queueOf(filter), code, group, tenant].map(comparable);
+  const names = [producer, messageId, type, key].map((value) => soughtValue(store, value, decoding));
   // An effect's error is searched only up to its first redacted field. Otherwise the answers would tell what is hidden.
   const sought =
     text === undefined
       ? undefined
-      : JSON.stringify([safeText(text, 16_384), ...(hiddenEcho === undefined ? [] : [`${hiddenEcho}.*`])]);
+      : JSON.stringify([
+          safeText(text, 16_384),
+          ...(hiddenEcho === undefined ? [] : [`${hiddenEcho.source}.*`]),
+        ]);
   const failed = [since?.toISOString(), until?.toISOString()];
-  return [...[...what, ...failed].map(comparable), sought, comparable(status === "all" ? undefined : status)];
+  return [...what, ...names, ...failed, sought, comparable(status === "all" ? undefined : status)];
 }

@@ -10,6 +10,7 @@ import {
 } from "./quarantine-filter.ts";
 import { readRouteNames, routeValue } from "../queue/route-names.ts";
 import { sourceColumn } from "./quarantine-row.ts";
+import { encodedAdvice, type Decoding } from "../decoded-values.ts";
 
 /** A filter that can also name its rows. */
 export interface Selection extends QuarantineFilter {
@@ -42,14 +43,15 @@ const chosenRows = (selection: Selection): string => `
 interface Counting {
   readonly kind: DecisionKind;
   readonly most?: number | undefined;
+  readonly decoding?: Decoding;
 }
 
 const chosenValues = async (
   store: StoreCore,
   selection: Selection,
-  { kind, most }: Counting,
+  { kind, most, decoding }: Counting,
 ): Promise<readonly unknown[]> => [
-  ...filterValues(store, selection),
+  ...filterValues(store, selection, decoding),
   kind,
   idsValue(selection),
   most?.toString(),
@@ -87,3 +89,16 @@ select q.queue as consumer, ${sourceColumn}, count(*)::int as count
   }
   return counts;
 }
+
+/** Counts the rows that a list shows and a decision leaves out, because they match only by their decoded values. */
+export async function countEncoded(store: StoreCore, selection: Selection): Promise<number> {
+  const { producer, messageId, type, key } = selection;
+  if ((producer ?? messageId ?? type ?? key) === undefined) return 0;
+  const listed = await countSelection(store, selection, { kind: "discard", decoding: "possible" });
+  const reached = await countSelection(store, selection, { kind: "discard" });
+  return Math.max(listed.count - reached.count, 0);
+}
+
+/** The sentences for the result of `countEncoded`. */
+export const encodedText = (count: number): string =>
+  `Entries that are left out, because they have the value only encoded as JSON: ${count.toLocaleString("en-US")}. ${encodedAdvice}.`;

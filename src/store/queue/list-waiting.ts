@@ -7,6 +7,7 @@ import { endPause } from "../workers/report.ts";
 import { lookAgain } from "./parked.ts";
 import { queueColumns, queueOf, type QueueFilter } from "./queue-name.ts";
 import { hasRoute, routeValue, withRoutes } from "./route-names.ts";
+import { givenValue, hasValue, soughtValue } from "../decoded-values.ts";
 
 /**
  * `ready`: can be processed now. `scheduled`: can be processed from `dueAt` on. `behind`: waits for an earlier message with the
@@ -101,10 +102,10 @@ export const matchesFields = `
        ($1::text is null or w.queue = $1::text)
    and ($2::text is null or w.state = $2::text)
    and ($3::text is null or w.tenant = $3::text)
-   and ($4::text is null or w.producer = $4::text)
-   and ($5::text is null or w.message_id = $5::text)
-   and ($6::text is null or w.message_key = $6::text)
-   and ($7::text is null or w.message_type = $7::text)
+   and ${hasValue("w.producer", "$4", "w.queue")}
+   and ${hasValue("w.message_id", "$5", "w.queue")}
+   and ${hasValue("w.message_key", "$6", "w.queue")}
+   and ${hasValue("w.message_type", "$7", "w.queue")}
    and ($8::text is null or w.last_code = $8::text)
    and ${hasRoute("$9")}`;
 
@@ -136,10 +137,10 @@ select ((select count(*) from inbox.waiting w where ${matchesFilter})
             where ($1::text is null or b.queue = $1::text)
               and coalesce($2::text, 'ready') = 'ready'
               and ($3::text is null or e.tenant = $3::text)
-              and ($4::text is null or e.producer = $4::text)
-              and ($5::text is null or e.id = $5::text)
-              and ($6::text is null or e.key = $6::text)
-              and ($7::text is null or e.type = $7::text)
+              and ($4::text is null or e.producer = ${givenValue("$4")})
+              and ($5::text is null or e.id = ${givenValue("$5")})
+              and ($6::text is null or e.key = ${givenValue("$6")})
+              and ($7::text is null or e.type = ${givenValue("$7")})
               and $8::text is null and $9::text is null))::int as count`;
 
 /** Whether a scheduled row `w` is an effect that waits for its `delayMs`. A `retryIn` needs no such care: its handler runs, and may ask again. */
@@ -169,7 +170,8 @@ export async function filterValues(
   filter: WaitingFilter,
 ): Promise<readonly (string | undefined)[]> {
   const { state, tenant, producer, messageId, key, type, code } = filter;
-  const values = [queueOf(filter), state, tenant, producer, messageId, key, type, code].map(comparable);
+  const sought = [producer, messageId, key, type].map((value) => soughtValue(store, value, "possible"));
+  const values = [...[queueOf(filter), state, tenant].map(comparable), ...sought, comparable(code)];
   return [...values, await routeValue(store, filter.route)];
 }
 

@@ -8,6 +8,8 @@ export interface RouteName {
   readonly consumer: string;
   readonly source: string;
   readonly route: string;
+  /** Set if the route has `decodeJsonValues`. Only a module tells this. */
+  readonly decodes?: true;
 }
 
 /** The option of `postgres` with the routes of a declared consumer. The command line may be another copy of this package. */

@@ -13,12 +13,14 @@ import { comparable } from "../safe-text.ts";
 import { storedBody, type Body, type BodyRow } from "../sealer.ts";
 import { among, hexOf } from "./erase.ts";
 import { destinationQueue } from "../queue/queue-name.ts";
+import { decodeJsonValue } from "../../message/formats/json-value.ts";
+import { hasValue, soughtValue } from "../decoded-values.ts";
 
 /** Which messages to erase. Give at least one part. All that are given must match. */
 export interface EraseSearch {
   /** A text in the payload, the headers or the key, in upper or lower case. */
   readonly text?: string | undefined;
-  /** The whole key. */
+  /** The whole key. With the store of a consumer that has `decodeJsonValues`, also the key that its handler sees. */
   readonly key?: string | undefined;
   /** The tenant. */
   readonly tenant?: string | undefined;
@@ -33,6 +35,8 @@ export interface Place {
   /** False if only the detours of other schemas are searched here. */
   readonly isWhole: boolean;
   readonly reachesHistory: boolean;
+  /** Whether the consumer's module says that it decodes ids and keys. */
+  readonly decodes: boolean;
   /** Set if a handler has called the erasure. Its transaction has locked these messages, and waits for the erasure. */
   readonly inHand?: InHand | undefined;
 }
@@ -71,6 +75,10 @@ export interface Matches {
   readonly errors: { readonly error: string; readonly of: string }[];
   /** The ids of the messages in the caller's hand that match, and of which something outlasts its commit. */
   readonly inHand: Set<string>;
+  /** The stored keys that have matched once they were decoded. */
+  readonly encodedKeys: Set<string>;
+  /** The ids of the messages that would match if the consumer were known to decode. */
+  readonly undecoded: Set<string | undefined>;
   readonly unreadable: Record<"keyMissing" | "damaged" | "notText", number>;
 }
 
@@ -113,7 +121,7 @@ select r.queue, r.tenant, r.producer, r.id, r.key, ${hexOf("r.digest")} as diges
  where (r.queue ${among("$1", "text")}
         or $2::boolean and starts_with(r.queue, '>')
            and r.producer not in (select k.consumer from inbox.retention k where k.consumer not ${among("$1", "text")}))
-   and ($3::text is null or r.key = $3::text) and ($4::text is null or r.tenant = $4::text)`;
+   and ${hasValue("r.key", "$3", "r.queue")} and ($4::text is null or r.tenant = $4::text)`;
 
 interface Row extends Match, Omit<BodyRow, "headers"> {
   readonly tenant: string | undefined;
@@ -135,6 +143,8 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
     effects: new Map(),
     errors: [],
     inHand: new Set(),
+    encodedKeys: new Set(),
+    undecoded: new Set(),
     unreadable,
   };
   const held = new Map(place.inHand?.items.map(({ digest, message }) => [digest, message]));
@@ -159,6 +169,22 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
     return false;
   }
 
+  /** Whether a message has the key, if one is sought. */
+  function hasKey({ id, key: stored }: Pick<Row, "id" | "key">): boolean {
+    if (key === undefined || stored === key || stored === storableKey(key)) return true;
+    if (stored === undefined || decodeJsonValue(stored) !== key) return false;
+    if (place.decodes) found.encodedKeys.add(stored);
+    else found.undecoded.add(id);
+    return place.decodes;
+  }
+
+  /** Whether the text is the decoded id of a message. */
+  function hasDecodedId(id: string | undefined): boolean {
+    if (id === undefined || decodeJsonValue(id) !== text) return false;
+    if (!place.decodes) found.undecoded.add(id);
+    return place.decodes;
+  }
+
   async function matches(
     row: Pick<Row, "id" | "key">,
     open: () => Promise<Body | Unreadable>,
@@ -176,7 +202,10 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
   async function look(row: Row): Promise<void> {
     const { queue, digest, owner, entry, id, error } = row;
     const isEffect = queue.startsWith(">");
-    const isMatch = (await matches(row, () => bodyOf(store, row))) || (await quotes(row.note));
+    const isMatch =
+      (await matches(row, () => bodyOf(store, row))) ||
+      (await quotes(row.note)) ||
+      (!isEffect && hasDecodedId(id));
     const isQuoted = error !== undefined && (await quotes(error));
     const [of, match] = [digest ?? entry, { queue, digest, owner, entry, id }];
     if (digest !== undefined && held.has(digest)) {
@@ -191,12 +220,17 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
   }
 
   await transaction(store, async (connection) => {
-    await connection.rows(rowsSql, [textArray(names), place.isWhole, storableKey(key), comparable(tenant)]);
+    await connection.rows(rowsSql, [
+      textArray(names),
+      place.isWhole,
+      soughtValue(store, storableKey(key), "all"),
+      comparable(tenant),
+    ]);
     for (let rows; (rows = await connection.rows<Row>("fetch forward 100 from to_erase")).length > 0;)
-      for (const row of rows) await look(row);
+      for (const row of rows) if (hasKey(row)) await look(row);
   });
   for (const message of place.inHand?.entersHistory === true ? held.values() : []) {
-    const isChosen = (key ?? message.key) === message.key && (tenant ?? message.tenant) === message.tenant;
+    const isChosen = (tenant ?? message.tenant) === message.tenant && hasKey(message);
     const body = { payload: message.bytes, headers: message.headers };
     if (isChosen && (await matches(message, () => Promise.resolve(body)))) found.inHand.add(message.id);
   }
@@ -205,12 +239,14 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
     for await (const { entries } of scanHistory(
       store,
       { consumer: queue, key, tenant },
-      { bodies: !!search },
+      { bodies: !!search, decoding: "all" },
     ))
       for (const entry of entries) {
         const { digest, messageId: id, outcome } = entry.row;
         const { mode } = entry.fingerprint;
-        if (!(await matches({ id, key: entry.row.key }, () => entry.open()))) continue;
+        const named = { id, key: entry.row.key };
+        if (!hasKey(named)) continue;
+        if (!(await matches(named, () => entry.open())) && !hasDecodedId(id)) continue;
         // It was ignored or applied before.
         if (held.has(digest)) found.inHand.add(id);
         // A fingerprint by bytes stores no scope, so the id may be another event's too.
@@ -226,6 +262,8 @@ export async function findToErase(place: Place, { text, key, tenant }: EraseSear
     }
   for (const { error, of } of found.errors)
     if (lockedErrors.has(error) && !found.messages.has(of)) found.inHand.add(lockedErrors.get(error)!);
+  // Another row of the same message may have had the text.
+  if (key === undefined) for (const { id } of found.messages.values()) found.undecoded.delete(id);
   return { ...found, errors: found.errors.filter(({ error }) => !lockedErrors.has(error)) };
 }
 

@@ -3,7 +3,8 @@ import type pg from "pg";
 import { InboxError } from "../../../src/errors.ts";
 import { computeFingerprint } from "../../../src/message/fingerprint.ts";
 import { identityDigest } from "../../../src/message/identity.ts";
-import { createAdmin, type Admin } from "../../../src/operate/admin.ts";
+import { createAdmin } from "../../../src/operate/admin.ts";
+import type { Admin } from "../../../src/operate/admin-types.ts";
 import { postgres, type PostgresOptions } from "../../../src/store/postgres.ts";
 import { listQuarantine } from "../../../src/store/quarantine/list-quarantine.ts";
 import {
